@@ -13,9 +13,10 @@ known='Apache-2.0 BSD-1-Clause BSD-2-Clause BSD-3-Clause BSL-1.0 CC0-1.0 EPL-2.0
 declare -A references=()
 license_of() { # PACKAGE: in $license
   local file=/usr/share/doc/$1/copyright text word name out=
+  license=NOASSERTION
+  [[ -r $file ]] || return 0
   text=$(awk '/^Files: *\*/ { all = 1 } /^License:/ && !first { first = $0 } all && /^License:/ { found = $0; exit }
     END { print found ? found : first }' "$file" 2>/dev/null | sed 's/^License: *//; s/,//g')
-  license=NOASSERTION
   [[ -n $text ]] || return 0
   while read -r word; do
     name=$(sed -E 's/^Expat.*/MIT/i; s/^EDL-1.0$/BSD-3-Clause/; s/^bsd-([123])-clause$/BSD-\1-Clause/i; s/^zlib$/Zlib/i; s/^MPL-2$/MPL-2.0/
@@ -41,7 +42,7 @@ SPDXVersion: SPDX-2.3
 DataLicense: CC0-1.0
 SPDXID: SPDXRef-DOCUMENT
 DocumentName: hyps-$version
-DocumentNamespace: https://spdx.org/spdxdocs/hyps-$version-$(dpkg --print-architecture)
+DocumentNamespace: https://spdx.org/spdxdocs/hyps-$version-${DEB_HOST_ARCH:-$(dpkg --print-architecture)}
 Creator: Tool: deploy/spdx.sh
 Created: $(date --utc --date="@${SOURCE_DATE_EPOCH:-$(date +%s)}" +%Y-%m-%dT%H:%M:%SZ)
 END
@@ -58,7 +59,10 @@ PackageCopyrightText: NOASSERTION
 Relationship: SPDXRef-DOCUMENT DESCRIBES SPDXRef-hyps
 END
 while read -r name; do
-  installed=$(dpkg-query --show --showformat='${Version}' "$name" 2>/dev/null) || continue
+  # dpkg also knows packages that are not installed, and lists one line for each architecture.
+  installed=$(dpkg-query --show --showformat='${db:Status-Status} ${Version}\n' "$name" 2>/dev/null |
+    awk '$1 == "installed" { version = $2 } END { print version }') || continue
+  [[ -n $installed ]] || continue
   license_of "$name"
   package "$name" "$installed" "$license" DEPENDS_ON
 done < <({ deploy/install.sh list run; echo libcli11-dev; echo libcereal-dev; echo nlohmann-json3-dev; } | sort -u)

@@ -37,6 +37,7 @@ tools='protobuf-compiler, cmake:native, ninja-build:native, ccache:native, dpkg-
 links='cd "$1" && find usr/lib -type l -lname "/*" | while read -r link; do
   ln -sfnr ".$(readlink "$link")" "$link"; done'
 
+rm -rf --one-file-system "$root.part" # An interrupted run leaves it behind.
 mkdir -p "$(dirname "$root")"
 echo "root.sh: making $root: Debian $release, compiles for $target"
 mmdebstrap --quiet --variant=apt --architectures="$architectures" \
