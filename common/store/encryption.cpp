@@ -158,4 +158,12 @@ bool is_encrypted_file(const std::filesystem::path& file) {
   return mark == kMark;
 }
 
+bool has_torn_header(const std::filesystem::path& file) {
+  std::array<char, sizeof(Header)> head{};
+  const auto size = static_cast<std::size_t>(
+      std::ifstream(file, std::ios::binary).read(head.data(), head.size()).gcount());
+  return size > 0 && size < head.size() &&
+         std::memcmp(head.data(), kMark.data(), std::min(size, kMark.size())) == 0;
+}
+
 }  // namespace hyps::store

@@ -19,4 +19,8 @@ Result<std::unique_ptr<rocksdb::Env>> make_encrypted_env(const std::string& key)
 // Whether the file was written through such an Env.
 bool is_encrypted_file(const std::filesystem::path& file);
 
+// Whether the file ends inside its encryption header, as after a power cut during its creation.
+// RocksDB aborts when it opens such a file.
+bool has_torn_header(const std::filesystem::path& file);
+
 }  // namespace hyps::store

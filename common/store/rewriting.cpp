@@ -46,6 +46,8 @@ Files find_files(const fs::path& folder, bool to_encrypted, std::error_code& err
       fs::remove(file, error);
       continue;
     }
+    if (is_of_database(file) && has_torn_header(file)) fs::resize_file(file, 0, error);
+    if (error) break;
     if (!is_of_database(file) || is_encrypted_file(file) == to_encrypted) continue;
     const auto size = static_cast<std::int64_t>(at->file_size(error));
     if (error) break;
@@ -134,6 +136,10 @@ Status rewrite(const fs::path& folder, rocksdb::Env& encrypted, bool to_encrypte
   const fs::path first = folder / kFirstFile;
   std::error_code error;
   if (!fs::exists(first, error)) return {};
+  if (has_torn_header(first)) {
+    return Error{ErrorKind::corrupt,
+                 first.string() + " is truncated; restore the store from a backup"};
+  }
   std::unique_ptr<rocksdb::SequentialFile> opened;
   if (is_encrypted_file(first) &&
       !encrypted.NewSequentialFile(first.string(), &opened, rocksdb::EnvOptions()).ok()) {

@@ -19,6 +19,7 @@
 #include "common/store/backup_folder.hpp"
 #include "common/store/damaged_copy.hpp"
 #include "common/store/encryption.hpp"
+#include "common/store/reclaim.hpp"
 #include "common/store/rewriting.hpp"
 #include "common/store/store.hpp"
 
@@ -47,6 +48,12 @@ std::string end_of_prefix(std::string prefix) {
 }
 
 Error translate(const rocksdb::Status& status, const std::string& what) {
+  // RocksDB reports a table format that it does not know as corruption.
+  if (status.ToString().find("unsupported format_version") != std::string::npos) {
+    return {ErrorKind::unsupported,
+            what + ": its tables were written by a newer RocksDB (" + status.ToString() +
+                "). Run the hub on the Debian release that wrote them; see docs/upgrade.md"};
+  }
   ErrorKind kind = ErrorKind::io;
   if (status.IsNotFound()) kind = ErrorKind::not_found;
   if (status.IsCorruption()) kind = ErrorKind::corrupt;
@@ -97,6 +104,7 @@ rocksdb::Options small_device_options(rocksdb::Env& env) {
   options.blob_file_size = 64U << 20U;
   options.write_buffer_size = 16U << 20U;
   options.max_write_buffer_number = 2;
+  options.allow_fallocate = false;  // Preallocation takes 22 MB that reclaim() cannot free.
   options.max_open_files = 64;
   options.max_total_wal_size = 64U << 20U;
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
@@ -108,6 +116,7 @@ rocksdb::Options small_device_options(rocksdb::Env& env) {
   options.stats_dump_period_sec = 0;
   options.listeners.push_back(std::make_shared<Setbacks>());
   rocksdb::BlockBasedTableOptions table;
+  table.format_version = 5;  // The newest format that Debian 12's RocksDB reads.
   table.block_cache = rocksdb::NewLRUCache(8U << 20U);
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
@@ -214,10 +223,7 @@ class RocksStore final : public Store {
   // A blob file goes when nothing refers to it, and only a compaction finds that out.
   Status reclaim() override {
     const auto db = current();
-    rocksdb::CompactRangeOptions options;
-    options.exclusive_manual_compaction = false;
-    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-    return as_status(db ? db->CompactRange(options, nullptr, nullptr) : closed(),
+    return as_status(db ? reclaim_space(*db, free_bytes()) : closed(),
                      "cannot give back what was deleted from the store " + folder_.string());
   }
 
@@ -363,6 +369,7 @@ class RocksStore final : public Store {
     const bool in_use = db_.use_count() > 1;
     if (in_use || !is_disk_sound()) return false;
     db_.reset();
+    if (is_encrypted(folder_) && !rewrite(folder_, *env_, true, {}).ok()) return false;
     auto opened = open_database(small_device_options(*env_), folder_);
     if (opened.ok()) db_ = std::move(opened).value();
     return opened.ok();

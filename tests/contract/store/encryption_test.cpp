@@ -267,5 +267,18 @@ TEST(Encryption, ADiskWithoutRoomForItIsToldAndTheStoreStays) {
   (void)::umount2(disk.c_str(), MNT_DETACH);
 }
 
+TEST(EncryptedLog, MayEndInsideItsHeader) {
+  for (const unsigned size : {0, 3, 7, 8, 10, 31, 32}) {
+    SCOPED_TRACE(size);
+    const TemporaryFolder folder;
+    fill(*must_open(folder.path(), with(key_of('a'))));
+    must_open(folder.path(), with(key_of('a')));  // This flushes the log and starts a new one.
+    for (const auto& file : fs::directory_iterator(folder.path())) {
+      if (file.path().extension() == ".log") fs::resize_file(file, size);
+    }
+    expect_filled(*must_open(folder.path(), with(key_of('a'), size != 31)));
+  }
+}
+
 }  // namespace
 }  // namespace hyps::store
