@@ -91,6 +91,7 @@ Blob Channel::seal(Lane lane, std::string_view topic, const Blob& message) {
   head += static_cast<char>(lane);
   append_number(head, sealed_[static_cast<std::size_t>(lane)]++);
   const std::size_t size = kSealedHeadBytes + message.size() + kTagBytes;
+  records_ += message.size() / kRecordBytes + 1;
   const auto packet = untouched_bytes(size);
   std::memcpy(packet.get(), head.data(), head.size());
   auto* out = reinterpret_cast<unsigned char*>(packet.get()) + kSealedHeadBytes;
@@ -127,6 +128,7 @@ Result<Blob> Channel::open(std::string_view topic, const Blob& packet) {
       EVP_DecryptFinal_ex(context.get(), out + written, &written) == 1;
   if (!is_whole) return not_ours;
   opened_[lane] = number + 1;
+  records_ += size / kRecordBytes + 1;
   return Blob(message, {message.get(), size});
 }
 

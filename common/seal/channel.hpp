@@ -25,6 +25,11 @@ struct Keys {
 };
 inline constexpr std::size_t kKeyBytes = 32 + 12;
 
+// RFC 8446, 5.5 allows 2^24.5 records of 16 KB under one AES-GCM key. Keys are replaced after about
+// a third of that, counting both directions together.
+inline constexpr std::uint64_t kRecordBytes = 1U << 14U;
+inline constexpr std::uint64_t kRekeyAfterRecords = 1U << 23U;
+
 class Channel {
  public:
   static Result<std::shared_ptr<Channel>> make(std::uint64_t id, Keys keys);
@@ -33,6 +38,8 @@ class Channel {
   Channel& operator=(const Channel&) = delete;
 
   [[nodiscard]] std::uint64_t id() const { return id_; }
+  // The traffic so far, with each packet rounded up to whole records.
+  [[nodiscard]] std::uint64_t records() const { return records_; }
   // For this topic only. Thread-safe.
   [[nodiscard]] Blob seal(Lane lane, std::string_view topic, const Blob& message);
   // REQUIRES: one thread a lane. Errors: corrupt (not sealed by the other end, for this topic);
@@ -46,6 +53,7 @@ class Channel {
   const std::uint64_t id_;
   const Keys keys_;
   const std::unique_ptr<Cipher> cipher_;
+  std::atomic<std::uint64_t> records_{0};
   std::array<std::atomic<std::uint64_t>, kLanes> sealed_{};  // so many of each lane
   std::array<std::atomic<std::uint64_t>, kLanes> opened_{};  // the next that is taken of each
 };

@@ -23,7 +23,9 @@ HubSide::Taken HubSide::take(const Partner& from, const std::string& topic, cons
   if (channel == nullptr) return {.answer = packed({*id, Greeting::Step::unknown})};
   auto message = channel->open(topic, packet);
   if (!message.ok()) return {.problem = message.error().message};
-  return {.message = std::move(*message)};
+  if (channel->records() < rekey_after_) return {.message = std::move(*message)};
+  // This makes a peer of any release start a new handshake.
+  return {.message = std::move(*message), .answer = packed({*id, Greeting::Step::unknown})};
 }
 
 HubSide::Taken HubSide::take_unsealed(const Partner& from, const Blob& packet) {

@@ -23,8 +23,9 @@ struct Partner {
 class HubSide {
  public:
   // `required`: a service that has no channel is neither heard nor spoken to.
-  HubSide(std::shared_ptr<const Credentials> own, bool required)
-      : own_(std::move(own)), required_(required) {}
+  HubSide(std::shared_ptr<const Credentials> own, bool required,
+          std::uint64_t rekey_after = kRekeyAfterRecords)
+      : own_(std::move(own)), required_(required), rekey_after_(rekey_after) {}
 
   struct Taken {
     std::optional<Blob>
@@ -64,6 +65,7 @@ class HubSide {
 
   const std::shared_ptr<const Credentials> own_;
   const bool required_;
+  const std::uint64_t rekey_after_;     // In records.
   std::map<std::string, Begun> begun_;  // by address; only of the thread that takes greetings
   std::mutex mutex_;                    // of the next
   std::map<std::string, Line> lines_;   // by address; of services no more than have certificates

@@ -36,8 +36,9 @@ void PeerSide::hub_left() {
 }
 
 PeerSide::Effects PeerSide::tick(Milliseconds now) {
-  if (state_ == State::open || now - since_ < kPatience) return {};
-  return begin(now);
+  const bool needs_keys =
+      state_ != State::open || (channel_ != nullptr && channel_->records() >= rekey_after_);
+  return needs_keys && now - since_ >= kPatience ? begin(now) : Effects();
 }
 
 PeerSide::Effects PeerSide::begin(Milliseconds now) {

@@ -19,8 +19,9 @@ namespace hyps::seal {
 
 class PeerSide {
  public:
-  PeerSide(std::shared_ptr<const Credentials> own, bool required)
-      : own_(std::move(own)), required_(required) {}
+  PeerSide(std::shared_ptr<const Credentials> own, bool required,
+           std::uint64_t rekey_after = kRekeyAfterRecords)
+      : own_(std::move(own)), required_(required), rekey_after_(rekey_after) {}
 
   struct Effects {
     std::optional<Blob> send{};     // to the hub, as it is
@@ -53,6 +54,7 @@ class PeerSide {
 
   const std::shared_ptr<const Credentials> own_;
   const bool required_;
+  const std::uint64_t rekey_after_;  // In records.
   bool is_connected_ = false;
   Hub hub_ = Hub::none;
   State state_ = State::away;

@@ -23,6 +23,7 @@ hyps_fuzz_target(input hyps_image hyps_onnx)
 hyps_fuzz_target(preprocess hyps_image)
 hyps_fuzz_target(detector hyps_answer)
 hyps_fuzz_target(npz hyps_npz)
+hyps_fuzz_target(seal hyps_seal hyps_certs fmt::fmt GTest::gmock)
 
 add_executable(fuzz_seeds seeds.cpp ../unit/image/pictures.cpp ../unit/partition/graphs.cpp)
 target_link_libraries(fuzz_seeds PRIVATE

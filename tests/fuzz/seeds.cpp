@@ -152,6 +152,7 @@ void write_all(const fs::path& root) {
   add_preprocessing({root, "preprocess"});
   add_detectors({root, "detector"});
   add_archives({root, "npz"});
+  Corpus(root, "seal").add(std::string(200, '\1'));
 }
 
 }  // namespace

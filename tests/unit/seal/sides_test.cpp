@@ -146,5 +146,28 @@ TEST_F(Sealing, OutlivesGreetingsThatAreNone) {
   EXPECT_TRUE(tell_hub(peer_.seal(Lane::control, kOut, text("done"))).message);
 }
 
+// The other end has the default limit, and so behaves like a release that never rekeys.
+TEST_F(Sealing, EitherEndReplacesKeysByVolumeWithoutLosingAPacket) {
+  const Blob chunk = Blob::of(std::string(3 * kRecordBytes + 1, 'x'));
+  for (const bool is_hub : {false, true}) {
+    HubSide hub(hubs_, true, is_hub ? 16 : kRekeyAfterRecords);
+    PeerSide peer(workers_, true, is_hub ? kRekeyAfterRecords : 16);
+    ASSERT_TRUE(meet(peer, hub).is_open);
+    std::set<std::uint64_t> channels;
+    for (int i = 1; i <= 10; ++i) {
+      const Blob up = peer.seal(Lane::bulk, kOut, chunk).value();
+      const Blob down = hub.seal(Lane::bulk, kWorker, kIn, chunk).value();
+      channels.insert(channel_of(up.text()).value());
+      const auto taken = hub.take(kWorker, kOut, up);
+      EXPECT_EQ(taken.message, chunk);
+      greet(peer, hub,
+            taken.answer ? peer.take(kIn, *taken.answer, {}) : peer.tick(Milliseconds(i * 10'000)));
+      EXPECT_EQ(peer.take(kIn, down, {}).message, chunk) << "it was in flight during the handshake";
+    }
+    EXPECT_GE(channels.size(), 4U);
+    EXPECT_LE(channels.size(), 5U);
+  }
+}
+
 }  // namespace
 }  // namespace hyps::seal
