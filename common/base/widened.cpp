@@ -136,4 +136,18 @@ bool forget_floats(std::span<const std::byte> part) {
   return true;
 }
 
+void for_each_chunk(std::span<const std::byte> bytes,
+                    const std::function<void(std::span<const std::byte>)>& visit) {
+  const Found lazy = find(bytes);
+  std::vector<float> buffer;
+  for (std::size_t at = 0; at < bytes.size(); at += kBlock) {
+    const std::size_t size = std::min(kBlock, bytes.size() - at);
+    if (lazy.floats) {
+      buffer.resize(size / sizeof(float));
+      widen(lazy.halves.subspan(at / 2, size / 2), buffer);
+    }
+    visit(lazy.floats ? std::as_bytes(std::span(buffer)) : bytes.subspan(at, size));
+  }
+}
+
 }  // namespace hyps

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <span>
 
@@ -46,5 +47,10 @@ Blob unmade_floats(Blob halves);
 void make_floats(std::span<const std::byte> part);
 // REQUIRES: nobody reads it. False: it is other memory.
 bool forget_floats(std::span<const std::byte> part);
+
+// Passes `bytes` to `visit` in chunks of bounded size. Floats of unmade_floats() are converted into
+// a temporary buffer, so this reads any Blob correctly and never holds all of it in memory.
+void for_each_chunk(std::span<const std::byte> bytes,
+                    const std::function<void(std::span<const std::byte>)>& visit);
 
 }  // namespace hyps

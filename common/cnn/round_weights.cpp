@@ -1,7 +1,6 @@
 #include "common/cnn/round_weights.hpp"
 
 #include <cmath>
-#include <optional>
 #include <set>
 #include <utility>
 
@@ -16,19 +15,15 @@ namespace {
 // Of the sum of squares. Numbers within a half's range lose 2^-22 at most.
 constexpr double kMostLost = 0x1p-20;
 
-std::optional<Tensor> rounded(const Tensor& exact) {
-  std::vector<float> halves;
-  halves.reserve(exact.f32().size());
+bool survives_rounding(const Tensor& exact) {
   double lost = 0;
   double all = 0;
   for (const float value : exact.f32()) {
-    halves.push_back(nearest_half(value));
-    const double difference = static_cast<double>(value) - static_cast<double>(halves.back());
+    const double difference = static_cast<double>(value) - static_cast<double>(nearest_half(value));
     lost += difference * difference;
     all += static_cast<double>(value) * static_cast<double>(value);
   }
-  const bool is_close = lost <= all * kMostLost;  // not so, too, where a number is infinite or none
-  return is_close ? std::optional(Tensor::floats(exact.shape, std::move(halves))) : std::nullopt;
+  return lost <= all * kMostLost;  // not so, too, where a number is infinite or none
 }
 
 bool multiplies(const Graph& graph, const Node& node) {
@@ -53,13 +48,24 @@ std::set<std::string> names_of_factors(const Graph& graph) {
   return factors;
 }
 
-Status round_weights(Graph& graph) {
+Result<std::set<std::string>> prepare_rounding(Graph& graph) {
   absorb_norms(graph);
   HYPS_CHECK(fold_constants(graph));
-  for (const std::string& name : names_of_factors(graph)) {
+  auto names = names_of_factors(graph);
+  std::erase_if(names, [&](const std::string& name) {
+    const Tensor& tensor = graph.weights.at(name);
+    return tensor.data.size() < kMinHalvesBytes || !survives_rounding(tensor);
+  });
+  return names;
+}
+
+Status round_weights(Graph& graph) {
+  HYPS_TRY(const auto names, prepare_rounding(graph));
+  for (const std::string& name : names) {
     Tensor& tensor = graph.weights.at(name);
-    if (tensor.data.size() < kMinHalvesBytes) continue;
-    if (auto halves = rounded(tensor)) tensor = std::move(*halves);
+    std::vector<float> values(tensor.f32().begin(), tensor.f32().end());
+    for (float& value : values) value = nearest_half(value);
+    tensor = Tensor::floats(tensor.shape, std::move(values));
   }
   return {};
 }

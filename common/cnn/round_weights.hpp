@@ -22,4 +22,7 @@ std::set<std::string> names_of_factors(const Graph& graph);
 // succeeded, which stays true.
 Status round_weights(Graph& graph);
 
+// The first step of round_weights(): folds normalisations and returns the weights to round.
+Result<std::set<std::string>> prepare_rounding(Graph& graph);
+
 }  // namespace hyps::cnn

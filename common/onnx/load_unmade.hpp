@@ -8,8 +8,9 @@
 
 namespace hyps::onnx {
 
-// As load(), of a partition's file. Large halves that are only multiplied with are no floats yet:
-// make_floats() (common/base/widened.hpp) is to be called before any of them is read.
+// As load(), of a file that save() wrote. Large halves that are only multiplied with are no floats
+// yet: make_floats() (common/base/widened.hpp) is to be called before any of them is read.
+// Planning, partitioning and save() accept such a graph: they read weights with for_each_chunk().
 Result<cnn::Graph> load_unmade(const std::filesystem::path& file);
 
 }  // namespace hyps::onnx

@@ -46,6 +46,10 @@ enum class Precision { full, half };
 Status save(const cnn::Graph& graph, const std::filesystem::path& file,
             const std::string& weights_name = "weights.bin", Precision precision = Precision::full);
 
+// Writes the same files as cnn::round_weights() followed by save() with Precision::half, but rounds
+// chunk by chunk while it writes.
+Status save_rounded(cnn::Graph graph, const std::filesystem::path& file);
+
 // The names of the external weight files a model refers to, relative to its folder.
 Result<std::vector<std::string>> external_files(const std::filesystem::path& file);
 

@@ -5,6 +5,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/half.hpp"
+#include "common/base/widened.hpp"
 #include "common/cnn/round_weights.hpp"
 #include "common/onnx/attributes.hpp"
 #include "common/onnx/onnx.hpp"
@@ -31,11 +32,12 @@ class Weights {
 
   Status write(const Blob& data, ::onnx::TensorProto& proto) {
     if (!file_) file_.emplace(path_);
-    HYPS_TRY(const std::size_t offset, file_->append(data));
+    const bool as_fp16 = proto.data_type() == ::onnx::TensorProto::FLOAT16;
+    HYPS_TRY(const std::size_t offset, file_->append(data, as_fp16));
     proto.set_data_location(::onnx::TensorProto::EXTERNAL);
     add_entry(proto, "location", path_.filename().string());
     add_entry(proto, "offset", std::to_string(offset));
-    add_entry(proto, "length", std::to_string(data.size()));
+    add_entry(proto, "length", std::to_string(as_fp16 ? data.size() / 2 : data.size()));
     return {};
   }
   Status finish() { return file_ ? file_->finish() : Status{}; }
@@ -65,12 +67,18 @@ void write_node(const cnn::Node& node, ::onnx::NodeProto& proto) {
   }
 }
 
-// The same numbers in half the bytes, where that can be.
-std::optional<Blob> halves_of(const cnn::Tensor& tensor) {
-  if (tensor.type != cnn::DType::f32 || tensor.data.size() < cnn::kMinHalvesBytes) return {};
-  std::vector<std::byte> halves(tensor.f32().size() * kHalfBytes);
-  if (!narrow(tensor.f32(), halves)) return {};
-  return Blob::of(std::move(halves));
+// Whether the tensor is large, and fp16 represents each of its values exactly.
+bool fits_fp16(const cnn::Tensor& tensor) {
+  if (tensor.type != cnn::DType::f32 || tensor.data.size() < cnn::kMinHalvesBytes) return false;
+  bool is_exact = true;
+  std::vector<std::byte> fp16;
+  for_each_chunk(tensor.data.bytes(), [&](std::span<const std::byte> chunk) {
+    const std::span values(reinterpret_cast<const float*>(chunk.data()),
+                           chunk.size() / sizeof(float));
+    fp16.resize(values.size() * kHalfBytes);
+    is_exact = is_exact && narrow(values, fp16);
+  });
+  return is_exact;
 }
 
 // Weights under names of their own, each with a Cast to float32 that gives it its name.
@@ -78,8 +86,8 @@ class HalfWeights {
  public:
   explicit HalfWeights(const cnn::Graph& graph) : graph_(graph) {}
 
-  Status write(const std::string& name, const cnn::Tensor& tensor, const Blob& halves,
-               Weights& weights, ::onnx::GraphProto& proto) {
+  Status write(const std::string& name, const cnn::Tensor& tensor, Weights& weights,
+               ::onnx::GraphProto& proto) {
     auto& initializer = *proto.add_initializer();
     fill_form(tensor, new_name(), initializer);
     initializer.set_data_type(::onnx::TensorProto::FLOAT16);
@@ -88,7 +96,7 @@ class HalfWeights {
     cast.add_input(initializer.name());
     cast.add_output(name);
     write_attribute("to", std::int64_t{::onnx::TensorProto::FLOAT}, *cast.add_attribute());
-    return weights.write(halves, initializer);
+    return weights.write(tensor.data, initializer);
   }
 
  private:
@@ -103,17 +111,18 @@ class HalfWeights {
   int count_ = 0;
 };
 
-Status write_weights(const cnn::Graph& graph, Precision precision, Weights& weights,
+Status write_weights(const cnn::Graph& graph, Precision precision,
+                     const std::set<std::string>& rounded, Weights& weights,
                      ::onnx::GraphProto& proto) {
   HalfWeights half_weights(graph);
   for (const auto& [name, tensor] : graph.weights) {
-    const auto halves = precision == Precision::half ? halves_of(tensor) : std::nullopt;
-    if (halves) {
-      HYPS_CHECK(half_weights.write(name, tensor, *halves, weights, proto));
+    if (rounded.contains(name) || (precision == Precision::half && fits_fp16(tensor))) {
+      HYPS_CHECK(half_weights.write(name, tensor, weights, proto));
       continue;
     }
     auto& initializer = *proto.add_initializer();
     if (tensor.data.size() < inline_limit_bytes) {
+      make_floats(tensor.data.bytes());  // It may be a small slice of a lazily converted tensor.
       fill_inline(tensor, name, initializer);
       continue;
     }
@@ -130,10 +139,9 @@ Status check_weights_name(const std::string& name) {
   return Error{ErrorKind::invalid, "'" + name + "' is no name for a weights file"};
 }
 
-}  // namespace
-
-Status save(const cnn::Graph& graph, const std::filesystem::path& file,
-            const std::string& weights_name, Precision precision) {
+Status save_model(const cnn::Graph& graph, const std::filesystem::path& file,
+                  const std::string& weights_name, Precision precision,
+                  const std::set<std::string>& rounded) {
   HYPS_CHECK(check_weights_name(weights_name));
   ::onnx::ModelProto model;
   model.set_ir_version(ir_version);
@@ -146,7 +154,7 @@ Status save(const cnn::Graph& graph, const std::filesystem::path& file,
   for (const cnn::Value& input : graph.inputs) write_value(input, *proto.add_input());
   for (const cnn::Value& output : graph.outputs) write_value(output, *proto.add_output());
   Weights weights(file.parent_path() / weights_name);
-  HYPS_CHECK(write_weights(graph, precision, weights, proto));
+  HYPS_CHECK(write_weights(graph, precision, rounded, weights, proto));
   for (const cnn::Node& node : graph.nodes) write_node(node, *proto.add_node());
   std::string bytes;
   if (!model.SerializeToString(&bytes)) {
@@ -155,6 +163,18 @@ Status save(const cnn::Graph& graph, const std::filesystem::path& file,
                                              "exceeds 2 GB"};
   }
   return write_file(file, bytes);
+}
+
+}  // namespace
+
+Status save(const cnn::Graph& graph, const std::filesystem::path& file,
+            const std::string& weights_name, Precision precision) {
+  return save_model(graph, file, weights_name, precision, {});
+}
+
+Status save_rounded(cnn::Graph graph, const std::filesystem::path& file) {
+  HYPS_TRY(const auto rounded, cnn::prepare_rounding(graph));
+  return save_model(graph, file, "weights.bin", Precision::half, rounded);
 }
 
 }  // namespace hyps::onnx

@@ -5,12 +5,25 @@
 #include <array>
 #include <system_error>
 
+#include "common/base/half.hpp"
+#include "common/base/widened.hpp"
+
 namespace hyps::onnx {
 
 namespace {
 
 std::filesystem::path temporary_beside(const std::filesystem::path& path) {
   return path.string() + ".tmp" + std::to_string(::getpid());
+}
+
+std::vector<std::byte> to_fp16(std::span<const std::byte> fp32) {
+  std::vector<float> values(fp32.size() / sizeof(float));
+  std::memcpy(values.data(), fp32.data(), fp32.size());
+  std::vector<std::byte> fp16(values.size() * kHalfBytes);
+  if (narrow(values, fp16)) return fp16;
+  for (float& value : values) value = nearest_half(value);
+  narrow(values, fp16);
+  return fp16;
 }
 
 }  // namespace
@@ -25,14 +38,19 @@ WeightsFile::~WeightsFile() {
   if (!temporary_.empty()) std::filesystem::remove(temporary_, ignored);
 }
 
-Result<std::size_t> WeightsFile::append(const Blob& data) {
+Result<std::size_t> WeightsFile::append(const Blob& data, bool as_fp16) {
   static constexpr std::array<char, weight_alignment> zeros{};
   const std::size_t gap = (weight_alignment - size_ % weight_alignment) % weight_alignment;
   const std::size_t offset = size_ + gap;
   stream_.write(zeros.data(), static_cast<std::streamsize>(gap));
-  stream_.write(data.text().data(), static_cast<std::streamsize>(data.size()));
+  size_ = offset;
+  for_each_chunk(data.bytes(), [&](std::span<const std::byte> chunk) {
+    const auto converted = as_fp16 ? to_fp16(chunk) : std::vector<std::byte>();
+    if (as_fp16) chunk = converted;
+    stream_.write(reinterpret_cast<const char*>(chunk.data()), std::ssize(chunk));
+    size_ += chunk.size();
+  });
   if (!stream_) return failed();
-  size_ = offset + data.size();
   return offset;
 }
 

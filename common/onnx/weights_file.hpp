@@ -19,7 +19,8 @@ class WeightsFile {
   WeightsFile(const WeightsFile&) = delete;
   WeightsFile& operator=(const WeightsFile&) = delete;
 
-  Result<std::size_t> append(const Blob& data);  // the offset it was written at
+  // Returns the offset it was written at. `as_fp16`: the data is fp32, and is rounded.
+  Result<std::size_t> append(const Blob& data, bool as_fp16);
   Status finish();
 
  private:

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/widened.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
 #include "common/partition/partition.hpp"
@@ -42,10 +43,11 @@ Tensor cut_tensor(const Tensor& tensor, std::size_t axis, Range range) {
     part.data = tensor.data.slice(begin * row, size * row);
     return part;
   }
-  std::vector<std::byte> bytes(outer * size * row);
+  std::vector<std::byte> bytes;
+  bytes.reserve(outer * size * row);
   for (std::size_t o = 0; o < outer; ++o) {
-    std::memcpy(bytes.data() + o * size * row, tensor.data.data() + (o * extent + begin) * row,
-                size * row);
+    for_each_chunk(tensor.data.bytes().subspan((o * extent + begin) * row, size * row),
+                   [&](auto chunk) { bytes.insert(bytes.end(), chunk.begin(), chunk.end()); });
   }
   part.data = Blob::of(std::move(bytes));
   return part;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "common/base/widened.hpp"
 #include "common/partition/shortcuts.hpp"
 
 namespace hyps::partition {
@@ -97,7 +98,9 @@ class GraphDigester {
     add_integer(static_cast<std::int64_t>(tensor.type));
     add_list(tensor.shape);
   }
-  void add_bytes(const Blob& bytes) { digester_.add(bytes.bytes()); }
+  void add_bytes(const Blob& bytes) {
+    for_each_chunk(bytes.bytes(), [this](auto chunk) { digester_.add(chunk); });
+  }
   [[nodiscard]] Digest result() const { return digester_.result(); }
 
   void add_value(const cnn::Value& value) {

@@ -10,6 +10,7 @@
 #include "common/base/file.hpp"
 #include "common/bundle/write.hpp"
 #include "common/image/placement.hpp"
+#include "common/onnx/load_unmade.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/partition.hpp"
@@ -42,6 +43,10 @@ Result<std::string> read_text(const std::filesystem::path& file) {
 }
 
 Result<cnn::Graph> load_model(const std::filesystem::path& files) {
+  std::error_code error;
+  if (std::filesystem::exists(files / protocol::kHalfWeightsFile, error)) {
+    return onnx::load_unmade(files / "model.onnx");  // The client has fixed its inputs.
+  }
   HYPS_TRY(const onnx::GivenInputs given, read_given_inputs(files));
   return onnx::load(files / "model.onnx", given);
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/file.hpp"
+#include "common/base/printable.hpp"
 
 namespace hyps {
 namespace {
@@ -45,6 +46,13 @@ TEST(PlainText, OfAFileNamesTheFile) {
   const auto refused = read_text_file(file, 100);
   ASSERT_FALSE(refused.ok());
   EXPECT_NE(refused.error().message.find("labels.txt"), std::string::npos);
+}
+
+TEST(Printable, EscapesControlCharactersAndInvalidUtf8) {
+  EXPECT_EQ(printable("Haustür 猫.jpg"), "Haustür 猫.jpg");
+  EXPECT_EQ(printable("\x1b[2J\n\x7f\xc2\x9b\xff\xe2\x82"),
+            R"(\x1b[2J\x0a\x7f\xc2\x9b\xff\xe2\x82)");
+  EXPECT_EQ(printable("a\r\n", "\n"), "a\\x0d\n");
 }
 
 }  // namespace

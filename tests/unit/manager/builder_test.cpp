@@ -152,5 +152,43 @@ TEST(HalfWeights, AreWrittenAsSuchOnlyWhereAskedFor) {
   EXPECT_EQ(written_weights({protocol::kHalfWeightsFile}), 64U * 64 * 2);
 }
 
+// The manager leaves fp16 weights unconverted. Slices by row share them; slices by column copy
+// them.
+TEST(Fp16Bundles, EqualThoseOfTheFullyLoadedModel) {
+  const TemporaryFolder folder;
+  cnn::Graph graph;
+  graph.inputs = {{"x", cnn::DType::f32, {1, 200}}};
+  graph.outputs = {{"y", cnn::DType::f32, {}}};
+  std::vector<float> values(200 * 200);
+  for (std::size_t i = 0; i < values.size(); ++i) values[i] = static_cast<float>(i % 997) / 7;
+  for (const char* name : {"u", "v"}) graph.weights[name] = cnn::Tensor::floats({200, 200}, values);
+  graph.nodes = {{"MatMul", "columns", {"x", "u"}, {"h"}, {}},
+                 {"Gemm", "rows", {"h", "v"}, {"y"}, {{"transB", std::int64_t{1}}}}};
+  ASSERT_TRUE(cnn::infer_shapes(graph).ok());
+  ASSERT_TRUE(onnx::save_rounded(graph, folder.path() / "model.onnx").ok());
+  ASSERT_TRUE(write_file(folder.path() / protocol::kHalfWeightsFile, "half").ok());
+  graph = onnx::load(folder.path() / "model.onnx").value();
+  for (const int slices : {2, 150}) {
+    partition::Request request;
+    request.model_name = "net";
+    request.slices = {{"columns", 3}, {"rows", slices}};
+    const auto plan = partition::make_plan(graph, request).value();
+    BuildOrder order;
+    order.files = folder.path();
+    order.bundles = folder.path() / std::to_string(slices);
+    order.wanted_plan_json = partition::to_json(plan);
+    order.repairs = true;
+    ASSERT_TRUE(std::holds_alternative<Built>(build(order, std::atomic<bool>(false))));
+    for (const auto& part : plan.partitions) {
+      if (part.kind != partition::Kind::horizontal) continue;
+      const auto written = onnx::load(order.bundles / part.name.text / "model.onnx").value();
+      const auto expected = partition::extract(graph, plan, part).value();
+      for (const auto& [name, tensor] : expected.weights) {
+        EXPECT_TRUE(written.weights.at(name).data == tensor.data) << name;
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace hyps::manager::testing

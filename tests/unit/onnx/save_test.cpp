@@ -289,5 +289,12 @@ INSTANTIATE_TEST_SUITE_P(Zoo, SavedZoo,
                                          "vgg16"),
                          [](const auto& test) { return test.param; });
 
+TEST_F(Saving, RoundingWhileWritingEqualsRoundingInMemory) {
+  ASSERT_THAT(save_rounded(mixed_graph(), path()), Succeeds());
+  const auto back = load(path());
+  ASSERT_THAT(back, Succeeds());
+  expect_equal(rounded_graph(), back.value());
+}
+
 }  // namespace
 }  // namespace hyps::onnx::test
