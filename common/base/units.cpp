@@ -24,6 +24,7 @@ Result<std::int64_t> parse(std::string_view text, double multiple, const char* w
     if (power != std::string_view::npos) {
       number *= std::pow(multiple, static_cast<double>(power + 1));
       suffix.remove_prefix(1);
+      if (suffix == "i" && multiple == 1024) suffix = {};  // 512Mi, as Kubernetes writes it
     }
     known = suffix.empty() || suffix == "B" || suffix == "iB" || suffix == "b";
   }

@@ -54,6 +54,25 @@ void Schema::text(std::string key, std::string* target, std::string doc) {
                      }});
 }
 
+void Schema::list(std::string key, std::string* target, std::string doc) {
+  const auto set = [target](const std::string& value) -> Result<std::string> {
+    const bool has_brackets = value.starts_with('[') && value.ends_with(']');
+    std::vector<std::string> items;
+    for (const auto& item : split(has_brackets ? value.substr(1, value.size() - 2) : value, ',')) {
+      const std::size_t first = item.find_first_not_of(" \t\"");
+      if (first == std::string::npos) continue;
+      items.push_back(item.substr(first, item.find_last_not_of(" \t\"") + 1 - first));
+    }
+    *target = fmt::format("{}", fmt::join(items, ","));
+    return yaml_text(*target);
+  };
+  fields_.push_back({.key = std::move(key),
+                     .doc = std::move(doc),
+                     .value = yaml_text(*target),
+                     .set = set,
+                     .is_list = true});
+}
+
 void Schema::secret(const std::string& key, std::string* target, const std::string& doc) {
   const auto set = [target](const std::string& value) -> Result<std::string> {
     *target = value;
@@ -165,6 +184,14 @@ Status Schema::load_yaml(const std::string& text, const std::string& where) {
     if (!root.IsMap()) return Error{ErrorKind::invalid, where + ": write one `key: value` a line"};
     for (const auto& item : root) {
       const std::string line = fmt::format("{}, line {}", where, item.first.Mark().line + 1);
+      const bool takes_list = std::any_of(fields_.begin(), fields_.end(), [&](const Field& field) {
+        return field.is_list && field.key == item.first.Scalar();
+      });
+      if (takes_list && item.second.IsSequence()) {
+        const auto items = item.second.as<std::vector<std::string>>();
+        HYPS_CHECK(set(item.first.Scalar(), fmt::format("{}", fmt::join(items, ",")), line));
+        continue;
+      }
       if (!item.first.IsScalar() || !item.second.IsScalar()) {
         return Error{ErrorKind::invalid, line + ": write `key: value`"};
       }

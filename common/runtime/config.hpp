@@ -16,6 +16,8 @@ class Schema {
  public:
   // The target holds the default when the key is declared.
   void text(std::string key, std::string* target, std::string doc);
+  // Accepts `[a, b]` and `a, b`. The target holds the items joined by commas, without padding.
+  void list(std::string key, std::string* target, std::string doc);
   // Two keys: `key`, and `key`_file, the name of a file whose first line it is. Never printed.
   void secret(const std::string& key, std::string* target, const std::string& doc);
   void file(std::string key, std::string* target, std::string doc);  // one that can be read
@@ -42,6 +44,7 @@ class Schema {
     std::string value;  // the default, or what it was set to, as YAML
     std::function<Result<std::string>(const std::string&)> set;  // returns the new `value`
     bool is_secret = false;
+    bool is_list = false;
   };
   std::vector<Field> fields_;
 };

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <nlohmann/json.hpp>
 
+#include "common/base/printable.hpp"
 #include "common/runtime/rate_limit.hpp"
 
 namespace hyps::runtime {
@@ -102,7 +103,7 @@ std::string log_line(std::string_view event, const Fields& fields) {
     }
     line += '"';
   }
-  return line;
+  return printable(line);
 }
 
 std::string log_line_json(std::string_view service, std::string_view event, const Fields& fields) {

@@ -38,7 +38,7 @@ void declare(runtime::Schema& schema, Options& options) {
                  "are computed with it, or waited for");
   schema.choice("zone", &options.zone, {"open", "safe"},
                 "safe: may see the input image and the answer");
-  schema.text("sources", &options.sources,
+  schema.list("sources", &options.sources,
               "sources whose pictures are computed here first, as in door,garden; others help when "
               "they are idle");
   schema.text("cache_dir", &options.cache_dir,

@@ -181,5 +181,21 @@ TEST_F(Arguments, that_are_wrong_are_refused_with_a_clear_word) {
   EXPECT_THAT(parse({"--config", "/nowhere/w.yaml"}).error().message, HasSubstr("/nowhere"));
 }
 
+TEST(Config, AcceptsListsAndKubernetesSizes) {
+  Config config;
+  std::string labels;
+  config.schema.list("labels", &labels, "Labels");
+  for (const std::string list : {"[dog, traffic light]", "dog, traffic light",
+                                 "\n - dog\n - traffic light", "'[dog, traffic light]'"}) {
+    labels.clear();
+    ASSERT_TRUE(config.schema.load_yaml("memory: 512Mi\nlabels: " + list, "w.yaml").ok()) << list;
+    EXPECT_EQ(labels, "dog,traffic light");
+  }
+  EXPECT_EQ(config.memory, 512 << 20);
+  for (const char* wrong : {"name: [a, b]", "labels: [[a]]", "memory: 5000000i"}) {
+    EXPECT_THAT(error_of(config.schema.load_yaml(wrong, "w.yaml")), HasSubstr("w.yaml"));
+  }
+}
+
 }  // namespace
 }  // namespace hyps::runtime
