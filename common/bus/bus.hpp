@@ -115,6 +115,9 @@ struct MqttOptions {
   std::size_t max_queued_messages = 20'000;
   std::size_t max_queued_bytes = 64U << 20U;
   Report report{};  // none: lines on standard error
+  // If set, it is called instead of the rate-limited report for each message that the broker
+  // refuses.
+  std::function<void(const std::string& topic)> refused{};
 };
 std::unique_ptr<Bus> make_mqtt_bus(MqttOptions options);
 

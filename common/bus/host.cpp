@@ -33,6 +33,7 @@ void Host::connect() {
   from_bus.message = [this](Message message) {
     received_ += message.payload.size();
     post([this, message = std::move(message)]() mutable {
+      if (handlers_.intercept(message)) return;
       inbox_.take(std::move(message), runtime::now().steady);
     });
   };

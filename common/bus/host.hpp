@@ -43,6 +43,8 @@ class Host final : public Outlet {
     std::function<void()> disconnected;
     std::function<void()> tick;
     std::function<void()> end_round = [] {};  // of calls and posted work that had come together
+    // Sees each message before the inbox does, and returns true to consume it.
+    std::function<bool(const Message&)> intercept = [](const Message&) { return false; };
   };
 
   Host(HostOptions options, std::unique_ptr<Bus> bus);
@@ -57,6 +59,7 @@ class Host final : public Outlet {
   // A refusal is logged.
   Status publish(Message message) override;
   Status send(std::string topic, Source source) override;
+  void publish_status(const char* status);
   void wake() override { bus_->wake(); }
   void stop() { loop_.stop(); }  // ends run()
   [[nodiscard]] Inbox& inbox() { return inbox_; }
@@ -65,7 +68,6 @@ class Host final : public Outlet {
 
  private:
   void connect();
-  void publish_status(const char* status);
   void take(News news);
 
   const HostOptions options_;

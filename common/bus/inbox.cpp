@@ -93,6 +93,12 @@ void Inbox::take_part_of_submit(const Peer& peer, const protocol::Chunk& chunk, 
 void Inbox::take_input(const InputTopic& to, Message message) {
   // It would come again at each connection.
   if (message.retained) return take_(FrameDropped{message.topic, "inputs must not be retained"});
+  if (auto after = message.property("results-after"); !after.empty() && message.payload.empty()) {
+    return take_(UserQuery{{},
+                           std::move(message.response_topic),
+                           std::move(message.correlation),
+                           HistoryRequest{to.model, std::move(after)}});
+  }
   UserInput input;
   input.model = to.model;
   input.job_id = message.property("job-id");

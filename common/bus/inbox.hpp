@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -50,10 +51,15 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string name = {};    // of the picture, for people
   std::string user = {};    // the level of the topic at which the broker holds who sends it
 };
+struct HistoryRequest {  // docs/API.md, "Missed results"
+  ModelName model;
+  std::string after;  // A result's sequence number, or "now".
+};
 struct UserQuery {  // on kQueries
   Blob text;
   std::string response_topic;
   std::string correlation;
+  std::optional<HistoryRequest> history = {};  // Replaces the text; arrives on an input topic.
 };
 struct ForeignMessage {  // on a topic outside hyps/: who subscribes to none is told of none
   std::string topic;

@@ -12,6 +12,7 @@
 #include "common/bus/mqtt_link.hpp"
 #include "common/bus/probe.hpp"
 #include "common/bus/reporter.hpp"
+#include "common/bus/tls_diagnosis.hpp"
 
 namespace hyps::bus {
 
@@ -123,7 +124,8 @@ class MqttBus : public Bus {
       }
       auto link = connect();
       if (!link.ok()) {
-        reporter_.waiting(link.error().message, now());
+        const std::string cause = is_over() ? "" : diagnose_tls(options_);
+        reporter_.waiting(cause.empty() ? link.error().message : cause, now());
         pause(kRefusedPause);
         continue;
       }
@@ -261,10 +263,12 @@ class MqttBus : public Bus {
     std::unique_lock lock(mutex_);
     if (outcome == Outcome::too_large) lanes_.shrink_chunks(serial);
     const auto ended = lanes_.ended(serial, now());
-    if (ended && outcome != Outcome::taken) {
+    const bool has_handler = outcome == Outcome::refused && options_.refused;
+    if (ended && outcome != Outcome::taken && !has_handler) {
       reporter_.dropped(ended->topic, reason_of(outcome, ended->bytes), now());
     }
     wake_sender(std::move(lock), ended ? ended->bytes : 0);
+    if (ended && has_handler) options_.refused(ended->topic);
     if (ended && ended->settled) ended->settled();
   }
 

@@ -50,6 +50,7 @@ void begin_models(State& s, Restored& restored) {
   for (auto& info : restored.workers) {
     Worker worker;
     worker.info = std::move(info);
+    worker.draining = restored.drains[worker.info.id] == std::to_string(worker.info.incarnation);
     const auto condition = restored.conditions.find(worker.info.id);
     if (condition != restored.conditions.end()) worker.condition = condition->second;
     s.workers.insert_or_assign(worker.info.id, std::move(worker));

@@ -28,7 +28,8 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
                  "ms of computing a worker is given at a time in tasks whose feature maps take "
                  "16K at most each, up to 64 of them; such tasks take no credit");
   schema.integer("max_waiting_jobs", &c.max_waiting_jobs, 1, 1'000'000,
-                 "accepted jobs that wait; more are refused");
+                 "Maximum number of unfinished jobs per model. A source that holds less than a "
+                 "tenth of this is still admitted, up to twice this number");
   schema.integer(
       "user_jobs_per_second", &c.user_jobs_per_second, 0, 1000,
       "pictures that each user may send, on an average of ten seconds; more are refused. "
@@ -139,7 +140,7 @@ void declare(runtime::Schema& schema, Config& config) {
   schema.text("home_assistant", &config.home_assistant,
               "Home Assistant's discovery prefix, mostly homeassistant: it finds each camera, with "
               "the last answer; empty: it is told nothing");
-  schema.text("home_assistant_labels", &config.home_assistant_labels,
+  schema.list("home_assistant_labels", &config.home_assistant_labels,
               "classes, with commas between: for each a sensor there says whether a camera's last "
               "answer has it");
   declare_bounds(schema, config);

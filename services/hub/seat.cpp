@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/base/random.hpp"
 #include "common/bus/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/runtime/log.hpp"
@@ -22,13 +23,13 @@ bus::Peer asking(const std::string& id) { return {bus::Role::client, "hub-" + id
 }  // namespace
 
 Seat::Seat(std::string id, std::unique_ptr<bus::Bus> bus)
-    : id_(std::move(id)), bus_(std::move(bus)) {
+    : id_(std::move(id)), client_(std::to_string(random_number())), bus_(std::move(bus)) {
   bus_->subscribe(kAllHubs);
-  bus_->subscribe(bus::inbox(asking(id_)));
+  bus_->subscribe(bus::inbox(asking(client_)));
   bus::Handlers handlers;
   handlers.message = [this](const bus::Message& message) { take(message); };
   // What it says to itself comes behind all that the broker has kept.
-  handlers.connected = [this] { publish(bus::inbox(asking(id_)), {}); };
+  handlers.connected = [this] { publish(bus::inbox(asking(client_)), {}); };
   handlers.disconnected = [this](const std::string&) {
     const std::lock_guard lock(mutex_);
     is_away_ = true;
@@ -44,43 +45,53 @@ void Seat::publish(std::string topic, Blob payload, bool retained) {
 }
 
 void Seat::ask() {
-  publish(bus::outbox(asking(id_)), protocol::encode(protocol::Query{1, "status", {}}));
+  publish(bus::outbox(asking(client_)), protocol::encode(protocol::Query{1, "status", {}}));
 }
 
 void Seat::take(const bus::Message& message) {
   const std::lock_guard lock(mutex_);
   if (const auto status = bus::parse_status_topic(message.topic)) {
-    if (status->id == id_) return;
     if (message.payload.text() == bus::kOnline) {
       online_.insert(status->id);
     } else {
       online_.erase(status->id);
+      news_.notify_all();
     }
     return;
   }
   has_looked_ = true;
+  has_reply_ = has_reply_ || !message.payload.empty();
   is_away_ = false;
   heard_ = runtime::now().steady;
   news_.notify_all();
 }
 
-bool Seat::wait(const std::atomic<bool>& stopped, Milliseconds patience) {
+bool Seat::wait(const std::atomic<bool>& stopped, bool is_displaced, Milliseconds patience) {
   std::unique_lock lock(mutex_);
   while (!has_looked_ && !stopped.load()) news_.wait_for(lock, kLookEvery);
-  if (online_.empty() || stopped.load()) return !stopped.load();
-  const std::string other = *online_.begin();
-  runtime::log_error("hub.stands_by", {{"why", "hub '" + other +
-                                                   "' serves at this broker; stop one of them, or "
-                                                   "give each a broker of its own"}});
-  while (!stopped.load() && (is_away_ || runtime::now().steady - heard_ < patience)) {
+  heard_ = runtime::now().steady;  // Opening the store may have taken longer than `patience`.
+  const std::string other = online_.empty() ? id_ : *online_.begin();
+  // Until it replies, a hub with our own id may be our crashed predecessor, whose last will is
+  // late.
+  const auto has_rival = [&] { return is_displaced || has_reply_ || other != id_; };
+  const auto is_over = [&] { return stopped.load() || (online_.empty() && !has_rival()); };
+  bool is_logged = false;
+  while (!is_over() && (is_away_ || runtime::now().steady - heard_ < patience)) {
+    if (has_rival() && !std::exchange(is_logged, true)) {
+      runtime::log_error("hub.stands_by",
+                         {{"why", "hub '" + other +
+                                      "' serves at this broker; stop one of them, or "
+                                      "give each a broker of its own"}});
+    }
     ask();
-    news_.wait_for(lock, kAskEvery, [&] { return stopped.load(); });
+    news_.wait_for(lock, kAskEvery, is_over);
   }
+  if (stopped.load()) return false;
   // One that is gone without a word would keep others away for ever.
   for (const std::string& gone : online_) {
     publish(bus::status_topic("hub", gone), Blob::copy_of(std::string(bus::kOffline)), true);
   }
-  return !stopped.load();
+  return true;
 }
 
 }  // namespace hyps::hub

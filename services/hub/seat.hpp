@@ -24,7 +24,9 @@ class Seat {
 
   // Until no other hub serves; says whom it waits for. One that was there has `patience` to come
   // back. False: stopped meanwhile.
-  bool wait(const std::atomic<bool>& stopped, Milliseconds patience = Milliseconds(10'000));
+  // `is_displaced`: another hub has just taken over from this process, whatever the statuses say.
+  bool wait(const std::atomic<bool>& stopped, bool is_displaced,
+            Milliseconds patience = Milliseconds(10'000));
 
  private:
   void take(const bus::Message& message);
@@ -32,10 +34,12 @@ class Seat {
   void publish(std::string topic, Blob payload, bool retained = false);
 
   const std::string id_;
-  std::mutex mutex_;  // guards what follows
+  const std::string client_;  // Unique, because several hubs may have the same id.
+  std::mutex mutex_;          // guards what follows
   std::condition_variable news_;
   bool has_looked_ = false;       // all that say that they are online have been seen
-  std::set<std::string> online_;  // other hubs, by what they say
+  std::set<std::string> online_;  // hubs, by what they say
+  bool has_reply_ = false;        // A hub has answered a query.
   bool is_away_ = false;          // the broker
   Milliseconds heard_{0};         // when a hub answered last, or the broker came back
   std::unique_ptr<bus::Bus> bus_;

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t kQueuedEvents = 128;  // a chunk each, at most
 constexpr int kStopMs = 2000;
+constexpr const char* kClaimTopic = "hyps/hub/claim";
 
 bus::HostOptions host_options(const Config& config) {
   bus::HostOptions options;
@@ -59,6 +60,7 @@ Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::
       store_(std::move(store)),
       compressor_(config_.compression, [this] { return host_.link_rates().sending; }),
       rounds_(config_, std::move(restored), random_number(), ports(std::move(alias_key))),
+      claim_(config_.id + " " + std::to_string(random_number())),
       pulse_(std::move(pulse)),
       endpoint_(
           config_.metrics_address, static_cast<int>(config_.metrics_port),
@@ -83,12 +85,14 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   }
   host_.subscribe(bus::kAllNamedClients);
   host_.subscribe(bus::kAllStatus);
+  host_.subscribe(kClaimTopic);
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
   if (!config_.home_assistant.empty()) host_.subscribe(birth_topic(config_));
   bus::Host::Handlers handlers;
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
   handlers.hub = std::bind_front(&Shell::look_for_others, this);
+  handlers.intercept = std::bind_front(&Shell::take_claim, this);
   handlers.connected = std::bind_front(&Rounds::connected, &rounds_);
   handlers.disconnected = [this] {
     is_seated_ = false;
@@ -110,13 +114,32 @@ Status Shell::run(const std::atomic<bool>& stopped) {
 
 // Two that come at once (seat.hpp) both hear the broker's order: the first one stays.
 void Shell::look_for_others(const bus::PeerStatus& hub) {
-  if (!hub.online || is_seated_) return;
-  if (hub.peer.id == config_.id) {
-    is_seated_ = !hub.retained;
-  } else {
+  if (!other_hub_.empty()) return;
+  const bool is_own = hub.peer.id == config_.id;
+  if (is_seated_) {
+    // A standby of release 0.2.0 marks the serving hub offline when it is stopped.
+    if (is_own && !hub.online) host_.publish_status(bus::kOnline);
+  } else if (hub.online && !is_own) {
     other_hub_ = hub.peer.id;
     host_.stop();
+  } else if (hub.online && !hub.retained) {
+    is_seated_ = true;
+    (void)host_.publish({.topic = kClaimTopic, .payload = Blob::of(claim_), .retained = true});
   }
+}
+
+// A claim that follows our own means that another process has taken over.
+bool Shell::take_claim(const bus::Message& message) {
+  if (message.topic != kClaimTopic) return false;
+  const std::string_view claim = message.payload.text();
+  const std::string id(claim.substr(0, claim.find(' ')));
+  if (claim == claim_) {
+    has_claimed_ = true;
+  } else if (has_claimed_ && is_valid_name(id)) {
+    other_hub_ = id;
+    host_.stop();
+  }
+  return true;
 }
 
 void Shell::aside(const char* kind, std::function<Event()> work) {

@@ -35,6 +35,7 @@ class Shell {
         std::shared_ptr<store::Store> store, Restored restored, std::string alias_key);
   [[nodiscard]] Rounds::Ports ports(std::string alias_key);
   void look_for_others(const bus::PeerStatus& hub);
+  bool take_claim(const bus::Message& message);
   void aside(const char* kind, std::function<Event()> work);
 
   const Config config_;
@@ -43,6 +44,8 @@ class Shell {
   bus::Compressor compressor_;
   Rounds rounds_;
   bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
+  const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
+  bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us
   std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats
   // The latest of each kind; they post to host_, so they go first.

@@ -28,6 +28,7 @@
 #include "common/voting/reputation.hpp"
 #include "services/hub/config.hpp"
 #include "services/hub/jobs/allowance.hpp"
+#include "services/hub/jobs/fair_queue.hpp"
 #include "services/hub/jobs/job.hpp"
 #include "services/hub/metrics/tally.hpp"
 #include "services/hub/records/records.hpp"
@@ -215,10 +216,11 @@ struct State {
   // that have begun, and nothing looks at all of them (add_job, set_state).
   std::map<std::uint64_t, Job> jobs;
   std::map<ModelName, std::map<std::uint64_t, Job>> waiting;
-  std::map<Line, JobId> newest;        // of those that wait (newest.hpp)
-  std::set<JobId> unsaved;             // of those, whose record lacks what was told of them
-  std::map<JobId, Job*> unfinished;    // of both
-  std::map<JobId, Finished> finished;  // retention.hpp
+  std::map<ModelName, FairQueue> queues;  // The order in which the waiting jobs start.
+  std::map<Line, JobId> newest;           // of those that wait (newest.hpp)
+  std::set<JobId> unsaved;                // of those, whose record lacks what was told of them
+  std::map<JobId, Job*> unfinished;       // of both
+  std::map<JobId, Finished> finished;     // retention.hpp
   Kept done;
   Kept failed;
   Kept superseded;
@@ -267,7 +269,7 @@ struct State {
   std::optional<std::int64_t> disk_free;
   std::int64_t disk_total = 0;  // 0: not known yet
   bool is_disk_full = false;    // new jobs are refused
-  bool has_deleted = false;     // since the disk was last given back what that took
+  bool has_deleted = true;      // Since space was last reclaimed; a previous process may have.
   bool is_reclaiming = false;
   Milliseconds reclaimed_at{-1'000'000};
   std::int64_t dropped_frames = 0;

@@ -5,7 +5,7 @@
 
 #include "common/bus/topics.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/jobs/accept.hpp"
+#include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/votes/spot_checks.hpp"
@@ -23,7 +23,7 @@ constexpr Milliseconds kWriteProblemShown{10'000};
 }  // namespace
 
 std::string problem_of(const State& s) {
-  if (std::string reason = refusing_because(s); !reason.empty()) return reason;
+  if (std::string reason = overload_reason(s); !reason.empty()) return reason;
   if (!s.write_problem.empty()) {
     return "the store cannot be written (disk full?): " + s.write_problem;
   }
@@ -33,7 +33,8 @@ std::string problem_of(const State& s) {
 std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   const bool loads = model.state == "waiting" && model.problem.empty();
   std::string problem = loads ? "its workers load it" : model.problem;
-  for (const std::string& more : {damage_of(s, model), spot_check_problem(s, model.name)}) {
+  for (const std::string& more :
+       {damage_of(s, model), spot_check_problem(s, model.name), queue_problem(s, model.name)}) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
   }
   return problem;

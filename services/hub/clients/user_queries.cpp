@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/bus/topics.hpp"
+#include "services/hub/clients/history.hpp"
 #include "services/hub/clients/parsed_question.hpp"
 #include "services/hub/jobs/accept.hpp"
 #include "services/hub/records/json_text.hpp"
@@ -13,16 +14,17 @@ namespace {
 
 // Below hyps/ a client's own topics only, and not the one where it is sent frames: nobody gets to
 // write anywhere else in the hub's name.
-bool is_reply_topic(const std::string& topic) {
-  if (!is_answer_topic(topic)) return false;
+bool is_reply_topic(const Config& config, const std::string& topic) {
+  if (!is_answer_topic(config, topic)) return false;
   return !topic.starts_with("hyps/") || (topic.starts_with("hyps/c/") && !topic.ends_with("/in"));
 }
 
 // What keeps it from being answered at all; empty: nothing.
-std::string fault_of(const UserQuery& query) {
+std::string fault_of(const Config& config, const UserQuery& query) {
   if (query.response_topic.empty()) return "a query needs an MQTT 5 response topic";
-  if (!is_reply_topic(query.response_topic)) {
-    return "this response topic is the cluster's; use hyps/c/NAME/reply, or one outside hyps/";
+  if (!is_reply_topic(config, query.response_topic)) {
+    return "this response topic is reserved; use hyps/c/NAME/reply, or one outside hyps/ and "
+           "the Home Assistant prefix";
   }
   if (query.correlation.size() > kMaxCorrelationBytes) return "its correlation data is too long";
   return {};
@@ -52,11 +54,16 @@ void publish_in_pieces(State& s, const UserQuery& query, const std::string& text
 }  // namespace
 
 void on_user_query(State& s, const UserQuery& query) {
-  if (const std::string fault = fault_of(query); !fault.empty()) {
+  if (const std::string fault = fault_of(s.config, query); !fault.empty()) {
     ++s.dropped_frames;
     s.status_due = true;
     return s.log(Log::Level::warn, "query.dropped",
                  {{"response_topic", query.response_topic}, {"why", fault}});
+  }
+  if (query.history) {
+    return read_history(s, *query.history, [&s, query](const Result<std::string>& page) {
+      publish(s, query, page.ok() ? *page : text_of(page.error()));
+    });
   }
   const auto parsed = parse_question(query.text);
   const std::size_t piece_bytes = parsed.ok() ? parsed->piece_bytes : 0;

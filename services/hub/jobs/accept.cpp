@@ -7,6 +7,7 @@
 #include "common/base/units.hpp"
 #include "common/bus/access.hpp"
 #include "services/hub/events.hpp"
+#include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/answers.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/newest.hpp"
@@ -29,19 +30,23 @@ constexpr std::size_t kMaxPictureName = 100;
 
 }  // namespace
 
-bool is_answer_topic(const std::string& topic) {
+bool is_answer_topic(const Config& config, const std::string& topic) {
   constexpr std::size_t kMaxTopicBytes = 512;
   if (topic.empty() || topic.size() > kMaxTopicBytes) return false;
   if (topic.find_first_of(std::string("+#\0", 3)) != std::string::npos) return false;
   if (topic.front() == '$') return false;
+  // The access list gives Home Assistant the default prefix, whatever the hub is configured with.
+  for (const std::string& prefix : {std::string("homeassistant"), config.home_assistant}) {
+    if (!prefix.empty() && (topic + "/").starts_with(prefix + "/")) return false;
+  }
   return !bus::belongs_to_cluster(topic);
 }
 
 namespace {
 
-Asker asker_of(const UserInput& input) {
+Asker asker_of(const State& s, const UserInput& input) {
   Asker asker;
-  if (is_answer_topic(input.response_topic)) {
+  if (is_answer_topic(s.config, input.response_topic)) {
     asker.response_topic = input.response_topic;
   }
   if (input.correlation.size() <= kMaxCorrelationBytes) asker.correlation = input.correlation;
@@ -60,7 +65,7 @@ void refuse(State& s, const UserInput& input, const std::string& why) {
   job.model = input.model;
   if (is_valid_name(input.job_id)) job.id = JobId(input.job_id);
   if (is_valid_name(input.source)) job.source = input.source;
-  refuse(s, job, asker_of(input), why);
+  refuse(s, job, asker_of(s, input), why);
 }
 
 // hyps/<model>/input/status is read as a status, too, and would come twice.
@@ -72,8 +77,9 @@ bool is_source(const std::string& name) {
 std::string fault_of(const State& s, const UserInput& input) {
   const bool has_own_topic =
       !input.response_topic.empty() && input.response_topic != bus::output_topic(input.model);
-  if (has_own_topic && !is_answer_topic(input.response_topic)) {
-    return "this response topic cannot be answered on; use one of your own outside hyps/";
+  if (has_own_topic && !is_answer_topic(s.config, input.response_topic)) {
+    return "this response topic cannot be answered on; use one outside hyps/ and the "
+           "Home Assistant prefix";
   }
   if (input.correlation.size() > kMaxCorrelationBytes) {
     return fmt::format("correlation data is limited to {} bytes", kMaxCorrelationBytes);
@@ -112,7 +118,8 @@ void answer_again(State& s, const UserInput& input, const Finished& job) {
     if (!stored.ok()) {
       return refuse(s, input, "the stored answer cannot be read: " + stored.error().message);
     }
-    publish_answer(s, stored->summary.id, stored->summary.model, stored->answer, asker_of(input));
+    publish_answer(s, stored->summary.id, stored->summary.model, stored->answer,
+                   asker_of(s, input));
   });
 }
 
@@ -129,7 +136,7 @@ bool answer_repeated(State& s, const UserInput& input) {
     answer_again(s, input, finished->second);
   } else {
     auto& askers = running->askers;
-    const Asker asker = asker_of(input);
+    const Asker asker = asker_of(s, input);
     const bool known_asker = std::find(askers.begin(), askers.end(), asker) != askers.end();
     if (!known_asker && askers.size() < kMaxAskers) askers.push_back(asker);
   }
@@ -155,7 +162,7 @@ void on_promised(State& s, const JobId& id, const Status& status) {
   s.log(Log::Level::info, "job.accepted", {{"job", id.text}, {"model", job->summary.model.text}});
   // With what has happened since; the outcome is told when it is synced.
   for (const TimelineEvent& event : job->timeline) {
-    if (!is_outcome(event)) tell(s, job->summary, event);
+    if (!is_outcome(event) && !job->pending_events.contains(event.n)) tell(s, job->summary, event);
   }
   maybe_spot_check(s, job->summary.model);
 }
@@ -195,7 +202,7 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
   job.summary.keeps_newest =
       input.keep.empty() ? keeps_newest(*s.find_model(input.model)) : input.keep == kNewest;
   job.accepted_at = s.now.steady;
-  job.askers.push_back(asker_of(input));
+  job.askers.push_back(asker_of(s, input));
   const protocol::TensorRef image{partition::kImageTensor, input.payload.size(), job.summary.image};
   job.stored.emplace(image.tensor, image);
   TimelineEvent accepted;
@@ -220,23 +227,12 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
 
 }  // namespace
 
-std::string refusing_because(const State& s) {
-  if (static_cast<std::int64_t>(s.unfinished.size()) >= s.config.max_waiting_jobs) {
-    return fmt::format("the queue is full: {} jobs wait", s.unfinished.size());
-  }
-  if (s.is_disk_full) {
-    return fmt::format("disk full: {} left, {} are kept in reserve", format_bytes(*s.disk_free),
-                       format_bytes(s.config.disk_reserve_bytes));
-  }
-  return {};
-}
-
 void on_user_input(State& s, const UserInput& input) {
   if (const std::string fault = fault_of(s, input); !fault.empty()) {
     return refuse(s, input, fault);
   }
   if (!input.job_id.empty() && answer_repeated(s, input)) return;
-  if (const std::string reason = refusing_because(s); !reason.empty()) {
+  if (const std::string reason = refusal_reason(s, input.model, input.source); !reason.empty()) {
     s.status_due = true;
     return refuse(s, input, reason);
   }
@@ -253,7 +249,7 @@ void accept_replay(State& s, const UserInput& input, const std::string& detail, 
   if (const std::string fault = fault_of(s, input); !fault.empty()) {
     return then(Error{ErrorKind::invalid, fault});
   }
-  if (const std::string reason = refusing_because(s); !reason.empty()) {
+  if (const std::string reason = refusal_reason(s, input.model, input.source); !reason.empty()) {
     return then(Error{ErrorKind::overloaded, reason});
   }
   accept(s, input, detail, then);

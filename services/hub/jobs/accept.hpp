@@ -19,11 +19,9 @@ void accept_replay(State& s, const UserInput& input, const std::string& detail,
                    const std::function<void(const Status&)>& then);
 
 // An answer must not reach what listens for something else: our inboxes, or an input topic, where
-// it would come back as a job.
-bool is_answer_topic(const std::string& topic);
+// it would come back as a job, or Home Assistant.
+bool is_answer_topic(const Config& config, const std::string& topic);
 
-// Why no job is accepted at present; empty: jobs are.
 JobId new_job_id(State& s);  // one that no job has
-std::string refusing_because(const State& s);
 
 }  // namespace hyps::hub

@@ -39,6 +39,7 @@ cnn::Shape shape_in(const json& output) {
 std::string failed_answer(const JobSummary& job, const char* state, const std::string& error) {
   json answer{{"job", job.id.text}, {"model", job.model.text}, {"state", state}, {"error", error}};
   if (!job.source.empty()) answer["source"] = job.source;
+  if (job.ended != 0) answer["sequence"] = job.ended;
   if (!job.superseded_by.empty()) answer["superseded_by"] = job.superseded_by.text;
   return dump(answer);
 }
@@ -56,6 +57,7 @@ void write_answer(State& s, Job& job, const Blob& report) {
   if (!job.summary.source.empty()) answer["source"] = job.summary.source;
   answer["latency_ms"] = job.summary.latency_ms;
   answer["recoveries"] = job.summary.recoveries;
+  answer["sequence"] = job.summary.ended;
   answer["votes"] = job.summary.votes;
   job.answer = dump(answer);
   job.summary.best = best_of(answer);

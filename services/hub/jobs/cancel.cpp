@@ -54,8 +54,12 @@ void on_cancel(State& s, const Peer& peer, const protocol::Cancel& cancel) {
                   {ErrorKind::not_found, "no model is called '" + cancel.model.text + "'"});
   }
   const Outcome outcome = is_of_one ? cancel_one(s, cancel.job) : cancel_all(s, cancel.model);
-  s.send(peer, protocol::Reply{cancel.request,
-                               dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}})});
+  // The reply waits for the disk, so that a power cut cannot bring cancelled jobs back.
+  s.sync([&s, peer, request = cancel.request, outcome](const Status& status) {
+    if (!status.ok()) return refuse(s, peer, request, status.error());
+    s.send(peer, protocol::Reply{request,
+                                 dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}})});
+  });
 }
 
 }  // namespace hyps::hub

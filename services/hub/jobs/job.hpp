@@ -5,6 +5,7 @@
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -132,6 +133,7 @@ struct Job {
   std::vector<Asker> askers;
   std::vector<TimelineEvent> timeline;
   std::uint64_t next_event = 1;
+  std::set<std::uint64_t> pending_events;  // Published when the write that they report completes.
   std::uint64_t place = 0;      // in the line: by order of acceptance, but for newest.hpp
   Milliseconds accepted_at{0};  // on this process's steady clock
   std::map<std::string, protocol::TensorRef> stored;  // by tensor

@@ -5,6 +5,7 @@
 #include "common/bus/topics.hpp"
 #include "common/partition/bands.hpp"
 #include "services/hub/clients/home_assistant.hpp"
+#include "services/hub/jobs/accept.hpp"
 #include "services/hub/jobs/answers.hpp"
 #include "services/hub/jobs/dead_letters.hpp"
 #include "services/hub/jobs/newest.hpp"
@@ -37,7 +38,8 @@ void publish_to_all(State& s, const JobId& id, Finished& job) {
   }
   publish_answer(s, id, job.summary.model, job.answer, anybody);
   for (const Asker& asker : job.askers) {
-    if (asker.response_topic.empty()) continue;
+    // A job that an earlier release accepted may name a topic that is reserved now.
+    if (!is_answer_topic(s.config, asker.response_topic)) continue;
     publish_answer(s, id, job.summary.model, job.answer, asker);
   }
 }
@@ -64,6 +66,7 @@ Job& add_job(State& s, Job job) {
   const std::uint64_t place = job.place;
   Job& here = home.emplace(place, std::move(job)).first->second;
   s.unfinished.emplace(here.summary.id, &here);
+  if (&home != &s.jobs) s.queues[here.summary.model].add(here.summary.source, place);
   return here;
 }
 
@@ -73,7 +76,10 @@ void set_state(State& s, Job& job, JobState state) {
   auto& to = home_of(s, job.summary);
   if (&from == &to) return;
   to.insert(from.extract(job.place));
-  if (state != JobState::waiting) leave_line(s, job.summary);
+  FairQueue& queue = s.queues[job.summary.model];
+  if (state == JobState::waiting) return queue.add(job.summary.source, job.place);
+  queue.remove(job.summary.source, job.place);
+  leave_line(s, job.summary);
 }
 
 const JobSummary* find_summary(const State& s, const JobId& id) {
@@ -85,6 +91,7 @@ const JobSummary* find_summary(const State& s, const JobId& id) {
 
 void erase_job(State& s, const JobId& id) {
   const auto job = s.unfinished.find(id);
+  s.queues[job->second->summary.model].remove(job->second->summary.source, job->second->place);
   home_of(s, job->second->summary).erase(job->second->place);
   s.unfinished.erase(job);
 }

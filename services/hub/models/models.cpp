@@ -151,6 +151,7 @@ void on_remove(State& s, const Peer& peer, const protocol::Remove& remove) {
   drop_spot_checks(s, remove.model);
   s.models.erase(remove.model);
   s.waiting.erase(remove.model);
+  s.queues.erase(remove.model);
   s.totals.erase(remove.model);
   s.picture_sizes.erase(remove.model);
   for (auto& [id, worker] : s.workers) worker.model_speeds.erase(remove.model);

@@ -9,6 +9,7 @@ namespace hyps::hub {
 std::string model_key(const ModelName& model) { return kModels + model.text; }
 std::string plan_key(const PlanId& plan) { return kPlans + plan.text; }
 std::string successor_key(const ModelName& model) { return kSuccessors + model.text; }
+std::string drain_key(const WorkerId& worker) { return kDrains + worker.text; }
 std::string worker_key(const WorkerId& worker) { return kWorkers + worker.text; }
 std::string condition_key(const WorkerId& worker) { return kConditions + worker.text; }
 std::string profile_key(const WorkerId& worker) { return kProfiles + worker.text; }

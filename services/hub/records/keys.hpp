@@ -15,6 +15,7 @@ inline constexpr const char* kPlans = "p/";
 inline constexpr const char* kSuccessors = "s/";
 inline constexpr const char* kWorkers = "w/";
 inline constexpr const char* kConditions = "l/";
+inline constexpr const char* kDrains = "x/";
 inline constexpr const char* kJobs = "j/";
 inline constexpr const char* kUnannounced = "u/";
 inline constexpr const char* kFeatureMaps = "c/";
@@ -34,6 +35,7 @@ std::string plan_key(const PlanId& plan);
 std::string successor_key(const ModelName& model);
 std::string worker_key(const WorkerId& worker);
 std::string condition_key(const WorkerId& worker);
+std::string drain_key(const WorkerId& worker);
 std::string profile_key(const WorkerId& worker);  // JSON, as it came
 std::string samples_key(const WorkerId& worker);  // CSV, likewise
 std::string job_key(const JobId& job);

@@ -69,6 +69,10 @@ Status read_models(const Store& store, Restored& out) {
         HYPS_TRY(out.conditions[WorkerId(worker)], decode_condition(r));
         return {};
       }));
+  HYPS_CHECK(each_record(store, kDrains, out, [&](const std::string& worker, const Blob& r) {
+    out.drains[WorkerId(worker)] = r.text();
+    return Status();
+  }));
   HYPS_CHECK(each_record(store, kReputations, out,
                          [&](const std::string& worker, const Blob& r) -> Status {
                            HYPS_TRY(out.reputations[WorkerId(worker)], decode_reputation(r));

@@ -30,6 +30,7 @@ struct Restored {
   std::map<Digest, File> files;
   std::map<ModelName, Totals> totals;
   std::map<WorkerId, protocol::Condition> conditions;
+  std::map<WorkerId, std::string> drains;  // The incarnation that was drained, in decimal.
   std::map<WorkerId, voting::Reputation> reputations;
   std::map<std::pair<ModelName, std::string>, std::string> last_answers;  // by source
   std::map<JobId, std::set<PartitionName>> unconfirmed;  // forwarded before the vote

@@ -64,14 +64,16 @@ void start_jobs(State& s) {
     const PlanState* plan = model == nullptr ? nullptr : s.find_plan(model->plan);
     if (plan == nullptr || jobs.empty()) continue;
     const std::int64_t limit = in_flight(s, *plan);
-    for (auto at = jobs.begin(); at != jobs.end() && may_start(s, *plan, running[name], limit);) {
-      Job& job = (at++)->second;
-      if (job.summary.state != JobState::waiting) continue;  // it is still being written
-      if (job.summary.keeps_newest) {
-        std::int64_t& begun = of_source[line_of(job.summary)];
-        if (begun >= most_of_source(*plan)) continue;
-        ++begun;
-      }
+    const auto can_start = [&, &waiting = jobs](std::uint64_t place) {
+      const JobSummary& job = waiting.at(place).summary;
+      if (job.state != JobState::waiting) return false;  // it is still being written
+      return !job.keeps_newest || of_source[line_of(job)] < most_of_source(*plan);
+    };
+    while (may_start(s, *plan, running[name], limit)) {
+      const auto place = s.queues[name].next(can_start);
+      if (!place) break;
+      Job& job = jobs.at(*place);
+      if (job.summary.keeps_newest) ++of_source[line_of(job.summary)];
       note_source(s, job.summary);
       set_state(s, job, JobState::running);
       bind_plan(job, *plan);

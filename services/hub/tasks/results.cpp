@@ -135,6 +135,7 @@ void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
     release_dispatches(s, task, key);
   }
   on_ballot_stored(s, key);
+  job.pending_events.erase(stored.n);
   tell(s, job.summary, stored);
   s.schedule_due = s.status_due = true;
   const bool answered = std::any_of(outputs.begin(), outputs.end(), [](const auto& output) {
@@ -216,6 +217,7 @@ void store_outputs(State& s, const Place& at) {
   }
   learn_compute_time(*s.find_plan(at.job.summary.plan), at.index, at.given.done->compute_us);
   const TimelineEvent stored = note(s, at.job, stored_event(at.job, at.partition, at.given));
+  at.job.pending_events.insert(stored.n);
   if (report) close_with_answer(s, at.job, *report);
   release_dispatches(s, at.task, key, WorkerId(at.given.worker));
   const auto shared = std::make_shared<const Outputs>(std::move(outputs));

@@ -7,6 +7,7 @@
 #include "services/hub/files/file_ranges.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/jobs/accept.hpp"
+#include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/records/keys.hpp"
 #include "services/hub/tasks/recovery.hpp"
@@ -83,7 +84,7 @@ void maybe_spot_check(State& s, const ModelName& name) {
   const auto* model = s.find_model(name);
   SpotChecks& checks = s.spot_checks;
   if (s.config.spot_check_one_in == 0 || model == nullptr) return;
-  if (model->plan.empty() || !refusing_because(s).empty()) return;
+  if (model->plan.empty() || !refusal_reason(s, name, {}).empty()) return;
   const auto one_in = static_cast<std::uint64_t>(s.config.spot_check_one_in);
   if (!checks.due.contains(name) && s.random.below(one_in) != 0) return;
   if (checks.running.contains(name)) {

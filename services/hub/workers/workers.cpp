@@ -118,7 +118,8 @@ bool make_room(State& s) {
   }
   if (oldest == s.workers.end()) return false;
   store::Batch batch;
-  batch.deletes = {worker_key(oldest->first), condition_key(oldest->first)};
+  batch.deletes = {worker_key(oldest->first), condition_key(oldest->first),
+                   drain_key(oldest->first)};
   s.persist(std::move(batch), [](const Status&) {});
   s.workers.erase(oldest);
   return true;

@@ -327,5 +327,114 @@ TEST_F(HubInput, FullDiskAtEveryPointEndsInOneAnswerOnceThereIsRoom) {
   }
 }
 
+TEST_F(HubInput, NeverRepliesUnderAHomeAssistantPrefix) {
+  w.config.home_assistant = "house/ha";
+  w.crash_hub(1000);
+  w.start_hub();
+  const auto is_answered_on = [&](const std::string& topic) {
+    input("net", "image", "", topic);
+    input("unknown", "image", "", topic);
+    w.step(UserQuery{Blob::copy_of(R"({"what": "status"})"), topic, ""});
+    w.settle();
+    return std::any_of(w.published.begin(), w.published.end(),
+                       [&](const Publish& message) { return message.topic == topic; });
+  };
+  for (const char* topic :
+       {"homeassistant/status", "house/ha", "house/ha/device/x/config", "hyps/hub/claim"}) {
+    EXPECT_FALSE(is_answered_on(topic)) << topic;
+  }
+  for (const char* topic : {"house/hall", "homeassistants/x"})
+    EXPECT_TRUE(is_answered_on(topic)) << topic;
+}
+
+TEST_F(HubInput, ASlowSyncDoesNotDuplicateEvents) {
+  w.disk_syncs = false;
+  w.infer("job1");
+  w.run_dry();  // The whole job is computed before its acceptance is durable.
+  w.disk_syncs = true;
+  w.step(Synced{w.disk.sync()});
+  w.settle();
+  EXPECT_EQ(w.events("job1", "stored").size(), w.plan.partitions.size());
+  EXPECT_EQ(w.events("job1", "started").size(), w.plan.partitions.size());
+  EXPECT_EQ(w.events("job1", "answered").size(), 1U);
+}
+
+TEST_F(HubInput, ACancellationIsConfirmedOnlyWhenItIsDurable) {
+  w.infer("job1");
+  w.to_client.clear();
+  w.disk_syncs = false;
+  w.request(protocol::Cancel{1, JobId("job1"), {}});
+  EXPECT_TRUE(w.to_client.empty());
+  w.step(Synced{w.disk.sync()});
+  EXPECT_EQ(w.to_client.size(), 1U);
+}
+
+TEST_F(HubInput, AModelWithAFullQueueDoesNotBlockOtherModels) {
+  w.request(protocol::Deploy{1, ModelName("stuck"), w.state().models.at(kNet).files, {}});
+  for (int i = 0; i < 6; ++i) input("stuck", "image", "", "stuck/answers");
+  EXPECT_THAT(refusal("stuck/answers"), testing::HasSubstr("5 jobs wait for stuck"));
+  EXPECT_THAT(w.query("model", "stuck").value("problem", ""), testing::HasSubstr("queue is full"));
+  EXPECT_TRUE(w.query("status")["accepting"]);
+  w.infer("job1");
+  w.run_dry();
+  EXPECT_EQ(w.answers("job1").at(0)["state"], "done");
+}
+
+TEST_F(HubInput, ASourceWithABacklogDoesNotStarveAnother) {
+  w.config = counted_config();
+  w.config.max_waiting_jobs = 40;
+  w.crash_hub(1000);
+  w.start_hub();
+  for (int i = 0; i < 41; ++i) input("net", "image", "bulk" + std::to_string(i), "bulk/answers");
+  ASSERT_THAT(refusal("bulk/answers"), testing::HasSubstr("queue is full"));
+  w.step(UserInput{kNet, Blob::copy_of("image"), "frame", "", "", "door"});
+  w.settle();
+  ASSERT_EQ(w.answers("frame").at(0)["state"], "done");
+  EXPECT_LT(w.answers("frame").at(0)["sequence"], w.answers("bulk15").at(0)["sequence"]);
+}
+
+TEST_F(HubInput, InventedSourcesCannotGrowTheQueueWithoutBound) {
+  for (int i = 0; i < 30; ++i)
+    w.step(UserInput{kNet, Blob::copy_of("image"), "", "", "", std::to_string(i)});
+  EXPECT_EQ(w.state().unfinished.size(), 10U);
+}
+
+TEST_F(HubInput, MissedResultsAreReadInPagesAfterAPowerCut) {
+  const auto page_after = [&](const std::string& after) {
+    w.published.clear();
+    w.step(UserQuery{{}, "my/history", "", bus::HistoryRequest{kNet, after}});
+    return parse_json(w.published.at(0).payload);
+  };
+  w.infer("seen");
+  w.settle();
+  auto page = page_after("now");
+  EXPECT_TRUE(page["results"].empty());
+  std::vector<nlohmann::json> missed;
+  for (int i = 0; i < 20; ++i) {
+    w.infer(std::to_string(i));
+    w.settle();
+    missed.push_back(w.answers(std::to_string(i)).at(0));
+  }
+  w.crash_hub();
+  w.start_hub();
+  std::vector<nlohmann::json> fetched;
+  for (const bool has_more : {true, false}) {
+    page = page_after(page["sequence"].dump());
+    EXPECT_EQ(page["more"], has_more);
+    fetched.insert(fetched.end(), page["results"].begin(), page["results"].end());
+  }
+  EXPECT_EQ(fetched, missed);
+  EXPECT_EQ(page_after("-1")["kind"], "invalid");
+}
+
+TEST_F(HubInput, ARestartedHubReclaimsSpaceBeforeItRefusesJobs) {
+  w.crash_hub(1000);
+  w.start_hub();
+  w.step(DiskFree{w.config.disk_reserve_bytes - 1, 1LL << 30});
+  w.advance(100);
+  EXPECT_EQ(w.reclaims, 1);
+  EXPECT_TRUE(w.query("status")["accepting"]);
+}
+
 }  // namespace
 }  // namespace hyps::hub

@@ -155,5 +155,22 @@ TEST_F(HubLiveness, HubThatWasStalledDoesNotTakeItsWorkersForSilent) {
   EXPECT_TRUE(w.state().workers.at(WorkerId("w1")).online);
 }
 
+TEST_F(HubLiveness, ADrainAndItsEndSurviveAHubRestart) {
+  const auto is_draining_after_restart = [&] {
+    w.crash_hub();
+    w.start_hub();
+    w.run_dry();
+    return w.query("worker", "w1").at("draining").get<bool>();
+  };
+  w.request(protocol::Drain{1, WorkerId("w1")});
+  EXPECT_TRUE(is_draining_after_restart());
+  w.request(protocol::Drain{2, WorkerId("w1"), true});
+  EXPECT_FALSE(is_draining_after_restart());
+  w.request(protocol::Drain{3, WorkerId("w1")});
+  w.start_worker("w1");
+  w.run_dry();
+  EXPECT_FALSE(is_draining_after_restart());
+}
+
 }  // namespace
 }  // namespace hyps::hub

@@ -134,7 +134,9 @@ struct Perform {
     if (e.answer_of.empty() || !w.broker_acknowledges) return;
     w.network.push_back({true, AnswerSent{e.answer_of}, "the broker", {}, {}});
   }
-  void operator()(const Sync&) const { w.inside_.emplace_back(Synced{w.disk.sync()}); }
+  void operator()(const Sync&) const {
+    if (w.disk_syncs) w.inside_.emplace_back(Synced{w.disk.sync()});
+  }
   void operator()(const Persist& e) const {
     w.inside_.emplace_back(Persisted{e.token, w.disk.write(e.batch)});
   }

@@ -93,6 +93,7 @@ class World {
 
   Config config = counted_config();
   partition::Plan plan = diamond_plan();
+  bool disk_syncs = true;  // If false, the test completes each Sync itself.
   bool voter_alive = true;
   bool broker_acknowledges = true;        // answers
   std::vector<std::string> asked_voters;  // one entry a ballot
