@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -34,6 +35,8 @@ constexpr long kVersion3 = 2;  // as X.509 counts
 constexpr long kVersion2 = 1;
 constexpr int kSerialBits = 127;
 constexpr int kAuthorityDays = 36'500;
+// 2026-12-01. A clock that shows an earlier time has not been set.
+constexpr std::time_t kEarliestPlausibleTime = 1'796'083'200;
 constexpr mode_t kOwnerOnly = 0077;
 constexpr mode_t kAndGroup = 0027;  // the services', to whom /etc/hyps gives its files
 
@@ -120,18 +123,20 @@ void add_to_name(X509_NAME* name, const char* what, const std::string& text) {
 // Unsigned, from 1970 to `days` from now.
 Result<Certificate> new_certificate(EVP_PKEY* key, const std::string& name, const std::string& kind,
                                     int days) {
+  std::time_t now = std::max(std::time(nullptr), kEarliestPlausibleTime);
   Certificate made(X509_new());
   const Number serial(BN_new());
   const bool is_made = made && serial && X509_set_version(made.get(), kVersion3) == 1 &&
                        BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
                        BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(made.get())) &&
                        ASN1_TIME_set(X509_getm_notBefore(made.get()), 0) != nullptr &&
-                       X509_time_adj_ex(X509_getm_notAfter(made.get()), days, 0, nullptr) &&
+                       X509_time_adj_ex(X509_getm_notAfter(made.get()), days, 0, &now) &&
                        X509_set_pubkey(made.get(), key) == 1;
   if (!is_made) return failed("make a certificate");
   add_to_name(X509_get_subject_name(made.get()), "O", "hyps");
   if (!kind.empty()) add_to_name(X509_get_subject_name(made.get()), "OU", kind);
   add_to_name(X509_get_subject_name(made.get()), "CN", name);
+  HYPS_CHECK(extend(made.get(), made.get(), NID_subject_key_identifier, "hash"));
   return made;
 }
 
@@ -185,6 +190,17 @@ Result<Signer> signer_in(const fs::path& folder) {
   return Signer{std::move(certificate), std::move(key)};
 }
 
+// Strict verifiers require a key identifier, which authorities of release 0.2.0 lack. The key and
+// the name stay the same, so certificates and copies of ca.crt that are in use remain valid.
+Status add_key_identifier(const fs::path& folder) {
+  HYPS_TRY(const Signer signer, signer_in(folder));
+  X509* ca = signer.certificate.get();
+  if (X509_get_ext_by_NID(ca, NID_subject_key_identifier, -1) >= 0) return {};
+  HYPS_CHECK(extend(ca, ca, NID_subject_key_identifier, "hash"));
+  if (X509_sign(ca, signer.key.get(), EVP_sha256()) == 0) return failed("sign");
+  return write_certificate(folder / "ca.crt", ca);
+}
+
 Result<Certificate> sign(const Signer& signer, EVP_PKEY* key, const std::string& name,
                          const Identity& identity, int days) {
   HYPS_TRY(Certificate made, new_certificate(key, name, identity.kind, days));
@@ -194,6 +210,7 @@ Result<Certificate> sign(const Signer& signer, EVP_PKEY* key, const std::string&
   HYPS_CHECK(extend(made.get(), ca, NID_basic_constraints, "critical,CA:FALSE"));
   HYPS_CHECK(extend(made.get(), ca, NID_key_usage, "critical,digitalSignature"));
   HYPS_CHECK(extend(made.get(), ca, NID_ext_key_usage, is_server ? "serverAuth" : "clientAuth"));
+  HYPS_CHECK(extend(made.get(), ca, NID_authority_key_identifier, "keyid:always"));
   if (is_server && !identity.hosts.empty()) {
     HYPS_CHECK(extend(made.get(), ca, NID_subject_alt_name, alternative_names(identity.hosts)));
   }
@@ -295,6 +312,7 @@ Status Authority::issue(const Identity& identity, int days) {
                                                    identity.name, other.kind, name)};
     }
   }
+  HYPS_CHECK(add_key_identifier(folder_));
   HYPS_TRY(const Signer signer, signer_in(folder_));
   const fs::path folder = folder_ / identity.name;
   std::error_code error;

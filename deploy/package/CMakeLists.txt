@@ -5,6 +5,7 @@ include(units.cmake)
 install(DIRECTORY ${HYPS_UNITS}/ DESTINATION /usr/lib/systemd/system)
 
 # Debian's own Mosquitto has port 1883 of 127.0.0.1.
+# Keep this conffile as it is: any change makes dpkg offer to discard the passwords and bridges in it.
 file(READ ${PROJECT_SOURCE_DIR}/deploy/mosquitto.conf mosquitto)
 string(REPLACE "listener 1883" "listener 1884" mosquitto "${mosquitto}")
 string(REPLACE "/usr/local/share" "/usr/share" mosquitto "${mosquitto}")
@@ -40,7 +41,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2")
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265")
+# libnss-mdns lets workers join HOST.local.
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns")
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)
 include(CPack)

@@ -1,13 +1,14 @@
 #include "services/cli/authority.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/bus/access.hpp"
+#include "services/cli/host_names.hpp"
+#include "services/cli/output_files.hpp"
 
 namespace hyps::cli {
 
@@ -34,19 +35,29 @@ Status write_access_list(const Authority& authority) {
   return write_file(authority.folder() / "acl", bus::access_list(holders));
 }
 
+// The given hosts, those in the broker's current certificate, and this machine's; sorted.
+std::vector<std::string> broker_hosts(const Authority& authority,
+                                      const std::vector<std::string>& given) {
+  std::set<std::string> hosts{"localhost", "127.0.0.1", "mosquitto", "broker"};
+  hosts.insert(given.begin(), given.end());
+  for (const std::string& host : own_host_names()) hosts.insert(host);
+  if (const auto old = authority.identities().find(kBroker); old != authority.identities().end()) {
+    hosts.insert(old->second.hosts.begin(), old->second.hosts.end());
+  }
+  return {hosts.begin(), hosts.end()};
+}
+
 }  // namespace
 
 Status make_authority(const fs::path& folder, std::vector<std::string> hosts, int days) {
   HYPS_TRY(Authority authority, Authority::create(folder));
-  hosts.insert(hosts.end(), {"localhost", "127.0.0.1", "mosquitto", "broker"});
-  std::array<char, 256> host{};
-  if (::gethostname(host.data(), host.size() - 1) == 0) hosts.emplace_back(host.data());
+  hosts = broker_hosts(authority, hosts);
   HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
   for (const char* kind : {"hub", "manager", "voter", "operator"}) {
     HYPS_CHECK(authority.issue({kind, kind, bus::connections_of(kind)}, days));
   }
   // Of those who come to the page; `mosquitto_passwd` fills it.
-  HYPS_CHECK(write_file(folder / "passwords", ""));
+  HYPS_CHECK(write_private_file(folder / "passwords", ""));
   return write_access_list(authority);
 }
 
@@ -65,10 +76,21 @@ Result<std::string> issue_certificate(const fs::path& folder, certs::Identity id
   HYPS_CHECK(check_holder(identity.name));
   HYPS_TRY(Authority authority, Authority::open(folder));
   if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
+  if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
   identity.connections = bus::connections_of(identity.kind);
   HYPS_CHECK(authority.issue(identity, days));
   HYPS_CHECK(write_access_list(authority));
   return identity.kind;
+}
+
+Result<bool> renew_broker_certificate(const fs::path& folder) {
+  if (!fs::exists(folder / "ca.key")) return false;  // The operator keeps it elsewhere.
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  const auto hosts = broker_hosts(authority, {});
+  const auto old = authority.identities().find(kBroker);
+  if (old != authority.identities().end() && old->second.hosts == hosts) return false;
+  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, kCertificateDays));
+  return true;
 }
 
 Status revoke_certificates(const fs::path& folder, const std::string& name) {

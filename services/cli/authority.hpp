@@ -21,6 +21,9 @@ Status check_holder(const std::string& name);
 // An empty kind: what the name begins with, else a user. Returns the kind.
 Result<std::string> issue_certificate(const std::filesystem::path& folder, certs::Identity identity,
                                       int days = kCertificateDays);
+// Reissues the broker's certificate if it lacks a name or address of this machine. Returns whether
+// it did.
+Result<bool> renew_broker_certificate(const std::filesystem::path& folder);
 Status revoke_certificates(const std::filesystem::path& folder, const std::string& name);
 
 }  // namespace hyps::cli

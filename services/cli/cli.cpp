@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "common/base/printable.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/client.hpp"
 
@@ -72,7 +73,7 @@ int run_command_line(int argc, char** argv) {
   if (const auto exit_code = cli.arguments.parse(argc, argv)) return *exit_code;
   const Result<int> result = cli.action();
   if (result.ok()) return *result;
-  std::fprintf(stderr, "hyps: %s\n", result.error().message.c_str());
+  std::fprintf(stderr, "hyps: %s\n", printable(result.error().message, "\n").c_str());
   return exit_code_of(result.error().kind);
 }
 

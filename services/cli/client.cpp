@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <chrono>
+#include <cstdlib>
 
 #include "common/base/json.hpp"
+#include "common/base/printable.hpp"
 #include "common/base/random.hpp"
 #include "common/protocol/codec.hpp"
 
@@ -30,6 +32,16 @@ ErrorKind kind_named(const std::string& name) {
     if (name == to_string(kind)) return kind;
   }
   return ErrorKind::invalid;
+}
+
+// On hyps/query, errors arrive as JSON too.
+Result<std::string> query_reply(const Blob& payload) {
+  const auto reply = parse_json_or_discard(payload.text());
+  const auto has_text = [&](const char* key) {
+    return reply.contains(key) && reply[key].is_string();
+  };
+  if (!has_text("kind") || !has_text("error")) return std::string(payload.text());
+  return Error{kind_named(reply["kind"]), reply["error"]};
 }
 
 }  // namespace
@@ -58,6 +70,9 @@ bool Client::pump(const std::function<bool()>& until, Milliseconds timeout) {
       case Incoming::Kind::dropped:
         dropped_reason_ = std::move(incoming->reason);
         break;
+      case Incoming::Kind::forbidden:
+        forbidden_.insert(incoming->message.topic);
+        break;
       case Incoming::Kind::message:
         handle(std::move(incoming->message));
     }
@@ -66,6 +81,11 @@ bool Client::pump(const std::function<bool()>& until, Milliseconds timeout) {
 }
 
 void Client::handle(bus::Message message) {
+  if (message.topic == reply_topic()) {
+    replies_.emplace(std::strtoull(message.correlation.c_str(), nullptr, 10),
+                     query_reply(message.payload));
+    return;
+  }
   if (message.topic != bus::inbox(self_)) {
     messages_.push_back(std::move(message));
     return;
@@ -87,17 +107,29 @@ void Client::handle(bus::Message message) {
 Error Client::may_not() const {
   return {ErrorKind::unsupported,
           fmt::format("{}: {}", user_.empty() ? "an order to the hub" : user_ + " may not do this",
-                      dropped_reason_)};
+                      forbidden_.empty()
+                          ? dropped_reason_
+                          : "the broker refuses it for this role; see docs/security.md")};
 }
 
 Result<nlohmann::json> Client::request(protocol::Message message, Milliseconds timeout) {
   const std::uint64_t number = random_number() | 1U;
   set_request(message, number);
+  return exchange({.topic = bus::outbox(self_), .payload = protocol::encode(message)}, number,
+                  timeout);
+}
+
+Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64_t number,
+                                        Milliseconds timeout) {
+  if (forbidden_.contains(message.topic)) return may_not();
   const auto deadline = Clock::now() + timeout;
   dropped_reason_.clear();
   while (Clock::now() < deadline) {
-    HYPS_CHECK(bus_->publish({.topic = bus::outbox(self_), .payload = protocol::encode(message)}));
-    const auto is_settled = [&] { return replies_.contains(number) || !dropped_reason_.empty(); };
+    HYPS_CHECK(bus_->publish(message));
+    const auto is_settled = [&] {
+      return replies_.contains(number) || forbidden_.contains(message.topic) ||
+             !dropped_reason_.empty();
+    };
     if (!pump(is_settled, Milliseconds(1000))) continue;
     if (!replies_.contains(number)) return may_not();
     const Result<std::string> reply = replies_.extract(number).mapped();
@@ -115,7 +147,16 @@ Result<nlohmann::json> Client::request(protocol::Message message, Milliseconds t
 
 Result<nlohmann::json> Client::query(const std::string& what, const std::string& name,
                                      Milliseconds timeout) {
-  return request(protocol::Query{0, what, name}, timeout);
+  auto reply = request(protocol::Query{0, what, name}, timeout);
+  if (user_.empty() || !forbidden_.contains(bus::outbox(self_))) return reply;
+  // A guest may not send requests, but may use the public query topic.
+  const std::uint64_t number = random_number();
+  const nlohmann::json question{{"what", what}, {"name", printable(name)}};
+  return exchange({.topic = bus::kQueries,
+                   .payload = Blob::of(question.dump()),
+                   .response_topic = reply_topic(),
+                   .correlation = std::to_string(number)},
+                  number, timeout);
 }
 
 Result<std::int64_t> Client::cancel_jobs_of(const ModelName& model) {
@@ -146,8 +187,12 @@ Result<std::string> choose_model(Client& client, const std::string& given) {
     const Status known = client.check_model(given);
     return known.ok() || is_refusal(known.error()) ? Result(given) : known.error();
   }
-  HYPS_TRY(const auto reply, client.query("models"));
-  const auto& models = reply.at("models");
+  const auto reply = client.query("models");
+  if (!reply && is_refusal(reply.error())) {
+    return Error{ErrorKind::unsupported, "this role may not list models; name one with --model"};
+  }
+  if (!reply) return reply.error();
+  const auto& models = reply->at("models");
   if (models.size() == 1) return models[0].value("name", "");
   std::string names;
   for (const auto& model : models) names += " " + model.value("name", "");

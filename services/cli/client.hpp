@@ -9,6 +9,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,6 +56,9 @@ class Client {
   // room for it yet. What was under way when connections() rises has to be submitted again.
   Result<bool> submit(protocol::Submit picture);
 
+  // Fails if the broker has refused an image for this model.
+  [[nodiscard]] Status check_access(const ModelName& model) const;
+
   // For answers to images: messages on answer_topic(), and on watched ones.
   [[nodiscard]] std::string answer_topic() const { return answer_topic_; }
   std::optional<bus::Message> next_message(Milliseconds timeout);
@@ -68,6 +72,11 @@ class Client {
   Status identify(bus::MqttOptions& options);
   [[nodiscard]] Error no_broker() const;
   [[nodiscard]] Error may_not() const;
+  // Publishes the message every second until the reply with this number arrives.
+  Result<nlohmann::json> exchange(const bus::Message& message, std::uint64_t number,
+                                  Milliseconds timeout);
+  [[nodiscard]] std::string reply_topic() const { return "hyps/c/" + self_.id + "/reply"; }
+  [[nodiscard]] std::string input_topic(const ModelName& model) const;
   // Handles what arrives until `until` says stop (true) or the time is up (false).
   bool pump(const std::function<bool()>& until, Milliseconds timeout);
   void handle(bus::Message message);
@@ -75,7 +84,7 @@ class Client {
   Result<bool> publish_input(const protocol::Submit& picture);
 
   struct Incoming {
-    enum class Kind { message, connected, waiting, dropped };
+    enum class Kind { message, connected, waiting, dropped, forbidden };
     Kind kind = Kind::message;
     bus::Message message;
     std::string reason;  // of waiting and dropped
@@ -87,8 +96,9 @@ class Client {
   std::unique_ptr<BoundedQueue<Incoming>> incoming_;
   std::unique_ptr<bus::Bus> bus_;
   int connections_ = 0;
-  std::string waiting_reason_;  // why there is no connection, as the bus says it
-  std::string dropped_reason_;  // why the broker did not take what was last refused
+  std::string waiting_reason_;       // why there is no connection, as the bus says it
+  std::string dropped_reason_;       // why the broker did not take what was last refused
+  std::set<std::string> forbidden_;  // Topics on which the broker has refused a message.
   std::map<std::uint64_t, Result<std::string>> replies_;
   std::vector<protocol::Message> file_answers_;
   std::optional<bus::StreamReader> streams_;  // while an output is awaited

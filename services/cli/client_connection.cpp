@@ -9,6 +9,7 @@
 #include "common/base/text.hpp"
 #include "common/bus/probe.hpp"
 #include "common/bus/sealed.hpp"
+#include "common/bus/tls_diagnosis.hpp"
 #include "common/certs/certs.hpp"
 #include "services/cli/authority.hpp"
 #include "services/cli/client.hpp"
@@ -84,6 +85,7 @@ Result<std::unique_ptr<Client>> Client::connect(const Cli& cli, Milliseconds tim
     while (client->connections_ == 0 && !is_elsewhere &&
            std::chrono::steady_clock::now() < deadline) {
       client->pump([&] { return client->connections_ > 0; }, kLookAgain);
+      if (client->waiting_reason_.starts_with(bus::kTlsFailure)) break;
       const auto found = find_broker(cli.broker);
       is_elsewhere = found.ok() && *found != broker;
     }
@@ -109,6 +111,9 @@ Status Client::start(const BrokerAddress& broker, const std::vector<std::string>
       if (key == "reason") incoming->push({kind, {}, value});
     }
   };
+  options.refused = [incoming](const std::string& topic) {
+    incoming->push({Incoming::Kind::forbidden, {.topic = topic}, {}});
+  };
   const bool hears_hubs = std::any_of(watched.begin(), watched.end(), [](const auto& filter) {
     return bus::matches(filter, std::string(kHubs) + "any/status");
   });
@@ -119,6 +124,7 @@ Status Client::start(const BrokerAddress& broker, const std::vector<std::string>
   }
   bus_->subscribe(bus::inbox(self_));
   bus_->subscribe(answer_topic_);
+  if (!user_.empty()) bus_->subscribe(reply_topic());
   for (const std::string& topic : watched) bus_->subscribe(topic);
   bus_->start({
       .message =
@@ -136,6 +142,8 @@ Status Client::start(const BrokerAddress& broker, const std::vector<std::string>
 }
 
 Error Client::no_broker() const {
+  if (waiting_reason_.starts_with(bus::kTlsFailure))
+    return {ErrorKind::disconnected, waiting_reason_};
   // As Paho writes MQTT 5's reason codes: bad user name or password, not authorized.
   if (waiting_reason_.find("[134]") != std::string::npos ||
       waiting_reason_.find("[135]") != std::string::npos) {

@@ -37,6 +37,7 @@ Result<std::vector<protocol::FileRef>> Client::upload(
   while (!uploader.idle()) {
     send(uploader.on_tick(runtime::now().steady));
     pump([&] { return !file_answers_.empty() || !dropped_reason_.empty(); }, Milliseconds(200));
+    if (forbidden_.contains(bus::outbox(self_))) return may_not();
     if (!dropped_reason_.empty()) return Error{ErrorKind::invalid, dropped_reason_};
     for (const auto& answer : std::exchange(file_answers_, {})) {
       if (const auto* stored = std::get_if<protocol::PartStored>(&answer)) {
@@ -60,6 +61,7 @@ Result<std::vector<protocol::FileRef>> Client::upload(
 Result<Blob> Client::output(const std::string& job, const std::string& tensor, std::size_t bytes) {
   constexpr Milliseconds kPatience{10'000};  // without a chunk
   constexpr int kTries = 3;
+  if (forbidden_.contains(bus::outbox(self_))) return may_not();
   const std::uint64_t number = random_number() | 1U;
   for (int attempt = 0; attempt < kTries; ++attempt) {
     streams_.emplace(bytes, bytes);
@@ -89,7 +91,8 @@ Result<bool> Client::submit(protocol::Submit picture) {
   if (!hub_reads_submits_) {
     const auto model = query("model", picture.model.text);
     if (!model.ok() && !is_refusal(model.error())) return model.error();
-    hub_reads_submits_ = model.ok() && model->value("submit", false);
+    hub_reads_submits_ =
+        model.ok() && model->value("submit", false) && !forbidden_.contains(bus::outbox(self_));
   }
   if (!*hub_reads_submits_ || picture.picture.size() > PictureLine::kMostBytes) {
     return publish_input(picture);
@@ -108,10 +111,20 @@ Result<bool> Client::submit(protocol::Submit picture) {
   return true;
 }
 
+std::string Client::input_topic(const ModelName& model) const {
+  return bus::input_topic(model, is_valid_name(user_) ? user_ : "");
+}
+
+Status Client::check_access(const ModelName& model) const {
+  if (!forbidden_.contains(input_topic(model))) return {};
+  return Error{ErrorKind::unsupported, (user_.empty() ? "an anonymous client" : user_) +
+                                           " may not use the model '" + model.text +
+                                           "'; ask the operator for access to it"};
+}
+
 // As anybody may who speaks MQTT.
 Result<bool> Client::publish_input(const protocol::Submit& picture) {
-  const std::string user = is_valid_name(user_) ? user_ : "";
-  const Status status = bus_->publish({.topic = bus::input_topic(picture.model, user),
+  const Status status = bus_->publish({.topic = input_topic(picture.model),
                                        .payload = picture.picture,
                                        .response_topic = picture.answer_topic,
                                        .correlation = picture.job.text,

@@ -3,17 +3,38 @@
 #include <fmt/format.h>
 
 #include "common/base/file.hpp"
+#include "common/onnx/load_unmade.hpp"
 #include "services/cli/client.hpp"
 #include "services/cli/devices.hpp"
 #include "services/cli/known_images.hpp"
 #include "services/cli/old_cluster.hpp"
 #include "services/cli/progress.hpp"
+#include "services/cli/scratch_folder.hpp"
 
 namespace hyps::cli {
 
+namespace {
+
+// Rounds fp16 weights into `scratch` instead of into memory, unless --known has to run the model.
+Result<Model> load_for_deployment(const DeployOptions& options,
+                                  const std::filesystem::path& scratch) {
+  if (options.files.weights != "half" || !options.known.empty()) return load_model(options.files);
+  ModelFiles original = options.files;
+  original.weights = "full";
+  HYPS_TRY(Model model, load_model(original));
+  model.file = scratch / "model.onnx";
+  model.half_weights = true;
+  HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
+  HYPS_TRY(model.graph, onnx::load_unmade(model.file));
+  return model;
+}
+
+}  // namespace
+
 Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const partition::Replication& replication = options.replication;
-  HYPS_TRY(Model model, load_model(options.files));
+  const ScratchFolder scratch("hyps-deploy");
+  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_CHECK(check_no_payload(model));
   const std::string name = options.name.empty() ? model.name : options.name;
   if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
@@ -45,7 +66,6 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
-  const TemporaryFolder scratch("hyps-deploy");
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
   if (options.keep == "newest") {
@@ -63,7 +83,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
                0, ModelName(name), references, plan_json,
                replication.replicas > 1 ? partition::to_json(replication) : std::string(),
                options.cut.objective}));
-  if (reply.value("keep", "all") != options.keep) {
+  if (options.keep == "newest" && !reply.contains("keep")) {
     fmt::print(stderr, "the hub is of an older release and computes every picture; upgrade it\n");
   }
   if (options.no_wait) {

@@ -58,7 +58,9 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
 // The model as it is computed. Whoever plans it, of whatever release, has the rounded weights.
 Result<Files> files_of_rounded(const Model& model, const std::filesystem::path& scratch) {
   const char* weights = "weights.bin";
-  HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights, onnx::Precision::half));
+  if (model.file != scratch / "model.onnx") {
+    HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights, onnx::Precision::half));
+  }
   HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
   Files files;
   for (const char* name : {"model.onnx", weights, protocol::kHalfWeightsFile}) {

@@ -6,6 +6,8 @@
 #include <ctime>
 #include <nlohmann/json.hpp>
 
+#include "common/base/printable.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -29,10 +31,10 @@ std::string plain_text(const nlohmann::json& object) {
       out += fmt::format("{:<18} {}\n", key.substr(0, key.size() - kTime.size()),
                          time_text(value.get<std::int64_t>()));
     } else if (value.is_string()) {
-      out += fmt::format("{:<18} {}\n", key, value.get<std::string>());
+      out += fmt::format("{:<18} {}\n", key, printable(value.get<std::string>()));
     } else if (value.is_array()) {
       for (const auto& item : value)
-        out += fmt::format("{:<18} {}\n", key, item.get<std::string>());
+        out += fmt::format("{:<18} {}\n", key, printable(item.get<std::string>()));
     } else {
       out += fmt::format("{:<18} {}\n", key, value.dump());
     }

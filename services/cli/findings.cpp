@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "common/base/printable.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -11,7 +13,7 @@ namespace {
 using nlohmann::json;
 
 std::string name_of(const json& entry) {
-  const std::string label = entry.value("label", "");
+  const std::string label = printable(entry.value("label", ""));
   return label.empty() ? fmt::format("class {}", entry.value("id", -1)) : label;
 }
 

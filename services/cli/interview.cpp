@@ -31,6 +31,7 @@ Result<Interview::Answers> Interview::run(const std::vector<std::string>& images
     }
     const auto answer = client_.next_message(Milliseconds(1000));
     if (answer && take(*answer)) deadline = Clock::now() + std::chrono::seconds(timeout_s);
+    HYPS_CHECK(client_.check_access(ModelName(manner_.model)));
     const bool was_lost = client_.connections() != connections;
     if (was_lost || (!answer && ++silent_s_ % kRepeatS == 0)) {
       connections = client_.connections();

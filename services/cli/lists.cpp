@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/base/printable.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/table.hpp"
@@ -24,7 +25,7 @@ double real(const json& object, const char* key) {
 
 std::string text(const json& object, const char* key) {
   const auto found = object.find(key);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+  return found != object.end() && found->is_string() ? printable(found->get<std::string>()) : "";
 }
 
 std::string or_dash(std::string value) { return value.empty() ? "-" : value; }

@@ -122,6 +122,20 @@ Status read_reading(const std::string& yaml, Model& model) {
 
 }  // namespace
 
+std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
+  const std::filesystem::path file = model;
+  const std::string stem = file.parent_path() / file.stem();
+  more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
+                           preprocess.empty() ? stem + ".yaml" : preprocess});
+  for (const std::string& input : inputs) {
+    more.insert(more.end(), {input, input.substr(input.find('=') + 1)});
+  }
+  if (const auto names = onnx::external_files(file)) {
+    for (const std::string& name : *names) more.push_back(file.parent_path() / name);
+  }
+  return more;
+}
+
 void ModelFiles::add_options(const Arguments& verb) {
   verb.option("--labels", &labels, "Class names, one a line [MODEL.labels.txt if there]");
   verb.option("--preprocess", &preprocess,

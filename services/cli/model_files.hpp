@@ -25,6 +25,8 @@ struct ModelFiles {
   std::string weights = "full";     // or "half"
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
 
+  // Every file that loading the model may read, in addition to `more`.
+  [[nodiscard]] std::vector<std::string> paths(std::vector<std::string> more = {}) const;
   void add_options(const Arguments& verb);  // labels, preprocessing
   // What is said of inputs and weights; `what`: what to run on, where the verb takes that too.
   void add_input(const Arguments& verb, const std::string& what = "");

@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "common/base/printable.hpp"
+
 namespace hyps::cli {
 
 Progress::Progress(std::string what) : what_(std::move(what)), terminal_(::isatty(2) == 1) {}
@@ -21,7 +23,7 @@ void Progress::show(std::uint64_t done, std::uint64_t total) {
                    total == 0 ? 100 : done * 100 / total));
 }
 
-void Progress::note(const std::string& state) { draw(what_ + ": " + state); }
+void Progress::note(const std::string& state) { draw(what_ + ": " + printable(state)); }
 
 void Progress::draw(const std::string& line) {
   if (!terminal_ || line == last_) return;

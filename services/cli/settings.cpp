@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 #include <sstream>
 
 namespace hyps::cli {
@@ -85,26 +86,21 @@ std::optional<int> page_port(const std::string& text) {
   return std::nullopt;
 }
 
-Result<std::string> secured(const std::string& text, const std::string& folder,
-                            const std::string& page_address) {
+Result<std::string> secure_listeners(const std::string& text, const std::string& folder,
+                                     const std::string& page_address) {
   HYPS_TRY(const int port, listener_port(text));
   const auto page = page_port(text);
-  std::string kept;
   std::string page_folder;
   std::istringstream in(text);
   for (std::string line; std::getline(in, line);) {
-    const std::string key = line.substr(0, line.find(' '));
-    if (key == "http_dir") page_folder = line;
-    const bool is_replaced = key == "listener" || key == "allow_anonymous" || key == "protocol" ||
-                             key == "http_dir" || key == "password_file" || key == "acl_file";
-    if (!is_replaced) kept += line + "\n";
+    if (line.starts_with("http_dir ")) page_folder = line;
   }
   const std::string certificates = fmt::format(
       "cafile {0}/ca.crt\ncertfile {0}/broker/broker.crt\nkeyfile {0}/broker/broker.key\n"
       "crlfile {0}/revoked.crl\nrequire_certificate true\nuse_identity_as_username true\n"
       "tls_version tlsv1.3\n",
       folder);
-  kept += fmt::format(
+  std::string listeners = fmt::format(
       "\nallow_anonymous false\nacl_file {0}/acl\npassword_file {0}/passwords\n"
       "# People's clients are called hyps-…, and services as their certificates are: so nobody "
       "can\n"
@@ -114,12 +110,26 @@ Result<std::string> secured(const std::string& text, const std::string& folder,
       "# People.\nlistener {3}\nmax_connections 200\n{2}",
       folder, port, certificates, kPeoplePort);
   if (page) {
-    kept += fmt::format(
+    // Without socket_domain, Mosquitto 2.0.11 ignores the address of a websocket listener.
+    listeners += fmt::format(
         "\n# The page, for this machine's browsers.\nlistener {} {}\n"
-        "protocol websockets\n{}\n",
+        "protocol websockets\nsocket_domain ipv4\n{}\n",
         *page, page_address, page_folder);
   }
-  return kept;
+  return listeners;
+}
+
+Result<std::string> secured(const std::string& text, const std::string& folder,
+                            const std::string& page_address) {
+  HYPS_TRY(const std::string listeners, secure_listeners(text, folder, page_address));
+  const std::set<std::string> replaced{"listener", "allow_anonymous", "protocol", "socket_domain",
+                                       "http_dir", "password_file",   "acl_file"};
+  std::string kept;
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) {
+    if (!replaced.contains(line.substr(0, line.find(' ')))) kept += line + "\n";
+  }
+  return kept + listeners;
 }
 
 bool is_secured(const std::string& text) {

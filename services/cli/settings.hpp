@@ -37,6 +37,9 @@ inline constexpr int kPeoplePort = 8883;
 // `page_address` only. What else it says stays. Errors: invalid.
 Result<std::string> secured(const std::string& text, const std::string& folder,
                             const std::string& page_address);
+// Only the part that secured() generates: authentication and listeners.
+Result<std::string> secure_listeners(const std::string& text, const std::string& folder,
+                                     const std::string& page_address);
 bool is_secured(const std::string& text);
 
 }  // namespace hyps::cli

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "common/base/printable.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -20,6 +22,11 @@ bool is_number(const std::string& text) {
 }
 
 }  // namespace
+
+void Table::add(std::vector<std::string> row) {
+  for (std::string& cell : row) cell = printable(cell);
+  rows_.push_back(std::move(row));
+}
 
 void Table::drop_if_empty(const std::string& column) {
   const auto& header = rows_.front();

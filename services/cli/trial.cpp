@@ -6,6 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "services/cli/deployment.hpp"
+#include "services/cli/scratch_folder.hpp"
 
 namespace hyps::cli {
 
@@ -50,7 +51,7 @@ Result<double> try_latency_s(Client& client, const Model& model, partition::Plan
                              const Blob& picture) {
   const ModelName name("trial-" + random_name());
   plan.model = name.text;
-  const TemporaryFolder scratch("hyps-trial");
+  const ScratchFolder scratch("hyps-trial");
   HYPS_TRY(const Files paths, files_of(model, scratch.path()));
   HYPS_TRY(const auto files, client.upload(paths, [](std::uint64_t, std::uint64_t) {}));
   HYPS_CHECK(client.request(protocol::Deploy{0, name, files, partition::to_json(plan)}));

@@ -11,6 +11,7 @@
 #include "services/cli/cli.hpp"
 #include "services/cli/command.hpp"
 #include "services/cli/installed.hpp"
+#include "services/cli/output_files.hpp"
 #include "services/cli/settings.hpp"
 #include "services/cli/table.hpp"
 
@@ -37,14 +38,15 @@ void tell_broker(const CertsOptions& options, const char* how) {
     (void)run_command({"systemctl", how, "hyps-broker"}, Milliseconds(100'000));
   } else {
     fmt::print(
-        "now have the broker do the same: systemctl {} hyps-broker, or docker compose {} "
-        "mosquitto\n",
-        how, std::string_view(how) == "restart" ? how : "kill -s HUP");
+        "To apply the change, run `systemctl {0} hyps-broker`, or `deploy/secure.sh {0}` for "
+        "containers.\n",
+        how);
   }
 }
 
 Result<int> init(const CertsOptions& options) {
   const fs::path folder = options.folder;
+  HYPS_CHECK(check_outputs({folder / "mosquitto.conf"}, {options.settings}));
   HYPS_CHECK(make_authority(folder, options.hosts, options.days));
   if (!options.settings.empty()) {
     HYPS_TRY(const std::string text, read_text_file(options.settings, 1U << 20U));

@@ -12,6 +12,8 @@
 #include "services/cli/findings.hpp"
 #include "services/cli/job_beside_plan.hpp"
 #include "services/cli/lists.hpp"
+#include "services/cli/model_files.hpp"
+#include "services/cli/output_files.hpp"
 
 namespace hyps::cli {
 
@@ -63,6 +65,9 @@ Result<int> describe_model(Client& client, const DescribeOptions& options,
 }
 
 Result<int> run(const Cli& cli, const DescribeOptions& options) {
+  ModelFiles model;
+  model.model = options.model_file;
+  if (!options.svg.empty()) HYPS_CHECK(check_outputs({options.svg}, model.paths()));
   HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
   HYPS_TRY(const auto reply, client->query(options.what, options.name));
   if (cli.json()) {

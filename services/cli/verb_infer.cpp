@@ -10,6 +10,7 @@
 #include "services/cli/drawn.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/interview.hpp"
+#include "services/cli/output_files.hpp"
 #include "services/cli/pictures.hpp"
 #include "services/cli/table.hpp"
 
@@ -72,6 +73,7 @@ Status draw_all(const std::vector<std::string>& images, const nlohmann::json& an
 
 Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto images, pictures_of(options.images));
+  if (!options.draw.empty()) HYPS_CHECK(check_outputs(drawn_names(images, options.draw), images));
   HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
@@ -97,7 +99,9 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
     all.back()["image"] = images[i];
   }
   table.drop_if_empty("BOX");
-  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json()
+                       ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
+                       : table.text());
   if (!options.draw.empty()) HYPS_CHECK(draw_all(images, all, options.draw));
   return code;
 }

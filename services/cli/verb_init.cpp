@@ -7,6 +7,7 @@
 #include "services/cli/authority.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/command.hpp"
+#include "services/cli/host_names.hpp"
 #include "services/cli/installed.hpp"
 #include "services/cli/taken_port.hpp"
 #include "services/worker/memory_limit.hpp"
@@ -15,15 +16,8 @@ namespace hyps::cli {
 
 namespace {
 
-// How others reach this machine, as far as it knows.
-std::string own_address() {
-  const auto all = run_command({"hostname", "--all-ip-addresses"}, Milliseconds(5000));
-  const std::string first = all.ok() ? all->substr(0, all->find_first_of(" \n")) : std::string();
-  return first.empty() ? "ADDRESS" : first;
-}
-
 // The broker starts without its page if another program has the port.
-std::string where_the_page_is() {
+std::string where_the_page_is(const std::string& host) {
   const auto page = own_page_port();
   if (!page) return {};
   const Status is_free = runs_here("broker")
@@ -32,10 +26,10 @@ std::string where_the_page_is() {
                                           "to see the cluster in a browser say another in the last "
                                           "'listener' of /etc/hyps/mosquitto.conf");
   if (!is_free) return is_free.error().message + "\n";
-  return fmt::format("To look at it: http://{}:{}\n", own_address(), *page);
+  return fmt::format("To look at it: http://{}:{}\n", host, *page);
 }
 
-std::string who_may_connect(bool is_secure) {
+std::string who_may_connect(bool is_secure, const std::string& host) {
   if (!is_secure) {
     return "The broker takes anyone's messages in this network: sudo hyps init --secure\n";
   }
@@ -43,7 +37,7 @@ std::string who_may_connect(bool is_secure) {
       "Who connects needs a certificate:\n"
       "  sudo hyps certs issue NAME --as worker   then carry {0}/NAME there, and\n"
       "  sudo hyps join {1} --identity NAME\n",
-      kCertificates, own_address());
+      kCertificates, host);
 }
 
 Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
@@ -73,6 +67,7 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
       {"worker",
        with_certificate(worker, {{"id", worker}, {"zone", "safe"}}),
        {{"cache_dir", "/var/lib/hyps/worker"}, {"memory", half}}}};
+  const std::string host = advertised_host();
   return run_services(
       cli, services, worker,
       fmt::format("This machine is the first of a cluster; its worker is {}.\n"
@@ -83,7 +78,8 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
                   "  hyps infer /usr/share/hyps/models/images/star.jpg\n"
                   "{}"
                   "{}",
-                  worker, own_address(), port, where_the_page_is(), who_may_connect(is_secure)));
+                  worker, host, port, where_the_page_is(is_secure ? "127.0.0.1" : host),
+                  who_may_connect(is_secure, host)));
 }
 
 }  // namespace

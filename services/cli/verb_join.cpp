@@ -5,6 +5,7 @@
 
 #include "services/cli/cli.hpp"
 #include "services/cli/client.hpp"
+#include "services/cli/host_names.hpp"
 #include "services/cli/installed.hpp"
 
 namespace hyps::cli {
@@ -52,6 +53,12 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
   const Status cluster = check_cluster(cli, worker);
   if (!cluster.ok()) {
     return Error{cluster.error().kind, cluster.error().message + "; nothing was changed here"};
+  }
+  if (is_ipv4_address(broker.host) && !broker.host.starts_with("127.")) {
+    fmt::print(stderr,
+               "This worker loses the cluster if the address {} changes. Reserve it in your "
+               "router, or join by host name, such as hub.local.\n",
+               broker.host);
   }
   Settings settings = {{"broker_host", broker.host},
                        {"broker_port", broker.port},

@@ -10,6 +10,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "common/base/printable.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/client.hpp"
 #include "services/cli/cluster_note.hpp"
@@ -92,7 +93,8 @@ Result<int> follow_all(const Cli& cli) {
     for (std::string line; std::getline(lines, line);) {
       const json event = parse_json_or_discard(line);
       if (!event.is_object()) continue;
-      const std::string job = cli.json() ? "" : fmt::format("{:<18} ", event.value("job", ""));
+      const std::string job =
+          cli.json() ? "" : fmt::format("{:<18} ", printable(event.value("job", "")));
       print_now(job + line_of(cli, event));
     }
   }

@@ -7,6 +7,7 @@
 #include "common/bundle/write.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/model_files.hpp"
+#include "services/cli/output_files.hpp"
 #include "services/cli/progress.hpp"
 
 namespace hyps::cli {
@@ -18,6 +19,23 @@ struct PartitionOptions {
   CutOptions cut;
   std::string folder;
 };
+
+Status check_bundle_outputs(const PartitionOptions& options, const partition::Plan& plan) {
+  const std::filesystem::path folder = options.folder;
+  std::vector<std::string> outputs;
+  // Writing a folder again from its own plan does not change that file.
+  const auto old_plan = map_file(folder / "plan.json");
+  if (old_plan && old_plan->text() != partition::to_json(plan))
+    outputs.push_back(folder / "plan.json");
+  for (const partition::Partition& part : plan.partitions) {
+    std::error_code absent;
+    for (const auto& file : std::filesystem::directory_iterator(folder / part.name.text, absent)) {
+      outputs.push_back(file.path());
+    }
+  }
+  return outputs.empty() ? Status()
+                         : check_outputs(outputs, options.files.paths({options.cut.plan_file}));
+}
 
 Result<int> run(const PartitionOptions& options) {
   HYPS_TRY(const Model model, load_model(options.files));
@@ -36,6 +54,7 @@ Result<int> run(const PartitionOptions& options) {
   if (has_picture) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
   }
+  HYPS_CHECK(check_bundle_outputs(options, plan));
   {
     Progress progress("writing");
     for (std::size_t i = 0; i < plan.partitions.size(); ++i) {

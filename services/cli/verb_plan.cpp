@@ -20,6 +20,7 @@
 #include "services/cli/devices.hpp"
 #include "services/cli/guesses.hpp"
 #include "services/cli/model_files.hpp"
+#include "services/cli/output_files.hpp"
 #include "services/cli/pictures.hpp"
 #include "services/cli/table.hpp"
 
@@ -150,6 +151,11 @@ Result<int> compare(const Cli& cli, const PlanOptions& options, const Model& mod
 }
 
 Result<int> run(const Cli& cli, PlanOptions options) {
+  if (!options.svg.empty() || !options.chart.empty()) {
+    HYPS_CHECK(check_outputs(
+        {options.svg, options.chart},
+        options.files.paths({options.cut.plan_file, options.image, options.profile})));
+  }
   HYPS_TRY(const Model model, load_model(options.files));
   HYPS_CHECK(check_no_payload(model));
   std::unique_ptr<Client> client;

@@ -18,6 +18,7 @@
 #include "services/cli/inputs.hpp"
 #include "services/cli/local_run.hpp"
 #include "services/cli/model_files.hpp"
+#include "services/cli/output_files.hpp"
 #include "services/cli/table.hpp"
 
 namespace hyps::cli {
@@ -153,7 +154,16 @@ Status draw_answer(const RunOptions& options, const json& answer) {
   return write_drawn(payload, answer, drawn_names({inputs.payload}, options.draw)[0]);
 }
 
+Status check_run_outputs(const RunOptions& options) {
+  if (options.output.empty() && options.draw.empty()) return {};
+  HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
+  const std::string image =
+      options.draw.empty() ? "" : drawn_names({inputs.payload}, options.draw)[0];
+  return check_outputs({options.output, image}, options.files.paths());
+}
+
 Result<int> run(const Cli& cli, const RunOptions& options) {
+  HYPS_CHECK(check_run_outputs(options));
   const auto engine =
       engine::make_onednn_engine(options.threads, engine::kernels_named(options.engine));
   const bool is_folder = std::filesystem::is_directory(options.files.model);

@@ -17,6 +17,7 @@
 #include "services/cli/cli.hpp"
 #include "services/cli/client.hpp"
 #include "services/cli/cluster_note.hpp"
+#include "services/cli/scratch_folder.hpp"
 #include "services/cli/supervise.hpp"
 #include "services/cli/taken_port.hpp"
 
@@ -49,8 +50,10 @@ struct Ports {  // of 127.0.0.1
 // Settings as in deploy/mosquitto.conf, which explains them. Started by root it would become
 // another user, at which the kernel forgets the death signal: it would outlive a killed `hyps up`.
 std::string mosquitto_config(const Ports& ports, const fs::path& page) {
-  const std::string browsers = fmt::format(
-      "listener {} 127.0.0.1\nprotocol websockets\nhttp_dir {}\n", ports.page, page.string());
+  // Without socket_domain, Mosquitto 2.0.11 ignores the address of a websocket listener.
+  const std::string browsers =
+      fmt::format("listener {} 127.0.0.1\nprotocol websockets\nsocket_domain ipv4\nhttp_dir {}\n",
+                  ports.page, page.string());
   return fmt::format(
       "listener {} 127.0.0.1\nallow_anonymous true\npersistence false\nset_tcp_nodelay true\n"
       "max_packet_size 17825792\nmax_inflight_messages 100\nmax_inflight_bytes 8388608\n"
@@ -200,8 +203,8 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
 
 Result<int> run(Cli& cli, const UpOptions& options) {
   HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
-  std::unique_ptr<TemporaryFolder> temporary;
-  if (options.folder.empty()) temporary = std::make_unique<TemporaryFolder>("hyps-up");
+  std::unique_ptr<ScratchFolder> temporary;
+  if (options.folder.empty()) temporary = std::make_unique<ScratchFolder>("hyps-up");
   const fs::path folder = options.folder.empty() ? temporary->path() : fs::absolute(options.folder);
   std::error_code error;
   fs::create_directories(folder / "logs", error);
@@ -257,7 +260,8 @@ void add_up(Cli& cli) {
   verb.option("--metrics-port", &options->metrics_port,
               "Of the hub's /metrics, for Prometheus; 0: a free one")
       .between(0, 65535);
-  verb.option("--dir", &options->folder, "Keep data and logs here [a temporary folder]");
+  verb.option("--dir", &options->folder,
+              "Keep data and logs here [a temporary folder in $TMPDIR or /var/tmp]");
   verb.option("--parent", &options->parent,
               "HOST:PORT of a larger cluster's broker: this whole cluster is one worker of it");
   verb.option("--as", &options->as, "This cluster's name there [the host's name]");

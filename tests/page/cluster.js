@@ -83,7 +83,7 @@ export class GuardedHub extends Processes {
     const passwords = file('passwords', 'hub:secret\nguest:look\nstranger:here\n');
     await run('mosquitto_passwd', ['-U', passwords]);
     const settings = shipped.replace(/^listener 1883$/m, `listener ${port} 127.0.0.1`)
-                         .replace(/^listener 8080$/m, `listener ${pagePort} 127.0.0.1`)
+                         .replace(/^listener 8080$/m, `listener ${pagePort} 127.0.0.1\nsocket_domain ipv4`)
                          .replace(/^http_dir .*$/m, `http_dir ${join(root, 'page/www')}`)
                          .replace(/^allow_anonymous true$/m, 'allow_anonymous false') +
         `password_file ${passwords}\nacl_file ${file('acl', access)}\n` +

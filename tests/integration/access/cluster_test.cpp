@@ -70,5 +70,24 @@ TEST_F(GuardedCluster, GoesOnWhenAllConnectionsAreTaken) {
   EXPECT_EQ(hyps("operator", {"infer", star_}).code, 0);
 }
 
+TEST_F(GuardedCluster, ErrorsNameTheirCauseAndAGuestMayLook) {
+  for (const char* name : {"guest", "revoked"}) guarded_.issue(name);
+  ASSERT_EQ(guarded_.certs({"revoke", "revoked"}).code, 0);
+  ASSERT_TRUE(certs::Authority::open(guarded_.folder())->issue({"expired", "user"}, -1).ok());
+  guarded_.restart_broker();
+  EXPECT_THAT(hyps("revoked", {"get", "workers"}).errors, HasSubstr("has been revoked"));
+  EXPECT_THAT(hyps("expired", {"get", "workers"}).errors, HasSubstr("has expired"));
+  EXPECT_THAT(hyps("guest", {"get", "workers"}).output, HasSubstr("worker-1"));
+  EXPECT_EQ(hyps("guest", {"describe", "model", "none"}).code, 3);
+  EXPECT_THAT(hyps("guest", {"drain", "worker-1"}).errors, HasSubstr("guest may not do this"));
+  for (const std::string name : {"bob", "guest"}) {
+    EXPECT_THAT(hyps(name, {"infer", "--model", "shapes", star_}).errors,
+                HasSubstr(name + " may not use the model 'shapes'"));
+  }
+  EXPECT_THAT(hyps("alice", {"infer", star_}).errors, HasSubstr("--model"));
+  std::filesystem::remove(guarded_.folder() / "alice/alice.key");
+  EXPECT_THAT(hyps("alice", {"infer", star_}).errors, HasSubstr("alice.key"));
+}
+
 }  // namespace
 }  // namespace hyps::test

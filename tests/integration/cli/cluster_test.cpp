@@ -225,7 +225,7 @@ TEST_F(Up, ItsBrokerIsSetUpAsTheDeployedOne) {
     std::ifstream in(file);
     for (std::string line; std::getline(in, line);) {
       const bool own = line.starts_with("listener ") || line.starts_with("user ") ||
-                       line.starts_with("http_dir ");
+                       line.starts_with("http_dir ") || line.starts_with("socket_domain ");
       if (!line.empty() && line[0] != '#' && !own) settings.insert(line);
     }
     return settings;
@@ -268,6 +268,60 @@ TEST_F(Up, StartsTheHubAgainAndItsDataIsStillThere) {
   EXPECT_EQ(answer.code, 0) << answer.errors;
   EXPECT_THAT(answer.output, HasSubstr("ring"));
   EXPECT_THAT(text_of(log()), HasSubstr("hub is gone"));
+}
+
+TEST_F(Up, ListensOnlyOnTheLoopbackAddressesThatItPrints) {
+  start({"--workers", "2"});
+  std::istringstream sockets(run_program({"ss", "-Hltnp"}).output);
+  int count = 0;
+  for (std::string line; std::getline(sockets, line);) {
+    for (const pid_t pid : pids()) {
+      if (line.find("pid=" + std::to_string(pid) + ",") == std::string::npos) continue;
+      std::string address;
+      std::istringstream(line) >> address >> address >> address >> address;
+      EXPECT_THAT(address, testing::StartsWith("127.0.0.1:"));
+      EXPECT_THAT(text_of(log()), HasSubstr(address));
+      ++count;
+    }
+  }
+  EXPECT_EQ(count, 3) << "broker, dashboard and metrics";
+}
+
+TEST_F(Up, KeepsItsStoreOnDiskAndRemovesItAtExit) {
+  auto command = hyps_command(home_.path(), {"up", "--workers", "1"});
+  command.insert(command.begin() + 1, "--unset=TMPDIR");
+  up_ = Process(command, log());
+  ASSERT_EQ(hyps({"deploy", source("models/shapes.onnx").string()}).code, 0);
+  ASSERT_EQ(up_.terminate(), 0);
+  const std::string output = text_of(log());
+  const std::size_t at = output.find("/var/tmp/hyps-up-");
+  ASSERT_NE(at, std::string::npos) << output;
+  EXPECT_FALSE(std::filesystem::exists(output.substr(at, output.find(' ', at) - at)));
+}
+
+TEST_F(Up, ARedeploymentChangesKeep) {
+  start({"--workers", "2"});
+  for (const std::string keep : {"all", "newest", "all"}) {
+    const Outcome deployed =
+        hyps({"deploy", source("models/shapes.onnx").string(), "--keep", keep});
+    EXPECT_EQ(deployed.code, 0);
+    EXPECT_EQ(deployed.errors, "");
+    EXPECT_THAT(hyps({"get", "models", "-o", "json"}).output, HasSubstr("\"keep\": \"" + keep));
+  }
+}
+
+TEST_F(Up, ControlCharactersInNamesDoNotReachTheTerminal) {
+  start({"--workers", "2"});
+  ASSERT_EQ(hyps({"deploy", source("models/shapes.onnx").string()}).code, 0);
+  const std::string image = home_.path() / "x\x1b[2J\ny\xff.jpg";
+  std::filesystem::copy(source("models/images/star.jpg"), image);
+  const std::string job = parse_json(hyps({"infer", image, "-o", "json"}).output).at(0).at("job");
+  const std::vector<std::vector<std::string>> commands{
+      {"infer", image}, {"get", "jobs"}, {"watch"}, {"describe", "job", job}};
+  for (const auto& command : commands) {
+    EXPECT_THAT(hyps(command).output, HasSubstr(R"(x\x1b[2J\x0ay)")) << command[0];
+  }
+  EXPECT_THAT(hyps({"describe", "job", "\x1b[2J"}).errors, HasSubstr(R"(\x1b[2J)"));
 }
 
 }  // namespace

@@ -318,5 +318,29 @@ TEST_F(Files, NoProgressBarsOrColoursWhenPiped) {
   }
 }
 
+TEST_F(Files, NoCommandOverwritesItsInput) {
+  std::filesystem::create_directories(at("v01"));
+  std::filesystem::create_directory_symlink(folder_.path(), at("link"));
+  const std::string photo = at("photo.jpg");
+  const std::string model = at("v01/model.onnx");
+  std::filesystem::copy(star_, photo);
+  std::filesystem::copy(star_, at("x.npy"));
+  std::filesystem::copy(shapes_, model);
+  const std::vector<std::vector<std::string>> commands{
+      {"infer", photo, "--draw", at(".")},
+      {"infer", at("."), "--draw", at("link")},
+      {"run", shapes_, "--input", photo, "--draw", at("new/..")},
+      {"run", shapes_, "--input", at("x.npy"), "--output", at("x.npy")},
+      {"plan", model, "--svg", model},
+      {"describe", "job", "any", "--model-file", model, "--svg", model},
+      {"partition", model, "-o", at(".")}};
+  for (const auto& command : commands) {
+    const Outcome outcome = hyps(command);
+    EXPECT_EQ(outcome.code, 4) << command[0];
+    EXPECT_THAT(outcome.errors, HasSubstr("would overwrite the input"));
+  }
+  EXPECT_TRUE(text_of(photo) == text_of(star_) && text_of(model) == text_of(shapes_));
+}
+
 }  // namespace
 }  // namespace hyps::test

@@ -41,6 +41,15 @@ class Install : public ::testing::Test {
   }
   [[nodiscard]] std::string calls_of_apt() const { return text_of(folder_.path() / "calls"); }
 
+  void write(const std::string& name, const std::string& text) const {
+    std::filesystem::create_directories((folder_.path() / name).parent_path());
+    std::ofstream(folder_.path() / name) << text;
+  }
+  [[nodiscard]] Outcome spdx() const {
+    return run_program({"env", "PATH=" + folder_.path().string() + ":/usr/bin:/bin",
+                        source("deploy/spdx.sh").string(), "1.0"});
+  }
+
   [[nodiscard]] Outcome start_broker(const std::string& settings) const {
     const auto folder = folder_.path().string();
     std::ofstream(folder_.path() / "mosquitto.conf") << settings;
@@ -114,6 +123,42 @@ TEST_F(Install, TheBrokerStartsWithOrWithoutThePage) {
   const Outcome without = start("LISTEN 0 128 0.0.0.0:8081");
   EXPECT_EQ(without.output, "listener 1884\nallow_anonymous true\n");
   EXPECT_THAT(without.errors, HasSubstr("port 8081"));
+}
+
+TEST_F(Install, ABridgeSurvivesATakenDashboardPort) {
+  command("mosquitto", "cat \"$2\"");
+  command("ss", "echo LISTEN");
+  write("mosquitto.d/other.conf", "connection other");
+  EXPECT_EQ(
+      start_broker("listener 1884\nlistener 8080\nprotocol websockets\nhttp_dir "
+                   "/page\nallow_anonymous false\nconnection home\ntopic a out\n")
+          .output,
+      "listener 1884\nallow_anonymous false\nconnection home\ntopic a out\nconnection other\n");
+}
+
+TEST_F(Install, GeneratedSecuritySettingsOverrideThePackagesAndTheUsers) {
+  command("mosquitto", "cat \"$2\"");
+  command("ss", "true");
+  const std::string secure =
+      "clientid_prefixes hyps-\nlistener 1884\nrequire_certificate true\nlistener 8080 "
+      "127.0.0.1\nprotocol websockets\n";
+  write("mosquitto.secure.conf", secure);
+  write("mosquitto.d/mine.conf", "allow_anonymous true\nconnection home\n");
+  const std::string expected =
+      "persistence false\n" + secure + "socket_domain ipv4\nconnection home\n";
+  EXPECT_EQ(start_broker("listener 1884\nallow_anonymous true\npersistence false\n").output,
+            expected);
+  EXPECT_EQ(start_broker("persistence false\n" + secure).output, expected) << "as 0.2.0 left it";
+}
+
+TEST_F(Install, TheBillOfMaterialsListsInstalledPackagesOnce) {
+  command(
+      "dpkg-query",
+      R"(case $3 in curl) echo 'not-installed ' ;; *) echo 'installed 7'; echo 'installed 7' ;; esac)");
+  const Outcome outcome = spdx();
+  EXPECT_EQ(outcome.code, 0) << outcome.errors;
+  EXPECT_THAT(outcome.output,
+              AllOf(HasSubstr("SPDXRef-mosquitto-7\n"), Not(HasSubstr("PackageName: curl"))));
 }
 
 }  // namespace

@@ -6,8 +6,10 @@
 namespace hyps::test {
 namespace {
 
-// An earlier release's worker, where some are kept beside the checkout and start on this Debian.
-std::string released_worker() {
+// The workers of earlier releases, where some are kept beside the checkout and start on this
+// Debian.
+std::vector<std::string> released_workers() {
+  std::vector<std::string> found;
   std::error_code unreadable;
   for (const auto& beside : std::filesystem::directory_iterator(source_dir().parent_path())) {
     const auto releases = beside.path() / "released";
@@ -15,10 +17,12 @@ std::string released_worker() {
       const auto worker = release.path() / "bin" / "hyps-worker";
       const bool starts = std::filesystem::exists(worker) &&
                           run_program({worker.string(), "--print-config"}).code == 0;
-      if (starts) return worker.string();
+      if (starts) found.push_back(worker.string());
     }
   }
-  return "";
+  std::sort(found.begin(), found.end());
+  if (found.empty()) found.emplace_back();  // The test then reports that it is skipped.
+  return found;
 }
 
 class Mixed : public ShapesCluster {
@@ -67,8 +71,11 @@ TEST_F(Mixed, ALiarOnAnotherProcessorIsNamed) {
   ask_all({"liar"});
 }
 
-TEST_F(Mixed, NobodyOfAnEarlierReleaseIsAccused) {
-  const std::string worker = released_worker();
+class MixedReleases : public Mixed, public testing::WithParamInterface<std::string> {};
+INSTANTIATE_TEST_SUITE_P(Each, MixedReleases, testing::ValuesIn(released_workers()));
+
+TEST_P(MixedReleases, NobodyOfAnEarlierReleaseIsAccused) {
+  const std::string worker = GetParam();
   if (worker.empty())
     GTEST_SKIP() << "no earlier release is beside the checkout, or none starts here";
   run_other("w3", "'" + worker + "'");

@@ -42,6 +42,35 @@ TEST_P(Vgg16, RunsOnWorkersThatCouldNotHoldItsLargestLayer) {
   EXPECT_EQ(run_in_one_process(cluster, bundles, image, 2).at("outputs"), answer.at("outputs"));
 }
 
+// Mapped files do not count: the kernel drops their pages when memory is scarce.
+double anonymous_mb(pid_t pid) {
+  const std::string status = text_of("/proc/" + std::to_string(pid) + "/status");
+  const std::size_t at = status.find("RssAnon:");
+  return at == std::string::npos ? 0 : std::stod(status.substr(at + 8)) / 1024;
+}
+
+TEST(Vgg16InLittleMemory, IsDeployedWithFp16WeightsIn150MB) {
+  Cluster cluster(workers(2, "400M"));
+  cluster.start_all();
+  const std::string onnx = cluster.folder() / "vgg16.onnx";
+  ASSERT_EQ(cluster.hyps({"make-model", "vgg16", "-o", onnx}, kDeploy_ms).code, 0);
+  const auto log = cluster.folder() / "deploy.log";
+  Process deploy(
+      hyps_command(cluster.home(), {"--broker", "127.0.0.1:" + std::to_string(cluster.port()),
+                                    "deploy", onnx, "--weights", "half", "--timeout", "500"}),
+      log);
+  double peak = 0;
+  while (deploy.running()) {
+    double sum = anonymous_mb(deploy.pid());
+    for (const char* name : {"broker", "hub", "manager"}) sum += anonymous_mb(cluster.pid(name));
+    peak = std::max(peak, sum);
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  EXPECT_THAT(text_of(log), testing::HasSubstr("is ready"));
+  RecordProperty("peak_mb", static_cast<int>(peak));
+  EXPECT_LT(peak, 150);
+}
+
 std::string story_of(Cluster& cluster, const std::string& worker) {
   std::string story = cluster.running(worker) ? "" : worker + " is gone: killed for its memory?\n";
   story += cluster.log(worker) + cluster.log("hub");
