@@ -5,6 +5,7 @@
 #   deploy/secure.sh                                 the cluster of deploy/compose.yaml
 #   deploy/secure.sh issue alice [--model shapes]…   a certificate more, in deploy/certs/alice (hyps certs issue --help)
 #   deploy/secure.sh revoke alice
+#   deploy/secure.sh reload|restart                  makes the broker read its access list, or also its certificates
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -13,26 +14,53 @@ compose() {
   docker compose version >/dev/null 2>&1 || program=(docker-compose)
   "${program[@]}" -f compose.yaml -f compose.secure.yaml "$@"
 }
-# In a container without a network. What services read is theirs; the authority's key stays root's.
+# Runs in a container without a network. The services' keys belong to the containers' user, and
+# people's keys to the caller. The authority's key stays root's.
 authority() { # COMMANDS…
-  compose run --rm --no-deps -T authority sh -euc "$1"' && chown -R 10001 /etc/hyps/certs/*/ /etc/hyps/certs/passwords' sh "${@:2}"
+  # shellcheck disable=SC2016 # expanded in the container
+  compose run --rm --no-deps -T authority sh -euc "caller=${SUDO_UID:-$(id -u)}; $1"'
+    cd /etc/hyps/certs
+    chown 0 passwords
+    chmod 640 passwords
+    chown 10001 passwords
+    for folder in */; do
+      case $(openssl x509 -noout -subject -nameopt RFC2253 -in "$folder${folder%/}.crt") in
+        *CN=health,* | *OU=broker,* | *OU=hub,* | *OU=manager,* | *OU=voter,* | *OU=worker,*) chown -R 10001 "$folder" ;;
+        *) chown -R "$caller" "$folder" ;;
+      esac
+    done' sh "${@:2}"
 }
+# `docker kill` would mark the container as stopped by hand, and it would stay down after a reboot.
+reload() { compose exec -T mosquitto sh -c 'kill -HUP 1'; }
+
+# The container does not know this machine's names.
+hosts=()
+for host in "$(hostname)" "$(hostname --short).local" $(hostname --all-ip-addresses); do hosts+=(--host "$host"); done
 
 case ${1:-} in
   issue)
-    authority 'hyps certs "$@" >/dev/null' "$@"
-    compose kill -s HUP mosquitto
+    if [[ ${2:-} == broker ]]; then
+      authority 'hyps certs "$@" >/dev/null' "$@" "${hosts[@]}"
+      compose restart mosquitto
+    else
+      authority 'hyps certs "$@" >/dev/null' "$@"
+      reload
+    fi
     ;;
   revoke)
     authority 'hyps certs "$@" >/dev/null' "$@"
     compose restart mosquitto
     ;;
+  reload) reload ;;
+  restart) compose restart mosquitto ;;
   '')
     if [[ ! -e certs/ca.crt ]]; then
       # shellcheck disable=SC2016 # expanded in the container
-      authority 'hyps certs init --broker-settings /etc/hyps/mosquitto.conf
+      authority 'hyps certs init --broker-settings /etc/hyps/mosquitto.conf "$@"
         hyps certs issue health --as guest >/dev/null
-        for worker in 1 2 3 4; do hyps certs issue worker$worker >/dev/null; done'
+        for worker in 1 2 3 4; do hyps certs issue worker$worker >/dev/null; done' "${hosts[@]}"
+    else
+      authority true # This corrects the ownership that release 0.2.0 set.
     fi
     # Without compose.secure.yaml the broker does not start from here on, rather than take everybody.
     touch .env

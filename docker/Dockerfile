@@ -17,7 +17,7 @@ COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf
 COPY docker/health /usr/local/bin/hyps-health
 COPY models /usr/local/share/hyps/models
 COPY page/www /usr/local/share/hyps/page
-ENV HYPS_DATA_FOLDER=/var/lib/hyps/hub HYPS_CACHE_DIR=/var/lib/hyps/cache
+ENV HYPS_DATA_FOLDER=/var/lib/hyps/hub HYPS_CACHE_DIR=/var/lib/hyps/cache XDG_CACHE_HOME=/var/lib/hyps/cache
 USER hyps
 WORKDIR /var/lib/hyps
 # The folder of the hub's volume must exist, and belong to the user, before a volume covers it.

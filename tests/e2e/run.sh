@@ -143,8 +143,10 @@ until_true 60 "four workers online" workers_online 4
 
 [[ $(curl --silent "http://127.0.0.1:$PAGE_PORT/") == *'<title>hyps</title>'* ]] || fail "no page is served"
 
-say "deploying the shipped model"
-cli deploy /usr/local/share/hyps/models/shapes.onnx
+[[ $(cli models) == *yolox-nano* ]] || fail "hyps models lists nothing in the image"
+
+say "deploying a model from the host, as docs/install.md shows"
+compose run --rm --no-deps -T --volume "$root/models:/models:ro" manager hyps deploy /models/shapes.onnx
 horizontal=$(count_of partitions "x['kind'] == 'horizontal'")
 ((horizontal >= 2)) || fail "$horizontal H-partitions; workers of 4 MB need two at least"
 holders=$(cli get partitions -o json | python3 -c \
@@ -226,6 +228,9 @@ docker kill "$(south ps --quiet worker1)" "$(east ps --quiet hub)" "$(container 
 east start hub >/dev/null 2>&1
 until_true 120 "the answers, with somebody killed at each level" answers_right
 say "$(cat "$work/verdict"), with a worker, a hub and a manager killed, each at another level"
+
+# shellcheck source=tests/e2e/secure.sh
+source "$here/secure.sh"
 
 say "taking everything down"
 take_down

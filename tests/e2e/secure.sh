@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# The last part of run.sh, which sources it: the cluster is secured, upgraded and rebooted.
+: "${root:?}" "${work:?}" "${port:?}" "${compose_program:?}"
+
+for cluster in south east second_machine; do $cluster down --volumes >/dev/null 2>&1; done
+mkdir "$work/checkout"
+cp -r "$root/deploy" "$work/checkout/"
+deploy=$work/checkout/deploy
+rm -rf "$deploy/certs" "$deploy/.env"
+export COMPOSE_PROJECT_NAME=hyps-e2e PEOPLE_PORT=$((port + 6))
+caller=$((EUID == 0 ? 4321 : EUID))
+
+secure() { SUDO_UID=$caller "$deploy/secure.sh" "$@" >"$work/secure.log" 2>&1 || fail "secure.sh $*: $(tail "$work/secure.log")"; }
+gets_a_result() { # NAME: runs as the user who called secure.sh, with that certificate.
+  [[ $(docker run --rm --network host --user "$caller" --volume "$deploy/certs/$1:/certs:ro" \
+    --env "HYPS_BROKER_CERTIFICATE=/certs/$1.crt" "$HYPS_IMAGE" hyps --broker "mqtts://127.0.0.1:$PEOPLE_PORT" \
+    infer --model shapes --timeout 20 /usr/local/share/hyps/models/images/star.jpg 2>&1) == *' star '* ]]
+}
+
+say "securing the cluster"
+secure
+until_true 90 "a result for the operator" gets_a_result operator
+
+say "upgrading it as docs/upgrade.md shows"
+(cd "$deploy" && "${compose_program[@]}" up --no-build --force-recreate --detach) >"$work/up.log" 2>&1 ||
+  fail "the upgrade: $(tail -n 5 "$work/up.log")"
+secure issue alice
+until_true 90 "a result for a new user" gets_a_result alice
+
+if [[ -n ${engine_pid:-} ]]; then
+  say "restarting the container engine, as a reboot does"
+  stop_engine
+  start_engine
+  until_true 120 "a result after the reboot" gets_a_result alice
+else
+  say "SKIPPED: the reboot; this test did not start the container engine"
+fi
+if mosquitto_pub -p "$port" -t hyps/health -n 2>/dev/null; then fail "the broker accepts anonymous clients"; fi
+docker run --rm --user 0 --volume "$deploy:/deploy" "$HYPS_IMAGE" rm -r /deploy/certs
