@@ -65,6 +65,7 @@ test=(
   docker.io docker-compose mmdebstrap
   procps iproute2 iptables clang-format chromium
   python3-paho-mqtt mypy flake8 man-db prometheus
+  clang-tidy shellcheck openssl qemu-user-static binfmt-support arch-test
   clang "${test_versioned[@]}"
 )
 bench=(

@@ -2,10 +2,10 @@
 # Builds and runs all tests; what CI calls. From a clean clone on a fresh Debian 12 or 13 it installs what is
 # missing first.
 #
-#   tests/run.sh            all tests; under sanitizers and fuzzers what changed lately only
-#   tests/run.sh --all      these too of everything, the tests' own code included: twice as long
-#   tests/run.sh --quick    release build, unit, contract and conformance tests only
-#   HYPS_SINCE=COMMIT …     lately: since this commit (default: the last one that is older than a day)
+#   tests/run.sh            all tests, linters, the Raspberry Pi package, and some libraries under sanitizers
+#   tests/run.sh --all      also every library under sanitizers, the fuzzers and this machine's package
+#   tests/run.sh --quick    release build, unit, contract, conformance and simulation tests only
+#   CI=true …               an unexpected skip is a failure (tests/skips/expected.txt)
 #   HYPS_ASSETS=DIR …       with a folder of pretrained models and photos (default: a folder `assets`
 #                           in a folder beside the checkout; tests that need it are
 #                           skipped, saying so, where there is none)
@@ -19,6 +19,19 @@ jobs=$(nproc)
 begin=$SECONDS
 
 say() { printf '\n== %s (%d s)\n' "$*" $((SECONDS - begin)); }
+
+# The report of skipped tests is made from this log.
+log=$PWD/build/tests.log
+mkdir -p build
+: >"$log"
+logged() { "$@" 2>&1 | tee -a "$log"; }
+skip() { echo "SKIPPED: $*" >>"$log"; }
+finish() {
+  say "Skipped"
+  tests/skips/report.py "$log"
+  say "All tests that ran passed"
+  exit
+}
 
 say "Installing what is missing"
 deploy/install.sh test
@@ -39,21 +52,15 @@ if clang-format --version | grep -q 'version 14\.'; then
   say "Formatting"
   git ls-files '*.cpp' '*.hpp' | xargs clang-format --dry-run -Werror
 else
-  say "SKIPPED: formatting, which is checked with clang-format 14 (Debian 12)"
+  skip "formatting, which is checked with clang-format 14 (Debian 12)"
 fi
 
-# The folders of common, services and tests whose files changed; all of them with --all.
-since=${HYPS_SINCE:-$(git rev-list -1 --before='1 day ago' HEAD)}
-if [[ $extent == --all || -z $since ]]; then
-  changed=$(git ls-files common services tests)
-else
-  changed=$(git diff --name-only "$since" -- common services tests)
+# What runs under AddressSanitizer. The default set handles bytes from the network.
+sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runtime unit_seal)
+if [[ $extent == --all ]]; then
+  folders=(tests/unit/*)
+  sanitized=("${folders[@]/#tests\/unit\//unit_}" contract_store sim_cluster)
 fi
-changed=$(sed -nE 's#^(common|services|tests/[a-z]+)/([^/]+)/.*#\2#p; s#^tests/(fuzz)/.*#\1#p' <<<"$changed" | sort -u)
-has_changed() { # FOLDER…
-  grep -qxF "$(printf '%s\n' "$@")" <<<"$changed"
-}
-programs=$(for folder in $changed; do [[ ! -d tests/unit/$folder ]] || echo "unit_$folder"; done)
 
 # Without --all, not null, alignment, vptr and object-size: they make compiling half as long again, and find little
 # that AddressSanitizer does not.
@@ -68,29 +75,17 @@ check_benchmarks() {
     (cd build/release && xargs -d '\n' -P "$jobs" -I{} sh -c '{}')
 }
 
-# What runs under sanitizers and fuzzers.
 build_the_rest() {
   check_benchmarks
-  local all=OFF together=ON
-  if [[ $extent == --all ]]; then all=ON together=OFF; fi
-  if [[ -n $programs ]]; then
-    # With --all, the tests themselves too: else they are the release build's, and ccache has them.
-    cmake --preset asan -DHYPS_BENCH=OFF -DHYPS_SANITIZE_TESTS=$all -DHYPS_SANITIZE=$checks
-    # shellcheck disable=SC2086
-    cmake --build --preset asan --target $programs
-  fi
-  if has_changed "${event_loop[@]}"; then
-    cmake --preset tsan -DHYPS_BENCH=OFF
-    cmake --build --preset tsan --target unit_runtime unit_bus contract_bus
-  fi
-  if has_changed "${fuzzed[@]}"; then
-    # With --all, file by file: so built, every file must include what it uses.
-    cmake --preset fuzz -DCMAKE_UNITY_BUILD=$together -DHYPS_SANITIZE=$checks
-    cmake --build --preset fuzz --target fuzz_targets
-  fi
+  # With --all, the tests themselves too: else they are the release build's, and ccache has them.
+  local all=OFF
+  [[ $extent != --all ]] || all=ON
+  cmake --preset asan -DHYPS_BENCH=OFF -DHYPS_SANITIZE_TESTS=$all -DHYPS_SANITIZE=$checks
+  cmake --build --preset asan --target "${sanitized[@]}"
+  cmake --preset tsan -DHYPS_BENCH=OFF
+  cmake --build --preset tsan --target unit_runtime unit_bus contract_bus
+  if [[ $EUID == 0 ]]; then IMAGE=no deploy/package.sh arm64 13; fi
 }
-event_loop=(runtime bus)
-fuzzed=(bus cnn fuzz image npz onnx partition protocol runtime)
 
 say "Building"
 cmake --preset release -DHYPS_TESTS=ON -DHYPS_BENCH=ON >/dev/null
@@ -99,11 +94,12 @@ cmake --build --preset release
 run_tests() { # PRESET LABELS [more arguments of ctest]
   ctest --test-dir "build/$1" --label-regex "$2" "${@:3}" --parallel "$jobs" --output-on-failure --no-tests=error \
     --timeout 900 | grep -vE '^ *(Start +[0-9]+:|[0-9]+/[0-9]+ Test +#.* Passed )'
+  cat "build/$1/Testing/Temporary/LastTest.log" >>"$log"
 }
 
 say "Unit, contract and conformance tests"
 run_tests release '^(unit|contract|conformance|sim)$'
-if [[ $extent == --quick ]]; then exit; fi
+if [[ $extent == --quick ]]; then finish; fi
 
 # The tests that follow wait more than they compute: meanwhile, what comes after them is built.
 set -m
@@ -121,40 +117,43 @@ say "Real processes: the command line, bad input, whole clusters, kills, chaos, 
 jobs=$((jobs + 1)) run_tests release '^(integration|chaos)$'
 
 say "The page in a browser"
-tests/page/run.sh
+logged tests/page/run.sh
 
 say "Containers"
-E2E_REQUIRED=${CI:+1} tests/e2e/run.sh
+E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 
-say "Checking benchmarks, building for sanitizers and fuzzers: $(xargs <<<"$changed")"
+say "Linting"
+logged tests/lint/run.sh
+
+say "Checking benchmarks; building for sanitizers and for the Raspberry Pi"
 wait $builder || { tail -n 60 build/rest.log; exit 1; }
 trap - EXIT
 
-if [[ -n $programs ]]; then
-  say "AddressSanitizer and UndefinedBehaviorSanitizer:" $programs
-  # A program in one go: each start takes half a second there, and there are thousands of tests. Without --all,
-  # none that takes half a minute and runs code that others run: whole networks, and many rounds of one thing.
-  [[ $extent == --all ]] || export GTEST_FILTER="-*BatchOfZoo*:*ZooNet*:*ZooOutputs*:OtherKernels.*:OnnxRuntime.*:\
-Throughput.never_has_a_longer_interval_than_the_plan_for_latency:*Strategies.all_give_a_plan_*:HubSpotChecks.AccuseNobodyHonest"
-  LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 xargs -P "$jobs" -I{} sh -c 'timeout 1500 build/asan/bin/{} --gtest_brief=1 >build/asan/{}.log 2>&1 &&
-    echo "{} passed" || { cat build/asan/{}.log; exit 1; }' <<<"$programs"
-  unset GTEST_FILTER
-fi
+say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
+logged tests/package/run.sh arm64 13
 
-if has_changed "${event_loop[@]}"; then
-  say "Event loop and bus under ThreadSanitizer"
-  TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
-    run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
-fi
+say "AddressSanitizer and UndefinedBehaviorSanitizer"
+# A program in one go: each start takes half a second there, and there are thousands of tests.
+printf '%s\n' "${sanitized[@]}" | LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
+  xargs -P "$jobs" -I{} sh -c 'timeout 1500 build/asan/bin/{} >build/asan/{}.log 2>&1 &&
+    echo "{} passed" || { grep -vF "[       OK ]" build/asan/{}.log; exit 1; }'
+for program in "${sanitized[@]}"; do cat "build/asan/$program.log"; done >>"$log"
 
-if has_changed "${fuzzed[@]}"; then
-  say "Fuzzing, briefly"
-  HYPS_SANITIZE=$checks tests/fuzz/run.sh 4
-fi
+say "Event loop and bus under ThreadSanitizer"
+TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
+  run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
 
 if [[ $extent == --all ]]; then
-  say "The Debian package, installed"
-  tests/package/run.sh
+  say "Fuzzing"
+  # File by file: so built, every file must include what it uses.
+  cmake --preset fuzz -DCMAKE_UNITY_BUILD=OFF >/dev/null
+  tests/fuzz/run.sh
+  say "This machine's Debian package"
+  logged tests/package/run.sh
+else
+  skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
+  skip "fuzzing; only with --all"
+  skip "this machine's Debian package; only with --all"
 fi
 
-say "All tests passed"
+finish

@@ -6,7 +6,9 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 architecture=${1:-$(dpkg --print-architecture)}
 release=${2:-12}
 
-say() { echo "package: $*"; }
+export QEMU_CPU=cortex-a72 # A Raspberry Pi 4.
+
+say() { echo "package: $* ($SECONDS s)"; }
 fail() {
   echo "package: FAILED: $*" >&2
   tail -n 20 "${work:-/nowhere}"/*.log >&2 2>/dev/null || true
@@ -18,28 +20,25 @@ skip() {
   exit 0
 }
 
-made() { find "$root/build" -maxdepth 1 -name "hyps_*+deb${release}_$architecture.deb" 2>/dev/null; }
+made() { find "$root/build" -maxdepth 1 -name "hyps_*+deb${release}_$architecture.deb" | sort -V | tail -n 1; }
 
 # As on a Raspberry Pi: systemd starts the services, and locks them up as their units say.
-boot() { # FOLDER
-  say "a machine that boots: the services under systemd, and a worker that is killed"
-  cp -a "$work/first" "$1"
-  chroot "$1" apt-get install --yes --quiet=2 --no-install-recommends systemd-sysv >>"$work/install.log" 2>&1 ||
-    fail "systemd cannot be installed"
-  cat >"$1/root/ask" <<'END'
-exec >/root/said 2>&1
-hyps init && hyps deploy /usr/share/hyps/models/shapes.onnx && systemctl kill --signal=KILL hyps-worker &&
-  hyps infer /usr/share/hyps/models/images/star.jpg && hyps backup monday && hyps leave
-journalctl --unit 'hyps-*' --no-pager --output cat
-systemctl poweroff
-END
-  printf '%s\n' '[Service]' 'ExecStart=/bin/sh /root/ask' 'Environment=HOME=/root' >"$1/etc/systemd/system/ask.service"
-  mkdir -p "$1/etc/systemd/system/multi-user.target.wants"
-  ln -s ../ask.service "$1/etc/systemd/system/multi-user.target.wants/"
-  timeout 300 systemd-nspawn --register=no --keep-unit --private-network --directory="$1" --boot >"$work/boot.log" 2>&1 || true
-  if ! grep -q 'star.jpg *star ' "$1/root/said" || ! grep -q 'Nothing of hyps runs here' "$1/root/said"; then
-    cat "$1/root/said"
-    fail "the services do not work under systemd"
+boot() { # SCENARIO
+  say "booting a machine for $1.sh"
+  local machine=$work/$1
+  cp -a "$work/first" "$machine"
+  cp "$root"/tests/package/{machine,"$1"}.sh "$machine/root/"
+  printf '%s\n' 'exec >/root/said 2>&1' "/root/$1.sh && touch /root/passed" \
+    "journalctl --unit 'hyps-*' --no-pager --output cat --lines 40" 'systemctl poweroff' >"$machine/root/ask"
+  printf '%s\n' '[Service]' 'ExecStart=/bin/sh /root/ask' 'Environment=HOME=/root' >"$machine/etc/systemd/system/ask.service"
+  echo "DefaultEnvironment=QEMU_CPU=$QEMU_CPU" >>"$machine/etc/systemd/system.conf"
+  mkdir -p "$machine/etc/systemd/system/multi-user.target.wants"
+  ln -s ../ask.service "$machine/etc/systemd/system/multi-user.target.wants/"
+  timeout 600 systemd-nspawn --register=no --keep-unit --private-network --setenv="QEMU_CPU=$QEMU_CPU" \
+    --directory="$machine" --boot >"$work/boot.log" 2>&1 || true
+  if [[ ! -e $machine/root/passed ]]; then
+    tail -n 100 "$machine/root/said" || true
+    fail "$1.sh did not pass under systemd"
   fi
 }
 
@@ -48,15 +47,17 @@ if [[ -z ${PACKAGE_INSIDE:-} ]]; then
   [[ $(id -u) == 0 ]] || skip "making machines needs root"
   command -v mmdebstrap >/dev/null || skip "mmdebstrap is not installed: deploy/install.sh test"
   if [[ $architecture != "$(dpkg --print-architecture)" ]]; then
+    # Without a running init system, nothing has registered the emulator.
+    arch-test "$architecture" >/dev/null 2>&1 || update-binfmts --enable qemu-aarch64 || true
     arch-test "$architecture" >/dev/null 2>&1 ||
       skip "this machine does not run programs of $architecture: sudo apt install qemu-user-static binfmt-support arch-test"
   fi
-  package=${PACKAGE:-$(made)}
+  package=${PACKAGE:-}
   if [[ -z $package ]]; then
     IMAGE=no "$root/deploy/package.sh" "$architecture" "$release"
     package=$(made)
   fi
-  work=$(mktemp -d /tmp/hyps-package.XXXXXX)
+  work=$(mktemp -d /var/tmp/hyps-package.XXXXXX)
   trap 'rm -rf --one-file-system "$work"' EXIT
   say "making a clean machine: Debian $release, $architecture"
   suite=$([[ $release == 12 ]] && echo bookworm || echo trixie)
@@ -76,11 +77,17 @@ if [[ -z ${PACKAGE_INSIDE:-} ]]; then
     >"$work/install.log" 2>&1 || fail "the package cannot be installed"
   cp -a "$work/first" "$work/second"
   if command -v systemd-nspawn >/dev/null; then
-    boot "$work/booted"
+    chroot "$work/first" apt-get install --yes --quiet=2 --no-install-recommends systemd-sysv >>"$work/install.log" 2>&1 ||
+      fail "systemd cannot be installed"
+    boot fresh
+    if [[ -n ${PACKAGE_OLD:-} ]]; then
+      cp "$PACKAGE_OLD" "$work/first/root/old.deb"
+      boot upgrade
+    fi
   else
     say "SKIPPED: the services under systemd; systemd-nspawn is missing: deploy/install.sh test"
   fi
-  PACKAGE_INSIDE=$work unshare --net --mount --pid --fork --kill-child "$0" "$architecture" "$release"
+  env SECONDS=$SECONDS PACKAGE_INSIDE="$work" unshare --net --mount --pid --fork --kill-child "$0" "$architecture" "$release"
   exit
 fi
 
@@ -90,7 +97,7 @@ for machine in first second; do
   mount -t proc proc "$work/$machine/proc"
   mount --rbind /dev "$work/$machine/dev"
 done
-clean=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root)
+clean=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root "QEMU_CPU=$QEMU_CPU")
 on() { # MACHINE COMMAND…
   local machine=$1
   shift
@@ -129,9 +136,15 @@ until_says 120 "$work/first.log" "sudo hyps join"
 
 [[ $(on first curl --silent http://127.0.0.1:8080/) == *'<title>hyps</title>'* ]] || fail "no page is served"
 
-say "the second joins it"
+say "the second joins it by name"
+lease() { # ADDRESS: the first machine's only LAN address, inside this network namespace.
+  ip address flush dev lo scope global
+  ip address add "$1/32" dev lo
+  printf '127.0.0.1 localhost\n%s first.local\n' "$1" >"$work/second/etc/hosts"
+}
+lease 192.0.2.1
 expect 4 "another machine's worker" on second hyps join 127.0.0.1 --name first
-chroot "$work/second" "${clean[@]}" hyps join 127.0.0.1 --name second --safe >"$work/second.log" 2>&1 &
+chroot "$work/second" "${clean[@]}" hyps join first.local --name second --safe >"$work/second.log" 2>&1 &
 second=$!
 until_says 120 "$work/second.log" "second is in the cluster"
 [[ $(on second stat --format=%U:%G:%a /etc/hyps/worker.yaml) == root:hyps:640 ]] ||
@@ -150,6 +163,24 @@ while IFS=$'\t' read -r file label _; do
   expect 0 "$file *$label " on second hyps infer "$models/images/$file"
 done <"$root/models/images/expected.tsv"
 say "$(tail -n 1 "$work/expect.log")"
+
+if [[ -f ${HYPS_ASSETS:-}/detectors/yolox_nano.onnx ]]; then
+  say "YOLOX-nano on a photograph"
+  cp "$HYPS_ASSETS"/{detectors/yolox_nano.onnx,photos/darknet_dog.jpg} "$work/second/root/"
+  expect 0 "is ready" on second hyps deploy /root/yolox_nano.onnx --labels $models/yolox-nano.labels.txt --timeout 600
+  on second hyps infer --model yolox_nano /root/darknet_dog.jpg --timeout 600 -o json |
+    "$root/tests/package/check_boxes.py" "$HYPS_ASSETS/detectors/yolox_nano.boxes.tsv" || fail "the boxes are wrong"
+  expect 0 "is removed" on second hyps remove yolox_nano
+else
+  say "SKIPPED: YOLOX-nano on a photograph; HYPS_ASSETS has no detectors"
+fi
+
+say "the first machine gets another address, and the second finds it"
+hub_log=$work/first/var/lib/hyps/logs/hub.log
+: >"$hub_log"
+lease 192.0.2.2
+until_says 120 "$hub_log" "worker.hello worker=second"
+expect 0 "second *online" on second hyps get workers
 
 say "the second leaves, and the first goes on alone, and then with certificates"
 kill $second
@@ -185,4 +216,4 @@ on second apt-get purge --yes --quiet=2 hyps >"$work/purge.log" 2>&1 || fail "ap
 for path in etc/hyps var/lib/hyps usr/bin/hyps usr/share/hyps; do
   [[ ! -e $work/second/$path ]] || fail "/$path is left"
 done
-say "passed in $SECONDS s"
+say passed

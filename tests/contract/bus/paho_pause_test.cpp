@@ -20,7 +20,7 @@ const char* object_of(const void* address) {
 }
 
 TEST(PahoPause, PahoFindsThisProgramsUsleep) {
-  if (!kOwnUsleep) GTEST_SKIP();
+  if (!kOwnUsleep) GTEST_SKIP() << "the sanitizer has its own usleep";
   const void* found = ::dlsym(RTLD_DEFAULT, "usleep");
   ASSERT_NE(found, nullptr);
   const auto own = reinterpret_cast<const void*>(&object_of);
@@ -30,7 +30,7 @@ TEST(PahoPause, PahoFindsThisProgramsUsleep) {
 // It pauses a hundred times at most, and Paho's sending thread sleeps for a second: freed too
 // early, its lists crashed it.
 TEST(PahoPause, WhoDestroysTheLastClientWaitsLongerThanPahosThreadsSleep) {
-  if (!kOwnUsleep) GTEST_SKIP();
+  if (!kOwnUsleep) GTEST_SKIP() << "the sanitizer has its own usleep";
   const auto begin = std::chrono::steady_clock::now();
   ASSERT_EQ(::usleep(100'000), 0);
   EXPECT_GT((std::chrono::steady_clock::now() - begin) * 100, std::chrono::seconds(2));

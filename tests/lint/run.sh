@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Lints every file that was added after release 0.2.0, and type-checks those that are not tests.
+# Older files, including moved ones, are exempt. tests/page/run.sh runs tsc.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+baseline=253e5d0
+
+if ! git cat-file -e $baseline 2>/dev/null; then
+  echo "SKIPPED: linting; this clone does not have commit $baseline"
+  exit
+fi
+added=$(git diff --name-only --find-renames -l0 --diff-filter=A $baseline && git ls-files --others --exclude-standard)
+
+cpp=() shell=() python=() typed=() scripts=()
+while read -r file; do
+  case $file:$(head -n 1 "$file" | tr -d '\0') in
+    *.[ch]pp:* | *.[ch]:*) cpp+=("$file") ;;
+    *.sh:* | *:'#!'*sh) shell+=("$file") ;;
+    *.py:* | *:'#!'*python*)
+      python+=("$file")
+      [[ $file == tests/* ]] || typed+=("$file")
+      ;;
+    *.[jt]s:* | *.[jt]sx:* | *.[cm]js:*) scripts+=("$file") ;;
+  esac
+done <<<"$added"
+
+echo "lint: shellcheck, ${#shell[@]} files"
+shellcheck --external-sources "${shell[@]}"
+
+echo "lint: flake8, ${#python[@]} files; mypy, ${#typed[@]}"
+flake8 --max-line-length 100 "${python[@]}"
+mypy --strict --follow-imports silent --cache-dir /dev/null "${typed[@]}"
+
+if command -v npm >/dev/null; then
+  echo "lint: ESLint, ${#scripts[@]} files"
+  npm ci --prefix tests/lint --loglevel error >/dev/null
+  tests/lint/node_modules/.bin/eslint --config tests/lint/eslint.config.js --max-warnings 0 "${scripts[@]}"
+else
+  echo "SKIPPED: ESLint; npm is not installed"
+fi
+
+echo "lint: clang-tidy, ${#cpp[@]} files"
+# Unity builds have no compile command for a single file.
+cmake --preset release -B build/lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON >/dev/null
+only_added=$(printf '{"name": "%s"},' "${cpp[@]}")
+# The build enforces g++'s warnings; clang gives the same flags another meaning.
+printf '%s\n' "${cpp[@]}" |
+  xargs -P "$(nproc)" -n 1 clang-tidy -p build/lint --quiet --extra-arg=-Wno-error --line-filter="[${only_added%,}]" 2>&1 |
+  sed '/ generated\.$/d'
