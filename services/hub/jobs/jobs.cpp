@@ -75,10 +75,14 @@ void set_state(State& s, Job& job, JobState state) {
   job.summary.state = state;
   auto& to = home_of(s, job.summary);
   if (&from == &to) return;
-  to.insert(from.extract(job.place));
   FairQueue& queue = s.queues[job.summary.model];
-  if (state == JobState::waiting) return queue.add(job.summary.source, job.place);
   queue.remove(job.summary.source, job.place);
+  auto node = from.extract(job.place);
+  // Running jobs get workers in the order in which they started. In order of acceptance, another
+  // source's backlog would keep overtaking them.
+  node.key() = job.place = state == JobState::waiting ? job.summary.sequence : s.next_sequence++;
+  to.insert(std::move(node));
+  if (state == JobState::waiting) return queue.add(job.summary.source, job.place);
   leave_line(s, job.summary);
 }
 
