@@ -144,6 +144,22 @@ void Arguments::version(const std::string& text) const {
 }
 void Arguments::footer(const std::string& text) const { app_->footer(text); }
 
+void Arguments::group(const std::string& heading, const std::vector<std::string>& names) const {
+  for (const std::string& name : names) {
+    if (name.starts_with("-")) {
+      app_->get_option(name)->group(heading);
+    } else {
+      app_->get_subcommand(name)->group(heading);
+    }
+  }
+}
+
+void Arguments::example(const std::string& path, const std::string& command) const {
+  CLI::App* verb = app_.get();
+  for (const std::string& name : split(path, ' ')) verb = verb->get_subcommand(name);
+  verb->footer("Example:\n  " + command);
+}
+
 void Arguments::check(std::function<std::string()> problem) const {
   app_->parse_complete_callback([problem = std::move(problem)] {
     const std::string text = problem();

@@ -66,6 +66,10 @@ class Arguments {
   void global_options() const;  // those said of this one are taken behind its verbs too
   void version(const std::string& text) const;
   void footer(const std::string& text) const;
+  // Lists these verbs or options under a heading of their own in the help.
+  void group(const std::string& heading, const std::vector<std::string>& names) const;
+  // Ends the help of the verb at this path, such as "certs issue", with an example.
+  void example(const std::string& path, const std::string& command) const;
 
   // What is wrong with values that do not go together, "" if nothing is.
   void check(std::function<std::string()> problem) const;

@@ -103,7 +103,8 @@ std::string manual_page(const Grammar& program, const std::string& name,
   page += ".SH SYNOPSIS\n" + bold(name) + " [" + italic("options") + "] " + italic("command") +
           " ...\n.SH OPTIONS\n";
   add_words(program, page);
-  page += ".TP\n" + bold("--help") + "\nBehind any command: what it takes\n.SH COMMANDS\n";
+  page +=
+      ".TP\n" + bold("--help") + "\nPrint help; it also works after any command\n.SH COMMANDS\n";
   for (const Grammar& verb : program.verbs) add_verb(verb, program, name, page);
   return page + ".SH NOTES\n.nf\n" + plain(program.footer) + "\n.fi\n";
 }

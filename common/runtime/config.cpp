@@ -285,20 +285,19 @@ Result<bool> parse_service_arguments(int argc, char** argv, const char* service,
 void declare(Schema& schema, BrokerConfig& config, const std::string& prefix,
              const std::string& host) {
   schema.text(prefix + "_host", &config.host, host);
-  schema.integer(prefix + "_port", &config.port, 1, 65535, "Its port");
-  schema.text(prefix + "_username", &config.username, "User name at the broker; empty: anonymous");
+  schema.integer(prefix + "_port", &config.port, 1, 65535, "Port of the broker");
+  schema.text(prefix + "_username", &config.username,
+              "User name at the broker. If empty, the service connects anonymously");
   schema.secret(prefix + "_password", &config.password, "Password at the broker");
   schema.file(prefix + "_certificate", &config.certificate,
-              "Certificate of this service, made by `hyps certs issue`; its other connections have "
-              "theirs beside it");
-  schema.file(prefix + "_key", &config.key, "Its key; empty: the .key beside it");
+              "Certificate from `hyps certs issue`. Keep the other files of its folder with it");
+  schema.file(prefix + "_key", &config.key,
+              "Private key. The default is the .key file next to the certificate");
   schema.file(prefix + "_ca", &config.authority,
-              "Who signed the broker's certificate; empty: the ca.crt beside this service's");
-  schema.choice(
-      prefix + "_sealing", &config.sealing, {"auto", "required", "off"},
-      "Whether hub and services seal what they say to each other, so that the broker can "
-      "neither read nor change it; auto: with whoever has a certificate and can; required: "
-      "others are not listened to");
+              "Certificate authority. The default is the ca.crt next to the certificate");
+  schema.choice(prefix + "_sealing", &config.sealing, {"auto", "required", "off"},
+                "End-to-end encryption between the hub and the services. auto uses it with peers "
+                "that support it; required rejects all other peers");
 }
 
 }  // namespace hyps::runtime

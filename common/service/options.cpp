@@ -27,16 +27,15 @@ std::filesystem::path user_cache() {
 
 void declare(runtime::Schema& schema, runtime::LogConfig& config) {
   schema.choice("log_level", &config.level, {"debug", "info", "warn", "error"},
-                "least level that is logged");
+                "Minimum log level");
   schema.choice("log_format", &config.format, {"text", "json"},
-                "of the log's lines: key=value after time, level, service and event, or a JSON "
-                "object each");
+                "Log format: key=value pairs, or one JSON object per line");
 }
 
 void declare_compression(runtime::Schema& schema, std::string* compression) {
   schema.choice("compression", compression, {"auto", "on", "off"},
-                "of feature maps that it sends, lossless; auto: where the link is slow enough and "
-                "they become small enough");
+                "Lossless compression of outgoing feature maps. auto compresses when that saves "
+                "time on the link");
 }
 
 std::string host_name() {

@@ -5,6 +5,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/client.hpp"
+#include "services/cli/help.hpp"
 
 namespace hyps::cli {
 
@@ -29,7 +30,7 @@ int exit_code_of(ErrorKind kind) {
 Arguments Cli::add_verb(const std::string& name, const std::string& summary, bool prints_data) {
   Arguments verb = arguments.verb(name, summary);
   if (prints_data) {
-    verb.option("-o,--output-format", &format, "How to print: table or json")
+    verb.option("-o,--output-format", &format, "Output format")
         .one_of({"table", "json"})
         .show_default();
   }
@@ -59,10 +60,11 @@ int run_command_line(int argc, char** argv) {
       });
   cli.arguments.global_options();  // --broker may stand behind the verb
   cli.arguments.footer(
-      "Exit codes: 0 done, 1 a bad result, 2 wrong usage, 3 not found, 4 invalid input,\n"
-      "5 not reachable in time, 6 refused for now (full, too small), 7 system error.\n"
-      "A broker that wants a password: HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD say it.\n"
-      "One that wants a certificate: --broker mqtts://HOST:8883, and HYPS_BROKER_CERTIFICATE.");
+      "Run `hyps COMMAND --help` for a command's options and an example.\n\nExit codes: 0 success, "
+      "1 bad result, 2 wrong usage, 3 not found, 4 invalid input,\n5 unreachable or timed out, 6 "
+      "out of capacity, 7 system error.\nTo log in with a password, set HYPS_BROKER_USERNAME and "
+      "HYPS_BROKER_PASSWORD.\nTo use a certificate, pass --broker mqtts://HOST:8883 and set "
+      "HYPS_BROKER_CERTIFICATE.");
   for (auto* add :
        {add_up,     add_deploy,  add_infer,      add_get,    add_describe,   add_watch,  add_logs,
         add_replay, add_cancel,  add_drain,      add_models, add_remove,     add_backup, add_chaos,
@@ -70,6 +72,7 @@ int run_command_line(int argc, char** argv) {
         add_bench,  add_profile, add_make_model, add_certs,  add_completion, add_manual}) {
     add(cli);
   }
+  arrange_help(cli.arguments);
   if (const auto exit_code = cli.arguments.parse(argc, argv)) return *exit_code;
   const Result<int> result = cli.action();
   if (result.ok()) return *result;

@@ -137,21 +137,19 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
 }
 
 void ModelFiles::add_options(const Arguments& verb) {
-  verb.option("--labels", &labels, "Class names, one a line [MODEL.labels.txt if there]");
+  verb.option("--labels", &labels, "File with one class name per line [MODEL.labels.txt]");
   verb.option("--preprocess", &preprocess,
-              "YAML that says how an image becomes the input [MODEL.yaml if there, else "
-              "ImageNet's usual]");
+              "YAML file with preprocessing settings [MODEL.yaml, or ImageNet preprocessing]");
 }
 
 void ModelFiles::add_input(const Arguments& verb, const std::string& what) {
   verb.option("--input", &inputs,
               (what.empty() ? "" : what + "; or ") +
-                  "SHAPE (1x3x224x224) of the input that leaves it open, NAME=SHAPE, or "
-                  "NAME=FILE.npy: that input is the same in every job (repeatable)")
+                  "SHAPE (1x3x224x224) or NAME=SHAPE to fix a dynamic input shape; NAME=FILE.npy "
+                  "to make an input constant (repeatable)")
       .one_at_a_time();
   verb.option("--weights", &weights,
-              "half: rounded to half precision, eleven bits of each; they take half the room and "
-              "half the time to send and to read")
+              "Weight precision: full is fp32; half is fp16, which halves storage and transfer")
       .one_of({"full", "half"})
       .show_default();
 }
@@ -226,35 +224,34 @@ Status check_no_payload(const Model& model) {
 void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
   if (!several_thresholds) {
     verb.option("--threshold", &threshold,
-                "Parameters a device can hold, as in 30M (HyPS Algorithm 1)");
+                "Maximum parameters per device, such as 30M (HyPS Algorithm 1)");
   }
-  verb.option("--memory", &memory, "Memory a device gives to partitions, as in 64M")
+  verb.option("--memory", &memory, "Memory per device for partitions, such as 64M")
       .check(problem_of_bytes, "BYTES");
-  verb.option("--workers", &workers, "Plan for so many devices of --memory each").between(1, 1000);
+  verb.option("--workers", &workers, "Plan for this number of devices, each with --memory")
+      .between(1, 1000);
   verb.option("--cut-after", &cut_after, "Cut after exactly these layers: pool1,pool2");
-  verb.option("--slices", &slices, "H-partitions of a layer: fc6=4,conv5_1=2");
+  verb.option("--slices", &slices, "Split layers into H-partitions: fc6=4,conv5_1=2");
   verb.option("--tiles", &tiles,
-              "Tiles of a group of layers, each of which computes a band of rows, or a cell of a "
-              "grid: conv1_1..pool1=4, conv1_1..pool1=2x3");
-  verb.option("--plan", &plan_file, "Take this plan (JSON) instead of making one").existing_path();
-  verb.option(
-          "--objective", &objective,
-          "latency: one answer soon; throughput: a stream of images, each device with as "
-          "little to do for each as possible; memory: no device holds more than it must; bytes: "
-          "little is moved; devices: few are used")
+              "Split a group of layers into bands of rows (conv1_1..pool1=4) or into a grid of "
+              "tiles (conv1_1..pool1=2x3)");
+  verb.option("--plan", &plan_file, "Use the plan in this JSON file").existing_path();
+  verb.option("--objective", &objective,
+              "What to optimise: the latency of one image, the throughput of a stream, memory per "
+              "device, bytes transferred, or the number of devices")
       .one_of(partition::objective_names())
       .show_default();
-  verb.option(
-          "--strategy", &strategy,
-          "How one image is cut: whole, as few partitions as memory allows; stages, one a "
-          "device; hyps, at all split points of Algorithm 1; in tiles, whose devices compute at "
-          "the same time: ftp-steal-reuse, ftp-steal, ftp-share, modnn; runs, cut and shared "
-          "out at once; auto, the fastest of them. Over two devices: end-edge, the best way; "
-          "device or edge alone; neurosurgeon; dads")
+  verb.option("--strategy", &strategy,
+              "Partitioning method. auto picks the fastest; whole uses as few partitions as fit; "
+              "stages uses one per device; hyps cuts at all split points of Algorithm 1; ftp-* and "
+              "modnn use tiles; runs optimises cuts and placement together. For two devices, "
+              "end-edge finds the best cut, device and edge use one of them, and neurosurgeon and "
+              "dads are baselines")
       .one_of(planning::strategy_names())
       .show_default();
-  verb.option("--pin", &pins, "Who has a layer: conv1=w1,fc6=w3");
-  verb.option("--forbid", &forbidden, "Who gives no feature maps to whom: w1:w3,w3:w1");
+  verb.option("--pin", &pins, "Place layers on specific workers: conv1=w1,fc6=w3");
+  verb.option("--forbid", &forbidden,
+              "Forbid feature maps from one worker to another: w1:w3,w3:w1");
   verb.option("--tiers", &tiers,
               "End and edge device: w1,w2 [the slowest in the safe zone and the fastest]");
 }

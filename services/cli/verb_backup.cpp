@@ -35,10 +35,10 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
 
 void add_backup(Cli& cli) {
   auto options = std::make_shared<BackupOptions>();
-  const Arguments verb = cli.add_verb(
-      "backup", "Copy all that the hub has stored, on the hub's machine, while it runs", true);
+  const Arguments verb =
+      cli.add_verb("backup", "Back up the running hub's store on the hub's machine", true);
   verb.option("dir", &options->folder,
-              "Folder to be made below the hub's backup_folder (a name, or names joined by /)")
+              "Name of the backup, as a path relative to the hub's backup_folder")
       .required();
   verb.option("--timeout", &options->timeout_s, "Seconds to wait until it is written")
       .between(1, 86'400)

@@ -173,14 +173,16 @@ void add_bench(Cli& cli) {
   const Arguments verb = cli.add_verb("bench", "Measure how fast this machine computes", true);
   verb.option("models", &options->models,
               "MODEL.onnx, or names of `hyps make-model` [three of different kinds]");
-  verb.option("--runs", &options->runs, "Of each model").between(1, 10'000).show_default();
-  verb.option("--threads", &options->threads, "0: as many as the CPU quota allows").between(0, 256);
+  verb.option("--runs", &options->runs, "Number of runs per model")
+      .between(1, 10'000)
+      .show_default();
+  verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
+      .between(0, 256);
   verb.option("--engine", &options->engine,
-              "Library for convolutions; auto: what this processor is fastest with")
+              "Convolution library; auto picks the fastest for this CPU")
       .one_of(engine::kernel_names())
       .show_default();
-  verb.flag("--steps", &options->steps,
-            "Print the time of each step; those in scalar form are slow");
+  verb.flag("--steps", &options->steps, "Print the time of each step; scalar steps are slow");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -33,7 +33,7 @@ Result<int> cancel(const Cli& cli, const CancelOptions& options) {
 
 void add_cancel(Cli& cli) {
   auto options = std::make_shared<CancelOptions>();
-  const Arguments verb = cli.add_verb("cancel", "End jobs that are not finished", false);
+  const Arguments verb = cli.add_verb("cancel", "Cancel unfinished jobs", false);
   verb.option("jobs", &options->jobs, "Jobs, as in `hyps get jobs`");
   verb.option("--model", &options->model, "All jobs of this model");
   verb.check([options]() -> std::string {

@@ -135,48 +135,48 @@ Result<int> topics(const Cli& cli) {
 
 void add_certs(Cli& cli) {
   auto options = std::make_shared<CertsOptions>();
-  const Arguments verb = cli.add_verb(
-      "certs", "Certificates for services and people, and what the broker lets them do", true);
+  const Arguments verb =
+      cli.add_verb("certs", "Manage certificates and the broker's access list", true);
   verb.require_verb();
   verb.global_options();
   const auto add = [&](const char* name, const char* summary, auto does) {
     const Arguments part = verb.verb(name, summary);
     if (std::string_view(name) != "topics") {
-      part.option("--folder", &options->folder, "Of the authority").show_default();
+      part.option("--folder", &options->folder, "Folder of the certificate authority")
+          .show_default();
     }
     cli.when_given(part, [options, does] { return does(*options); });
     return part;
   };
   const auto add_days = [&](const Arguments& part) {
     part.option("--host", &options->hosts,
-                "A name or address of the broker, for programs that check it (repeatable)")
+                "An additional name or address for the broker's certificate (repeatable)")
         .one_at_a_time();
-    part.option("--days", &options->days, "How long certificates hold")
-        .between(1, 36'500)
-        .show_default();
+    part.option("--days", &options->days, "Validity in days").between(1, 36'500).show_default();
   };
-  const Arguments making =
-      add("init", "Make an authority, and certificates of broker, hub, manager, voter and operator",
-          init);
+  const Arguments making = add(
+      "init",
+      "Create a certificate authority and the certificates of the services and the operator", init);
   making.option("--broker-settings", &options->settings,
-                "A mosquitto.conf to be written into the folder, asking for these certificates");
+                "Write a copy of this mosquitto.conf that requires certificates into the folder");
   add_days(making);
-  const Arguments issuing = add("issue", "Make a certificate for a service or a person", issue);
-  issuing.option("name", &options->name, "A worker's is its id").required();
+  const Arguments issuing = add("issue", "Issue a certificate for a service or a person", issue);
+  issuing.option("name", &options->name, "Name of the holder; for a worker, its ID").required();
   std::vector<std::string> kinds = bus::kinds_of_clients();
   kinds.emplace_back(certs::kBroker);
-  issuing.option("--as", &options->kind, "What it is [what its name begins with, else a user]")
+  issuing.option("--as", &options->kind, "Role [the role that the name starts with, or user]")
       .one_of(kinds);
-  issuing.option("--model", &options->models, "A user may ask only these (repeatable)")
+  issuing.option("--model", &options->models, "Restrict a user to this model (repeatable)")
       .one_at_a_time();
   add_days(issuing);
-  add("revoke", "Make all its certificates worthless", revoke)
-      .option("name", &options->name, "Whose")
+  add("revoke", "Revoke all certificates of a holder", revoke)
+      .option("name", &options->name, "Name of the holder")
       .required();
   add("acl", "Print the broker's access list", acl)
       .option("holders", &options->holders,
-              "NAME=KIND, or NAME=user:MODEL,MODEL: a list for these, who have passwords");
-  add("topics", "Who may write and read what", [&cli](const CertsOptions&) { return topics(cli); });
+              "Generate the list for these password users: NAME=ROLE or NAME=user:MODEL,MODEL");
+  add("topics", "List the roles that may write and read each topic",
+      [&cli](const CertsOptions&) { return topics(cli); });
 }
 
 }  // namespace hyps::cli

@@ -160,19 +160,19 @@ Result<int> run_heal(const ChaosOptions& options) {
 
 void add_common(const Arguments& verb, ChaosOptions& options) {
   verb.option("--project", &options.project,
-              "The containers of this compose project (deploy/compose.yaml: deploy) [the "
-              "running `hyps up`]");
+              "Target this compose project, such as `deploy` [the running `hyps up`]");
 }
 
 void add_load(const Arguments& verb, ChaosOptions& options) {
-  verb.option("--model", &options.experiment.model, "Ask this model [the only one]");
-  verb.option("--image", &options.experiment.images, "Ask with these [pictures of noise]")
+  verb.option("--model", &options.experiment.model,
+              "Model to use; required if several are deployed");
+  verb.option("--image", &options.experiment.images, "Images to send [random noise]")
       .existing_path();
-  verb.option("--jobs", &options.experiment.jobs_open, "So many are open at any time")
+  verb.option("--jobs", &options.experiment.jobs_open, "Number of concurrent jobs")
       .between(1, 64)
       .show_default();
   verb.flag("--no-jobs", &options.experiment.no_jobs,
-            "Ask nothing; look at what others' jobs meet with");
+            "Send no jobs, and observe those of other clients");
 }
 
 // `seconds`: how long it lasts, unless --seconds says otherwise.
@@ -180,8 +180,9 @@ Arguments add_deed(const Arguments& chaos, Cli& cli, const std::shared_ptr<Chaos
                    const std::string& what, const std::string& summary, double seconds,
                    const std::string& seconds_summary) {
   const Arguments verb = chaos.verb(what, summary);
-  verb.option("node", &options->fault.node, "As `hyps up` or the compose file calls it").required();
-  verb.option("--watch", &options->watch_seconds, "Seconds to look on afterwards")
+  verb.option("node", &options->fault.node, "Name of the node in `hyps up` or in the compose file")
+      .required();
+  verb.option("--watch", &options->watch_seconds, "Seconds to keep observing after the fault")
       .between(0.0, 3600.0)
       .show_default();
   add_common(verb, *options);
@@ -197,13 +198,15 @@ Arguments add_deed(const Arguments& chaos, Cli& cli, const std::shared_ptr<Chaos
 }
 
 void add_deeds(const Arguments& chaos, Cli& cli, const std::shared_ptr<ChaosOptions>& options) {
-  add_deed(chaos, cli, options, "kill", "kill -9 (docker kill)", 0,
-           "Start a worker again after so long [it stays away; all others come back at once]");
-  add_deed(chaos, cli, options, "pause", "SIGSTOP, then SIGCONT (docker pause)", 5, "How long [5]");
+  add_deed(chaos, cli, options, "kill", "Kill a node with SIGKILL or `docker kill`", 0,
+           "Restart a killed worker after this many seconds [never; other services restart "
+           "immediately]");
+  add_deed(chaos, cli, options, "pause",
+           "Pause a node with SIGSTOP or `docker pause`, then resume it", 5, "Duration [5]");
   const Arguments slow =
-      add_deed(chaos, cli, options, "slow", "Only a share of one processor", 10, "How long [10]");
+      add_deed(chaos, cli, options, "slow", "Limit a node's CPU time", 10, "Duration [10]");
   options->fault.percent = kSlowPercent;
-  slow.option("--percent", &options->fault.percent, "Of one processor")
+  slow.option("--percent", &options->fault.percent, "Percentage of one core")
       .between(1, 99)
       .show_default();
 }
@@ -217,24 +220,21 @@ void add_chaos(Cli& cli) {
   verb.option("--every", &options->every, "Seconds from one random fault to the next")
       .between(0.2, 3600.0)
       .show_default();
-  verb.option("--for", &options->for_seconds, "Seconds in all")
+  verb.option("--for", &options->for_seconds, "Total duration in seconds")
       .between(0.2, 86'400.0)
       .show_default();
-  verb.option("--seed", &options->seed, "Repeat what was done to whom [a new one]");
+  verb.option("--seed", &options->seed, "Random seed, to repeat a sequence of faults [a new seed]");
   add_common(verb, *options);
   add_load(verb, *options);
   add_deeds(verb, cli, options);
-  const Arguments heal = verb.verb("heal", "Start who is dead, resume who is paused");
+  const Arguments heal = verb.verb("heal", "Restart killed nodes and resume paused ones");
   add_common(heal, *options);
   cli.when_given(heal, [options] { return run_heal(*options); });
   verb.footer(
-      "  hyps chaos kill w2                      and see its partitions move\n"
-      "  hyps chaos pause hub --seconds 5\n"
-      "  hyps chaos slow w1 --percent 5 --seconds 20\n"
-      "  hyps chaos --every 2 --for 30           something at random, every two seconds\n"
-      "  hyps chaos heal                         start who is dead, resume who is paused\n"
-      "Jobs are asked meanwhile; every answer is compared with the one given before.\n"
-      "Exit code 0: every job was answered, and rightly.");
+      "Examples:\n  hyps chaos kill w2\n  hyps chaos pause hub --seconds 5\n  hyps chaos slow w1 "
+      "--percent 5 --seconds 20\n  hyps chaos --every 2 --for 30\n  hyps chaos heal\nThe command "
+      "sends jobs meanwhile, and compares each result with the one before the fault.\nThe exit "
+      "code is 0 if every job got the correct result.");
   cli.when_given(verb, [&cli, options] { return run_random(cli, *options); });
 }
 

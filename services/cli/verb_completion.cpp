@@ -34,15 +34,14 @@ int print_words(const Arguments& arguments, const std::vector<std::string>& type
 
 void add_completion(Cli& cli) {
   auto options = std::make_shared<CompletionOptions>();
-  const Arguments verb =
-      cli.add_verb("completion",
-                   "Print what makes a shell complete hyps: source <(hyps completion bash)", false);
+  const Arguments verb = cli.add_verb("completion", "Print the shell completion script", false);
   verb.option("what", &options->what,
-              "bash: for bash, and zsh after bashcompinit; words: what may come next, behind --")
+              "bash prints the script, which also works in zsh after bashcompinit; words prints "
+              "the completions")
       .required()
       .one_of({"bash", "words"});
   verb.option("typed", &options->typed,
-              "completion words: what is there, the last word unfinished");
+              "For `completion words`: the command line so far, after --");
   cli.when_given(verb, [&cli, options]() -> Result<int> {
     if (options->what == "words") return print_words(cli.arguments, options->typed);
     fmt::print("{}", kBashScript);
@@ -51,8 +50,7 @@ void add_completion(Cli& cli) {
 }
 
 void add_manual(Cli& cli) {
-  const Arguments verb =
-      cli.add_verb("manual", "Print the manual page: hyps manual | man -l -", false);
+  const Arguments verb = cli.add_verb("manual", "Print the manual page", false);
   cli.when_given(verb, [&cli]() -> Result<int> {
     fmt::print("{}", manual_page(cli.arguments.grammar(), "hyps", HYPS_VERSION));
     return kOk;

@@ -43,32 +43,37 @@ void add_deploy(Cli& cli) {
   const Arguments verb = cli.add_verb("deploy", "Install a model on the cluster", false);
   verb.option("model", &options->files.model, "MODEL.onnx, or a name from `hyps models`")
       .required();
-  verb.option("--name", &options->name, "Its name in the cluster [the file's]");
+  verb.option("--name", &options->name, "Name of the model in the cluster [the file name]");
   options->files.add_options(verb);
   options->files.add_input(verb);
   options->cut.add_options(verb, false);
   verb.option("--replicas", &options->replication.replicas,
-              "Copies of each partition, on different workers")
+              "Number of workers that compute each partition")
       .between(1, partition::kMaxReplicas)
       .show_default();
-  verb.option("--quorum", &options->replication.quorum, "Copies that must agree [more than half]");
+  verb.option("--quorum", &options->replication.quorum,
+              "Number of replicas that must agree [a majority]");
   verb.option("--replica-mode", &options->replica_mode,
-              "majority: forward what a quorum agrees on; first: forward the first result, "
-              "check it afterwards; standby: copies take over, they do not vote")
+              "majority waits for a quorum; first forwards the first result and checks it "
+              "afterwards; standby keeps replicas for failover, without voting")
       .one_of({"majority", "first", "standby"})
       .show_default();
-  verb.option("--known", &options->known,
-              "An image whose answer is computed here and mixed in among the jobs now and "
-              "then, to find workers that lie (repeatable)")
+  verb.option(
+          "--known", &options->known,
+          "Test image for spot checks, which find workers that return wrong results (repeatable)")
       .existing_path();
   verb.option("--keep", &options->keep,
-              "all: every picture is computed; newest, for cameras: one that waits is replaced by "
-              "the next one of its source")
+              "all processes every image; newest, for cameras, replaces a waiting image with the "
+              "next one from the same source")
       .one_of({"all", "newest"})
       .show_default();
   verb.option("--timeout", &options->timeout_s,
-              "Seconds to wait until it is ready [120; less if it fits nowhere]");
-  verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has it");
+              "Seconds to wait until the model is ready [120, or less if it fits no worker]");
+  verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");
+  verb.group("Redundancy", {"--replicas", "--quorum", "--replica-mode", "--known"});
+  verb.group("Research and manual partitioning",
+             {"--threshold", "--memory", "--workers", "--cut-after", "--slices", "--tiles",
+              "--plan", "--strategy", "--pin", "--forbid", "--tiers"});
   cli.when_given(verb, [&cli, options]() -> Result<int> {
     HYPS_TRY(options->replication, replication_of(*options));
     HYPS_TRY(options->files, files_of_model(options->files));

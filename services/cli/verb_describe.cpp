@@ -95,15 +95,16 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
 
 void add_describe(Cli& cli) {
   auto options = std::make_shared<DescribeOptions>();
-  const Arguments verb = cli.add_verb("describe", "Show all about one worker, model or job", true);
-  verb.option("what", &options->what, "Kind").required().one_of({"worker", "model", "job"});
-  verb.option("name", &options->name, "Which one").required();
+  const Arguments verb =
+      cli.add_verb("describe", "Show the details of a worker, model or job", true);
+  verb.option("what", &options->what, "Kind of object")
+      .required()
+      .one_of({"worker", "model", "job"});
+  verb.option("name", &options->name, "Name").required();
   verb.option("--model-file", &options->model_file,
-              "Of a job: its MODEL.onnx, to predict by the workers' profiles (`hyps profile`)")
+              "The job's MODEL.onnx, to predict times from the workers' profiles (`hyps profile`)")
       .existing_path();
-  verb.option("--svg", &options->svg,
-              "Draw a model's plan and who runs it, or who computed what of a job when, into this "
-              "file");
+  verb.option("--svg", &options->svg, "Draw a model's plan or a job's timeline into this SVG file");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -62,9 +62,9 @@ Result<int> drain(const Cli& cli, const DrainOptions& options) {
 void add_drain(Cli& cli) {
   auto options = std::make_shared<DrainOptions>();
   const Arguments verb =
-      cli.add_verb("drain", "Move what a worker holds, before it is updated or stopped", false);
-  verb.option("worker", &options->worker, "Its name").required();
-  verb.flag("--undo", &options->undo, "Let it hold partitions again");
+      cli.add_verb("drain", "Move all partitions off a worker before maintenance", false);
+  verb.option("worker", &options->worker, "Name in the cluster").required();
+  verb.flag("--undo", &options->undo, "Return the worker to service");
   verb.option("--timeout", &options->timeout_s, "Seconds to wait").show_default();
   cli.when_given(verb, [&cli, options] { return drain(cli, *options); });
 }

@@ -55,13 +55,14 @@ void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();
   const Arguments verb = cli.add_verb(
       "get", "List workers, models, jobs, partitions or votes; fetch a job's output", true);
-  verb.option("what", &options->what, "What to list, or: output")
+  verb.option("what", &options->what, "What to list or fetch")
       .required()
       .one_of({"workers", "models", "jobs", "partitions", "votes", "status", "output"});
-  verb.option("job", &options->job, "get output: of this finished job");
-  verb.option("--dir", &options->folder, "get output: write NAME.npy files here").show_default();
+  verb.option("job", &options->job, "For `get output`: the ID of a finished job");
+  verb.option("--dir", &options->folder, "For `get output`: the folder for the NAME.npy files")
+      .show_default();
   verb.flag("--draw", &options->draw,
-            "get output: write the picture with what was found drawn in, JOB.jpg, instead");
+            "For `get output`: write the annotated image as JOB.jpg instead");
   verb.option("--model", &options->name, "Only jobs or partitions of this model");
   verb.flag("--failed", &options->failed,
             "Only failed jobs; their input is kept (hyps describe job, hyps replay)");

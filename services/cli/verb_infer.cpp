@@ -111,30 +111,29 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
 void add_infer(Cli& cli) {
   auto options = std::make_shared<InferOptions>();
   const Arguments verb =
-      cli.add_verb("infer", "Send images to the cluster and print the answers", true);
+      cli.add_verb("infer", "Send images to the cluster and print the results", true);
   verb.option(
           "images", &options->images,
           "JPEG, PNG, WebP, HEIC, PPM, TensorProto, .npy or .npz files, folders of them, or - for "
           "standard input")
       .required();
-  verb.option("--model", &options->manner.model, "Which model [the only one]");
+  verb.option("--model", &options->manner.model, "Model to use; required if several are deployed");
   verb.option("--top", &options->top,
               "How many classes, or detections, to print [1 class, 10 detections]")
       .between(1, 100);
   verb.option("--draw", &options->draw,
-              "Write each picture with what was found drawn in, as a .jpg, into this folder");
+              "Write annotated JPEG copies of the images into this folder");
   verb.option("--batch", &options->manner.batch,
-              "So many at a time: sent together, and the next ones when these are answered; "
-              "workers compute in one go what they find waiting, where that pays")
+              "Send images in batches of this size, and wait for each batch's results")
       .between(std::size_t{1}, Interview::kInFlight);
   verb.option("--keep", &options->manner.keep,
-              "newest: an image that waits is replaced by the next one of its source, whatever the "
-              "model was deployed with")
+              "newest replaces a waiting image with the next one from the same source; this "
+              "overrides the model's setting")
       .one_of({"all", "newest"})
       .show_default();
   verb.option("--source", &options->manner.source,
-              "Whose images these are, as `door`; the answers say it");
-  verb.option("--timeout", &options->timeout_s, "Seconds without any answer until giving up")
+              "Name of the source, such as `door`; it is included in the results");
+  verb.option("--timeout", &options->timeout_s, "Give up after this many seconds without a result")
       .show_default();
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }

@@ -73,6 +73,7 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
       fmt::format("This machine is the first of a cluster; its worker is {}.\n"
                   "On each further one, with hyps installed:\n"
                   "  sudo hyps join {}:{}\n"
+                  "Add --safe for your own devices, so that they may see images and results.\n"
                   "Then, on any of them:\n"
                   "  hyps deploy /usr/share/hyps/models/shapes.onnx\n"
                   "  hyps infer /usr/share/hyps/models/images/star.jpg\n"
@@ -87,12 +88,11 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
 void add_init(Cli& cli) {
   auto name = std::make_shared<std::string>();
   const Arguments verb = cli.add_verb(
-      "init", "Make this machine the first of a cluster that lasts; the package's, needs root",
-      false);
-  verb.option("--name", name.get(), "Of its worker [the host's name and four digits of its own]");
+      "init", "Set up a permanent cluster on this machine (needs the package and root)", false);
+  verb.option("--name", name.get(),
+              "Name of this machine's worker [host name and end of the serial number]");
   auto secure = std::make_shared<bool>(false);
-  verb.flag("--secure", secure.get(),
-            "From now on the broker asks for certificates; a cluster that runs goes on with them");
+  verb.flag("--secure", secure.get(), "Require certificates; this also converts a running cluster");
   cli.when_given(verb, [&cli, name, secure] { return init(cli, *name, *secure); });
 }
 

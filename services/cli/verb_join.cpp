@@ -76,15 +76,15 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
 
 void add_join(Cli& cli) {
   auto options = std::make_shared<JoinOptions>();
-  const Arguments verb = cli.add_verb(
-      "join", "Add this machine to the cluster of `hyps init`; the package's, needs root", false);
+  const Arguments verb =
+      cli.add_verb("join", "Add this machine to a cluster (needs the package and root)", false);
   verb.option("first", &options->first, "HOST[:PORT] of the first machine").required();
   verb.option("--name", &options->name,
-              "Of this machine's worker [the host's name and four digits of its own]");
+              "Name of this machine's worker [host name and end of the serial number]");
   verb.option("--identity", &options->identity,
-              "The folder that `hyps certs issue` made for it, where the broker asks for "
-              "certificates");
-  verb.flag("--safe", &options->safe, "It may see images and answers");
+              "This worker's folder from `hyps certs issue`, for a secured cluster");
+  verb.flag("--safe", &options->safe,
+            "Join the safe zone, whose workers may see images and results");
   cli.when_given(verb, [&cli, options] { return join(cli, *options); });
 }
 

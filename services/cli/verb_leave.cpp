@@ -22,7 +22,7 @@ Result<int> leave() {
 
 void add_leave(Cli& cli) {
   const Arguments verb =
-      cli.add_verb("leave", "End what init or join began on this machine; needs root", false);
+      cli.add_verb("leave", "Stop and disable this machine's services (needs root)", false);
   cli.when_given(verb, [] { return leave(); });
 }
 

@@ -137,12 +137,12 @@ Result<int> show_node(const LogsOptions& options) {
 
 void add_logs(Cli& cli) {
   auto options = std::make_shared<LogsOptions>();
-  const Arguments verb = cli.add_verb(
-      "logs", "Show the timeline of a job, what happens now, or what a process says", true);
+  const Arguments verb =
+      cli.add_verb("logs", "Show a job's timeline, live events or a service's log", true);
   verb.option("job", &options->job, "The job, as in `hyps get jobs`");
-  verb.option("--of", &options->node, "What this process of `hyps up` says: hub, manager, w2");
+  verb.option("--of", &options->node, "Show the log of this `hyps up` process: hub, manager, w2");
   verb.flag("-f,--follow", &options->follow,
-            "Go on until the job is finished; without a job: all that happens, until Ctrl-C");
+            "Follow the job until it finishes; without a job, follow all events");
   verb.option("--trace", &options->trace,
               "Write the job's timeline into this file, as a trace for ui.perfetto.dev");
   verb.check([options] { return problem_of(*options); });

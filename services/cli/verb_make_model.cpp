@@ -40,9 +40,9 @@ void add_make_model(Cli& cli) {
   auto options = std::make_shared<MakeModelOptions>();
   const Arguments verb =
       cli.add_verb("make-model", "Write a well-known topology with random weights", false);
-  verb.option("name", &options->name, "Which one").required().one_of(zoo::names());
+  verb.option("name", &options->name, "Name").required().one_of(zoo::names());
   verb.option("-o,--output", &options->file, "File to write; weights go beside it").required();
-  verb.option("--seed", &options->seed, "Of the weights").show_default();
+  verb.option("--seed", &options->seed, "Random seed for the weights").show_default();
   cli.when_given(verb, [options] { return run(*options); });
 }
 

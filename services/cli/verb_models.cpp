@@ -36,7 +36,7 @@ Result<int> run(const Cli& cli) {
 
 void add_models(Cli& cli) {
   const Arguments verb =
-      cli.add_verb("models", "List well-known trained networks that deploy fetches by name", true);
+      cli.add_verb("models", "List the pretrained models that `deploy` can download", true);
   cli.when_given(verb, [&cli] { return run(cli); });
 }
 

@@ -220,19 +220,19 @@ void add_plan(Cli& cli) {
   options->cut.add_options(verb, false);
   verb.flag("--cluster", &options->for_cluster, "Plan for the workers that are online");
   verb.option("--profile", &options->profile,
-              "Predict for devices like that of this profile.json (`hyps profile`)")
+              "Predict times from this device profile (`hyps profile`)")
       .existing_path();
-  verb.flag("--compare", &options->compare, "Only what each strategy's plan would take");
+  verb.flag("--compare", &options->compare, "Compare the predicted times of all strategies");
   verb.flag("--measure", &options->measure,
-            "With --compare and --cluster: try each plan there, under a name of its own");
+            "With --compare and --cluster, deploy each plan temporarily and measure it");
   verb.option("--image", &options->image,
-              "Of the size that will be sent, which counts on slow links; --measure sends it "
-              "[200 KB; noise]")
+              "A typical image; its size matters on slow links, and --measure sends it [200 KB of "
+              "noise]")
       .existing_path();
   verb.flag("--explain", &options->explain,
-            "Only why it is cut so, what each device has to do, and what takes the time");
+            "Explain the cuts, each device's load and the bottleneck");
   verb.option("--svg", &options->svg, "Draw the plan into this file");
-  verb.option("--chart", &options->chart, "Draw who computes what when into this file");
+  verb.option("--chart", &options->chart, "Draw the predicted timeline into this SVG file");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

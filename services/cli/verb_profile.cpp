@@ -109,26 +109,25 @@ Result<int> run(const Cli& cli, const ProfileOptions& options) {
 
 void add_profile(Cli& cli) {
   auto options = std::make_shared<ProfileOptions>();
-  const Arguments verb = cli.add_verb(
-      "profile", "Measure how long this device takes for each kind of layer, and predict by it",
-      true);
+  const Arguments verb =
+      cli.add_verb("profile", "Profile this device's layer times for the planner", true);
   verb.option("--worker", &options->worker,
-              "Whose device this is: its cluster plans by the profile")
+              "The worker on this device; the profile is uploaded to its cluster")
       .check([](const std::string& name) {
         return is_valid_name(name) ? std::string() : "'" + name + "' is no worker's name";
       })
       .show_default();
   verb.option("--probes", &options->probes,
-              "Small networks to measure; what was measured before counts")
+              "Number of microbenchmarks, including those of earlier runs")
       .between(1, 100'000)
       .show_default();
   verb.option("--dir", &options->folder,
               "Folder for WORKER.csv (samples) and WORKER.json [hyps/profiles in the user's cache "
               "folder, where a manager of the same user looks]");
   verb.option("--threads", &options->threads,
-              "As the worker has them; 0: as many as the CPU quota allows")
+              "The worker's number of threads; 0 uses the whole CPU quota")
       .between(0, 256);
-  verb.option("--engine", &options->engine, "As the worker has it")
+  verb.option("--engine", &options->engine, "The worker's convolution library")
       .one_of(engine::kernel_names())
       .show_default();
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

@@ -41,7 +41,7 @@ Result<int> remove(const Cli& cli, const RemoveOptions& options) {
 void add_remove(Cli& cli) {
   auto options = std::make_shared<RemoveOptions>();
   const Arguments verb = cli.add_verb("remove", "Remove a model from the cluster", false);
-  verb.option("model", &options->model, "Its name").required();
+  verb.option("model", &options->model, "Name in the cluster").required();
   verb.flag("--force", &options->force, "Cancel its unfinished jobs");
   cli.when_given(verb, [&cli, options] { return remove(cli, *options); });
 }

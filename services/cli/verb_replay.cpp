@@ -28,8 +28,8 @@ Result<int> replay(const Cli& cli, const std::string& job) {
 
 void add_replay(Cli& cli) {
   auto job = std::make_shared<std::string>();
-  const Arguments verb = cli.add_verb(
-      "replay", "Ask again with the input of a finished job whose input is kept", true);
+  const Arguments verb =
+      cli.add_verb("replay", "Run a finished job again from its stored input", true);
   verb.option("job", job.get(), "The job, as in `hyps get jobs --failed`").required();
   cli.when_given(verb, [&cli, job] { return replay(cli, *job); });
 }

@@ -192,14 +192,15 @@ void add_run(Cli& cli) {
       "an array for each input");
   verb.option("--output", &options->output,
               "Write the output to this .npy or .pb, or all outputs to this .npz");
-  verb.option("--threads", &options->threads, "0: as many as the CPU quota allows").between(0, 256);
+  verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
+      .between(0, 256);
   verb.option("--engine", &options->engine,
-              "Library for convolutions; auto: what this processor is fastest with")
+              "Convolution library; auto picks the fastest for this CPU")
       .one_of(engine::kernel_names())
       .show_default();
   verb.option("--top", &options->top, "How many classes to print").show_default();
   verb.option("--draw", &options->draw,
-              "Write the picture with what was found drawn in, as a .jpg, into this folder");
+              "Write an annotated JPEG copy of the image into this folder");
   options->files.add_options(verb);
   options->files.as_sent = true;
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

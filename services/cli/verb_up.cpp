@@ -244,29 +244,30 @@ Result<int> run(Cli& cli, const UpOptions& options) {
 void add_up(Cli& cli) {
   auto options = std::make_shared<UpOptions>();
   const Arguments verb = cli.add_verb("up", "Start a local cluster in the foreground", false);
-  verb.option("--workers", &options->workers, "How many").between(1, 64).show_default();
+  verb.option("--workers", &options->workers, "Number of workers").between(1, 64).show_default();
   verb.option("--memory", &options->memory,
-              "All that each worker may hold: partitions, inputs, results")
+              "Memory budget of each worker for partitions, inputs and results")
       .check(problem_of_bytes, "BYTES")
       .show_default();
-  verb.option("--threads", &options->threads, "Of each worker; 0: all the machine's")
+  verb.option("--threads", &options->threads, "Threads per worker; 0 uses all cores")
       .between(0, 256)
       .show_default();
-  verb.option("--open", &options->open_workers, "So many of the workers are outside the safe zone")
+  verb.option("--open", &options->open_workers, "Number of workers outside the safe zone")
       .between(0, 64);
-  verb.option("--port", &options->port, "Of the broker; 0: a free one").between(0, 65535);
-  verb.option("--page-port", &options->page_port, "Of the page for browsers; 0: a free one")
+  verb.option("--port", &options->port, "Port of the broker; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--page-port", &options->page_port, "Port of the dashboard; 0 picks a free port")
       .between(0, 65535);
   verb.option("--metrics-port", &options->metrics_port,
-              "Of the hub's /metrics, for Prometheus; 0: a free one")
+              "Port of the Prometheus metrics; 0 picks a free port")
       .between(0, 65535);
   verb.option("--dir", &options->folder,
               "Keep data and logs here [a temporary folder in $TMPDIR or /var/tmp]");
   verb.option("--parent", &options->parent,
-              "HOST:PORT of a larger cluster's broker: this whole cluster is one worker of it");
-  verb.option("--as", &options->as, "This cluster's name there [the host's name]");
+              "Join the cluster at HOST:PORT, with this whole cluster acting as one worker");
+  verb.option("--as", &options->as, "Worker name in the parent cluster [the host name]");
   verb.flag("--restart-workers", &options->restart_workers,
-            "Start workers again that die (all others always are)");
+            "Restart crashed workers; the other services are always restarted");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -250,21 +250,23 @@ Result<int> run(const VerifyOptions& options) {
 
 void add_verify(Cli& cli) {
   auto options = std::make_shared<VerifyOptions>();
-  const Arguments verb =
-      cli.add_verb("verify", "Compare a model's output, whole and cut, with recorded ones", false);
+  const Arguments verb = cli.add_verb(
+      "verify", "Compare the whole and the partitioned model with reference outputs", false);
   verb.option("model", &options->files.model, "MODEL.onnx").required();
   verb.option("testdir", &options->folder, "ONNX test_data_set folder, or a folder of them")
       .existing_path();
-  options->files.add_input(verb, "FILE with inputs, each a stack: .npy or .pb, or .npz by name");
+  options->files.add_input(verb, "FILE with stacked inputs: .npy, .pb, or .npz with named arrays");
   verb.option("--expected", &options->expected,
-              "Outputs stacked likewise; none: cut against whole only");
+              "File with the stacked reference outputs; without it, only partitioned and whole are "
+              "compared");
   verb.option("--threshold", &options->thresholds,
-              "Cut at these numbers of parameters too: 30M,5M,1M");
-  verb.option("--rtol", &options->tolerance, "Bound on the error to the recorded output")
+              "Also test partitions with these parameter limits: 30M,5M,1M");
+  verb.option("--rtol", &options->tolerance, "Tolerance against the reference outputs")
       .show_default();
-  verb.option("--rtol-whole", &options->partition_tolerance, "Bound on the error of cut to whole")
+  verb.option("--rtol-whole", &options->partition_tolerance,
+              "Tolerance between the partitioned and the whole model")
       .show_default();
-  verb.option("--threads", &options->threads, "0: as many as the CPU quota allows");
+  verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota");
   options->cut.add_options(verb, true);
   cli.when_given(verb, [options] { return run(*options); });
 }

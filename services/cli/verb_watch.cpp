@@ -65,7 +65,7 @@ Result<int> run(const Cli& cli, int period_ms) {
 void add_watch(Cli& cli) {
   auto period_ms = std::make_shared<int>(500);
   const Arguments verb = cli.add_verb("watch", "Watch workers, partitions and jobs live", false);
-  verb.option("--period-ms", period_ms.get(), "Time between two looks")
+  verb.option("--period-ms", period_ms.get(), "Refresh interval in milliseconds")
       .between(50, 60'000)
       .show_default();
   cli.when_given(verb, [&cli, period_ms] { return run(cli, *period_ms); });

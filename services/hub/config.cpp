@@ -13,136 +13,132 @@ constexpr std::int64_t kDay = 24LL * 3600 * 1000;
 constexpr std::int64_t kTera = 1LL << 40;
 
 void declare_bounds(runtime::Schema& schema, Config& c) {
-  schema.integer(
-      "jobs_in_flight", &c.jobs_in_flight, 1, 1000,
-      "jobs of one model that are computed at a time; the others wait, oldest first; of a "
-      "model planned for throughput as many more as its workers have credits");
+  schema.integer("jobs_in_flight", &c.jobs_in_flight, 1, 1000,
+                 "Number of concurrent jobs per model. A model planned for throughput may run as "
+                 "many jobs as its workers have credits");
   schema.bytes("bytes_in_flight", &c.bytes_in_flight, 0, 1LL << 40,
-               "more jobs than that are computed at a time, up to 256, as long as their feature "
-               "maps together take no more");
+               "Small jobs may exceed jobs_in_flight, up to 256, while their feature maps total at "
+               "most this size");
   schema.integer("worker_credits", &c.worker_credits, 1, 64,
-                 "batches of tasks that a worker is given at a time: one to compute, the others "
-                 "arriving; more than so many tasks only where it computes several in one go, and "
-                 "while they are small");
+                 "Number of task batches assigned to a worker at a time (backpressure). The worker "
+                 "computes one while it receives the others");
   schema.integer("worker_ahead_ms", &c.worker_ahead_ms, 0, 10'000,
-                 "ms of computing a worker is given at a time in tasks whose feature maps take "
-                 "16K at most each, up to 64 of them; such tasks take no credit");
+                 "Prefetch window, in ms of compute time, for up to 64 small tasks (feature maps "
+                 "of at most 16K). These use no credits");
   schema.integer("max_waiting_jobs", &c.max_waiting_jobs, 1, 1'000'000,
                  "Maximum number of unfinished jobs per model. A source that holds less than a "
                  "tenth of this is still admitted, up to twice this number");
-  schema.integer(
-      "user_jobs_per_second", &c.user_jobs_per_second, 0, 1000,
-      "pictures that each user may send, on an average of ten seconds; more are refused. "
-      "Who sends without a name shares what one user has; 0: any number");
-  schema.bytes("max_image_bytes", &c.max_image_bytes, 1, 1LL << 30,
-               "largest input that is accepted");
+  schema.integer("user_jobs_per_second", &c.user_jobs_per_second, 0, 1000,
+                 "Rate limit per user, averaged over ten seconds. Anonymous clients share one "
+                 "limit. 0 disables it");
+  schema.bytes("max_image_bytes", &c.max_image_bytes, 1, 1LL << 30, "Maximum size of an input");
   schema.bytes("max_tensor_bytes", &c.max_tensor_bytes, 1, 1LL << 32,
-               "largest feature map that is taken from a worker");
+               "Maximum size of a feature map");
   schema.bytes("max_assembly_bytes", &c.max_assembly_bytes, 1, 1LL << 34,
-               "memory for feature maps that are arriving, in all");
+               "Total memory for incoming feature maps");
   schema.bytes("max_relay_bytes", &c.max_relay_bytes, 0, 1LL << 34,
-               "memory for feature maps that are forwarded while they arrive, in all; those beyond "
-               "it are forwarded once they are stored; 0: all are");
+               "Total memory for forwarding feature maps while they still arrive. Beyond it, they "
+               "are forwarded after they are stored");
   schema.bytes(
       "share_inputs_above", &c.share_inputs_above, 0, 1LL << 40,
-      "an input larger than this is sent once to a worker for all tasks of a job that take "
-      "it");
-  schema.bytes("max_file_bytes", &c.max_file_bytes, 1, kTera, "largest file of a model");
-  schema.integer("max_workers", &c.max_workers, 1, 10'000, "workers that are remembered");
-  schema.integer("max_models", &c.max_models, 1, 10'000, "models that can be deployed");
+      "An input above this size is sent only once to a worker that needs it for several tasks");
+  schema.bytes("max_file_bytes", &c.max_file_bytes, 1, kTera, "Maximum size of a model file");
+  schema.integer("max_workers", &c.max_workers, 1, 10'000, "Maximum number of known workers");
+  schema.integer("max_models", &c.max_models, 1, 10'000, "Maximum number of deployed models");
   schema.integer("max_timeline_events", &c.max_timeline_events, 10, 100'000,
-                 "events that are kept in a job's timeline");
+                 "Maximum number of events in a job's timeline");
   schema.bytes("disk_reserve_bytes", &c.disk_reserve_bytes, 0, kTera,
-               "new jobs are refused when the disk has less left");
+               "New jobs are refused when free disk space falls below this");
   schema.integer("keep_finished_jobs", &c.keep_finished_jobs, 0, 1'000'000,
-                 "done jobs whose answer and timeline are kept, and as many superseded ones");
+                 "Number of successful jobs whose result and timeline are kept. The same limit "
+                 "applies separately to superseded jobs");
   schema.integer("keep_failed_jobs", &c.keep_failed_jobs, 0, 1'000'000,
-                 "failed jobs that are kept, with timeline and input, to be replayed");
+                 "Number of failed jobs that are kept with their timeline and input, for replay");
   schema.integer("keep_feature_maps", &c.keep_feature_maps, 0, 1'000'000,
-                 "done jobs whose feature maps are kept");
+                 "Number of successful jobs whose feature maps are kept");
   schema.integer("keep_feature_maps_hours", &c.keep_feature_maps_hours, 1, 100'000,
-                 "hours that feature maps of done jobs are kept at most");
+                 "Maximum time, in hours, that feature maps of successful jobs are kept");
   schema.integer("keep_feature_maps_percent", &c.keep_feature_maps_percent, 0, 100,
-                 "percent of the disk that feature maps of finished jobs may take; the oldest go");
+                 "Percentage of the disk that feature maps of finished jobs may use. The oldest "
+                 "are deleted first");
 }
 
 void declare_votes(runtime::Schema& schema, Config& c) {
   schema.integer("trust_after", &c.trust_after, 0, 1'000'000,
-                 "agreements in a row after which a worker's results are checked by its replicas "
-                 "only now and then; 0: always");
+                 "Number of consecutive agreeing votes after which a worker is trusted and only "
+                 "sampled. 0 checks every result");
   schema.integer("check_one_in", &c.check_one_in, 1, 1'000'000,
-                 "one result in so many of a trusted worker is still checked");
+                 "One in this many results of a trusted worker is checked");
   schema.integer("spot_check_one_in", &c.spot_check_one_in, 0, 1'000'000,
-                 "one job whose answer is known is mixed in for so many of a model that was "
-                 "deployed with --known images; 0: none");
+                 "One spot check runs per this many jobs of a model deployed with --known. 0 "
+                 "disables spot checks");
 }
 
 void declare_times(runtime::Schema& schema, Config& c) {
   schema.integer("max_attempts", &c.max_attempts, 1, 1000,
-                 "how often a partition of a job may fail, over all workers, before the job does");
-  schema.integer("max_losses", &c.max_losses, 1, 1'000'000,
-                 "how many workers a partition of a job may outlive before the job fails");
-  schema.integer("max_workers_lost", &c.max_workers_lost, 1, 1'000'000,
-                 "different workers that may be lost while they compute a partition of a job");
-  schema.integer("retry_delay_ms", &c.retry_delay_ms, 0, kDay,
-                 "ms before a failed partition is tried again, times the failures so far");
+                 "Number of failures of one task, across all workers, at which its job fails");
   schema.integer(
-      "lease_ms", &c.lease_ms, 100, kDay,
-      "ms a worker has a task for; each heartbeat that lists it begins them anew; without "
-      "one it is sent again");
+      "max_losses", &c.max_losses, 1, 1'000'000,
+      "Limit on worker losses during one task, counting repeated losses of the same worker");
+  schema.integer("max_workers_lost", &c.max_workers_lost, 1, 1'000'000,
+                 "Number of different workers lost during one task at which its job fails");
+  schema.integer(
+      "retry_delay_ms", &c.retry_delay_ms, 0, kDay,
+      "Delay in ms before a failed task is retried, multiplied by its number of failures");
+  schema.integer("lease_ms", &c.lease_ms, 100, kDay,
+                 "Duration of a task lease in ms. Heartbeats renew it, and the hub resends a task "
+                 "whose lease expires");
   schema.integer(
       "worker_silence_phi", &c.worker_silence_phi, 1, 100,
-      "a worker counts as gone when its heartbeat is so late that the odds against it are "
-      "1 to 10 to the power of this");
+      "Threshold of the phi-accrual failure detector. Higher values tolerate later heartbeats");
   schema.integer("worker_silence_ms", &c.worker_silence_ms, 500, kDay,
-                 "ms without a word from a worker until it counts as gone in any case");
+                 "Time in ms after which a silent worker is always considered offline");
   schema.integer("straggler_factor", &c.straggler_factor, 2, 1000,
-                 "a task that takes so many times as long as expected is given to a second worker");
+                 "A task that exceeds its expected time by this factor also runs on a second "
+                 "worker (speculative execution)");
   schema.integer("straggler_after_ms", &c.straggler_after_ms, 10, kDay,
-                 "ms that no task is late before");
+                 "A task is never treated as a straggler before it has run for this many ms");
   schema.integer("help_after_ms", &c.help_after_ms, 0, kDay,
-                 "ms that tasks wait for busy workers, while others are idle, until one of these "
-                 "gets their partition too; 0: never");
+                 "When tasks have waited this many ms, an idle worker also loads their partition. "
+                 "0 disables this");
   schema.integer("result_timeout_ms", &c.result_timeout_ms, 1000, kDay,
-                 "ms that the outputs of a finished task may take to arrive");
+                 "Timeout in ms for receiving the outputs of a finished task");
   schema.integer("task_timeout_ms", &c.task_timeout_ms, 1000, 7 * kDay,
-                 "ms a task may take in all, the worker's queue and loading included");
+                 "Timeout in ms for a whole task, including queueing and loading on the worker");
   schema.integer("file_grace_ms", &c.file_grace_ms, 1000, kDay,
-                 "ms that uploaded files which belong to no model are kept");
+                 "Time in ms after which uploaded files that no model uses are deleted");
   schema.integer("scrub_period_ms", &c.scrub_period_ms, 0, kDay,
-                 "ms between two parts (256K) of stored files that are read to find rot; 0: never");
+                 "Interval in ms between the 256K reads that check stored files for corruption. 0 "
+                 "disables scrubbing");
 }
 
 }  // namespace
 
 void declare(runtime::Schema& schema, Config& config) {
   runtime::declare(schema, config.broker);
-  schema.text("id", &config.id, "name of this hub, part of its status topic");
-  schema.text("data_folder", &config.data_folder, "folder of the store");
+  schema.text("id", &config.id, "Name of this hub, used in its status topic");
+  schema.text("data_folder", &config.data_folder, "Folder of the store");
   schema.text("backup_folder", &config.backup_folder,
-              "folder below which backups are written; empty: backups in the data_folder");
-  schema.text("store_key_file", &config.store_key_file,
-              "file with 32 random bytes that the store is encrypted with, and its backups; "
-              "empty: whoever has the disk can read them");
+              "Folder for backups. The default is backups in data_folder");
+  schema.text(
+      "store_key_file", &config.store_key_file,
+      "File with a key of 32 random bytes. If set, the store and its backups are encrypted");
   schema.boolean("store_encrypted", &config.store_encrypted,
-                 "false: a store that was encrypted with store_key_file is made readable again");
+                 "Set to false to decrypt a store that was encrypted with store_key_file");
   service::declare_compression(schema, &config.compression);
   service::declare(schema, config.log);
-  schema.text(
-      "metrics_address", &config.metrics_address,
-      "IPv4 address on which Prometheus finds /metrics; 0.0.0.0: on each of this machine's");
+  schema.text("metrics_address", &config.metrics_address,
+              "IPv4 address that serves /metrics. 0.0.0.0 means all addresses");
   schema.integer("metrics_port", &config.metrics_port, 0, 65535,
-                 "Its port; 0: there are no metrics");
-  schema.boolean(
-      "show_pictures", &config.show_pictures,
-      "small copies of the last pictures, with what was found in them, for everybody who "
-      "may query the hub (hyps/query): the cluster's page shows them, and Home Assistant");
-  schema.text("home_assistant", &config.home_assistant,
-              "Home Assistant's discovery prefix, mostly homeassistant: it finds each camera, with "
-              "the last answer; empty: it is told nothing");
+                 "Port that serves /metrics. 0 disables metrics");
+  schema.boolean("show_pictures", &config.show_pictures,
+                 "Show thumbnails of the latest images on the dashboard, in Home Assistant and to "
+                 "every client that may use hyps/query");
+  schema.text(
+      "home_assistant", &config.home_assistant,
+      "Home Assistant's discovery prefix, usually homeassistant. If empty, the integration is off");
   schema.list("home_assistant_labels", &config.home_assistant_labels,
-              "classes, with commas between: for each a sensor there says whether a camera's last "
-              "answer has it");
+              "List of classes. Each camera gets a Home Assistant binary sensor for each of them");
   declare_bounds(schema, config);
   declare_votes(schema, config);
   declare_times(schema, config);

@@ -11,27 +11,27 @@ constexpr std::int64_t kTebibyte = std::int64_t{1} << 40U;
 }  // namespace
 
 void declare(runtime::Schema& schema, Options& options) {
-  schema.text("id", &options.id, "this manager's name");
-  schema.text("cache_dir", &options.cache_dir,
-              "folder for the model being planned; empty: hyps/<id> in the user's cache folder");
+  schema.text("id", &options.id, "Name of this manager");
+  schema.text(
+      "cache_dir", &options.cache_dir,
+      "Folder for the model being planned. The default is hyps/<id> in the user's cache folder");
   schema.bytes("cache_bytes", &options.cache_bytes, 0, kTebibyte,
-               "bytes on disk for a model's files and its bundles together");
+               "Disk space for a model's files and bundles");
   schema.text("profiles_dir", &options.profiles_dir,
-              "folder with what `hyps profile` wrote: WORKER.json tells how long that worker takes "
-              "for each layer; empty: hyps/profiles in the user's cache folder");
+              "Folder with the WORKER.json files from `hyps profile`. The default is hyps/profiles "
+              "in the user's cache folder");
   schema.integer("settle_ms", &options.settle_ms, 0, 60'000,
-                 "milliseconds after the connection or hub came up in which workers may come back "
-                 "before anything is planned or moved");
+                 "Time in ms that the manager waits for workers to return after a broker or hub "
+                 "restart, before it plans");
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
   options.parent.host.clear();
   runtime::declare(schema, options.parent, "parent",
-                   "The MQTT broker of a larger cluster that this whole cluster is one worker of; "
-                   "empty: of none");
+                   "Broker of a parent cluster. If set, this whole cluster joins it as one worker");
   schema.text("parent_id", &options.parent_id,
-              "this cluster's name as a worker there; empty: the host's name");
+              "Worker name in the parent cluster. The default is the host name");
   schema.choice("parent_zone", &options.parent_zone, {"open", "safe"},
-                "safe: this cluster may see the larger one's pictures and answers");
+                "Zone in the parent cluster. Only the safe zone sees images and results");
 }
 
 Status complete(Options& options) {

@@ -12,11 +12,12 @@ constexpr std::int64_t kDayMs = std::int64_t{24} * 3600 * 1000;
 }  // namespace
 
 void declare(runtime::Schema& schema, Options& options) {
-  schema.text("id", &options.id, "this voter's name");
+  schema.text("id", &options.id, "Name of this voter");
   schema.bytes("max_value_bytes", &options.max_value_bytes, 1, kTebibyte,
-               "feature maps that are held to be compared, in all; as many again may be arriving");
+               "Total memory for feature maps under comparison. Incoming ones may use the same "
+               "amount again");
   schema.integer("values_timeout_ms", &options.values_timeout_ms, 1000, kDayMs,
-                 "milliseconds that the values of a ballot may take to come");
+                 "Timeout in ms for receiving the tensors of a vote");
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
 }

@@ -17,34 +17,33 @@ constexpr std::int64_t kLeastMemory = std::int64_t{1} << 20U;
 }  // namespace
 
 void declare(runtime::Schema& schema, Options& options) {
-  schema.text("id", &options.id,
-              "this worker's name, unique in the cluster; empty: the host's name");
-  schema.bytes(
-      "memory", &options.memory, 0, kTebibyte,
-      "bytes for all it holds: partitions, inputs, results; the process has 16M beside it; "
-      "0: 75 % of what the machine or cgroup allows");
+  schema.text("id", &options.id, "Unique name of this worker. The default is the host name");
+  schema.bytes("memory", &options.memory, 0, kTebibyte,
+               "Memory budget for partitions, inputs and results. The process needs 16M more. 0 "
+               "means 75 % of the machine's or cgroup's memory");
   schema.bytes("buffers", &options.buffers, 0, kTebibyte,
-               "bytes of memory for inputs and results of several tasks; 0: a quarter");
+               "Part of the memory budget for inputs and results. 0 means a quarter");
   schema.integer("threads", &options.threads, 0, 1024,
-                 "threads to compute with; 0: as many as the CPU quota allows");
+                 "Number of compute threads. 0 uses the whole CPU quota");
   schema.choice("engine", &options.engine, engine::kernel_names(),
-                "library for convolutions; auto: what this processor is fastest with");
+                "Convolution library. auto picks the fastest for this CPU");
   schema.integer("max_batch", &options.max_batch, 1, 64,
-                 "waiting tasks of a partition that are computed in one go, where that is faster");
+                 "Maximum number of tasks that are computed as one batch, when batching is faster");
   schema.integer("batch_wait_ms", &options.batch_wait_ms, 0, 1000,
-                 "ms to wait for more of them while there is nothing else to do");
-  schema.integer("batch_latency_ms", &options.batch_latency_ms, 1, 600'000,
-                 "ms from a task's last input to its result that no task exceeds because others "
-                 "are computed with it, or waited for");
+                 "Time in ms that an idle worker waits to fill a batch");
+  schema.integer(
+      "batch_latency_ms", &options.batch_latency_ms, 1, 600'000,
+      "Batching never delays a result beyond this many ms after the task's last input arrived");
   schema.choice("zone", &options.zone, {"open", "safe"},
-                "safe: may see the input image and the answer");
+                "Zone of this worker. Only the safe zone sees images and results");
   schema.list("sources", &options.sources,
-              "sources whose pictures are computed here first, as in door,garden; others help when "
-              "they are idle");
+              "List of sources, such as [door, yard], whose images this worker processes first. "
+              "Idle workers still help");
   schema.text("cache_dir", &options.cache_dir,
-              "folder for bundles; empty: hyps/<id> in the user's cache folder");
-  schema.bytes("cache_bytes", &options.cache_bytes, 0, kTebibyte,
-               "bytes on disk for bundles; assigned ones are kept even beyond it");
+              "Folder for cached partitions. The default is hyps/<id> in the user's cache folder");
+  schema.bytes(
+      "cache_bytes", &options.cache_bytes, 0, kTebibyte,
+      "Disk space for cached partitions. Assigned partitions are kept even if they exceed it");
   service::declare_compression(schema, &options.compression);
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);

@@ -59,9 +59,11 @@ TEST_F(Files, EveryVerbHasHelp) {
     const Outcome outcome = hyps({verb, "--help"});
     EXPECT_EQ(outcome.code, 0) << verb;
     EXPECT_THAT(outcome.output, HasSubstr(verb));
+    EXPECT_THAT(outcome.output, testing::ContainsRegex("Examples?:\n  hyps " + verb));
   }
   const Outcome all = hyps({"--help"});
   EXPECT_EQ(all.code, 0);
+  EXPECT_THAT(all.output, testing::Not(HasSubstr("Subcommands:"))) << "a command has no group";
   for (const std::string& verb : kVerbs) EXPECT_THAT(all.output, HasSubstr(verb));
   EXPECT_EQ(hyps({"--version"}).code, 0);
 }

@@ -1,0 +1,51 @@
+#include "services/cli/help.hpp"
+
+namespace hyps::cli {
+
+void arrange_help(const Arguments& hyps) {
+  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs"});
+  hyps.group("Run models", {"deploy", "infer", "models", "remove"});
+  hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
+  hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
+  hyps.group("Work with model files",
+             {"plan", "partition", "run", "verify", "bench", "profile", "make-model"});
+  hyps.group("Shell support", {"completion", "manual"});
+
+  hyps.example("up", "hyps up --workers 3");
+  hyps.example("deploy", "hyps deploy yolox-nano --keep newest");
+  hyps.example("infer", "hyps infer photo.jpg --draw out");
+  hyps.example("get", "hyps get workers");
+  hyps.example("describe", "hyps describe worker w1");
+  hyps.example("watch", "hyps watch");
+  hyps.example("logs", "hyps logs --follow");
+  hyps.example("replay", "hyps replay b326c2d9a2c65d25");
+  hyps.example("cancel", "hyps cancel --model shapes");
+  hyps.example("drain", "hyps drain w2");
+  hyps.example("models", "hyps models");
+  hyps.example("remove", "hyps remove shapes");
+  hyps.example("backup", "hyps backup monday");
+  hyps.example("chaos kill", "hyps chaos kill w2");
+  hyps.example("chaos pause", "hyps chaos pause hub --seconds 5");
+  hyps.example("chaos slow", "hyps chaos slow w1 --percent 5");
+  hyps.example("chaos heal", "hyps chaos heal");
+  hyps.example("init", "sudo hyps init");
+  hyps.example("join", "sudo hyps join hub.local --safe");
+  hyps.example("leave", "sudo hyps leave");
+  hyps.example("plan", "hyps plan model.onnx --workers 4 --memory 256M");
+  hyps.example("partition", "hyps partition model.onnx --memory 100M -o parts");
+  hyps.example("run", "hyps run model.onnx --input photo.jpg");
+  hyps.example("verify", "hyps verify model.onnx test_data_set_0 --threshold 5M");
+  hyps.example("bench", "hyps bench model.onnx --steps");
+  hyps.example("profile", "hyps profile --worker w1");
+  hyps.example("make-model", "hyps make-model vgg16 -o vgg16.onnx");
+  hyps.example("certs init", "hyps certs init --folder certs");
+  hyps.example("certs issue", "sudo hyps certs issue pi2 --as worker");
+  hyps.example("certs revoke", "sudo hyps certs revoke pi2");
+  hyps.example("certs acl", "hyps certs acl hyps=hub alice=user");
+  hyps.example("certs topics", "hyps certs topics");
+  hyps.example("certs", "sudo hyps certs issue alice");
+  hyps.example("completion", "source <(hyps completion bash)");
+  hyps.example("manual", "hyps manual | man -l -");
+}
+
+}  // namespace hyps::cli
