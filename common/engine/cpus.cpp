@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <fstream>
 #include <iterator>
 #include <thread>
 #include <vector>
 
+#include "common/base/proc_file.hpp"
 #include "common/engine/engine.hpp"
 
 namespace hyps::engine {
@@ -94,12 +94,6 @@ std::optional<double> tightest_up_to_root(const std::string& mount, std::string 
   return limit;
 }
 
-std::optional<std::string> read_text(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return std::nullopt;
-  return std::string(std::istreambuf_iterator<char>(file), {});
-}
-
 int affinity_count() {
   cpu_set_t set;
   CPU_ZERO(&set);
@@ -147,9 +141,9 @@ int cpus_within(int affinity, std::optional<double> limit) {
 
 double allowed_cpus() {
   const double affinity = std::max(affinity_count(), 1);
-  return std::min(affinity, cgroup_cpu_limit(read_text).value_or(affinity));
+  return std::min(affinity, cgroup_cpu_limit(read_proc_file).value_or(affinity));
 }
 
-int usable_cpus() { return cpus_within(affinity_count(), cgroup_cpu_limit(read_text)); }
+int usable_cpus() { return cpus_within(affinity_count(), cgroup_cpu_limit(read_proc_file)); }
 
 }  // namespace hyps::engine

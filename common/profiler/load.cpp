@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 
+#include "common/base/proc_file.hpp"
 #include "common/engine/engine.hpp"
 
 namespace hyps::profile {
@@ -54,12 +54,6 @@ std::string own_group(const ReadsFile& read) {
     if (line.starts_with("0::")) return "/sys/fs/cgroup" + line.substr(3);
   }
   return {};
-}
-
-std::optional<std::string> text_of(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return std::nullopt;
-  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 double steady_s() {
@@ -110,10 +104,10 @@ Load load_between(const Usage& before, const Usage& after, double seconds, doubl
 }
 
 LoadMeter::LoadMeter()
-    : before_(usage_now(text_of)), begun_s_(steady_s()), own_s_(own_processor_s()) {}
+    : before_(usage_now(read_proc_file)), begun_s_(steady_s()), own_s_(own_processor_s()) {}
 
 Load LoadMeter::since() const {
-  return load_between(before_, usage_now(text_of), steady_s() - begun_s_,
+  return load_between(before_, usage_now(read_proc_file), steady_s() - begun_s_,
                       own_processor_s() - own_s_, engine::allowed_cpus());
 }
 

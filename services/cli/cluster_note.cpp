@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "common/base/file.hpp"
+#include "common/base/proc_file.hpp"
 
 namespace hyps::cli {
 
@@ -33,8 +34,7 @@ std::string text_of(const Pids& children) {
 
 // 0: there is no such process. /proc/PID/stat is "PID (NAME) STATE PARENT …", and NAME is anything.
 pid_t parent_of(pid_t pid) {
-  std::ifstream file(fmt::format("/proc/{}/stat", pid));
-  std::string stat((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  const std::string stat = read_proc_file(fmt::format("/proc/{}/stat", pid)).value_or("");
   const std::size_t name_end = stat.rfind(')');
   if (name_end == std::string::npos) return 0;
   std::istringstream fields(stat.substr(name_end + 1));

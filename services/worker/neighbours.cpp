@@ -7,13 +7,14 @@
 #include <charconv>
 #include <cmath>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
+
+#include "common/base/proc_file.hpp"
 
 namespace hyps::worker {
 
@@ -98,11 +99,6 @@ std::vector<int> numbers_in(const std::string& text) {
 }  // namespace
 
 System this_system() {
-  const auto read = [](const std::string& path) -> std::optional<std::string> {
-    std::ifstream file(path);
-    if (!file) return std::nullopt;
-    return std::string(std::istreambuf_iterator<char>(file), {});
-  };
   const auto processes = [] {
     std::vector<int> ids;
     std::error_code error;
@@ -115,7 +111,7 @@ System this_system() {
     }
     return ids;
   };
-  return {read, processes};
+  return {read_proc_file, processes};
 }
 
 Neighbours::Neighbours(System system) : system_(std::move(system)) {}

@@ -114,5 +114,12 @@ TEST(Condition, IsToldWhenItHasClearlyChanged) {
   EXPECT_EQ(told(1, 0.04).size(), 1U);
 }
 
+// A process can exit between the open and the read of its file. Reading a folder fails likewise.
+TEST(ThisSystem, SurvivesAReadThatFails) {
+  EXPECT_EQ(this_system().read("/proc/self"), std::nullopt);
+  EXPECT_TRUE(
+      this_system().read("/proc/self/stat").value().starts_with(std::to_string(::getpid())));
+}
+
 }  // namespace
 }  // namespace hyps::worker
