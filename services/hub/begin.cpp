@@ -123,6 +123,10 @@ void begin_unfinished(State& s, Job job, const Restored& restored) {
 }
 
 void begin_jobs(State& s, Restored& restored) {
+  // This comes first, because restoring a job can end it, which takes a new number.
+  for (const Job& job : restored.jobs) {
+    s.next_sequence = std::max({s.next_sequence, job.summary.sequence + 1, job.summary.ended + 1});
+  }
   std::set<JobId> known;
   for (Job& job : restored.jobs) {
     if (is_spot_check(job.summary)) {
@@ -132,7 +136,6 @@ void begin_jobs(State& s, Restored& restored) {
       continue;
     }
     known.insert(job.summary.id);
-    s.next_sequence = std::max({s.next_sequence, job.summary.sequence + 1, job.summary.ended + 1});
     if (is_finished(job.summary.state)) {
       begin_finished(s, std::move(job), restored);
     } else {

@@ -117,13 +117,13 @@ class HubWithAPace : public HubInput {
 
 TEST_F(HubWithAPace, EachUserMaySendSoManyPicturesASecond) {
   const auto taken_of = [&](const std::string& user, int count) {
-    const std::size_t before = w.state().next_sequence;
+    const std::size_t before = w.state().unfinished.size();
     for (int i = 0; i < count; ++i) {
       UserInput picture{ModelName("net"), Blob::copy_of("image"), {}, "my/answers", {}};
       picture.user = user;
       w.step(picture);
     }
-    return w.state().next_sequence - before;
+    return w.state().unfinished.size() - before;
   };
   EXPECT_EQ(taken_of("alice", 30), 20U) << "of ten seconds";
   EXPECT_EQ(taken_of("bob", 5), 5U);
