@@ -52,10 +52,13 @@ def headline() -> str:
     devices = row("stream-5", "tower on 5 devices of 0.3 core")["ratio"] * 5
     vgg, mobile = (row("onnxruntime", f"{name}, threads: 1")["ratio"] for name in ("vgg16", "mobilenet_v2"))
     return f"""\
-- A worker is killed: all that it had begun is computed by others {median} ms later (median of {rounds}; worst: {worst} ms).
-- VGG16 runs on one worker in 48 MB, {seconds(small)} a picture; in 1 GB {seconds(large)}.
-- Five devices do {devices:.1f} times as many pictures a second as one.
-- On one core VGG16 takes {vgg:.2f} of the time that ONNX Runtime takes, MobileNetV2 {mobile:.2f}.
+- With a warm standby, a killed worker's tasks are finished elsewhere after {median} ms (median of {rounds}; worst {worst} ms).
+- VGG16 takes {seconds(small)} per image on one worker with 48 MB, and {seconds(large)} with 1 GB.
+- On a synthetic network of sixty equal convolutions, five emulated devices reach
+  {devices:.1f} times the throughput of one.
+  The hub's link was unlimited.
+- On one core, VGG16 takes {vgg:.2f} of ONNX Runtime's time and MobileNetV2 {mobile:.2f}.
+  Current YOLO models are slower than in ONNX Runtime.
 """
 
 
@@ -66,30 +69,22 @@ def papers() -> str:
     return "\n".join(lines) + "\n"
 
 
-def tiles() -> str:
-    unasked = row("plans", "unasked, whole")["median"]
-    whole, tiled, stages = (seconds(unasked / row("plans", f"unasked, {name}")["ratio"]) for name in ("whole", "tiles", "stages"))
-    return f"""\
-YOLOv2's first 16 layers on six emulated devices take {seconds(unasked)} by the plan that hyps chooses, {tiled} in tiles, {whole} as one partition, and
-{stages} in a stage for each device.
-"""
-
-
 def planning() -> str:
     ratios = [f"{row(f'stream-{count}', f'tower on {count} devices of 0.3 core')['ratio'] * count:.1f}" for count in range(2, 6)]
     return f"""\
-Planned for a stream, 2, 3, 4 and 5 devices do {', '.join(ratios[:-1])} and {ratios[-1]} times as many pictures a second as one.
+On a synthetic network of sixty equal convolutions, pipelines of 2, 3, 4 and 5 devices reach
+{', '.join(ratios[:-1])} and {ratios[-1]} times the throughput of one.
 """
 
 
 def topics(programs: Path) -> str:
-    lines = "| topic | written by | read by | what |\n|---|---|---|---|\n"
+    lines = "| Topic | Written by | Read by | Contents |\n|---|---|---|---|\n"
     for right in json.loads(say(programs / "hyps", "certs", "topics", "-o", "json")):
         lines += table_row(f"`{right['topic']}`", right["written_by"], right["read_by"], right["what"])
     return lines
 
 
-BLOCKS: dict[str, Callable[[], str]] = {"headline": headline, "papers": papers, "tiles": tiles, "planning": planning}
+BLOCKS: dict[str, Callable[[], str]] = {"headline": headline, "papers": papers, "planning": planning}
 
 
 def with_figures(text: str) -> str:
@@ -115,7 +110,7 @@ def table_row(*cells: str) -> str:
 
 
 def command_line(programs: Path) -> str:
-    page = "# Command line\n\nThe same as a manual page: `hyps manual | man -l -`.\n"
+    page = "# Command line\n\nDefaults are shown in square brackets. `hyps manual | man -l -` shows this reference as a manual page.\n"
     lines = iter(say(programs / "hyps", "manual").partition(".SH OPTIONS\n")[2].splitlines())
     before = ""
     for line in lines:
@@ -137,9 +132,10 @@ def configuration(programs: Path) -> str:
     page = """\
 # Configuration
 
-Every service prints its keys: `hyps-hub --print-config`. They come from a YAML file (`--config`; of installed clusters `/etc/hyps/hub.yaml`
-and the like), the environment (`HYPS_` and the key in capitals) or `--set key=value`; later ones win. Sizes may be written with K, M and G. An unknown key
-or a value out of its range is refused.
+A service reads its settings from a YAML file (`--config`, such as `/etc/hyps/hub.yaml`), from the environment (`HYPS_` and the key in capitals) and from
+`--set key=value`. Later sources override earlier ones, and `--print-config` prints the result. An unknown key or an invalid value is an error.
+
+Sizes accept the binary suffixes K, M and G, so `512M` equals `512Mi`. Lists are written as `[door, yard]` or `door, yard`.
 """
     tables: dict[str, dict[str, str]] = {service: {} for service in SERVICES}
     for service, program in SERVICES.items():
@@ -147,7 +143,7 @@ or a value out of its range is refused.
             tables[service][key] = table_row(f"`{key}`", f"`{usual}`" if usual != '""' else "", what.replace(", K, M and G allowed", ""))
     shared = {key: line for key, line in tables["hub"].items() if all(table.get(key) == line for table in tables.values())}
     for name, table in {"all": shared, **tables}.items():
-        page += f"\n## {'Of every service' if name == 'all' else f'hyps-{name}'}\n\n| key | default | what |\n|---|---|---|\n"
+        page += f"\n## {'All services' if name == 'all' else f'hyps-{name}'}\n\n| Key | Default | Meaning |\n|---|---|---|\n"
         page += "".join(line for key, line in table.items() if name == "all" or key not in shared)
     return page
 

@@ -24,7 +24,7 @@ import models
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.DOTALL | re.MULTILINE)
-SETTINGS = re.compile(r"`(/etc/hyps/\w+\.(?:yaml|conf))`")
+SETTINGS = re.compile(r"`(/etc/hyps/[\w./]+\.(?:yaml|conf))`")
 LINK = re.compile(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)")
 PATH = re.compile(r"`((?:common|deploy|docker|docs|models|page|services|tests)/[\w./-]+)")
 PATIENCE_S = 240
@@ -91,7 +91,7 @@ class Sandbox:
         self.checkout = folder / "checkout"
         self.broker, self.page, self.home_broker = free_port(), free_port(), free_port()
         self.levels = {port: str(free_port()) for port in ("1901", "1902", "1903")}  # docs/clusters.md
-        for name in ("home", "tmp", "etc/hyps", "var/lib/hyps", "out", "checkout/build/release"):
+        for name in ("home", "tmp", "etc/hyps/mosquitto.d", "var/lib/hyps", "out", "checkout/build/release"):
             (folder / name).mkdir(parents=True)
         for entry in ("CMakePresets.json", "common", "docker", "docs", "models", "page", "services"):
             (self.checkout / entry).symlink_to(ROOT / entry)
@@ -115,7 +115,7 @@ class Sandbox:
         for there, here in (("/etc/hyps", f"{self.folder}/etc/hyps"), ("/var/lib/hyps", f"{self.folder}/var/lib/hyps"),
                             ("/usr/local/share/hyps", str(self.checkout)), ("/usr/share/hyps", str(self.checkout)),
                             ("192.168.1.5:1883", f"127.0.0.1:{self.home_broker}"), ("mqtts://192.168.1.10:8883", f"127.0.0.1:{self.broker}"),
-                            ("192.168.1.10", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"),
+                            ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"),
                             ("parent_port: 1884", f"parent_port: {self.levels['1901']}"), *self.levels.items(),
                             ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5")):
             text = text.replace(there, here)
@@ -162,6 +162,7 @@ def check_output(page: Path, out: Path) -> None:
     for block in blocks_of(page):
         if block.kind in ("sh", "python"):
             said = (out / str(block.line)).read_text()
+            assert '"state":"refused"' not in said, f"{page.name}:{block.line} was refused:\n{said}"
         elif block.kind == "text" and said:
             shapes = [shape_of(line) for line in said.splitlines()]
             for line in block.text.splitlines():

@@ -128,8 +128,8 @@ sudo() {
   done
   "$@"
 }
-systemctl() { # restart|stop|start hyps-SERVICE
-  service "$1" "${2#hyps-}"
+systemctl() { # restart|reload|stop|start hyps-SERVICE
+  if [[ $1 == reload ]]; then kill -HUP "${pids[${2#hyps-}]}"; else service "$1" "${2#hyps-}"; fi
 }
 apt() { # install FILE|PACKAGE…
   local package
@@ -163,6 +163,11 @@ docker() {
     'compose exec') # -f FILE exec SERVICE COMMAND…
       grep -q "^  $5:" "$3"
       "${@:6}"
+      ;;
+    'compose run') # -f FILE run OPTION… --volume FOLDER:/models:ro SERVICE COMMAND…
+      knows "$(docker-compose run --help)" "${@:5:3}"
+      set -- "${@:10}"
+      "${@//\/models/$PWD}"
       ;;
     compose*) # -f FILE VERB …
       [[ -f $3 ]]

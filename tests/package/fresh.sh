@@ -3,6 +3,15 @@
 # shellcheck source=tests/package/machine.sh
 source "$(dirname "$0")/machine.sh"
 
+dashboard_login() { # PASSWORD of four letters; prints the return code of an MQTT connect over WebSockets.
+  exec 3<>/dev/tcp/127.0.0.1/8080
+  printf '%s\r\n' 'GET /mqtt HTTP/1.1' 'Host: localhost' 'Upgrade: websocket' 'Connection: Upgrade' 'Sec-WebSocket-Version: 13' \
+    'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' 'Sec-WebSocket-Protocol: mqtt' '' >&3
+  while read -r -t 10 line <&3 && [[ $line != $'\r' ]]; do :; done
+  printf '\x82\xa1\0\0\0\0\x10\x1f\0\x04MQTT\x04\xc2\0\x3c\0\x06hyps-t\0\x05guest\0\x04%s' "$1" >&3
+  timeout 10 od -An -tx1 -j5 -N1 <&3 | tr -d ' '
+}
+
 hyps init
 eventually listens_on '*:1884' '*:8080' '*:9184'
 hyps deploy shapes.onnx
@@ -26,4 +35,10 @@ expect_secure
 [[ $(dpkg --verify hyps) != */etc/hyps/* ]]
 hyps certs issue guest
 HYPS_BROKER_CERTIFICATE=/etc/hyps/certs/guest/guest.crt eventually prints online hyps get workers
+
+# The dashboard's password, as docs/security.md sets it.
+mosquitto_passwd -b /etc/hyps/certs/passwords guest look
+systemctl reload hyps-broker
+eventually prints '^00$' dashboard_login look
+if prints '^00$' dashboard_login fake; then exit 1; fi
 hyps leave
