@@ -30,3 +30,7 @@ expect_secure
 hyps init
 openssl verify -x509_strict -verify_hostname "$(hostname --short).local" -CAfile /etc/hyps/certs/{ca,broker/broker}.crt
 expect_secure
+
+# A downgrade must not open the broker either.
+dpkg --install /root/old.deb </dev/null
+expect_secure
