@@ -123,6 +123,8 @@ void begin_unfinished(State& s, Job job, const Restored& restored) {
 }
 
 void begin_jobs(State& s, Restored& restored) {
+  // Subscribers use these numbers as cursors, so they must keep rising after a restored backup.
+  s.next_sequence += static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.now.unix_ms)) * 1000;
   // This comes first, because restoring a job can end it, which takes a new number.
   for (const Job& job : restored.jobs) {
     s.next_sequence = std::max({s.next_sequence, job.summary.sequence + 1, job.summary.ended + 1});

@@ -436,5 +436,16 @@ TEST_F(HubInput, ARestartedHubReclaimsSpaceBeforeItRefusesJobs) {
   EXPECT_TRUE(w.query("status")["accepting"]);
 }
 
+TEST_F(HubInput, SequenceNumbersKeepRisingWhenTheStoreIsReplaced) {
+  World replacement;
+  replacement.advance(60'000);
+  replacement.crash_hub();
+  replacement.start_hub();
+  w.infer("job1");
+  w.settle();
+  EXPECT_GT(replacement.state().next_sequence,
+            w.answers("job1").at(0)["sequence"].get<std::uint64_t>());
+}
+
 }  // namespace
 }  // namespace hyps::hub
