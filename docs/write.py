@@ -55,8 +55,7 @@ def headline() -> str:
 - With a warm standby, a killed worker's tasks are finished elsewhere after {median} ms (median of {rounds}; worst {worst} ms).
 - VGG16 takes {seconds(small)} per image on one worker with 48 MB, and {seconds(large)} with 1 GB.
 - On a synthetic network of sixty equal convolutions, five emulated devices reach
-  {devices:.1f} times the throughput of one.
-  The hub's link was unlimited.
+  {devices:.1f} times the throughput of one. The hub's link was unlimited.
 - On one core, VGG16 takes {vgg:.2f} of ONNX Runtime's time and MobileNetV2 {mobile:.2f}.
   Current YOLO models are slower than in ONNX Runtime.
 """
