@@ -1,29 +1,48 @@
 #include "services/cli/host_names.hpp"
 
 #include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <netdb.h>
 
 #include <algorithm>
-#include <sstream>
+#include <array>
 
 #include "common/service/options.hpp"
-#include "services/cli/command.hpp"
 
 namespace hyps::cli {
 
 namespace {
 
-std::vector<std::string> addresses_printed_by(const std::vector<std::string>& command) {
-  const auto output = run_command(command, Milliseconds(5000));
-  std::istringstream words(output.ok() ? *output : "");
-  std::vector<std::string> addresses;
-  for (std::string word; words >> word;) {
-    if (is_ipv4_address(word)) addresses.push_back(word);
+// Returns an empty string for anything but IPv4.
+std::string ipv4_text(const sockaddr* address) {
+  std::array<char, INET_ADDRSTRLEN> text{};
+  if (address != nullptr && address->sa_family == AF_INET) {
+    ::getnameinfo(address, sizeof(sockaddr_in), text.data(), text.size(), nullptr, 0,
+                  NI_NUMERICHOST);
   }
-  return addresses;
+  return text.data();
 }
 
 std::vector<std::string> lan_addresses() {
-  return addresses_printed_by({"hostname", "--all-ip-addresses"});
+  ifaddrs* interfaces = nullptr;
+  if (::getifaddrs(&interfaces) != 0) return {};
+  std::vector<std::string> addresses;
+  for (const ifaddrs* at = interfaces; at != nullptr; at = at->ifa_next) {
+    const std::string address = ipv4_text(at->ifa_addr);
+    if (!address.empty() && !address.starts_with("127.")) addresses.push_back(address);
+  }
+  ::freeifaddrs(interfaces);
+  return addresses;
+}
+
+std::string resolve_ipv4(const std::string& name) {
+  addrinfo hints{};
+  hints.ai_family = AF_INET;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(name.c_str(), nullptr, &hints, &found) != 0) return {};
+  std::string address = ipv4_text(found->ai_addr);
+  ::freeaddrinfo(found);
+  return address;
 }
 
 std::string mdns_name() {
@@ -50,9 +69,7 @@ std::string advertised_host() {
   std::string name = mdns_name();
   // Every new Pi has this name, and the first one to boot gets it.
   if (name == "raspberrypi.local") return addresses.front();
-  const auto resolved = addresses_printed_by({"getent", "ahostsv4", name});
-  const bool is_ours = std::find_first_of(resolved.begin(), resolved.end(), addresses.begin(),
-                                          addresses.end()) != resolved.end();
+  const bool is_ours = std::count(addresses.begin(), addresses.end(), resolve_ipv4(name)) > 0;
   return is_ours ? name : addresses.front();
 }
 
