@@ -15,7 +15,7 @@ dashboard_login() { # PASSWORD of four letters; prints the return code of an MQT
 hyps init
 eventually listens_on '*:1884' '*:8080' '*:9184'
 hyps deploy shapes.onnx
-systemctl kill --signal=KILL hyps-worker
+systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
 hyps backup monday
 

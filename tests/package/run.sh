@@ -22,11 +22,35 @@ skip() {
 
 made() { find "$root/build" -maxdepth 1 -name "hyps_*+deb${release}_$architecture.deb" | sort -V | tail -n 1; }
 
+install_package() { # FOLDER MORE_PACKAGES…
+  cp -L /etc/resolv.conf "$1/etc/resolv.conf"
+  cp "$package" "$1/root/hyps.deb"
+  # What packages start when they are installed is not to run in these machines.
+  printf '#!/bin/sh\nexit 101\n' >"$1/usr/sbin/policy-rc.d"
+  chmod +x "$1/usr/sbin/policy-rc.d"
+  chroot "$1" sh -c 'apt-get update --quiet=2 && apt-get install --yes --quiet=2 --no-install-recommends /root/hyps.deb "$@"' \
+    sh "${@:2}" >"$1-install.log" 2>&1 || fail "the package cannot be installed"
+}
+
+# Debian 13's systemd cannot start services under Debian 12's qemu-user. The machine that boots is
+# therefore native, and only hyps and its libraries are emulated.
+make_bootable_machine() {
+  local machine=$work/bootable
+  mmdebstrap --quiet --variant=minbase "$suite" "$machine" >"$machine-install.log" 2>&1 || fail "no clean machine can be made"
+  if [[ $architecture != "$(dpkg --print-architecture)" ]]; then
+    chroot "$machine" dpkg --add-architecture "$architecture"
+    mkdir -p "$machine/etc/systemd/system/hyps-.service.d"
+    # The emulator generates code.
+    printf '%s\n' '[Service]' 'MemoryDenyWriteExecute=no' >"$machine/etc/systemd/system/hyps-.service.d/qemu.conf"
+  fi
+  install_package "$machine" systemd-sysv openssl
+}
+
 # As on a Raspberry Pi: systemd starts the services, and locks them up as their units say.
 boot() { # SCENARIO
   say "booting a machine for $1.sh"
   local machine=$work/$1
-  cp -a "$work/first" "$machine"
+  cp -a "$work/bootable" "$machine"
   cp "$root"/tests/package/{machine,"$1"}.sh "$machine/root/"
   printf '%s\n' 'exec >/root/said 2>&1' "/root/$1.sh && touch /root/passed" \
     "journalctl --unit 'hyps-*' --no-pager --output cat --lines 40" 'systemctl poweroff' >"$machine/root/ask"
@@ -34,8 +58,7 @@ boot() { # SCENARIO
   echo "DefaultEnvironment=QEMU_CPU=$QEMU_CPU" >>"$machine/etc/systemd/system.conf"
   mkdir -p "$machine/etc/systemd/system/multi-user.target.wants"
   ln -s ../ask.service "$machine/etc/systemd/system/multi-user.target.wants/"
-  timeout 600 systemd-nspawn --register=no --keep-unit --private-network --setenv="QEMU_CPU=$QEMU_CPU" \
-    --directory="$machine" --boot >"$work/boot.log" 2>&1 || true
+  timeout --kill-after=20 600 systemd-nspawn --machine="hyps-$$" --register=no --keep-unit --private-network --directory="$machine" --boot >"$work/boot.log" 2>&1 || true
   if [[ ! -e $machine/root/passed ]]; then
     tail -n 100 "$machine/root/said" || true
     fail "$1.sh did not pass under systemd"
@@ -58,35 +81,31 @@ if [[ -z ${PACKAGE_INSIDE:-} ]]; then
     package=$(made)
   fi
   work=$(mktemp -d /var/tmp/hyps-package.XXXXXX)
-  trap 'rm -rf --one-file-system "$work"' EXIT
-  say "making a clean machine: Debian $release, $architecture"
+  trap 'wait; rm -rf --one-file-system "$work"' EXIT
   suite=$([[ $release == 12 ]] && echo bookworm || echo trixie)
-  if [[ -n ${PACKAGE_MACHINE:-} ]]; then
-    cp -a "$PACKAGE_MACHINE" "$work/first"
-  else
-    mmdebstrap --quiet --variant=minbase --architectures="$architecture" "$suite" "$work/first" \
-      >"$work/install.log" 2>&1 || fail "no clean machine can be made"
-  fi
-  say "installing ${package##*/}"
-  cp -L /etc/resolv.conf "$work/first/etc/resolv.conf"
-  cp "$package" "$work/first/root/hyps.deb"
-  # What packages start when they are installed is not to run in these machines.
-  printf '#!/bin/sh\nexit 101\n' >"$work/first/usr/sbin/policy-rc.d"
-  chmod +x "$work/first/usr/sbin/policy-rc.d"
-  chroot "$work/first" sh -c 'apt-get update --quiet=2 && apt-get install --yes --quiet=2 /root/hyps.deb' \
-    >"$work/install.log" 2>&1 || fail "the package cannot be installed"
-  cp -a "$work/first" "$work/second"
+  say "installing ${package##*/} in a clean machine: Debian $release, $architecture"
+  (
+    if [[ -n ${PACKAGE_MACHINE:-} ]]; then
+      cp -a "$PACKAGE_MACHINE" "$work/first"
+    else
+      mmdebstrap --quiet --variant=apt --architectures="$architecture" "$suite" "$work/first" \
+        >"$work/install.log" 2>&1 || fail "no clean machine can be made"
+    fi
+    install_package "$work/first"
+    cp -a "$work/first" "$work/second"
+  ) &
+  installer=$!
   if command -v systemd-nspawn >/dev/null; then
-    chroot "$work/first" apt-get install --yes --quiet=2 --no-install-recommends systemd-sysv >>"$work/install.log" 2>&1 ||
-      fail "systemd cannot be installed"
+    make_bootable_machine
     boot fresh
     if [[ -n ${PACKAGE_OLD:-} ]]; then
-      cp "$PACKAGE_OLD" "$work/first/root/old.deb"
+      cp "$PACKAGE_OLD" "$work/bootable/root/old.deb"
       boot upgrade
     fi
   else
     say "SKIPPED: the services under systemd; systemd-nspawn is missing: deploy/install.sh test"
   fi
+  wait $installer
   env SECONDS=$SECONDS PACKAGE_INSIDE="$work" unshare --net --mount --pid --fork --kill-child "$0" "$architecture" "$release"
   exit
 fi
@@ -134,7 +153,7 @@ chroot "$work/first" "${clean[@]}" hyps init --name first >"$work/first.log" 2>&
 first=$!
 until_says 120 "$work/first.log" "sudo hyps join"
 
-[[ $(on first curl --silent http://127.0.0.1:8080/) == *'<title>hyps</title>'* ]] || fail "no page is served"
+[[ $(curl --silent http://127.0.0.1:8080/) == *'<title>hyps</title>'* ]] || fail "no page is served"
 
 say "the second joins it by name"
 lease() { # ADDRESS: the first machine's only LAN address, inside this network namespace.

@@ -13,7 +13,7 @@ expect_right_result
 printf '%s\n' 'connection home' 'address 127.0.0.1:1883' 'local_clientid hyps-home' 'topic hyps/status out' >>/etc/hyps/mosquitto.conf
 
 # This job is accepted before the upgrade and finishes after it.
-systemctl kill --signal=STOP hyps-worker
+systemctl kill --kill-whom=main --signal=STOP hyps-worker
 prints unanswered hyps infer images/heart.jpg --timeout 2
 dpkg --install /root/hyps.deb </dev/null
 eventually prints "\"release\": \"$(hyps --version)\"" hyps get status -o json
