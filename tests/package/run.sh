@@ -115,6 +115,7 @@ ip link set lo up
 for machine in first second; do
   mount -t proc proc "$work/$machine/proc"
   mount --rbind /dev "$work/$machine/dev"
+  mount -t sysfs -o ro sysfs "$work/$machine/sys" # XNNPACK reads the processors there.
 done
 clean=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root "QEMU_CPU=$QEMU_CPU")
 on() { # MACHINE COMMAND…
