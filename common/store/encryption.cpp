@@ -2,8 +2,8 @@
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
-#include <openssl/rand.h>
 #include <rocksdb/env_encryption.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -102,8 +102,8 @@ class Provider final : public rocksdb::EncryptionProvider {
                                   std::size_t size) const override {
     Header header;
     header.key_name = key_name_;
-    if (size != sizeof(header) ||
-        ::RAND_bytes(header.first_counter.data(), static_cast<int>(kBlockBytes)) != 1) {
+    // Not RAND_bytes: it keeps state per thread, and RocksDB's threads outlive OpenSSL's cleanup.
+    if (size != sizeof(header) || ::getentropy(header.first_counter.data(), kBlockBytes) != 0) {
       return failed();
     }
     std::memcpy(prefix, &header, sizeof(header));
