@@ -134,7 +134,8 @@ logged tests/package/run.sh arm64 13
 
 say "AddressSanitizer and UndefinedBehaviorSanitizer"
 # A program in one go: each start takes half a second there, and there are thousands of tests.
-printf '%s\n' "${sanitized[@]}" | LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
+# The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
+printf '%s\n' "${sanitized[@]}" | HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
   xargs -P "$jobs" -I{} sh -c 'timeout 1500 build/asan/bin/{} >build/asan/{}.log 2>&1 &&
     echo "{} passed" || { grep -vF "[       OK ]" build/asan/{}.log; exit 1; }'
 for program in "${sanitized[@]}"; do cat "build/asan/$program.log"; done >>"$log"

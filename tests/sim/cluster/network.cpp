@@ -135,7 +135,7 @@ void Network::close(const ConnectionPtr& connection) {
 }
 
 // Ends the session, and says its will.
-void Network::drop(const ConnectionPtr& connection) {
+void Network::drop(ConnectionPtr connection) {
   if (!connection->at_broker) return;
   connection->at_broker = false;
   const auto session = sessions_.find(connection->client);

@@ -78,7 +78,7 @@ class Network {
   void forward(const ConnectionPtr& to, bus::Message message);
   void deliver(const ConnectionPtr& to, const bus::Message& message);
   void damage(bus::Message& message);
-  void drop(const ConnectionPtr& connection);  // by the broker
+  void drop(ConnectionPtr connection);  // by the broker
   static void lose(const ConnectionPtr& connection);
   void time_out(const std::string& client, std::uint64_t cut, bool at_broker);
 
