@@ -5,19 +5,18 @@
 #include <algorithm>
 
 #include "common/base/units.hpp"
+#include "services/hub/jobs/jobs.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
-// Each source is guaranteed this fraction of max_waiting_jobs.
+// A full queue still admits a source with fewer than max_waiting_jobs / kSharesPerQueue jobs.
 constexpr std::int64_t kSharesPerQueue = 10;
 
 std::int64_t count_unfinished(const State& s, const ModelName& model) {
-  const auto waiting = s.waiting.find(model);
-  return (waiting == s.waiting.end() ? 0 : std::ssize(waiting->second)) +
-         std::count_if(s.jobs.begin(), s.jobs.end(),
-                       [&](const auto& job) { return job.second.summary.model == model; });
+  const JobCounts jobs = count_jobs(s)[model];
+  return jobs.waiting + jobs.running;
 }
 
 std::int64_t count_unfinished(const State& s, const ModelName& model, const std::string& source) {

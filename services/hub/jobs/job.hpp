@@ -134,7 +134,7 @@ struct Job {
   std::vector<TimelineEvent> timeline;
   std::uint64_t next_event = 1;
   std::set<std::uint64_t> pending_events;  // Published when the write that they report completes.
-  std::uint64_t place = 0;      // By acceptance (see newest.hpp) while it waits, then by start.
+  std::uint64_t place = 0;      // Orders waiting jobs by acceptance, and others by their start.
   Milliseconds accepted_at{0};  // on this process's steady clock
   std::map<std::string, protocol::TensorRef> stored;  // by tensor
   std::vector<Task> tasks;                            // as the plan's partitions

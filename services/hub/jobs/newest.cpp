@@ -7,22 +7,6 @@
 
 namespace hyps::hub {
 
-namespace {
-
-// REQUIRES: both wait for the same model.
-void swap_places(State& s, Job& a, Job& b) {
-  auto& line = s.waiting[a.summary.model];
-  auto of_a = line.extract(a.place);
-  auto of_b = line.extract(b.place);
-  std::swap(a.place, b.place);
-  of_a.key() = a.place;
-  of_b.key() = b.place;
-  line.insert(std::move(of_a));
-  line.insert(std::move(of_b));
-}
-
-}  // namespace
-
 bool keeps_newest(const protocol::ModelRecord& model) {
   return protocol::has_file(model.files, protocol::kKeepNewestFile);
 }
@@ -37,7 +21,6 @@ void join_line(State& s, Job& job) {
   Job* newer = &job;
   if (newer->summary.sequence < older->summary.sequence) std::swap(older, newer);
   newest->second = newer->summary.id;
-  if (older->place < newer->place) swap_places(s, *older, *newer);
   older->summary.superseded_by = newer->summary.id;
   fail_job(s, *older, "superseded by " + newer->summary.id.text);
 }
