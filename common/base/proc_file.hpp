@@ -1,6 +1,8 @@
 // Reads files of /proc and /sys, which have no size and can fail between open and read.
 #pragma once
 
+#include <cstdint>
+#include <cstdlib>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -14,6 +16,14 @@ inline std::optional<std::string> read_proc_file(const std::string& path) {
   std::getline(file, text, '\0');  // Unlike a stream buffer iterator, this does not throw.
   if (!file.is_open() || file.bad()) return std::nullopt;
   return text;
+}
+
+// Returns the bytes that a process ("self" or a PID) has caused to be written to disks, or 0.
+inline std::int64_t disk_bytes_written(const std::string& process) {
+  const std::string key = "\nwrite_bytes:";
+  const std::string text = read_proc_file("/proc/" + process + "/io").value_or("");
+  const std::size_t at = text.find(key);
+  return at == std::string::npos ? 0 : std::strtoll(&text[at + key.size()], nullptr, 10);
 }
 
 }  // namespace hyps

@@ -10,9 +10,10 @@ namespace {
 constexpr std::uint64_t kMaxCopiedPerFreed = 2;
 
 // RocksDB collects blob files oldest first. Returns the fraction of them that is worth rewriting.
-double collectable_fraction(rocksdb::DB& db, std::uint64_t max_copied) {
+double collectable_fraction(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family,
+                            std::uint64_t max_copied) {
   rocksdb::ColumnFamilyMetaData metadata;
-  db.GetColumnFamilyMetaData(&metadata);
+  db.GetColumnFamilyMetaData(&family, &metadata);
   const auto& files = metadata.blob_files;
   std::uint64_t live = 0;
   std::uint64_t garbage = 0;
@@ -30,19 +31,21 @@ double collectable_fraction(rocksdb::DB& db, std::uint64_t max_copied) {
 
 }  // namespace
 
-rocksdb::Status reclaim_space(rocksdb::DB& db, std::int64_t free_bytes) {
+rocksdb::Status reclaim_space(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family,
+                              std::int64_t free_bytes) {
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   // The first pass copies no blob. It counts the garbage and drops files that hold nothing else.
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kDisable;
-  rocksdb::Status status = db.CompactRange(options, nullptr, nullptr);
+  rocksdb::Status status = db.CompactRange(options, &family, nullptr, nullptr);
   if (!status.ok()) return status;
-  const double fraction = collectable_fraction(db, static_cast<std::uint64_t>(free_bytes) / 2);
+  const double fraction =
+      collectable_fraction(db, family, static_cast<std::uint64_t>(free_bytes) / 2);
   if (fraction == 0) return status;
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
   options.blob_garbage_collection_age_cutoff = fraction;
-  return db.CompactRange(options, nullptr, nullptr);
+  return db.CompactRange(options, &family, nullptr, nullptr);
 }
 
 }  // namespace hyps::store

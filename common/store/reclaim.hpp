@@ -7,8 +7,9 @@
 
 namespace hyps::store {
 
-// Compacts the database, then rewrites blob files that hold much garbage, using at most half of
+// Compacts a column family, then rewrites blob files that hold much garbage, using at most half of
 // `free_bytes` for the copies.
-rocksdb::Status reclaim_space(rocksdb::DB& db, std::int64_t free_bytes);
+rocksdb::Status reclaim_space(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family,
+                              std::int64_t free_bytes);
 
 }  // namespace hyps::store

@@ -16,6 +16,7 @@
 #include <optional>
 #include <system_error>
 
+#include "common/base/proc_file.hpp"
 #include "common/store/backup_folder.hpp"
 #include "common/store/damaged_copy.hpp"
 #include "common/store/encryption.hpp"
@@ -32,6 +33,9 @@ namespace {
 constexpr char kKeyEntry = 'k';
 constexpr char kValueEntry = 'v';
 constexpr char kHere = '=';
+constexpr const char* kInFiles = ">";  // The value's entry is in the column family of files.
+// Earlier releases print this name when they refuse to open the store.
+constexpr const char* kFilesFamily = "files-since-hyps-0.3.0";
 constexpr std::size_t kSmallBytes = 2048;
 
 std::string entry(char kind, std::string_view key) {
@@ -96,6 +100,7 @@ rocksdb::Options small_device_options(rocksdb::Env& env) {
   rocksdb::Options options;
   options.env = &env;
   options.create_if_missing = true;
+  options.create_missing_column_families = true;
   options.enable_blob_files = true;
   options.min_blob_size = 4096;
   options.enable_blob_garbage_collection = true;
@@ -122,15 +127,37 @@ rocksdb::Options small_device_options(rocksdb::Env& env) {
   return options;
 }
 
-Result<std::unique_ptr<rocksdb::DB>> open_database(const rocksdb::Options& options,
-                                                   const std::filesystem::path& folder) {
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(options, folder.string(), &db);
+rocksdb::ColumnFamilyOptions file_options(rocksdb::ColumnFamilyOptions options) {
+  options.write_buffer_size = 8U << 20U;
+  options.enable_blob_garbage_collection = false;
+  // Tables hold only references. Compacting them at once frees the blobs of a removed model.
+  options.level0_file_num_compaction_trigger = 1;
+  return options;
+}
+
+struct Database {
+  std::unique_ptr<rocksdb::DB> rocks;
+  std::unique_ptr<rocksdb::ColumnFamilyHandle> records;
+  std::unique_ptr<rocksdb::ColumnFamilyHandle> files;
+};
+
+Result<std::shared_ptr<Database>> open_database(const rocksdb::Options& options,
+                                                const std::filesystem::path& folder) {
+  rocksdb::DB* rocks = nullptr;
+  std::vector<rocksdb::ColumnFamilyHandle*> families;
+  const rocksdb::Status status = rocksdb::DB::Open(
+      options, folder.string(),
+      {{rocksdb::kDefaultColumnFamilyName, options}, {kFilesFamily, file_options(options)}},
+      &families, &rocks);
   if (status.IsNoSpace()) {
     return Error{ErrorKind::overloaded, "the disk of " + folder.string() + " is full"};
   }
   if (!status.ok()) return translate(status, "cannot open the store " + folder.string());
-  return std::unique_ptr<rocksdb::DB>(db);
+  auto db = std::make_shared<Database>();
+  db->rocks.reset(rocks);
+  db->records.reset(families[0]);
+  db->files.reset(families[1]);
+  return db;
 }
 
 // The way to the database's files, which are as wanted then.
@@ -149,7 +176,7 @@ Result<std::shared_ptr<rocksdb::Env>> prepare_files(const std::filesystem::path&
 
 class RocksStore final : public Store {
  public:
-  RocksStore(std::shared_ptr<rocksdb::Env> env, std::unique_ptr<rocksdb::DB> db,
+  RocksStore(std::shared_ptr<rocksdb::Env> env, std::shared_ptr<Database> db,
              std::filesystem::path folder, std::string warning)
       : env_(std::move(env)),
         db_(std::move(db)),
@@ -157,32 +184,25 @@ class RocksStore final : public Store {
         warning_(std::move(warning)) {}
 
   Status write(std::span<const Batch> batches) override {
-    rocksdb::WriteBatch changes(size_of(batches));
-    rocksdb::Status status;
-    rocksdb::WriteOptions options;
-    for (const Batch& batch : batches) {
-      if (status.ok()) status = collect(batch, batches, changes);
-      options.sync = options.sync || batch.sync;
-    }
-    if (status.ok()) {
-      status = apply(options, changes);
-      // After a failure it takes no more writes until it is told to go on.
-      const bool goes_on = status.IsNoSpace() ? resume() : !status.ok() && revive();
-      if (goes_on) status = apply(options, changes);
-    }
+    rocksdb::Status status = apply(batches);
+    // After a failure it takes no more writes until it is told to go on.
+    const bool goes_on = status.IsNoSpace() ? resume() : !status.ok() && revive();
+    if (goes_on) status = apply(batches);
     return as_status(status, "cannot write to the store " + folder_.string());
   }
 
   Status sync() override {
     const auto db = current();
-    return as_status(db ? db->SyncWAL() : closed(), "cannot sync the store " + folder_.string());
+    return as_status(db ? db->rocks->SyncWAL() : closed(),
+                     "cannot sync the store " + folder_.string());
   }
 
   Result<Blob> get(std::string_view key) const override {
     const auto db = current();
     if (!db) return unreadable(closed(), key);
     std::string value;
-    const auto status = db->Get(rocksdb::ReadOptions(), slice(entry(kKeyEntry, key)), &value);
+    const auto status =
+        db->rocks->Get(rocksdb::ReadOptions(), slice(entry(kKeyEntry, key)), &value);
     if (!status.ok()) return unreadable(status, key);
     return value_of(*db, key, std::move(value));
   }
@@ -191,7 +211,7 @@ class RocksStore final : public Store {
               const std::function<bool(std::string_view, const Blob&)>& found) const override {
     Status failed;
     HYPS_CHECK(each_entry(
-        prefix, [&](std::string_view key, rocksdb::DB& db, const rocksdb::Iterator& iterator) {
+        prefix, [&](std::string_view key, Database& db, const rocksdb::Iterator& iterator) {
           const auto value = value_of(db, key, iterator.value().ToString());
           if (value.ok()) return found(key, *value);
           failed = value.error();
@@ -205,7 +225,7 @@ class RocksStore final : public Store {
                    const std::function<bool(std::string_view)>& found) const override {
     return each_entry(
         prefix,
-        [&](std::string_view key, rocksdb::DB&, const rocksdb::Iterator&) { return found(key); },
+        [&](std::string_view key, Database&, const rocksdb::Iterator&) { return found(key); },
         false);
   }
 
@@ -214,7 +234,7 @@ class RocksStore final : public Store {
     HYPS_CHECK(clear_backup_folder(folder));
     rocksdb::Checkpoint* made = nullptr;
     const auto db = current();
-    rocksdb::Status status = !db ? closed() : rocksdb::Checkpoint::Create(db.get(), &made);
+    rocksdb::Status status = !db ? closed() : rocksdb::Checkpoint::Create(db->rocks.get(), &made);
     const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
     if (status.ok()) status = checkpoint->CreateCheckpoint(folder.string());
     return as_status(status, "cannot write the backup " + folder.string());
@@ -223,7 +243,9 @@ class RocksStore final : public Store {
   // A blob file goes when nothing refers to it, and only a compaction finds that out.
   Status reclaim() override {
     const auto db = current();
-    return as_status(db ? reclaim_space(*db, free_bytes()) : closed(),
+    rocksdb::Status status = db ? reclaim_space(*db->rocks, *db->records, free_bytes()) : closed();
+    if (status.ok()) status = reclaim_space(*db->rocks, *db->files, free_bytes());
+    return as_status(status,
                      "cannot give back what was deleted from the store " + folder_.string());
   }
 
@@ -241,6 +263,27 @@ class RocksStore final : public Store {
 
   [[nodiscard]] std::string warning() const override { return warning_; }
 
+  [[nodiscard]] std::int64_t written_bytes() const override { return disk_bytes_written("self"); }
+
+  // Moves the files of an earlier release into their column family, one value per atomic write. A
+  // value that is damaged or finds no space stays where it is, and can still be read there.
+  void migrate_files() {
+    constexpr std::int64_t kRoomToMigrate = 512 << 20;
+    std::vector<std::string> keys;
+    (void)each_entry(kFilePrefix,
+                     [&](std::string_view key, Database&, const rocksdb::Iterator& iterator) {
+                       if (iterator.value().empty()) keys.emplace_back(key);
+                       return true;
+                     });
+    bool has_moved = false;
+    for (const std::string& key : keys) {
+      if (free_bytes() < kRoomToMigrate) break;
+      const auto value = get(key);
+      if (value.ok() && Store::write(Batch{{{key, *value}}, {key}, {}}).ok()) has_moved = true;
+    }
+    if (has_moved) (void)reclaim();
+  }
+
  private:
   // Of a WriteBatch for all, about: a small entry behind a large one would move all before it.
   static std::size_t size_of(std::span<const Batch> batches) {
@@ -253,32 +296,42 @@ class RocksStore final : public Store {
     return size;
   }
   // `all`: what is written with the batch.
-  rocksdb::Status collect(const Batch& batch, std::span<const Batch> all,
+  rocksdb::Status collect(Database& db, const Batch& batch, std::span<const Batch> all,
                           rocksdb::WriteBatch& changes) const {
     rocksdb::Status status;
     for (const auto& prefix : batch.delete_prefixes) {
       if (status.ok()) status = delete_prefix(prefix, all, changes);
+      if (status.ok() &&
+          (prefix.starts_with(kFilePrefix) || std::string_view(kFilePrefix).starts_with(prefix))) {
+        const std::string begin = entry(kValueEntry, prefix);
+        status = changes.DeleteRange(db.files.get(), begin, end_of_prefix(begin));
+      }
     }
     for (const auto& key : batch.deletes) {
       if (status.ok()) status = changes.Delete(entry(kKeyEntry, key));
       if (status.ok()) status = changes.Delete(entry(kValueEntry, key));
+      if (status.ok() && key.starts_with(kFilePrefix)) {
+        status = changes.Delete(db.files.get(), entry(kValueEntry, key));
+      }
     }
     for (const auto& [key, value] : batch.puts) {
-      if (status.ok()) status = put(key, value.text(), changes);
+      if (status.ok()) status = put(db, key, value.text(), changes);
     }
     return status;
   }
 
   // A large value that a small one takes the place of stays behind it until the key is deleted.
-  static rocksdb::Status put(const std::string& key, std::string_view value,
+  static rocksdb::Status put(Database& db, const std::string& key, std::string_view value,
                              rocksdb::WriteBatch& changes) {
     if (value.size() <= kSmallBytes) {
       std::string here(1, kHere);
       here += value;
       return changes.Put(entry(kKeyEntry, key), here);
     }
-    const rocksdb::Status status = changes.Put(entry(kKeyEntry, key), rocksdb::Slice());
-    return status.ok() ? changes.Put(entry(kValueEntry, key), slice(value)) : status;
+    const bool is_file = key.starts_with(kFilePrefix);
+    const rocksdb::Status status = changes.Put(entry(kKeyEntry, key), is_file ? kInFiles : "");
+    const auto& family = is_file ? db.files : db.records;
+    return status.ok() ? changes.Put(family.get(), entry(kValueEntry, key), slice(value)) : status;
   }
 
   // One by one if they are few: RocksDB sorts all range tombstones of its buffer anew for the first
@@ -288,8 +341,8 @@ class RocksStore final : public Store {
     constexpr std::size_t kFew = 32;
     std::vector<std::string> entries;  // of the first few keys
     std::size_t keys = 0;
-    const Status scanned = each_entry(
-        prefix, [&](std::string_view key, rocksdb::DB&, const rocksdb::Iterator& iterator) {
+    const Status scanned =
+        each_entry(prefix, [&](std::string_view key, Database&, const rocksdb::Iterator& iterator) {
           entries.push_back(entry(kKeyEntry, key));
           const bool is_here = iterator.value().starts_with(slice({&kHere, 1}));
           if (!is_here) entries.push_back(entry(kValueEntry, key));
@@ -316,13 +369,15 @@ class RocksStore final : public Store {
   }
 
   // Of a key whose own entry holds this.
-  static Result<Blob> value_of(rocksdb::DB& db, std::string_view key, std::string held) {
+  static Result<Blob> value_of(Database& db, std::string_view key, std::string held) {
     if (held.starts_with(kHere)) {
       const Blob all = Blob::of(std::move(held));
       return all.slice(1, all.size() - 1);
     }
     std::string value;
-    const auto status = db.Get(rocksdb::ReadOptions(), slice(entry(kValueEntry, key)), &value);
+    const auto& family = held == kInFiles ? db.files : db.records;
+    const auto status =
+        db.rocks->Get(rocksdb::ReadOptions(), family.get(), slice(entry(kValueEntry, key)), &value);
     if (!status.ok()) return unreadable(status, key);
     return Blob::of(std::move(value));
   }
@@ -334,7 +389,7 @@ class RocksStore final : public Store {
 
   Status each_entry(
       std::string_view prefix,
-      const std::function<bool(std::string_view, rocksdb::DB&, const rocksdb::Iterator&)>& visit,
+      const std::function<bool(std::string_view, Database&, const rocksdb::Iterator&)>& visit,
       bool verified = true) const {
     const std::string begin = entry(kKeyEntry, prefix);
     const std::string end = end_of_prefix(begin);
@@ -345,16 +400,24 @@ class RocksStore final : public Store {
     options.verify_checksums = verified;
     const auto db = current();
     if (!db) return as_status(closed(), fmt::format("cannot scan '{}' in the store", prefix));
-    const std::unique_ptr<rocksdb::Iterator> iterator(db->NewIterator(options));
+    const std::unique_ptr<rocksdb::Iterator> iterator(db->rocks->NewIterator(options));
     for (iterator->Seek(begin); iterator->Valid(); iterator->Next()) {
       if (!visit(iterator->key().ToStringView().substr(1), *db, *iterator)) break;
     }
     return as_status(iterator->status(), fmt::format("cannot scan '{}' in the store", prefix));
   }
 
-  rocksdb::Status apply(const rocksdb::WriteOptions& options, rocksdb::WriteBatch& changes) {
+  rocksdb::Status apply(std::span<const Batch> batches) {
     const auto db = current();
-    return db ? db->Write(options, &changes) : closed();
+    if (!db) return closed();
+    rocksdb::WriteBatch changes(size_of(batches));
+    rocksdb::Status status;
+    rocksdb::WriteOptions options;
+    for (const Batch& batch : batches) {
+      if (status.ok()) status = collect(*db, batch, batches, changes);
+      options.sync = options.sync || batch.sync;
+    }
+    return status.ok() ? db->rocks->Write(options, &changes) : status;
   }
 
   // After a failed write: true if it is worth another try. What cannot be resumed is opened again,
@@ -365,7 +428,7 @@ class RocksStore final : public Store {
     const auto now = std::chrono::steady_clock::now();
     if (now < next_revival_) return false;
     next_revival_ = now + kReviveEvery;
-    if (db_ && db_->Resume().ok()) return true;
+    if (db_ && db_->rocks->Resume().ok()) return true;
     const bool in_use = db_.use_count() > 1;
     if (in_use || !is_disk_sound()) return false;
     db_.reset();
@@ -377,7 +440,7 @@ class RocksStore final : public Store {
   // On a disk that was full.
   bool resume() {
     const auto db = current();
-    return db && free_bytes() > kRoomToGoOn && db->Resume().ok();
+    return db && free_bytes() > kRoomToGoOn && db->rocks->Resume().ok();
   }
   [[nodiscard]] bool is_disk_sound() const {
     const std::filesystem::path file = folder_ / "probe.tmp";
@@ -390,7 +453,7 @@ class RocksStore final : public Store {
   }
 
   // Whoever holds it keeps it open.
-  std::shared_ptr<rocksdb::DB> current() const {
+  std::shared_ptr<Database> current() const {
     const std::lock_guard lock(mutex_);
     return db_;
   }
@@ -403,7 +466,7 @@ class RocksStore final : public Store {
 
   const std::shared_ptr<rocksdb::Env> env_;  // outlives db_
   mutable std::mutex mutex_;                 // guards db_ and next_revival_
-  std::shared_ptr<rocksdb::DB> db_;
+  std::shared_ptr<Database> db_;
   std::chrono::steady_clock::time_point next_revival_;
   const std::filesystem::path folder_;
   const std::string warning_;
@@ -436,8 +499,10 @@ Result<std::unique_ptr<Store>> open_rocksdb(const std::filesystem::path& folder,
     if (!db.ok()) return Error{db.error().kind, db.error().message + "; " + warning};
   }
   if (!db.ok()) return db.error();
-  return std::unique_ptr<Store>(std::make_unique<RocksStore>(std::move(env), std::move(db).value(),
-                                                             folder, std::move(warning)));
+  auto store = std::make_unique<RocksStore>(std::move(env), std::move(db).value(), folder,
+                                            std::move(warning));
+  store->migrate_files();
+  return std::unique_ptr<Store>(std::move(store));
 }
 
 }  // namespace hyps::store

@@ -23,7 +23,20 @@ struct Batch {
   std::vector<std::string> deletes;
   std::vector<std::string> delete_prefixes;
   bool sync = false;  // on disk when write() returns; else it may be lost in a crash
+
+  [[nodiscard]] bool empty() const {
+    return puts.empty() && deletes.empty() && delete_prefixes.empty();
+  }
+  [[nodiscard]] std::size_t value_bytes() const {
+    std::size_t bytes = 0;
+    for (const auto& put : puts) bytes += put.second.size();
+    return bytes;
+  }
 };
+
+// Values under this prefix are large and long-lived. RocksDB keeps them in a separate column
+// family, so that short-lived values never cause them to be rewritten.
+inline constexpr const char* kFilePrefix = "f/";
 
 class Store {
  public:
@@ -53,6 +66,10 @@ class Store {
   [[nodiscard]] virtual std::int64_t free_bytes() const = 0;
   // What that disk holds in all.
   [[nodiscard]] virtual std::int64_t total_bytes() const = 0;
+  // Whether writes that have returned are still waiting in memory (buffered_store.hpp).
+  [[nodiscard]] virtual bool has_backlog() const { return false; }
+  // Bytes that this process has sent to the disk, including the log and compactions.
+  [[nodiscard]] virtual std::int64_t written_bytes() const { return 0; }
   // What was wrong at opening and was got over: to be told to people. Empty: nothing.
   [[nodiscard]] virtual std::string warning() const { return {}; }
 };
