@@ -1,1 +1,1 @@
-hyps_component(protocol USES base)
+hyps_component(protocol USES base LINKS nlohmann_json::nlohmann_json)

@@ -36,6 +36,17 @@ struct Deploy {
   }
 };
 
+// Replaces Deploy for hubs that have capability::kModelOptions.
+struct DeployWithOptions {
+  Deploy deploy;
+  std::string options;  // See encode_options.
+  bool operator==(const DeployWithOptions&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(deploy, options);
+  }
+};
+
 struct Remove {  // a model, its plan and files; refused while it has unfinished jobs
   std::uint64_t request = 0;
   ModelName model;

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
+#include "common/protocol/capabilities.hpp"
+#include "common/protocol/model_options.hpp"
 #include "common/protocol/refs.hpp"
 #include "common/protocol/worker.hpp"
 
@@ -51,6 +53,7 @@ struct ModelRecord {
   std::string plan_json;
   std::vector<BundleRef> bundles;
   std::vector<Route> routes;
+  ModelOptions options = {};  // Not in the frame; HubReport carries it to managers.
   bool operator==(const ModelRecord&) const = default;
   template <typename A>
   void serialize(A& a) {
@@ -214,6 +217,31 @@ struct Draining {
     a(workers);
   }
 };
+
+struct ModelReport {
+  std::string options;        // See encode_options.
+  bool is_streaming = false;  // Its load calls for a throughput plan.
+  bool operator==(const ModelReport&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(options, is_streaming);
+  }
+};
+
+// Precedes the Snapshot of the same version.
+struct HubReport {
+  std::uint64_t version = 0;
+  Capabilities capabilities;
+  double link_rate = 0;             // In bytes per second; 0 if unknown.
+  double disk_rate = 0;             // Likewise.
+  std::vector<ModelReport> models;  // In the order of Snapshot::models.
+  bool operator==(const HubReport&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(version, capabilities, link_rate, disk_rate, models);
+  }
+};
+
 // A plan with its bundles (whose files are in the store already). The hub refuses it if the model's
 // files are not `model_files` any more.
 struct SetPlan {

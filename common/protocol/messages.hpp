@@ -22,7 +22,8 @@ struct Message
                    Snapshot, SetPlan, SetRoutes, ModelFailed, VoterHello, Ballot, Verdict, Backup,
                    Replay, SayHello, Damaged, OutputGet, Lacking, Cancel, Submit, Pace, Paces,
                    ReadsPalettes, Drain, Draining, Condition, Conditions, KeepProfile, Sources,
-                   SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces> {
+                   SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces, Capabilities,
+                   DeployWithOptions, HubReport> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

@@ -22,6 +22,12 @@ struct TaskKey {
   }
 };
 
+// A fused task runs several partitions on one worker, and is named after them: "ingest+v01+report".
+// Returns these partitions, or the name itself for any other task.
+std::vector<PartitionName> stages_of(const PartitionName& task);
+// The stage that holds the network.
+PartitionName main_stage_of(const PartitionName& task);
+
 struct TensorRef {
   std::string tensor;
   std::uint64_t bytes = 0;

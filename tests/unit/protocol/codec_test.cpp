@@ -95,7 +95,9 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     0xecea7fcc211e486e, 0x510d35150cad02fc, 0xd2c763951ea13e04, 0x891e2ff6ac69345b,
     0x5a6e64b03a660512, 0x3bb87ccad277281f, 0xfc7e56f7df9d8689, 0x110029caad1a26c1,
     0x24bc7b4e488139ca, 0x0036c9a5e98f3464, 0x226969c92001f3d6, 0x5455801ac4cfc9e1,
-    0x184640f0338b6fc4, 0xe9fab2a270274cdb, 0x7fd6498297308aa0, 0x128efe234974e035};
+    0x184640f0338b6fc4, 0xe9fab2a270274cdb, 0x7fd6498297308aa0, 0x128efe234974e035,
+    // 0.3.0
+    0xd1a58eca0673a1c1, 0x88cf4c75499c267a, 0x58dcb1c22994c9f5};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

@@ -90,6 +90,10 @@ inline std::vector<Message> samples() {
       GoOn{task, 7, {"pool1_out"}, true},
       PictureSizes{{{model, 204'800}}},
       ModelPaces{{{model, WorkerId("w1"), 4.5}}},
+      Capabilities{{"fusion"}},
+      DeployWithOptions{{9, model, {}, ""}, R"({"durable":false})"},
+      HubReport{3, {{"bands"}}, 12.5e6, 20e6, {{"{}", true}}},
+
   };
 }
 

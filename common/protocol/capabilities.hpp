@@ -1,0 +1,52 @@
+// The optional features that a peer supports (FORMAT.md, "Capabilities").
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace hyps::protocol {
+
+namespace capability {
+// Workers:
+inline constexpr const char* kPicture = "picture";           // Runs partitions that use @picture.
+inline constexpr const char* kKeptResults = "kept-results";  // Reuses its own outputs as inputs.
+inline constexpr const char* kChaining = "chaining";         // Accepts GoOn.
+inline constexpr const char* kFusion = "fusion";             // Runs several partitions as one task.
+// Workers and hubs:
+inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
+// Hubs:
+inline constexpr const char* kBands = "bands";  // Serves outputs that are stored in bands.
+inline constexpr const char* kLiveReplanning = "live-replanning";  // Changes plans without a pause.
+inline constexpr const char* kModelOptions = "model-options";      // Accepts DeployWithOptions.
+}  // namespace capability
+
+// A worker sends this after each Hello. The hub includes its own in HubReport and in its status.
+// Receivers ignore names that they do not know.
+struct Capabilities {
+  std::vector<std::string> names;
+
+  [[nodiscard]] bool has(std::string_view name) const {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  }
+  void add(std::string_view name) {
+    if (!has(name)) names.emplace_back(name);
+  }
+  bool operator==(const Capabilities&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(names);
+  }
+};
+
+// What the programs of this release can do.
+Capabilities worker_capabilities();
+Capabilities hub_capabilities();
+
+// Updates what is known about the sender of `message`. Releases before 0.3.0 declare nothing, so
+// this is the one place that infers their capabilities from the messages that they send.
+struct Message;
+void learn_capabilities(const Message& message, Capabilities& known);
+
+}  // namespace hyps::protocol

@@ -1,0 +1,38 @@
+// The options with which a model was deployed.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/result.hpp"
+#include "common/protocol/refs.hpp"
+
+namespace hyps::protocol {
+
+struct ModelOptions {
+  bool keep_newest = false;
+  bool half_weights = false;
+  bool any_zone = false;         // The model is part of a larger one and sees no image.
+  bool durable = true;           // False for --durability none.
+  bool fixed_objective = false;  // The objective was given, so the plan does not follow the load.
+  bool copies = false;  // The client made the plan, and counted on copies of its partitions.
+  // Planning constraints, in the syntax of the command line. Empty strings constrain nothing.
+  std::string strategy = {};
+  std::string pins = {};
+  std::string forbidden = {};
+  std::string tiers = {};
+
+  [[nodiscard]] bool has_constraints() const {
+    return !strategy.empty() || !pins.empty() || !forbidden.empty() || !tiers.empty();
+  }
+  bool operator==(const ModelOptions&) const = default;
+};
+
+// Options travel and are stored as JSON, so that later releases can add fields.
+std::string encode_options(const ModelOptions& options);
+Result<ModelOptions> decode_options(const std::string& json);
+
+// Releases before 0.3.0 express the first three options as marker files.
+ModelOptions options_from_markers(const std::vector<FileRef>& files);
+
+}  // namespace hyps::protocol

@@ -1,0 +1,14 @@
+// The JSON form of ModelOptions, for records that embed it.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "common/protocol/model_options.hpp"
+
+namespace hyps::protocol {
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelOptions, keep_newest, half_weights, any_zone,
+                                                durable, fixed_objective, copies, strategy, pins,
+                                                forbidden, tiers)
+
+}  // namespace hyps::protocol
