@@ -60,6 +60,23 @@ const Partition* Plan::find(const PartitionName& name) const {
   return found == partitions.end() ? nullptr : &*found;
 }
 
+bool is_fusable(const Plan& plan) {
+  return plan.partitions.size() == 3 && plan.partitions[1].kind == Kind::vertical &&
+         !plan.partitions[1].replication.votes();
+}
+
+Partition fuse(const Plan& plan) {
+  const Partition& ingest = plan.partitions.front();
+  const Partition& report = plan.partitions.back();
+  Partition fused = plan.partitions[1];
+  fused.name.text = ingest.name.text + "+" + fused.name.text + "+" + report.name.text;
+  fused.safe_zone = fused.safe_zone || ingest.safe_zone || report.safe_zone;
+  fused.inputs = ingest.inputs;
+  fused.outputs = report.outputs;
+  fused.activation_bytes += ingest.memory_bytes() + report.memory_bytes();
+  return fused;
+}
+
 bool has_picture(const Partition& partition) {
   const auto is_picture = [](const cnn::Value& value) { return value.name == kPictureTensor; };
   return reads_picture(partition) ||

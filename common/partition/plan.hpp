@@ -82,6 +82,12 @@ struct Plan {
   [[nodiscard]] const Partition* find(const PartitionName& name) const;
 };
 
+// Whether one worker may run the whole plan as a single task: the network is not cut, and its
+// outputs are not voted on.
+bool is_fusable(const Plan& plan);
+// Describes that task. REQUIRES: is_fusable(plan).
+Partition fuse(const Plan& plan);
+
 // Whether the partition is one that workers of 0.1.0 do not know.
 bool has_picture(const Partition& partition);
 // Has ingest tell report `picture`, if it does not yet. REQUIRES: check() took the plan.

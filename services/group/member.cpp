@@ -73,6 +73,8 @@ protocol::Pace pace_of(const Capacity& capacity) {
 worker::ShellOptions shell_options(const MemberOptions& options, const std::string& arithmetic,
                                    const Capacity& capacity, const Cluster& cluster) {
   worker::ShellOptions shell;
+  // The network runs on another cluster, so it cannot be fused with decoding.
+  std::erase(shell.core.capabilities.names, protocol::capability::kFusion);
   protocol::WorkerInfo& info = shell.core.info;
   info.id = WorkerId(options.id);
   info.incarnation = random_number() | 1U;

@@ -138,8 +138,7 @@ Status ComputeThread::load_anew(Serial serial, const Error& why) {
   return {};
 }
 
-Result<std::vector<std::vector<Output>>> ComputeThread::run(Serial serial,
-                                                            std::span<const Compute::Item> items) {
+Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors) {
   const auto found = partitions_.find(serial);
   if (found == partitions_.end()) {
     return Error{ErrorKind::not_found, "the partition is not loaded"};
@@ -147,8 +146,8 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(Serial serial,
   const auto& runner = found->second.runner;
   if (runner == nullptr) HYPS_CHECK(load_anew(serial, {ErrorKind::corrupt, "it is not loaded"}));
   std::vector<std::vector<Blob>> batch;
-  for (const Compute::Item& item : items) {
-    HYPS_TRY(batch.emplace_back(), in_order(item.inputs, runner->inputs()));
+  for (const auto& known : tensors) {
+    HYPS_TRY(batch.emplace_back(), in_order(known, runner->inputs()));
   }
   prefetch_after(serial);
   auto results = runner->run_many(batch);
@@ -157,12 +156,26 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(Serial serial,
     results = runner->run_many(batch);
   }
   if (!results) return results.error();
+  for (std::size_t item = 0; item < tensors.size(); ++item) {
+    for (std::size_t i = 0; i < runner->outputs().size(); ++i) {
+      tensors[item].push_back({runner->outputs()[i].name, results->at(item).at(i)});
+    }
+  }
+  return {};
+}
+
+Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compute,
+                                                            std::span<const Compute::Item> items) {
+  std::vector<std::vector<NamedBlob>> tensors;
+  for (const Compute::Item& item : items) tensors.push_back(item.inputs);
+  const auto stages = compute.stages.empty() ? std::vector{compute.serial} : compute.stages;
+  for (const Serial stage : stages) HYPS_CHECK(run_stage(stage, tensors));
+  const std::size_t count = partitions_.at(stages.back()).runner->outputs().size();
   std::vector<std::vector<Output>> outputs;
-  for (const auto& result : *results) {
+  for (const auto& known : tensors) {
     auto& output = outputs.emplace_back();
-    for (std::size_t i = 0; i < result.size(); ++i) {
-      const std::string& name = runner->outputs().at(i).name;
-      output.push_back({{name, result[i].size(), digest_of(result[i].bytes())}, result[i]});
+    for (const auto& [name, data] : std::span(known).last(count)) {
+      output.push_back({{name, data.size(), digest_of(data.bytes())}, data});
     }
   }
   return outputs;
@@ -171,14 +184,14 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(Serial serial,
 // What fails together is computed one by one: whoever is to blame is told alone.
 void ComputeThread::work_on(const Compute& compute) {
   if (compute.items.size() > 1 && compute_together(compute)) return;
-  for (const Compute::Item& item : compute.items) compute_alone(compute.serial, item);
+  for (const Compute::Item& item : compute.items) compute_alone(compute, item);
 }
 
 bool ComputeThread::compute_together(const Compute& compute) {
   const Stopwatch stopwatch;
   std::vector<std::vector<Output>> outputs;
   try {
-    auto computed = run(compute.serial, compute.items);
+    auto computed = run(compute, compute.items);
     if (!computed) return false;
     outputs = std::move(*computed);
   } catch (const std::bad_alloc&) {
@@ -193,10 +206,10 @@ bool ComputeThread::compute_together(const Compute& compute) {
   return true;
 }
 
-void ComputeThread::compute_alone(Serial serial, const Compute::Item& item) {
+void ComputeThread::compute_alone(const Compute& compute, const Compute::Item& item) {
   const Stopwatch stopwatch;
   try {
-    auto outputs = run(serial, {&item, 1});
+    auto outputs = run(compute, {&item, 1});
     if (outputs) {
       post_(Computed{item.task, std::move(outputs->front()), stopwatch.microseconds()});
     } else {

@@ -44,9 +44,11 @@ class ComputeThread final : public Computer {
   // Its weights have changed on the disk.
   Status load_anew(Serial serial, const Error& why);
   [[nodiscard]] bool compute_together(const Compute& compute);
-  void compute_alone(Serial serial, const Compute::Item& item);
-  [[nodiscard]] Result<std::vector<std::vector<Output>>> run(Serial serial,
+  void compute_alone(const Compute& compute, const Compute::Item& item);
+  [[nodiscard]] Result<std::vector<std::vector<Output>>> run(const Compute& compute,
                                                              std::span<const Compute::Item> items);
+  // Runs one partition, and adds its outputs to each item's tensors.
+  [[nodiscard]] Status run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors);
 
   std::unique_ptr<engine::Engine> engine_;
   BundleCache& cache_;

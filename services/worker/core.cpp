@@ -73,6 +73,7 @@ void Core::say_hello() {
   publish(protocol::Hello{config_.info});
   publish(pace_);
   publish(protocol::GoesOn{});
+  publish(config_.capabilities);
   if (!config_.sources.sources.empty()) publish(config_.sources);
   beat();
 }
@@ -346,7 +347,7 @@ void Core::fail(const TaskKey& key, Epoch epoch, bool permanent, const std::stri
 void Core::fail_tasks_of(const PartitionKey& partition, const std::string& message) {
   std::vector<std::pair<TaskKey, Epoch>> failed;
   for (const auto& [key, task] : tasks_.all()) {
-    if (task.state == TaskState::ready && key_of(key) == partition) {
+    if (task.state == TaskState::ready && needs(key, partition)) {
       failed.emplace_back(key, task.epoch);
     }
   }

@@ -21,6 +21,7 @@ struct CoreConfig {
   std::uint64_t process_bytes = 0;  // and for the process itself
   Milliseconds batch_wait{0};  // for more tasks of a partition, while there is nothing else to do
   Milliseconds batch_latency{1000};  // a task's time here, which none exceeds for others' sake
+  protocol::Capabilities capabilities = protocol::worker_capabilities();
 };
 
 class Core {

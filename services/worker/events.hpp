@@ -158,6 +158,7 @@ struct Compute {  // several of one partition in one go; each answered by Comput
   };
   Serial serial = 0;
   std::vector<Item> items;
+  std::vector<Serial> stages = {};  // For fused tasks: all partitions to run, `serial` among them.
 };
 struct Wait {  // answered by Waited, later where other work comes first; a new one replaces it
   std::uint64_t wait = 0;

@@ -36,7 +36,14 @@ std::string human(std::uint64_t bytes) { return format_bytes(static_cast<std::in
 
 }  // namespace
 
-PartitionKey key_of(const protocol::TaskKey& task) { return {task.plan, task.partition}; }
+PartitionKey key_of(const protocol::TaskKey& task) {
+  return {task.plan, protocol::main_stage_of(task.partition)};
+}
+
+bool needs(const protocol::TaskKey& task, const PartitionKey& partition) {
+  return task.plan == partition.plan &&
+         std::ranges::count(protocol::stages_of(task.partition), partition.partition) > 0;
+}
 
 std::string to_string(const PartitionKey& key) { return key.plan.text + "/" + key.partition.text; }
 
@@ -134,6 +141,16 @@ Partition* Partitions::find(Serial serial) {
   const auto found = std::find_if(partitions_.begin(), partitions_.end(),
                                   [&](const auto& entry) { return entry.second.serial == serial; });
   return found == partitions_.end() ? nullptr : &found->second;
+}
+
+Partition* Partitions::next_for(const protocol::TaskKey& task) {
+  Partition* unloaded = nullptr;
+  for (const PartitionName& name : protocol::stages_of(task.partition)) {
+    Partition* stage = find({task.plan, name});
+    if (stage == nullptr || !usable(*stage)) return nullptr;
+    if (unloaded == nullptr && stage->state != PartitionState::loaded) unloaded = stage;
+  }
+  return unloaded != nullptr ? unloaded : find(key_of(task));
 }
 
 bool Partitions::on_fetched(Serial serial) {

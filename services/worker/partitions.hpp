@@ -20,7 +20,9 @@ struct PartitionKey {
   PartitionName partition;
   auto operator<=>(const PartitionKey&) const = default;  // NOLINT(modernize-use-nullptr)
 };
+// For a fused task, this is the partition that holds the network.
 PartitionKey key_of(const protocol::TaskKey& task);
+bool needs(const protocol::TaskKey& task, const PartitionKey& partition);
 std::string to_string(const PartitionKey& key);  // "vgg@1f00/v03"
 // The weights that a tile has in common with the others of its group; nothing: with nobody.
 std::optional<Digest> common_weights_of(const protocol::AssignedPartition& partition);
@@ -67,6 +69,11 @@ class Partitions {
 
   [[nodiscard]] Partition* find(const PartitionKey& key);
   [[nodiscard]] Partition* find(Serial serial);
+
+  // The first partition that the task needs loaded, or its own if all are; nullptr if one of them
+  // is
+  // not usable yet.
+  [[nodiscard]] Partition* next_for(const protocol::TaskKey& task);
 
   // News of the shell; false when it is about an assignment that is gone.
   bool on_fetched(Serial serial);

@@ -38,8 +38,8 @@ Task* Core::choose_task(Partition*& partition) {
   Partition* of_loaded = nullptr;
   for (auto& [key, task] : tasks_.all()) {
     if (task.state != TaskState::ready) continue;
-    Partition* candidate = partitions_.find(key_of(key));
-    if (candidate == nullptr || !Partitions::usable(*candidate)) continue;
+    Partition* candidate = partitions_.next_for(key);
+    if (candidate == nullptr) continue;
     if (oldest == nullptr || task.id < oldest->id) {
       oldest = &task;
       of_oldest = candidate;
@@ -79,11 +79,14 @@ std::vector<Milliseconds> Core::ages_of(const Batch& batch) const {
 Core::Batch Core::batch_of(const Partition& partition) {
   Batch batch;
   for (auto& [key, task] : tasks_.all()) {
-    const bool ready = task.state == TaskState::ready && key_of(key) == partition.key();
+    const bool ready = task.state == TaskState::ready && partitions_.next_for(key) == &partition;
     if (ready) batch.emplace_back(key, &task);
   }
   std::sort(batch.begin(), batch.end(),
             [](const auto& a, const auto& b) { return a.second->id < b.second->id; });
+  // Fused and unfused tasks of a partition cannot share a batch.
+  const PartitionName name = batch.front().first.partition;
+  std::erase_if(batch, [&](const auto& entry) { return entry.first.partition != name; });
   if (const std::size_t most = most_in_batch(partition); batch.size() > most) batch.resize(most);
   batch.resize(partition.batching.size(ages_of(batch), config_.batch_latency));
   return batch;
@@ -114,6 +117,12 @@ void Core::on(const Waited& event) {
 
 void Core::start_computing(Partition& partition, const Batch& batch) {
   Compute compute{partition.serial, {}};
+  const TaskKey& first = batch.front().first;
+  if (const auto stages = protocol::stages_of(first.partition); stages.size() > 1) {
+    for (const PartitionName& stage : stages) {
+      compute.stages.push_back(partitions_.find({first.plan, stage})->serial);
+    }
+  }
   std::size_t input_bytes = 0;
   for (const auto& [key, task] : batch) {
     Compute::Item item{task->id, {}, key.job};
@@ -154,7 +163,7 @@ void Core::learn(const Computed& event) {
 bool Core::has_work(const Partition& partition) {
   const auto& all = tasks_.all();
   return std::any_of(all.begin(), all.end(), [&](const auto& entry) {
-    return entry.second.state == TaskState::ready && key_of(entry.first) == partition.key();
+    return entry.second.state == TaskState::ready && needs(entry.first, partition.key());
   });
 }
 
