@@ -67,10 +67,11 @@ target_link_libraries(hyps_test_client PUBLIC hyps_bus hyps_protocol GTest::gmoc
 # They take longer to read than most tests to compile.
 target_precompile_headers(hyps_test_client PRIVATE <gmock/gmock.h> <nlohmann/json.hpp> <fmt/format.h>)
 
+# Preloaded into processes whose clock jumps or whose disk fails.
+add_library(hyps_faults MODULE support/faults/faults.cpp)
+target_link_libraries(hyps_faults PRIVATE ${CMAKE_DL_LIBS})
+
 if(HYPS_TESTS)
-  # Preloaded into processes whose clock jumps or whose disk fails.
-  add_library(hyps_faults MODULE support/faults/faults.cpp)
-  target_link_libraries(hyps_faults PRIVATE ${CMAKE_DL_LIBS})
   foreach(kind unit contract sim conformance integration chaos)
     add_custom_target(${kind}_tests)
     hyps_test_programs(${kind})

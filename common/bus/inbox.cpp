@@ -107,6 +107,8 @@ void Inbox::take_input(const InputTopic& to, Message message) {
   input.user = to.source;
   input.keep = message.property("keep");
   input.name = message.property("name");
+  input.durability = message.property("durability");
+  input.outputs = message.property("outputs");
   input.payload = std::move(message.payload);
   input.response_topic = std::move(message.response_topic);
   input.correlation = std::move(message.correlation);

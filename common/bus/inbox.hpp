@@ -46,10 +46,12 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string job_id;  // the user's; empty: the hub makes one
   std::string response_topic;
   std::string correlation;
-  std::string source = {};  // whose pictures it is one of
-  std::string keep = {};    // "all", "newest"; empty: as the model's are
-  std::string name = {};    // of the picture, for people
-  std::string user = {};    // the level of the topic at which the broker holds who sends it
+  std::string source = {};      // whose pictures it is one of
+  std::string keep = {};        // "all", "newest"; empty: as the model's are
+  std::string name = {};        // of the picture, for people
+  std::string user = {};        // the level of the topic at which the broker holds who sends it
+  std::string durability = {};  // "full" or "none"; empty for the model's setting.
+  std::string outputs = {};     // "keep" stores the raw outputs.
 };
 struct HistoryRequest {  // docs/API.md, "Missed results"
   ModelName model;

@@ -1,27 +1,66 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/planning/copies.hpp"
+#include "common/planning/hub_cost.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/speed.hpp"
 
 namespace hyps::planning {
 
+namespace {
+
+// For each worker that holds a partition, its seconds per image.
+using Holders = std::map<WorkerId, double>;
+
+// Shares one image among the holders so that the busiest ends as early as possible.
+void share_work(Holders holders, std::map<WorkerId, double>& busy) {
+  for (;;) {
+    double images = 1;
+    double rate = 0;
+    for (const auto& [worker, seconds] : holders) {
+      images += busy[worker] / seconds;
+      rate += 1 / seconds;
+    }
+    const double level_s = images / rate;
+    if (std::erase_if(holders, [&](const auto& holder) { return busy[holder.first] > level_s; }) >
+        0) {
+      continue;
+    }
+    for (const auto& [worker, seconds] : holders) busy[worker] = level_s;
+    return;
+  }
+}
+
+}  // namespace
+
 double predict_interval_s(const partition::Plan& plan, const Placement& placement,
                           const std::vector<Device>& devices, const Link& link) {
+  constexpr double kMinSeconds = 1e-12;
   const auto speeds = speeds_of(devices);
-  std::map<WorkerId, const Device*> device_of;
-  for (const Device& device : devices) device_of[device.id] = &device;
-  std::map<WorkerId, double> busy;
-  double longest_s = 0;
+  const bool fused = is_fused(plan, placement);
+  std::vector<Holders> tasks;
   for (const auto& part : plan.partitions) {
-    const auto worker = placement.worker_of.find(part.name);
-    const auto speed =
-        worker == placement.worker_of.end() ? speeds.end() : speeds.find(worker->second);
-    if (speed == speeds.end()) return std::numeric_limits<double>::infinity();
-    double& device_s = busy[worker->second];
-    device_s += busy_s(part, *device_of.at(worker->second), speed->second, link);
-    longest_s = std::max(longest_s, device_s);
+    const auto first = placement.worker_of.find(part.name);
+    if (first == placement.worker_of.end() || !speeds.contains(first->second)) {
+      return std::numeric_limits<double>::infinity();
+    }
+    if (fused && !partition::has_layers(part.kind)) continue;
+    const partition::Partition task = fused ? partition::fuse(plan) : part;
+    const auto copies = placement.copies.find(part.name);
+    Holders& holders = tasks.emplace_back();
+    for (const Device& device : devices) {
+      const bool has_copy =
+          copies != placement.copies.end() && std::ranges::count(copies->second, device.id) > 0;
+      if (device.id != first->second && !has_copy) continue;
+      holders[device.id] = std::max(kMinSeconds, busy_s(task, device, speeds.at(device.id), link));
+    }
   }
+  std::ranges::stable_sort(tasks, {}, [](const Holders& holders) { return holders.size(); });
+  std::map<WorkerId, double> busy;
+  for (const Holders& holders : tasks) share_work(holders, busy);
+  double longest_s = hub_cost_of(plan, placement, devices, link).bottleneck_s();
+  for (const auto& [worker, seconds] : busy) longest_s = std::max(longest_s, seconds);
   return longest_s;
 }
 

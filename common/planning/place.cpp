@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "common/base/units.hpp"
+#include "common/planning/copies.hpp"
+#include "common/planning/holdings.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/soonest.hpp"
 #include "common/planning/speed.hpp"
@@ -306,6 +308,40 @@ Placement sooner(const partition::Plan& plan, const std::vector<Device>& devices
   return is_sooner ? std::move(*other) : std::move(placement);
 }
 
+// Moves an uncut plan onto one worker, where it runs as one task and checkpoints no feature map,
+// unless that is clearly slower. A network that is `kept` stays where its weights are.
+Placement fused_if_possible(const partition::Plan& plan, const std::vector<Device>& devices,
+                            const std::map<PartitionName, WorkerId>& kept,
+                            const std::map<WorkerId, std::int64_t>& held, Placement placement) {
+  constexpr double kTolerance = 1.1;
+  if (!partition::is_fusable(plan) || !placement.unplaced.empty() || is_fused(plan, placement)) {
+    return placement;
+  }
+  const Partition fused = partition::fuse(plan);
+  const Holdings others(devices, held);
+  const auto network = kept.find(plan.partitions[1].name);
+  std::tuple best(predict_latency_s(plan, placement, devices, {}) * kTolerance, std::int64_t{0},
+                  WorkerId());
+  for (const Device& device : devices) {
+    const auto is_pinned_elsewhere = [&](const Partition& part) {
+      return !part.worker.empty() && placement.worker_of.at(part.name) != device.id;
+    };
+    const bool may_hold = !device.quarantined && (device.safe_zone || !fused.safe_zone) &&
+                          fused.memory_bytes() <= others.room(device) &&
+                          (network == kept.end() || network->second == device.id) &&
+                          std::ranges::none_of(plan.partitions, is_pinned_elsewhere);
+    if (!may_hold) continue;
+    Placement together;
+    for (const Partition& part : plan.partitions) together.worker_of[part.name] = device.id;
+    const std::tuple rank(predict_latency_s(plan, together, devices, {}), -others.room(device),
+                          device.id);
+    if (rank >= best) continue;
+    best = rank;
+    placement = std::move(together);
+  }
+  return placement;
+}
+
 }  // namespace
 
 Placement place(const partition::Plan& plan, const std::vector<Device>& devices,
@@ -319,13 +355,18 @@ Placement place(const partition::Plan& plan, const std::vector<Device>& devices,
     return placer;
   };
   Placer by_memory = placed(Placer::Order::by_memory);
+  Placer keeper(plan, devices, held);
+  keeper.keep(previous);
+  const auto kept = keeper.result().worker_of;
+  Placement placement = by_memory.result();
   if (plan.objective != partition::Objective::throughput) {
-    Placer kept(plan, devices, held);
-    kept.keep(previous);
-    return sooner(plan, devices, kept.result().worker_of, held, by_memory.result());
+    placement = sooner(plan, devices, kept, held, std::move(placement));
+  } else if (Placer by_work = placed(Placer::Order::by_work);
+             by_work.badness() < by_memory.badness()) {
+    placement = by_work.result();
   }
-  Placer by_work = placed(Placer::Order::by_work);
-  return (by_work.badness() < by_memory.badness() ? by_work : by_memory).result();
+  if (plan.objective == partition::Objective::memory) return placement;
+  return fused_if_possible(plan, devices, kept, held, std::move(placement));
 }
 
 }  // namespace hyps::planning

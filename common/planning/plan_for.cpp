@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/base/units.hpp"
+#include "common/planning/copies.hpp"
 #include "common/planning/frugal.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/refine.hpp"
@@ -165,6 +166,19 @@ Result<Plan> plan_for_throughput(const Order& order, std::int64_t budget) {
   return best_for_throughput(std::move(plans), order.devices, link);
 }
 
+// A plan that is cut to fit the smallest devices must beat the uncut network on the larger ones.
+Plan or_uncut(const Order& order, Plan plan) {
+  if (partition::is_fusable(plan)) return plan;
+  auto uncut = make(order, order.safe_budget, 1);
+  if (!uncut || !partition::is_fusable(*uncut)) return plan;
+  const auto seconds = [&](Plan any) {
+    refine(order.graph, any, order.devices);
+    return forecast_of(any, place_automatic(any, order.devices), order.devices, {})
+        .by(order.objective);
+  };
+  return seconds(plan) < seconds(*uncut) * kClearly ? std::move(plan) : std::move(*uncut);
+}
+
 Status check_devices(const std::vector<Device>& devices) {
   if (devices.empty()) return invalid("there is no worker to plan for: start one");
   if (largest_safe_budget(devices) >= 0) return {};
@@ -260,7 +274,8 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
     if (!plan.ok()) {
       problem = plan.error();
     } else if (most_slices(*plan) <= kMostSlicesForSmallDevices) {
-      return plan;
+      if (strategy != Strategy::automatic) return plan;
+      return or_uncut(order, std::move(*plan));
     } else if (!shredded) {
       shredded = std::move(plan).value();
     }

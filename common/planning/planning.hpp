@@ -23,7 +23,14 @@ struct Taken {
 using MapParts = std::map<std::string, double>;
 MapParts map_parts_of(const cnn::Graph& graph);
 
-inline constexpr double kUsualPicture = 200e3;  // bytes: a photograph of a megapixel, as JPEG
+inline constexpr double kAssumedGflopsPerCore = 10;  // a small ARM core's 3x3 convolutions
+inline constexpr double kUsualPicture = 200e3;       // bytes: a photograph of a megapixel, as JPEG
+
+// All data passes through the hub. Rates are in bytes per second.
+struct Hub {
+  double link_rate = 0;  // 0: as fast as the median worker's link.
+  double disk_rate = 0;  // 0: unknown, or the model writes nothing.
+};
 
 struct Device {
   WorkerId id;
@@ -46,6 +53,7 @@ struct Device {
   // Of the model that is planned: empty, all whole; and what it is asked about, as it is sent.
   std::shared_ptr<const MapParts> map_parts = {};
   double picture_bytes = kUsualPicture;
+  Hub hub = {};  // The same for all devices of a cluster.
 };
 
 // What jobs have shown: how fast devices were with the model, in gflops. Of a device that has not
@@ -92,13 +100,18 @@ struct Wishes {
   [[nodiscard]] bool bind() const { return !pins.empty() || !forbidden.empty(); }
 };
 
+// Parses the values of --pin, --forbid and --tiers. Errors: invalid.
+Result<Wishes> parse_wishes(const std::string& pins, const std::string& forbidden,
+                            const std::string& tiers);
+
 // A plan whose every partition fits the smallest device's budget if that is possible, else the next
 // larger one's (so that as many devices as possible can stand in for each other; a budget that
 // needs more than 16 slices of a layer is passed over while there is a larger one). For latency:
 // by `strategy`. For throughput, if that is automatic: of several ways to cut it, one V-partition a
 // device among them, the one whose placement has the least predicted interval. Where wishes bind,
 // or the objective or strategy says who has what, partitions name their workers. Errors: invalid,
-// naming what does not fit and what is missing.
+// naming what does not fit and what is missing. For latency and throughput, an automatic plan is
+// never predicted to be slower than the uncut network.
 Result<partition::Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
                                  const std::vector<Device>& devices,
                                  partition::Objective objective = partition::Objective::latency,
@@ -118,6 +131,8 @@ struct Unplaced {
 struct Placement {
   std::map<PartitionName, WorkerId> worker_of;
   std::vector<Unplaced> unplaced;
+  // Further workers that share a partition's tasks (copies.hpp).
+  std::map<PartitionName, std::vector<WorkerId>> copies = {};
 };
 
 // Deterministic. A partition that names its worker goes there. Others stay where `previous` has
@@ -171,8 +186,8 @@ double predict_latency_s(const partition::Plan& plan, const Placement& placement
 std::map<WorkerId, std::vector<double>> computing_s(const partition::Plan& plan,
                                                     const std::vector<Device>& devices);
 
-// Predicted seconds between two answers when there is always another image: the work of the busiest
-// device for each, computing and moving what its partitions take and make.
+// Predicted seconds between two results when there is always another image. The limit is the
+// busiest device, or the hub's link, disk or processor.
 double predict_interval_s(const partition::Plan& plan, const Placement& placement,
                           const std::vector<Device>& devices, const Link& link);
 

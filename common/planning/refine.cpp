@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/partition/partition.hpp"
 #include "common/partition/shortcuts.hpp"
 
 namespace hyps::planning {
@@ -23,6 +24,18 @@ void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<De
   const bool can_read = plan.objective == partition::Objective::latency && !devices.empty() &&
                         partition::let_tiles_read(graph, reading);
   if (can_read && seconds(reading, devices) < seconds(plan, devices)) plan = std::move(reading);
+}
+
+void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
+            partition::KnowBands known) {
+  // Cutting a map into bands holds it twice, which must not leave a partition without a worker.
+  partition::Plan refined = plan;
+  refine(graph, refined, devices, known);
+  const auto unplaced = [&](const partition::Plan& any) {
+    return place(any, devices, {}, {}).unplaced.size();
+  };
+  if (unplaced(refined) <= unplaced(plan)) plan = std::move(refined);
+  partition::save_memory(graph, plan);
 }
 
 }  // namespace hyps::planning

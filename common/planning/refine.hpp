@@ -14,4 +14,8 @@ namespace hyps::planning {
 void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
             partition::KnowBands known = {});
 
+// Turns any plan into the one that is deployed. The manager and `hyps plan` both call this.
+void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
+            partition::KnowBands known = {});
+
 }  // namespace hyps::planning

@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "common/planning/copies.hpp"
 #include "common/planning/holdings.hpp"
+#include "common/planning/hub_cost.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/runs.hpp"
 #include "common/planning/speed.hpp"
@@ -29,6 +31,28 @@ struct Sent {
   WorkerId by = {};       // who keeps it: it is not sent there
   std::size_t order = 0;  // the partition that this worker was told to begin with
   int siblings = -1;      // slices or tiles of one group; -1: it was made by no such
+};
+
+// One direction of the hub's link, which concurrent transfers share.
+class SharedLink {
+ public:
+  explicit SharedLink(double byte_s) : byte_s_(byte_s) {}
+
+  // Returns the earliest end of a transfer that would take `alone_s` on its worker's link.
+  double transfer(double begin_s, double alone_s, double worker_byte_s) {
+    if (alone_s == 0) return 0;
+    transfers_.emplace(begin_s, alone_s * std::min(1.0, byte_s_ / worker_byte_s));
+    double end_s = 0;
+    for (const auto& [begins_s, takes_s] : transfers_) {
+      if (begins_s > std::max(end_s, begin_s)) break;
+      end_s = std::max(end_s, begins_s) + takes_s;
+    }
+    return end_s;
+  }
+
+ private:
+  double byte_s_;
+  std::multimap<double, double> transfers_;  // The duration of each, by its start.
 };
 
 // What a partition waits for.
@@ -69,7 +93,7 @@ bool come_one_by_one(const std::vector<const Sent*>& inputs) {
 
 // `picture_s`: of what the user has sent.
 Wait wait_for_order(std::vector<const Sent*> inputs, const Device& device, double trip_s,
-                    double hop_s, double arriving_s, double picture_s) {
+                    double hop_s, double arriving_s, double picture_s, SharedLink& hub_out) {
   Wait wait{trip_s, trip_s};
   for (const Sent* input : inputs) {
     wait.given = std::max(wait.given, input->from + hop_s);
@@ -78,9 +102,14 @@ Wait wait_for_order(std::vector<const Sent*> inputs, const Device& device, doubl
   const bool waits = !come_one_by_one(inputs);
   std::sort(inputs.begin(), inputs.end(),
             [](const Sent* a, const Sent* b) { return a->from < b->from; });
+  wait.arrived = std::max(wait.arrived, hub_out.transfer(trip_s, picture_s, arriving_s));
   double link_free_s = (waits ? wait.given : trip_s) + picture_s;
   for (const Sent* input : inputs) {
     if (input->by == device.id) continue;
+    wait.arrived =
+        std::max(wait.arrived,
+                 hub_out.transfer(input->from + hop_s,
+                                  moving_s(input->bytes, input->part, arriving_s), arriving_s));
     link_free_s = std::max(link_free_s, input->from + hop_s) +
                   moving_s(input->bytes, input->part, arriving_s);
   }
@@ -138,6 +167,10 @@ std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& plac
     const auto worker = placement.worker_of.find(part.name);
     if (worker != placement.worker_of.end()) held.add(part, worker->second);
   }
+  if (devices.empty()) return {};
+  const bool fused = is_fused(plan, placement);
+  SharedLink hub_in(hub_byte_s(devices, link));
+  SharedLink hub_out = hub_in;
   std::vector<Slot> slots;
   // Partitions stand in topological order, slices of one layer beside each other, so taking them as
   // they come is a list schedule.
@@ -160,7 +193,7 @@ std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& plac
       wait = wait_going_on(inputs, trip_s, hop_s);
     } else {
       wait = wait_for_order(inputs, device, trip_s, hop_s, byte.arriving_s,
-                            fetching_s(part, device, byte));
+                            fetching_s(part, device, byte), hub_out);
       wait.order = slots.size();
     }
     Slot slot{.partition = part.name,
@@ -177,18 +210,20 @@ std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& plac
     const double leaves_s = std::max(slot.end_s, wait.told) + trip_s;
     slot.sent_s = leaves_s;
     for (const auto& output : part.outputs) {
-      const auto bytes = static_cast<double>(output.bytes());
+      const auto bytes = fused ? 0 : static_cast<double>(output.bytes());
       const double compressed = part.kind == partition::Kind::ingest
                                     ? kPictureOnItsWay
                                     : part_on_its_way(output.name, device);
-      slot.sent_s += moving_s(bytes, compressed, byte.sending_s);
+      const double alone_s = moving_s(bytes, compressed, byte.sending_s);
+      slot.sent_s =
+          std::max(slot.sent_s + alone_s, hub_in.transfer(slot.sent_s, alone_s, byte.sending_s));
       sent[output.name] = {
           slot.end_s,
           leaves_s,
           slot.sent_s,
           bytes,
           compressed,
-          output.bytes() <= kSmallBytes,
+          fused || output.bytes() <= kSmallBytes,
           slot.worker,
           wait.order,
           partition::is_sibling(part.kind) ? static_cast<int>(part.nodes.begin) : -1};
@@ -216,7 +251,9 @@ double predict_latency_s(const partition::Plan& plan, const Placement& placement
   for (const Slot& slot : schedule_of(plan, placement, devices, link)) {
     last_s = std::max(last_s, slot.sent_s);
   }
-  return last_s < 0 ? std::numeric_limits<double>::infinity() : last_s;
+  if (last_s < 0) return std::numeric_limits<double>::infinity();
+  const HubCost hub = hub_cost_of(plan, placement, devices, link);
+  return std::max({last_s, hub.disk_s, hub.cpu_s});
 }
 
 }  // namespace hyps::planning

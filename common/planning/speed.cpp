@@ -12,8 +12,7 @@ namespace hyps::planning {
 
 namespace {
 
-constexpr double kAssumedGflopsPerCore = 10;  // a small ARM core's 3x3 convolutions
-constexpr double kFlopsPerWeightByte = 4;     // that a device does while it reads a byte of weights
+constexpr double kFlopsPerWeightByte = 4;  // that a device does while it reads a byte of weights
 
 double cores_of(const Device& device) { return std::max(1, device.cores); }
 
@@ -94,7 +93,8 @@ ByteTimes byte_times(const Device& device, const Link& link) {
   const auto first_known = [](std::initializer_list<double> rates) {
     return *std::find_if(rates.begin(), rates.end(), [](double rate) { return rate > 0; });
   };
-  const double usual = link.bytes_per_second;
+  const double usual =
+      std::min(link.bytes_per_second, first_known({device.hub.link_rate, link.bytes_per_second}));
   return {1 / first_known({device.sending_rate, device.arriving_rate, usual}),
           1 / first_known({device.arriving_rate, device.sending_rate, usual})};
 }

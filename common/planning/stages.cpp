@@ -3,13 +3,14 @@
 #include <algorithm>
 
 #include "common/planning/balance.hpp"
+#include "common/planning/copies.hpp"
 #include "common/planning/speed.hpp"
 
 namespace hyps::planning {
 
 namespace {
 
-constexpr double kNegligible = 1.02;
+constexpr double kNegligible = 1.1;
 
 double bytes_of(const std::vector<cnn::Value>& values) {
   double bytes = 0;
@@ -56,9 +57,10 @@ std::optional<std::vector<std::string>> balanced_cuts(const cnn::Graph& graph,
 
 partition::Plan best_for_throughput(std::vector<partition::Plan> plans,
                                     const std::vector<Device>& devices, const Link& link) {
+  std::ranges::stable_sort(plans, {}, [](const auto& plan) { return plan.partitions.size(); });
   std::vector<double> intervals_s;
   for (const auto& plan : plans) {
-    intervals_s.push_back(predict_interval_s(plan, place(plan, devices, {}, {}), devices, link));
+    intervals_s.push_back(predict_interval_s(plan, place_automatic(plan, devices), devices, link));
   }
   const double least_s = *std::min_element(intervals_s.begin(), intervals_s.end());
   const auto chosen = std::find_if(intervals_s.begin(), intervals_s.end(), [&](double interval_s) {

@@ -17,8 +17,8 @@ std::optional<std::vector<std::string>> balanced_cuts(const cnn::Graph& graph,
                                                       const std::vector<Device>& devices,
                                                       std::int64_t budget_bytes, const Link& link);
 
-// Of these plans the one whose placement has the least predicted interval; of those within 2 % of
-// it the first. REQUIRES: one at least.
+// Of these plans the one whose placement has the least predicted interval; of those within 10 % of
+// it the one with the fewest partitions. REQUIRES: one at least.
 partition::Plan best_for_throughput(std::vector<partition::Plan> plans,
                                     const std::vector<Device>& devices, const Link& link);
 

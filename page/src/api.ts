@@ -112,6 +112,8 @@ export interface Status {
   jobs_done: number;
   jobs_failed: number;
   accepting: boolean;
+  advice?: string[];
+  disk_written_bytes_per_day?: number;
   problem: string;
 }
 

@@ -60,9 +60,11 @@ function Head({state}: {state: State}) {
           {plural(status.workers_online, 'worker')}{status.workers_offline > 0 && ` (${status.workers_offline} gone)`},{' '}
           {plural(status.jobs_running + status.jobs_waiting, 'job')} under way, {status.jobs_done} done
           {status.jobs_failed > 0 && `, ${status.jobs_failed} failed`}
+          {status.disk_written_bytes_per_day !== undefined && `, ${(status.disk_written_bytes_per_day / 1e9).toFixed(1)} GB written per day`}
         </p>
       )}
       {trouble && <p class="bad" role="alert">{trouble}</p>}
+      {status?.advice?.map((line) => <p class="advice dim" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
     </header>
   );
 }

@@ -865,9 +865,11 @@
         " under way, ",
         status.jobs_done,
         " done",
-        status.jobs_failed > 0 && `, ${status.jobs_failed} failed`
+        status.jobs_failed > 0 && `, ${status.jobs_failed} failed`,
+        status.disk_written_bytes_per_day !== void 0 && `, ${(status.disk_written_bytes_per_day / 1e9).toFixed(1)} GB written per day`
       ] }),
-      trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble })
+      trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
+      status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice dim", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
     ] });
   }
   function Drop({ state: state2, actions: actions2, model }) {

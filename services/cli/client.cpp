@@ -21,6 +21,7 @@ void set_request(protocol::Message& message, std::uint64_t request) {
   std::visit(
       [&](auto& body) {
         if constexpr (requires { body.request; }) body.request = request;
+        if constexpr (requires { body.deploy; }) body.deploy.request = request;
       },
       message);
 }

@@ -54,7 +54,8 @@ class Client {
 
   // The picture is on its way to the hub; its answer topic is filled in here. False: there is no
   // room for it yet. What was under way when connections() rises has to be submitted again.
-  Result<bool> submit(protocol::Submit picture);
+  using Properties = std::vector<std::pair<std::string, std::string>>;  // See docs/API.md.
+  Result<bool> submit(protocol::Submit picture, const Properties& properties = {});
 
   // Fails if the broker has refused an image for this model.
   [[nodiscard]] Status check_access(const ModelName& model) const;
@@ -81,7 +82,7 @@ class Client {
   bool pump(const std::function<bool()>& until, Milliseconds timeout);
   void handle(bus::Message message);
   void take_chunk(const protocol::Chunk& chunk);
-  Result<bool> publish_input(const protocol::Submit& picture);
+  Result<bool> publish_input(const protocol::Submit& picture, Properties properties);
 
   struct Incoming {
     enum class Kind { message, connected, waiting, dropped, forbidden };

@@ -86,7 +86,7 @@ Result<Blob> Client::output(const std::string& job, const std::string& tensor, s
   return arrivals_.back().data;
 }
 
-Result<bool> Client::submit(protocol::Submit picture) {
+Result<bool> Client::submit(protocol::Submit picture, const Properties& properties) {
   picture.answer_topic = answer_topic_;
   if (!hub_reads_submits_) {
     const auto model = query("model", picture.model.text);
@@ -94,8 +94,9 @@ Result<bool> Client::submit(protocol::Submit picture) {
     hub_reads_submits_ =
         model.ok() && model->value("submit", false) && !forbidden_.contains(bus::outbox(self_));
   }
-  if (!*hub_reads_submits_ || picture.picture.size() > PictureLine::kMostBytes) {
-    return publish_input(picture);
+  if (!*hub_reads_submits_ || !properties.empty() ||
+      picture.picture.size() > PictureLine::kMostBytes) {
+    return publish_input(picture, properties);
   }
   if (line_ == nullptr || line_connection_ != connections_) {
     auto line = std::make_shared<PictureLine>(random_number());
@@ -123,15 +124,16 @@ Status Client::check_access(const ModelName& model) const {
 }
 
 // As anybody may who speaks MQTT.
-Result<bool> Client::publish_input(const protocol::Submit& picture) {
+Result<bool> Client::publish_input(const protocol::Submit& picture, Properties properties) {
+  properties.insert(properties.end(), {{"job-id", picture.job.text},
+                                       {"keep", picture.keep},
+                                       {"source", picture.source},
+                                       {"name", picture.name}});
   const Status status = bus_->publish({.topic = input_topic(picture.model),
                                        .payload = picture.picture,
                                        .response_topic = picture.answer_topic,
                                        .correlation = picture.job.text,
-                                       .properties = {{"job-id", picture.job.text},
-                                                      {"keep", picture.keep},
-                                                      {"source", picture.source},
-                                                      {"name", picture.name}}});
+                                       .properties = std::move(properties)});
   if (!status.ok() && status.error().kind == ErrorKind::overloaded) return false;
   if (!status.ok()) return status.error();
   return true;

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/base/units.hpp"
+#include "common/planning/copies.hpp"
 #include "common/planning/refine.hpp"
 #include "services/cli/progress.hpp"
 #include "services/cli/table.hpp"
@@ -28,7 +29,8 @@ json judged(const Model& model, const CutOptions& cut, const std::vector<plannin
   }
   const partition::Plan as_made = *plan;  // managers refine by themselves
   planning::refine(model.graph, *plan, devices);
-  const auto placement = planning::place(*plan, devices, {}, {});
+  const auto placement = cut.is_automatic() ? planning::place_automatic(*plan, devices)
+                                            : planning::place(*plan, devices, {}, {});
   const auto forecast = planning::forecast_of(*plan, placement, devices, {});
   row["partitions"] = plan->partitions.size();
   if (!std::isfinite(forecast.latency_s)) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base/file.hpp"
+#include "common/base/printable.hpp"
 #include "common/onnx/load_unmade.hpp"
 #include "services/cli/client.hpp"
 #include "services/cli/devices.hpp"
@@ -27,6 +28,31 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
   HYPS_TRY(model.graph, onnx::load_unmade(model.file));
   return model;
+}
+
+protocol::ModelOptions model_options(const DeployOptions& given) {
+  const CutOptions& cut = given.cut;
+  protocol::ModelOptions options{
+      .keep_newest = given.keep == "newest",
+      .half_weights = given.files.weights == "half",
+      .durable = given.durability != "none",
+      .fixed_objective = cut.objective == "latency",
+      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic()};
+  // The manager plans again only what was planned for the real workers.
+  if (cut.workers > 0 || !cut.plan_file.empty()) return options;
+  if (cut.strategy != "auto") options.strategy = cut.strategy;
+  options.pins = cut.pins;
+  options.forbidden = cut.forbidden;
+  options.tiers = cut.tiers;
+  return options;
+}
+
+void print_advice(Client& client) {
+  const auto status = client.query("status");
+  if (!status) return;
+  for (const auto& line : status->value("advice", std::vector<std::string>())) {
+    fmt::print(stderr, "{}\n", printable(line));
+  }
 }
 
 }  // namespace
@@ -60,9 +86,10 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
   if (for_cluster) {
     CutOptions cut = options.cut;
-    HYPS_TRY(cut.devices, workers_there(*client, name));
+    HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
     HYPS_TRY(plan_json, wanted_plan(cut));
   }
+  HYPS_TRY(const bool takes_options, hub_takes_options(*client, options.durability));
   HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
@@ -78,11 +105,16 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     return client->upload(
         paths, [&](std::uint64_t done, std::uint64_t total) { progress.show(done, total); });
   }());
-  HYPS_TRY(const auto reply,
-           client->request(protocol::Deploy{
-               0, ModelName(name), references, plan_json,
-               replication.replicas > 1 ? partition::to_json(replication) : std::string(),
-               options.cut.objective}));
+  const protocol::Deploy order{
+      0,
+      ModelName(name),
+      references,
+      plan_json,
+      replication.replicas > 1 ? partition::to_json(replication) : std::string(),
+      options.cut.objective.empty() ? "latency" : options.cut.objective};
+  const protocol::DeployWithOptions extended{order,
+                                             protocol::encode_options(model_options(options))};
+  HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
   if (options.keep == "newest" && !reply.contains("keep")) {
     fmt::print(stderr, "the hub is of an older release and computes every picture; upgrade it\n");
   }
@@ -93,6 +125,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s));
   fmt::print("{} is ready: {} partitions; publish images to hyps/{}/input\n", name,
              ready.value("partitions", 0), name);
+  (void)std::fflush(stdout);
+  print_advice(*client);
   return kOk;
 }
 

@@ -62,4 +62,18 @@ Status take_profile(const std::string& file, const cnn::Graph& graph,
   return {};
 }
 
+Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model,
+                                                       const cnn::Graph& graph) {
+  HYPS_TRY(auto devices, workers_there(client, model));
+  HYPS_CHECK(take_kept_profiles(client, graph, devices));
+  HYPS_TRY(const nlohmann::json status, client.query("status"));
+  const auto deployed = client.query("model", model);
+  const double image_bytes = deployed ? deployed->value("image_bytes", 0.0) : 0;
+  for (planning::Device& device : devices) {
+    device.hub = {status.value("link_bytes_per_s", 0.0), status.value("disk_bytes_per_s", 0.0)};
+    if (image_bytes > 0) device.picture_bytes = image_bytes;
+  }
+  return devices;
+}
+
 }  // namespace hyps::cli

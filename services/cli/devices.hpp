@@ -18,6 +18,11 @@ Result<std::vector<planning::Device>> workers_there(Client& client, const std::s
 Status take_kept_profiles(Client& client, const cnn::Graph& graph,
                           std::vector<planning::Device>& devices);
 
+// The workers as the manager sees them when it plans this model: with their profiles, the size of
+// the model's recent images, and the hub's link and disk.
+Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model,
+                                                       const cnn::Graph& graph);
+
 // As if each device were the one of that profile (`hyps profile`).
 Status take_profile(const std::string& file, const cnn::Graph& graph,
                     std::vector<planning::Device>& devices);

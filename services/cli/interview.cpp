@@ -92,13 +92,17 @@ Status Interview::ask_again(bool all) {
 }
 
 Result<bool> Interview::publish(const Question& question) {
+  Client::Properties properties;
+  if (!manner_.durability.empty()) properties.emplace_back("durability", manner_.durability);
+  if (manner_.keep_outputs) properties.emplace_back("outputs", "keep");
   return client_.submit({JobId(question.job),
                          ModelName(manner_.model),
                          manner_.source,
                          manner_.keep,
                          {},
                          question.payload,
-                         question.name});
+                         question.name},
+                        properties);
 }
 
 bool Interview::take(const bus::Message& message) {

@@ -24,6 +24,8 @@ class Interview {
     std::size_t batch = 0;  // 0: as many as there is room for
     std::string keep = "all";
     std::string source;
+    std::string durability = {};  // Empty for the model's setting.
+    bool keep_outputs = false;
   };
 
   Interview(Client& client, Manner manner) : client_(client), manner_(std::move(manner)) {}

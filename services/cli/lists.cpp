@@ -170,6 +170,13 @@ std::string status_text(const json& status) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),
                        text(model, "problem").empty() ? "" : ", " + text(model, "problem"));
   }
+  if (status.contains("disk_written_bytes_per_day")) {
+    out += fmt::format("disk     {:.1f} GB written per day\n",
+                       real(status, "disk_written_bytes_per_day") / 1e9);
+  }
+  for (const auto& line : status.value("advice", std::vector<std::string>())) {
+    out += "advice   " + printable(line) + "\n";
+  }
   if (!status.value("accepting", true)) out += "REFUSING NEW JOBS\n";
   if (!text(status, "problem").empty()) out += "problem  " + text(status, "problem") + "\n";
   return out;

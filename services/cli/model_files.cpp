@@ -238,9 +238,9 @@ void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
   verb.option("--plan", &plan_file, "Use the plan in this JSON file").existing_path();
   verb.option("--objective", &objective,
               "What to optimise: the latency of one image, the throughput of a stream, memory per "
-              "device, bytes transferred, or the number of devices")
-      .one_of(partition::objective_names())
-      .show_default();
+              "device, bytes transferred, or the number of devices [latency; a deployed model "
+              "switches to throughput under load]")
+      .one_of(partition::objective_names());
   verb.option("--strategy", &strategy,
               "Partitioning method. auto picks the fastest; whole uses as few partitions as fit; "
               "stages uses one per device; hyps cuts at all split points of Algorithm 1; ftp-* and "
@@ -257,30 +257,7 @@ void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
 }
 
 Result<planning::Wishes> wishes_of(const CutOptions& options) {
-  planning::Wishes wishes;
-  for (const std::string& pin : split(options.pins, ',')) {
-    const std::size_t equals = pin.rfind('=');  // a layer may have one in its name
-    if (equals == std::string::npos || equals == 0 || equals + 1 == pin.size()) {
-      return Error{ErrorKind::invalid, "'" + pin + "' pins nothing; write LAYER=WORKER"};
-    }
-    wishes.pins[pin.substr(0, equals)] = WorkerId(pin.substr(equals + 1));
-  }
-  for (const std::string& link : split(options.forbidden, ',')) {
-    const auto ends = split(link, ':');
-    if (ends.size() != 2) {
-      return Error{ErrorKind::invalid, "'" + link + "' is no link; write WORKER:WORKER"};
-    }
-    wishes.forbidden.emplace_back(WorkerId(ends[0]), WorkerId(ends[1]));
-  }
-  const auto tiers = split(options.tiers, ',');
-  if (!tiers.empty() && tiers.size() != 2) {
-    return Error{ErrorKind::invalid, "--tiers takes two workers: END,EDGE"};
-  }
-  if (!tiers.empty()) {
-    wishes.end = WorkerId(tiers[0]);
-    wishes.edge = WorkerId(tiers[1]);
-  }
-  return wishes;
+  return planning::parse_wishes(options.pins, options.forbidden, options.tiers);
 }
 
 Result<std::vector<planning::Device>> devices_for(const CutOptions& options) {
@@ -299,7 +276,8 @@ Result<std::vector<planning::Device>> devices_for(const CutOptions& options) {
 
 Result<partition::Plan> plan_with(const Model& model, const CutOptions& options) {
   using partition::Objective;
-  HYPS_TRY(const Objective objective, partition::objective_named(options.objective));
+  HYPS_TRY(const Objective objective,
+           partition::objective_named(options.objective.empty() ? "latency" : options.objective));
   if (!options.plan_file.empty()) {
     HYPS_TRY(const std::string text, read_text_file(options.plan_file, kMaxTextBytes));
     auto plan = partition::plan_from_json(text);

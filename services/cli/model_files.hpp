@@ -67,7 +67,7 @@ struct CutOptions {
   std::string slices;     // "fc6=4,conv5_1=2"
   std::string tiles;      // "conv1_1..pool1=4"
   std::string plan_file;  // JSON
-  std::string objective = "latency";
+  std::string objective;  // Empty: latency, but a deployed model follows its load.
   std::string strategy = "auto";
   std::string pins;                       // "conv1=w1,fc6=w3"
   std::string forbidden;                  // "w1:w3"
@@ -75,9 +75,11 @@ struct CutOptions {
   std::vector<planning::Device> devices;  // the cluster's; empty: those that `workers` says
 
   void add_options(const Arguments& verb, bool several_thresholds);
-  [[nodiscard]] bool given() const {
-    return !threshold.empty() || !memory.empty() || workers > 0 || !cut_after.empty() ||
-           !slices.empty() || !tiles.empty() || !plan_file.empty() || names_workers();
+  [[nodiscard]] bool given() const { return !memory.empty() || workers > 0 || !is_automatic(); }
+  // Whether the planner is free to choose the cuts.
+  [[nodiscard]] bool is_automatic() const {
+    return threshold.empty() && cut_after.empty() && slices.empty() && tiles.empty() &&
+           plan_file.empty() && !names_workers();
   }
   // Whether its partitions are for certain workers.
   [[nodiscard]] bool names_workers() const {

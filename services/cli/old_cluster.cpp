@@ -49,4 +49,13 @@ Status ask_no_more_than_known(Client& client, Model& model) {
   return {};
 }
 
+Result<bool> hub_takes_options(Client& client, const std::string& durability) {
+  HYPS_TRY(const json status, client.query("status"));
+  const protocol::Capabilities hub{status.value("capabilities", std::vector<std::string>())};
+  if (hub.has(protocol::capability::kModelOptions)) return true;
+  if (durability != "none") return false;
+  return Error{ErrorKind::unsupported,
+               "--durability none needs hyps 0.3.0 on the hub; upgrade the hub first"};
+}
+
 }  // namespace hyps::cli

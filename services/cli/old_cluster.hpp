@@ -13,4 +13,7 @@ Model as_of_0_1_0(Model model);
 // hub or a worker of the safe zone does not know it; says so.
 Status ask_no_more_than_known(Client& client, Model& model);
 
+// Whether the hub accepts DeployWithOptions. Fails if `durability` is "none" and it does not.
+Result<bool> hub_takes_options(Client& client, const std::string& durability);
+
 }  // namespace hyps::cli

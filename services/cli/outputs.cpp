@@ -106,6 +106,13 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     const cnn::Value& output = outputs[i];
     HYPS_TRY(const cnn::Tensor tensor, fetch(client, job, output));
+    if (digest_of(tensor.data.bytes()).hex() !=
+        reply.at("answer").at("outputs").at(i).value("digest", "")) {
+      fmt::print(stderr,
+                 "{}.npy was recomputed with another processor or plan, so its last bits differ "
+                 "from the result's digest\n",
+                 names[i]);
+    }
     const std::string file = (std::filesystem::path(folder) / (names[i] + ".npy")).string();
     HYPS_CHECK(write_file(file, cnn::to_npy(tensor)));
     table.add({output.name, cnn::to_string(output.type), cnn::to_string(output.shape), file});

@@ -67,6 +67,11 @@ void add_deploy(Cli& cli) {
               "next one from the same source")
       .one_of({"all", "newest"})
       .show_default();
+  verb.option("--durability", &options->durability,
+              "full stores every job on disk; none, for live frames, writes nothing and loses the "
+              "frames in flight if the hub crashes")
+      .one_of({"full", "none"})
+      .show_default();
   verb.option("--timeout", &options->timeout_s,
               "Seconds to wait until the model is ready [120, or less if it fits no worker]");
   verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");

@@ -131,6 +131,11 @@ void add_infer(Cli& cli) {
               "overrides the model's setting")
       .one_of({"all", "newest"})
       .show_default();
+  verb.option("--durability", &options->manner.durability,
+              "none writes nothing to the hub's disk; this overrides the model's setting")
+      .one_of({"full", "none"});
+  verb.flag("--keep-outputs", &options->manner.keep_outputs,
+            "Store the raw outputs, so that `hyps get output` need not recompute them");
   verb.option("--source", &options->manner.source,
               "Name of the source, such as `door`; it is included in the results");
   verb.option("--timeout", &options->timeout_s, "Give up after this many seconds without a result")

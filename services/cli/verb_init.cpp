@@ -36,7 +36,7 @@ std::string who_may_connect(bool is_secure, const std::string& host) {
   return fmt::format(
       "Who connects needs a certificate:\n"
       "  sudo hyps certs issue NAME --as worker   then carry {0}/NAME there, and\n"
-      "  sudo hyps join {1} --identity NAME\n",
+      "  sudo hyps join {1} --identity NAME --safe\n",
       kCertificates, host);
 }
 
@@ -72,8 +72,8 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
       cli, services, worker,
       fmt::format("This machine is the first of a cluster; its worker is {}.\n"
                   "On each further one, with hyps installed:\n"
-                  "  sudo hyps join {}:{}\n"
-                  "Add --safe for your own devices, so that they may see images and results.\n"
+                  "  sudo hyps join {}:{} --safe\n"
+                  "Leave out --safe for devices that must not see images and results.\n"
                   "Then, on any of them:\n"
                   "  hyps deploy /usr/share/hyps/models/shapes.onnx\n"
                   "  hyps infer /usr/share/hyps/models/images/star.jpg\n"

@@ -10,6 +10,7 @@
 #include "common/base/units.hpp"
 #include "common/exposure/leaves.hpp"
 #include "common/planning/chart.hpp"
+#include "common/planning/copies.hpp"
 #include "common/planning/explain.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/refine.hpp"
@@ -67,6 +68,20 @@ std::string schedule_text(const std::vector<planning::Slot>& slots) {
     end_s = std::max(end_s, slot.sent_s);
   }
   return fmt::format("\nPredicted for one image: {} ms\n\n{}", ms_text(end_s), table.text());
+}
+
+std::string throughput_text(const partition::Plan& plan, const planning::Placement& placement,
+                            const std::vector<Device>& devices) {
+  std::string text = fmt::format("\nPredicted for a stream: {:.2f} frames per second\n",
+                                 1 / planning::predict_interval_s(plan, placement, devices, {}));
+  for (const auto& part : plan.partitions) {
+    const auto copies = placement.copies.find(part.name);
+    if (copies == placement.copies.end()) continue;
+    text += fmt::format("{} runs on {}", part.name.text, placement.worker_of.at(part.name).text);
+    for (const WorkerId& worker : copies->second) text += ", " + worker.text;
+    text += "\n";
+  }
+  return text;
 }
 
 // How much longer an image would take without the device: another plan, for the others.
@@ -161,10 +176,7 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   std::unique_ptr<Client> client;
   if (options.for_cluster) {
     HYPS_TRY(client, Client::connect(cli, Milliseconds(5000)));
-    HYPS_TRY(options.cut.devices, workers_there(*client, model.name));
-  }
-  if (client && options.profile.empty()) {
-    HYPS_CHECK(take_kept_profiles(*client, model.graph, options.cut.devices));
+    HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
   }
   HYPS_TRY(options.cut.devices, devices_for(options.cut));
   planning::take_map_parts(model.graph, options.cut.devices);
@@ -182,10 +194,7 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   HYPS_TRY(const auto devices, devices_for(options.cut));
   // As the manager does it; to JSON it does so itself.
-  if (!cli.json()) {
-    planning::refine(model.graph, plan, devices);
-    partition::save_memory(model.graph, plan);
-  }
+  if (!cli.json()) planning::finish(model.graph, plan, devices);
   const auto placement = planning::place(plan, devices, {}, {});
   if (!devices.empty()) {
     for (const auto& unplaced : placement.unplaced) {
@@ -206,6 +215,13 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   if (options.explain) return explain(model, options.cut, plan, devices, slots);
   fmt::print("{}", cli.json() ? partition::to_json(plan) + "\n" : partition::to_table(plan));
   if (!cli.json() && !slots.empty()) fmt::print("{}", schedule_text(slots));
+  if (!cli.json() && !slots.empty() && plan.objective == partition::Objective::throughput) {
+    fmt::print("{}", throughput_text(plan,
+                                     options.cut.is_automatic()
+                                         ? planning::with_copies(plan, placement, devices)
+                                         : placement,
+                                     devices));
+  }
   return kOk;
 }
 

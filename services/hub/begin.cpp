@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "services/hub/files/files.hpp"
+#include "services/hub/jobs/frame_order.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/newest.hpp"
 #include "services/hub/jobs/retention.hpp"
@@ -41,6 +42,11 @@ void begin_models(State& s, Restored& restored) {
     }
   }
   for (auto& record : restored.models) {
+    const PlanState* plan = s.find_plan(record.plan);
+    if (record.options.keep_newest ||
+        (plan != nullptr && plan->plan.objective == partition::Objective::throughput)) {
+      s.demands[record.name].assume_streaming(s.now.steady);
+    }
     s.models.insert_or_assign(record.name, std::move(record));
   }
   for (auto& record : restored.successors) {
@@ -161,6 +167,7 @@ void begin(State& s, Restored restored) {
   }
   begin_models(s, restored);
   begin_jobs(s, restored);
+  supersede_overtaken_frames(s);
   restore_files(s, restored);
   s.last_tick = s.now.steady;
   s.tally.started_unix_ms = s.now.unix_ms;

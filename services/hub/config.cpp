@@ -36,6 +36,12 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
                "Maximum size of a feature map");
   schema.bytes("max_assembly_bytes", &c.max_assembly_bytes, 1, 1LL << 34,
                "Total memory for incoming feature maps");
+  schema.bytes(
+      "max_volatile_bytes", &c.max_volatile_bytes, 1, 1LL << 34,
+      "Memory for the images of jobs with durability none. Beyond it, such jobs are refused");
+  schema.integer("link_mbit", &c.link_mbit, 0, 1'000'000,
+                 "Speed of the hub's network link in Mbit/s, for planning. 0 assumes that it is as "
+                 "fast as a typical worker's");
   schema.bytes("max_relay_bytes", &c.max_relay_bytes, 0, 1LL << 34,
                "Total memory for forwarding feature maps while they still arrive. Beyond it, they "
                "are forwarded after they are stored");
@@ -99,8 +105,8 @@ void declare_times(runtime::Schema& schema, Config& c) {
   schema.integer("straggler_after_ms", &c.straggler_after_ms, 10, kDay,
                  "A task is never treated as a straggler before it has run for this many ms");
   schema.integer("help_after_ms", &c.help_after_ms, 0, kDay,
-                 "When tasks have waited this many ms, an idle worker also loads their partition. "
-                 "0 disables this");
+                 "When tasks have waited this many ms, idle workers also load their partition, and "
+                 "the model is planned for throughput. 0 disables both");
   schema.integer("result_timeout_ms", &c.result_timeout_ms, 1000, kDay,
                  "Timeout in ms for receiving the outputs of a finished task");
   schema.integer("task_timeout_ms", &c.task_timeout_ms, 1000, 7 * kDay,

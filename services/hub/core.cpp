@@ -17,8 +17,10 @@
 #include "services/hub/jobs/accept.hpp"
 #include "services/hub/jobs/cancel.hpp"
 #include "services/hub/jobs/dead_letters.hpp"
+#include "services/hub/jobs/frame_order.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/migration.hpp"
+#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/jobs/retention.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/plans.hpp"
@@ -28,13 +30,13 @@
 #include "services/hub/tasks/crowds.hpp"
 #include "services/hub/tasks/dispatch.hpp"
 #include "services/hub/tasks/orders.hpp"
+#include "services/hub/tasks/rebalance.hpp"
 #include "services/hub/tasks/recovery.hpp"
 #include "services/hub/tasks/redo.hpp"
 #include "services/hub/tasks/relays.hpp"
 #include "services/hub/tasks/results.hpp"
 #include "services/hub/tasks/shared_inputs.hpp"
 #include "services/hub/tasks/sources.hpp"
-#include "services/hub/tasks/stragglers.hpp"
 #include "services/hub/votes/ballots.hpp"
 #include "services/hub/workers/conditions.hpp"
 #include "services/hub/workers/drain.hpp"
@@ -63,7 +65,8 @@ struct FromWorker {
   void operator()(const protocol::Pace& m) const { on_pace(s, id, m); }
   void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
   void operator()(const protocol::Sources& m) const { on_sources(s, id, m); }
-  void operator()(const protocol::GoesOn&) const { on_goes_on(s, id); }
+  void operator()(const protocol::GoesOn&) const {}  // These two only declare capabilities.
+  void operator()(const protocol::Capabilities&) const {}
   void operator()(const protocol::Heartbeat& m) const { on_heartbeat(s, id, m); }
   void operator()(const protocol::TaskDone& m) const { on_task_done(s, id, m); }
   void operator()(const protocol::TaskFailed& m) const { on_task_failed(s, id, m); }
@@ -79,7 +82,14 @@ struct FromWorker {
 struct FromClient {
   State& s;
   const Peer& peer;
-  void operator()(const protocol::Deploy& m) const { on_deploy(s, peer, m); }
+  void operator()(const protocol::Deploy& m) const {
+    on_deploy(s, peer, m, protocol::options_from_markers(m.files));
+  }
+  void operator()(const protocol::DeployWithOptions& m) const {
+    const auto options = protocol::decode_options(m.options);
+    if (!options.ok()) return refuse(s, peer, m.deploy.request, options.error());
+    on_deploy(s, peer, m.deploy, *options);
+  }
   void operator()(const protocol::Remove& m) const { on_remove(s, peer, m); }
   void operator()(const protocol::Query& m) const { on_query(s, peer, m); }
   void operator()(const protocol::Replay& m) const { on_replay(s, peer, m); }
@@ -143,6 +153,9 @@ struct Handle {
   void operator()(const FromPeer& e) const {
     if (e.peer.role == Role::worker) {
       std::visit(FromWorker{s, e.peer}, e.message);
+      if (Worker* worker = s.find_worker(WorkerId(e.peer.id))) {
+        protocol::learn_capabilities(e.message, worker->capabilities);
+      }
     } else if (e.peer.role == Role::voter) {
       std::visit(FromVoter{s, e.peer}, e.message);
     } else {
@@ -195,6 +208,8 @@ struct Handle {
     expire_tasks(s);
     double_stragglers(s);
     note_crowds(s);
+    update_demands(s);
+    expire_recomputations(s);
     promote_successors(s);
     migrate_jobs(s);
     retry_writes(s);
@@ -210,6 +225,7 @@ struct Handle {
 // What follows from a round of events, once for all its causes.
 void settle_round(State& s) {
   redo_all_of_liars(s);
+  release_held_results(s);
   if (s.plans_due) {
     s.plans_due = false;
     collect_plans(s);

@@ -56,6 +56,8 @@ struct InputSent {  // the last chunk of a large input is on its way to the bus
 struct Persisted {  // the answer to Persist
   std::uint64_t token = 0;
   Status status;
+  bool is_buffered = false;  // The disk is slow, and the write still waits in memory.
+  std::size_t bytes = 0;     // Of the values that go to the disk.
 };
 struct Synced {  // the answer to Sync, when it comes
   Status status;
@@ -89,6 +91,7 @@ struct BackupWritten {         // the answer to WriteBackup, when it comes
 struct DiskFree {
   std::int64_t bytes = 0;
   std::int64_t total = 0;
+  std::int64_t written = 0;  // By this process, since it started.
 };
 struct PictureShrunk {  // the answer to ShrinkPicture, when it comes
   Result<std::string> jpeg;
@@ -172,6 +175,10 @@ struct Publish {
   bool is_line = false;  // may be in one message with others of its topic (lines.hpp)
   std::vector<std::pair<std::string, std::string>> properties = {};
 };
+// All records of this job stay in memory, until the job's own record is deleted.
+struct KeepInMemory {
+  JobId job;
+};
 struct Persist {
   std::uint64_t token = 0;
   store::Batch batch;
@@ -181,6 +188,7 @@ struct Sync {};
 struct ReadRecord {
   std::uint64_t token = 0;
   std::string key;
+  bool in_background = false;  // The reply may come in a later round. One at a time.
 };
 // Copies the store into the folder of this name while the hub goes on; one at a time.
 struct WriteBackup {
@@ -196,8 +204,8 @@ using Log = runtime::LogLine;
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue,
-                             SendStoredValue, StopValues, SendPart, Publish, Persist, Sync,
-                             ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
+                             SendStoredValue, StopValues, SendPart, Publish, KeepInMemory, Persist,
+                             Sync, ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
   using variant::variant;
   Effect(const Effect& other);
   Effect(Effect&& other) noexcept;

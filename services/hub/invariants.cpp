@@ -22,7 +22,7 @@ std::string broken_of_dispatches(const State& s, const Task& task, const protoco
     default:
       if (count != 0) return "a task that is not dispatched is with a worker";
   }
-  for (const Dispatch& given : task.dispatches) {
+  for (const Attempt& given : task.dispatches) {
     const auto worker = s.workers.find(given.worker);
     if (task.state != Task::State::dispatched) {
       if (!given.received.empty()) return "results are kept of a task that is not dispatched";
@@ -40,6 +40,9 @@ std::string broken_of_task(const State& s, const Job& job, const PlanState& plan
   const auto& partition = plan.plan.partitions[i];
   const protocol::TaskKey key = key_of(job, partition);
   if (std::string broken = broken_of_dispatches(s, task, key); !broken.empty()) return broken;
+  if (job.is_fused != (i == plan.fused)) {
+    return task.state == Task::State::idle ? "" : "a job runs both fused and unfused";
+  }
   if (task.state == Task::State::dispatched) {
     if (!inputs_stored(job, partition)) return "a task is dispatched without its inputs stored";
     if (outputs_stored(job, partition)) return "a task is dispatched whose outputs are stored";

@@ -44,6 +44,18 @@ void State::log(Log::Level level, std::string event,
 }
 
 void State::persist(store::Batch batch, std::function<void(const Status&)> then) {
+  write(std::move(batch), [then = std::move(then)](const Persisted& write) { then(write.status); });
+}
+
+void State::confirm(const Peer& to, std::uint64_t request, std::string json) {
+  sync([this, to, reply = protocol::Reply{request, std::move(json)}](const Status& status) {
+    if (status.ok()) return send(to, reply);
+    send(to, protocol::Refused{
+                 reply.request, {}, 0, to_string(status.error().kind), status.error().message});
+  });
+}
+
+void State::write(store::Batch batch, std::function<void(const Persisted&)> then) {
   has_deleted = has_deleted || !batch.deletes.empty() || !batch.delete_prefixes.empty();
   const std::uint64_t token = next_token++;
   writes.emplace(token, std::move(then));
@@ -68,16 +80,18 @@ void State::attempt(Retry retry) {
     next.delay = std::min(retry.delay * 2, kLongestRetry);
     retries.push_back(std::move(next));
   };
-  persist(std::move(*batch), [this, is_synced, ended](const Status& status) {
-    if (!status.ok() || !is_synced) return ended(status);
+  write(std::move(*batch), [this, is_synced, ended](const Persisted& write) {
+    // A buffered write would not survive a crash of this process.
+    if (!write.status.ok() || (!is_synced && !write.is_buffered)) return ended(write.status);
     sync(ended);
   });
 }
 
-void State::read(std::string key, std::function<void(const Result<Blob>&)> then) {
+void State::read(std::string key, std::function<void(const Result<Blob>&)> then,
+                 bool in_background) {
   const std::uint64_t token = next_token++;
   reads.emplace(token, std::move(then));
-  effects.emplace_back(ReadRecord{token, std::move(key)});
+  effects.emplace_back(ReadRecord{token, std::move(key), in_background});
 }
 
 Job* State::find_job(const JobId& id) {
@@ -121,18 +135,40 @@ bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& par
   return worker.safe_zone || !partition.safe_zone;
 }
 
-bool knows_how(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
-  return !protocol::is_of_0_1_0(worker) || !partition::has_picture(partition);
+bool knows_how(const Worker& worker, const partition::Partition& partition) {
+  if (partition.name.text.find('+') != std::string::npos) {
+    return worker.capabilities.has(protocol::capability::kFusion);
+  }
+  return worker.capabilities.has(protocol::capability::kPicture) ||
+         !partition::has_picture(partition);
 }
 
-bool may_run(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
-  return may_see(worker, partition) && knows_how(worker, partition) &&
-         static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.memory_bytes;
+bool may_run(const Worker& worker, const partition::Partition& partition) {
+  return may_see(worker.info, partition) && knows_how(worker, partition) &&
+         static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.info.memory_bytes;
 }
 
 bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition) {
-  const PartitionName name(plan.text + "/" + partition.text);
-  return std::find(worker.loaded.begin(), worker.loaded.end(), name) != worker.loaded.end();
+  return std::ranges::all_of(protocol::stages_of(partition), [&](const PartitionName& stage) {
+    return std::ranges::count(worker.loaded, PartitionName(plan.text + "/" + stage.text)) > 0;
+  });
+}
+
+void PlanState::set_routes(const std::vector<protocol::Route>& all) {
+  routes.clear();
+  for (const auto& route : all) {
+    if (plan.find(route.partition) != nullptr) routes[route.partition].push_back(route);
+  }
+  if (!fused) return;
+  const PartitionName& name = plan.partitions[*fused].name;
+  for (const auto& route : all) {
+    const auto is_there = [&](const auto& stage) {
+      return route_to(*this, stage.name, route.worker) != nullptr;
+    };
+    if (route.partition == plan.partitions[1].name && std::ranges::all_of(declared(), is_there)) {
+      routes[name].push_back({name, route.worker, route.epoch});
+    }
+  }
 }
 
 Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
@@ -149,14 +185,18 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
   if (state.any_zone) {
     for (auto& partition : plan.partitions) partition.safe_zone = false;
   }
-  for (const auto& route : record.routes) state.routes[route.partition].push_back(route);
+
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
     for (const auto& output : plan.partitions[i].outputs) state.producer[output.name] = i;
   }
+  if (partition::is_fusable(plan)) {
+    state.fused = plan.partitions.size();
+    plan.partitions.push_back(partition::fuse(plan));
+  }
   state.runs.resize(plan.partitions.size());
-  state.paces.resize(plan.partitions.size(), -1.0);
-  state.compute_ms.resize(plan.partitions.size(), -1.0);
+  state.costs = CostModel(plan.partitions);
   state.plan = std::move(plan);
+  state.set_routes(record.routes);
   return state;
 }
 
@@ -166,8 +206,10 @@ protocol::ModelRecord to_record(const PlanState& plan) {
   record.plan = plan.id;
   record.plan_json = plan.json;
   if (plan.any_zone) record.files = {*plan.any_zone};
+  record.options = protocol::options_from_markers(record.files);
   record.bundles = plan.bundles;
   for (const auto& [partition, routes] : plan.routes) {
+    if (plan.fused && partition == plan.plan.partitions.back().name) continue;
     record.routes.insert(record.routes.end(), routes.begin(), routes.end());
   }
   return record;
@@ -189,16 +231,19 @@ void on_persisted(State& s, const Persisted& event) {
   auto node = s.writes.extract(event.token);
   if (node.empty()) return;
   note_write(s, event.status);
-  node.mapped()(event.status);
+  s.disk_usage.add_unsynced(event.bytes);
+  node.mapped()(event);
 }
 
 void begin_sync(State& s) {
   if (s.to_sync.empty() || !s.syncing.empty()) return;
   s.syncing.swap(s.to_sync);
+  s.disk_usage.begin_sync(s.now.steady);
   s.effects.emplace_back(Sync{});
 }
 
 void on_synced(State& s, const Synced& event) {
+  s.disk_usage.end_sync(s.now.steady);
   note_write(s, event.status);
   for (const auto& then : std::exchange(s.syncing, {})) then(event.status);
 }

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -30,8 +31,11 @@
 #include "services/hub/jobs/allowance.hpp"
 #include "services/hub/jobs/fair_queue.hpp"
 #include "services/hub/jobs/job.hpp"
+#include "services/hub/metrics/disk_usage.hpp"
 #include "services/hub/metrics/tally.hpp"
+#include "services/hub/models/demand.hpp"
 #include "services/hub/records/records.hpp"
+#include "services/hub/tasks/cost_model.hpp"
 #include "services/hub/tasks/credits.hpp"
 #include "services/hub/votes/ballot.hpp"
 #include "services/hub/workers/detector.hpp"
@@ -62,12 +66,20 @@ struct PlanState {
   std::map<PartitionName, std::vector<protocol::Route>> routes;  // the first is asked first
   std::map<std::string, std::size_t> producer;                   // tensor → partition
   std::vector<std::int64_t> runs;  // by partition, since the hub started
-  std::vector<double> paces;       // ms from given to here, lately; negative: not known yet
-  std::vector<double> compute_ms;  // of that a worker computed; likewise
+  CostModel costs;
+  // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
+  // route to every worker that holds all its stages. Neither is stored or shown to a peer.
+  std::optional<std::size_t> fused;
   TrafficBook traffic;
   // An old plan's: since when a partition has no worker that is there (migration.hpp).
   std::optional<Milliseconds> stands_since;
   std::optional<Milliseconds> routed_since;  // a successor's: every partition has a worker
+
+  // The partitions of the plan as it was deployed.
+  [[nodiscard]] std::span<const partition::Partition> declared() const {
+    return std::span(plan.partitions).first(fused.value_or(plan.partitions.size()));
+  }
+  void set_routes(const std::vector<protocol::Route>& all);
 };
 
 struct ModelSpeed {          // of a worker with a model (model_paces.hpp)
@@ -91,9 +103,9 @@ struct Worker {
   std::map<ModelName, ModelSpeed> model_speeds;
   bus::StreamRate sending;                       // of its link
   std::optional<protocol::Condition> condition;  // conditions.hpp
-  bool goes_on = false;                          // takes GoOn (ahead.hpp)
-  bool draining = false;                         // until its process starts anew (drain.hpp)
-  std::set<std::string> sources;                 // that are its own (sources.hpp)
+  protocol::Capabilities capabilities;
+  bool draining = false;             // until its process starts anew (drain.hpp)
+  std::set<std::string> sources;     // that are its own (sources.hpp)
   Credits credits;                   // taken by tasks that are dispatched, voting or storing
   std::set<protocol::TaskKey> late;  // votes it owes that can no longer matter
   std::optional<protocol::TaskKey> straggles_with;  // given to another too; it may still have it
@@ -174,7 +186,15 @@ struct PictureSize {  // of what a model is sent, in bytes (picture_sizes.hpp)
 struct Crowd {                        // tasks of a partition that wait (crowds.hpp)
   std::optional<Milliseconds> since;  // nullopt: it has just been answered with one more worker
   Milliseconds last{0};
+  Milliseconds until{0};
   int wanted = 0;  // further workers of the partition
+};
+
+struct Recomputation {  // See recompute.hpp.
+  JobId job;            // Empty while the image is being read.
+  Milliseconds last_used{0};
+  bool is_finished = false;
+  std::vector<std::function<void(const Result<const Job*>&)>> waiters;
 };
 
 // The latest one; its outcome is told again to who asks again.
@@ -202,6 +222,7 @@ struct State {
   std::map<ModelName, protocol::ModelRecord> models;      // routes, bundles, plan_json are in plans
   std::map<ModelName, protocol::ModelRecord> successors;  // of models that run (successors.hpp)
   std::map<ModelName, Totals> totals;
+  std::map<ModelName, Demand> demands;
   std::map<ModelName, PictureSize> picture_sizes;
   std::map<PlanId, PlanState> plans;
   std::map<WorkerId, Worker> workers;
@@ -226,9 +247,11 @@ struct State {
   Kept superseded;
   std::map<std::int64_t, Minute> minutes;  // of the last hour, on the steady clock
   Tally tally;
-  std::int64_t feature_map_bytes = 0;  // of the finished
-  std::set<JobId> unannounced;         // of the finished
-  std::set<JobId> forgotten;           // their records are still to be deleted
+  std::int64_t feature_map_bytes = 0;      // of the finished
+  std::int64_t volatile_queued_bytes = 0;  // Images of unfinished jobs without durability.
+  std::int64_t volatile_kept_bytes = 0;    // The part of feature_map_bytes that is in memory.
+  std::set<JobId> unannounced;             // of the finished
+  std::set<JobId> forgotten;               // their records are still to be deleted
   std::uint64_t next_sequence = 1;
   Allowance allowance;  // of who sends pictures
   std::map<Digest, std::unique_ptr<File>> files;
@@ -242,11 +265,9 @@ struct State {
   Milliseconds last_part{0};  // of any file, from anybody
   Scrub scrub;
   SpotChecks spot_checks;
+  std::map<JobId, Recomputation> recomputations;  // By the job whose outputs are wanted.
   // Unfinished tasks that workers were lost with, and which workers.
   std::map<protocol::TaskKey, std::set<WorkerId>> suspects;
-
-  // Partitions that were late, and when last; they want a second worker.
-  std::map<std::pair<PlanId, PartitionName>, Milliseconds> late;
 
   std::map<std::pair<PlanId, PartitionName>, Crowd> crowds;
 
@@ -258,7 +279,7 @@ struct State {
   std::map<std::uint64_t, std::uint64_t> relayed_bytes;  // of those the bus holds
 
   std::uint64_t next_token = 1;
-  std::map<std::uint64_t, std::function<void(const Status&)>> writes;
+  std::map<std::uint64_t, std::function<void(const Persisted&)>> writes;
   std::map<std::uint64_t, std::function<void(const Result<Blob>&)>> reads;
   std::vector<std::function<void(const Status&)>> to_sync;  // whose writes the next Sync covers
   std::vector<std::function<void(const Status&)>> syncing;  // the one under way
@@ -266,6 +287,7 @@ struct State {
   std::string write_problem;  // of the last write that failed, until one succeeds
   Milliseconds write_failed_at{0};
 
+  DiskUsage disk_usage;
   std::optional<std::int64_t> disk_free;
   std::int64_t disk_total = 0;  // 0: not known yet
   bool is_disk_full = false;    // new jobs are refused
@@ -296,13 +318,16 @@ struct State {
   void log(Log::Level level, std::string event,
            std::vector<std::pair<std::string_view, std::string>> fields);
   void persist(store::Batch batch, std::function<void(const Status&)> then);
+  // Sends the reply once all earlier writes are durable.
+  void confirm(const Peer& to, std::uint64_t request, std::string json);
   // `then` once all that is written by now is on disk; others are heard meanwhile.
   void sync(std::function<void(const Status&)> then);
   // Writes, and after a failure again and again with longer pauses. `then` after success; if the
   // batch is to be synced others are heard before.
   void persist_until_done(std::function<std::optional<store::Batch>()> build,
                           std::function<void()> then);
-  void read(std::string key, std::function<void(const Result<Blob>&)> then);
+  void read(std::string key, std::function<void(const Result<Blob>&)> then,
+            bool in_background = false);
 
   // ---- looking up; nullptr: there is none ----
   Job* find_job(const JobId& id);  // unfinished
@@ -310,6 +335,7 @@ struct State {
   Worker* find_worker(const WorkerId& id);
   protocol::ModelRecord* find_model(const ModelName& name);
   void attempt(Retry retry);
+  void write(store::Batch batch, std::function<void(const Persisted&)> then);
 };
 
 // The partition's index in the plan.
@@ -320,11 +346,11 @@ const protocol::Route* route_to(const PlanState& plan, const PartitionName& part
 // Only the safe zone sees images and answers.
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);
 // Workers of 0.1.0 read no pictures in newer ways, and know no detectors.
-bool knows_how(const protocol::WorkerInfo& worker, const partition::Partition& partition);
+bool knows_how(const Worker& worker, const partition::Partition& partition);
 // As its last heartbeat says.
 bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition);
 // And it has the memory: it may have come back with less than when it was given the partition.
-bool may_run(const protocol::WorkerInfo& worker, const partition::Partition& partition);
+bool may_run(const Worker& worker, const partition::Partition& partition);
 Result<PlanState> make_plan_state(const protocol::ModelRecord& record);
 protocol::ModelRecord to_record(const PlanState& plan);
 

@@ -9,6 +9,7 @@
 #include "common/base/file.hpp"
 #include "common/base/time.hpp"
 #include "common/runtime/log.hpp"
+#include "common/store/buffered_store.hpp"
 
 namespace hyps::hub {
 
@@ -74,7 +75,7 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
     auto store = store::open_rocksdb(config.data_folder, encryption);
     if (store.ok()) {
       if (!encryption.key.empty() && encryption.is_wanted) tell_readable_copies(config);
-      return std::shared_ptr<store::Store>(std::move(*store));
+      return store::make_buffered_store(std::move(*store));
     }
     if (store.error().kind != ErrorKind::overloaded) return store.error();
     if (!is_told) runtime::log_error("hub.waits", {{"why", store.error().message}});

@@ -15,6 +15,7 @@
 #include "common/partition/bands.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/shortcuts.hpp"
+#include "common/planning/copies.hpp"
 #include "common/planning/refine.hpp"
 #include "common/profile/node_times.hpp"
 #include "common/protocol/client.hpp"
@@ -42,9 +43,8 @@ Result<std::string> read_text(const std::filesystem::path& file) {
   return std::string(text.text());
 }
 
-Result<cnn::Graph> load_model(const std::filesystem::path& files) {
-  std::error_code error;
-  if (std::filesystem::exists(files / protocol::kHalfWeightsFile, error)) {
+Result<cnn::Graph> load_model(const std::filesystem::path& files, bool half_weights) {
+  if (half_weights) {
     return onnx::load_unmade(files / "model.onnx");  // The client has fixed its inputs.
   }
   HYPS_TRY(const onnx::GivenInputs given, read_given_inputs(files));
@@ -89,7 +89,15 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
     objective = partition::objective_named(order.wanted_objective);
     if (!objective) return failure(objective.error());
   }
-  auto plan = planning::plan_for(graph, order.model.text, devices, *objective);
+  const protocol::ModelOptions& options = order.options;
+  const auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
+  if (!wishes) return failure(wishes.error());
+  const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
+  if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
+    return failure(invalid("unknown strategy '" + strategy + "'; upgrade the manager"));
+  }
+  auto plan = planning::plan_for(graph, order.model.text, devices, *objective,
+                                 planning::strategy_named(strategy), *wishes);
   if (plan) {
     partition::replicate(*plan, replication);
     return std::move(*plan);
@@ -100,24 +108,14 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
 }
 
 // What plans of 0.1.0, and those made by hand, do not have.
-void add_what_is_new(const cnn::Graph& graph, bool has_picture,
+void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::Capabilities& hub,
                      const std::vector<planning::Device>& devices, partition::Plan& plan) {
   // A worker of 0.1.0 would take a band for the whole picture; with @picture it is not asked.
   const bool all_know = std::none_of(devices.begin(), devices.end(), [](const auto& device) {
     return device.is_of_0_1_0 && device.safe_zone;
   });
-  // Hubs of 0.1.0 tell no paces.
-  const bool hub_knows =
-      std::any_of(devices.begin(), devices.end(), [](const auto& d) { return d.gflops > 0; });
-  const auto able = devices_for(has_picture, devices);
-  // Who cuts a map holds it twice: that must not leave a partition without a worker.
-  partition::Plan refined = plan;
-  planning::refine(graph, refined, able, {has_picture || all_know, hub_knows});
-  const auto homeless = [&](const partition::Plan& any) {
-    return planning::place(any, able, {}, {}).unplaced.size();
-  };
-  if (homeless(refined) <= homeless(plan)) plan = std::move(refined);
-  partition::save_memory(graph, plan);
+  planning::finish(graph, plan, devices,
+                   {has_picture || all_know, hub.has(protocol::capability::kBands)});
   if (has_picture || partition::gives_bands(plan.partitions.front()) ||
       partition::has_shortcuts(plan)) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
@@ -127,19 +125,30 @@ void add_what_is_new(const cnn::Graph& graph, bool has_picture,
 constexpr double kWorthwhile = 0.8;  // of what it takes now: predictions are no better
 
 // Says why it is not.
-std::optional<std::string> is_no_better(const partition::Plan& plan, const Running& running,
+std::optional<std::string> is_no_better(const partition::Plan& plan, const BuildOrder& order,
                                         const std::vector<planning::Device>& devices) {
+  const Running& running = order.running;
   const auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
     placement.worker_of.emplace(route.partition, route.worker);
   }
+  const bool has_copies =
+      plan.objective == partition::Objective::throughput && !order.options.has_constraints();
+  if (has_copies && (now->objective == plan.objective || partition::is_fusable(*now))) {
+    placement = planning::with_copies(*now, placement, devices);
+  }
   const auto by_objective = [&](const partition::Plan& any, const planning::Placement& placed) {
     return planning::forecast_of(any, placed, devices, {}).by(plan.objective);
   };
   const double takes_now = by_objective(*now, placement);
-  const double would_take = by_objective(plan, planning::place(plan, devices, {}, {}));
+  const double would_take = by_objective(plan, has_copies ? planning::place_automatic(plan, devices)
+                                                          : planning::place(plan, devices, {}, {}));
+  // A fused stream spares the hub's disk, which is worth a change even without a gain in speed.
+  if (has_copies && partition::is_fusable(plan) && !partition::is_fusable(*now)) {
+    return std::nullopt;
+  }
   if (would_take < takes_now * kWorthwhile) return std::nullopt;
   return fmt::format("by {}, another plan is predicted to take {:.0f} % of what this one takes",
                      partition::to_string(plan.objective), 100 * would_take / takes_now);
@@ -158,8 +167,7 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_pictu
 
 Result<bundle::Extras> read_inputs(const BuildOrder& order) {
   bundle::Extras inputs;
-  std::error_code error;
-  inputs.half_weights = std::filesystem::exists(order.files / protocol::kHalfWeightsFile, error);
+  inputs.half_weights = order.options.half_weights;
   HYPS_TRY(inputs.labels, read_text(order.files / "labels.txt"));
   HYPS_TRY(inputs.preprocess, read_text(order.files / "reading.yaml"));
   if (!inputs.preprocess.empty()) return inputs;
@@ -198,11 +206,10 @@ partition::Plan as_told(const cnn::Graph& graph, const partition::Plan& plan,
 
 BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
   BuildOrder order = given;
-  std::error_code error;
-  if (std::filesystem::exists(order.files / protocol::kAnyZoneFile, error)) {
+  if (order.options.any_zone) {
     for (planning::Device& device : order.devices) device.safe_zone = true;
   }
-  const auto graph = load_model(order.files);
+  const auto graph = load_model(order.files, order.options.half_weights);
   if (!graph) return failure(graph.error());
   const auto inputs = read_inputs(order);
   if (!inputs) return failure(inputs.error());
@@ -212,9 +219,9 @@ BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
   auto planned = plan_of(*graph, order, devices);
   if (auto* failed = std::get_if<BuildFailure>(&planned)) return std::move(*failed);
   auto& plan = std::get<partition::Plan>(planned);
-  if (!order.repairs) add_what_is_new(*graph, *has_picture, order.devices, plan);
+  if (!order.repairs) add_what_is_new(*graph, *has_picture, order.hub, devices, plan);
   if (!order.running.plan_json.empty()) {
-    if (auto why = is_no_better(plan, order.running, devices)) {
+    if (auto why = is_no_better(plan, order, devices)) {
       return BuildFailure{Cause::running, std::move(*why)};
     }
     // The same cut, better placed: to the hub it has to be another plan, or all stays where it is.

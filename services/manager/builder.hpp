@@ -25,6 +25,8 @@ struct BuildOrder {
   Running running;       // not empty: to be clearly better than this one, or to fail
   std::vector<protocol::BundleRef> were = {};  // bundles that are made again
   std::filesystem::path profiles = {};  // folder with <worker>.json of those that were profiled
+  protocol::ModelOptions options = {};
+  protocol::Capabilities hub = {};
 };
 
 struct BuildFailure {

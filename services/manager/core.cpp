@@ -11,7 +11,6 @@ using protocol::ModelRecord;
 namespace {
 
 constexpr Milliseconds kHello{10'000};
-constexpr Milliseconds kResend{3000};  // a decision the snapshot does not show
 constexpr Milliseconds kRetry{10'000};
 constexpr const char* kFailed = "failed";
 constexpr int kMaxSends = 5;
@@ -74,17 +73,6 @@ std::string fingerprint(const std::vector<planning::Device>& devices) {
   return text;
 }
 
-std::vector<protocol::Route> sorted(std::vector<protocol::Route> routes) {
-  // Among the routes of one partition the order means something: the first is asked first.
-  std::stable_sort(routes.begin(), routes.end(),
-                   [](const auto& a, const auto& b) { return a.partition < b.partition; });
-  return routes;
-}
-
-bool same_routes(const std::vector<protocol::Route>& a, const std::vector<protocol::Route>& b) {
-  return sorted(a) == sorted(b);
-}
-
 }  // namespace
 
 Effects Core::step(const Event& event, Now now) {
@@ -112,6 +100,8 @@ void Core::on(const HubOnline&) {
 void Core::begin_session() {
   settled_at_ = now_.steady + config_.settle;
   snapshot_.reset();
+  hub_ = {};
+  report_.reset();
   sent_routes_.clear();
   for (auto& [model, outcome] : outcomes_) outcome.sent.reset();
   say_hello();
@@ -128,8 +118,11 @@ void Core::on(const Tick&) {
 }
 
 void Core::on(const Received& event) {
+  protocol::learn_capabilities(event.message, hub_);
   if (const auto* snapshot = std::get_if<protocol::Snapshot>(&event.message)) {
     on_snapshot(*snapshot);
+  } else if (const auto* report = std::get_if<protocol::HubReport>(&event.message)) {
+    report_ = *report;
   } else if (const auto* damaged = std::get_if<protocol::Damaged>(&event.message)) {
     damaged_ = {damaged->plans.begin(), damaged->plans.end()};
   } else if (const auto* paces = std::get_if<protocol::Paces>(&event.message)) {
@@ -154,9 +147,24 @@ void Core::on(const Received& event) {
 void Core::on_snapshot(const protocol::Snapshot& snapshot) {
   const bool older = snapshot_ && snapshot.version < snapshot_->version;
   if (older && !any_version_) return;
+  // Without its report the snapshot is incomplete. The next hello brings both again.
+  if (report_ &&
+      (report_->version != snapshot.version || report_->models.size() != snapshot.models.size())) {
+    return;
+  }
   any_version_ = false;
   placing_due_ = now_.steady;
   snapshot_ = snapshot;
+  streaming_.clear();
+  for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
+    ModelRecord& model = snapshot_->models[i];
+    model.options = protocol::options_from_markers(model.files);
+    if (!report_) continue;
+    if (auto options = protocol::decode_options(report_->models[i].options)) {
+      model.options = std::move(*options);
+    }
+    if (report_->models[i].is_streaming) streaming_.insert(model.name);
+  }
   devices_ = devices_of(snapshot, paces_, conditions_);
   std::erase_if(devices_, [&](const planning::Device& device) {
     return std::find(draining_.begin(), draining_.end(), device.id) != draining_.end();
@@ -182,6 +190,9 @@ void Core::on(const Prepared& event) {
 void Core::on(const PrepareFailed& event) {
   if (!preparing_ || preparing_->work != event.work) return;
   if (preparing_->improves) {
+    if (event.cause == PrepareFailed::Cause::passing) {
+      considered_[preparing_->model].retry_at = now_.steady + 32 * config_.calm;
+    }
     log(Log::Level::info, "model.kept",
         {{"model", preparing_->model.text}, {"why", event.message}});
     improvement_.looked(preparing_->model, preparing_->devices, now_.steady);
@@ -263,6 +274,14 @@ std::vector<planning::Device> Core::devices_with(const ModelName& model) const {
   if (const auto told = picture_bytes_.find(model); told != picture_bytes_.end()) {
     for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
   }
+  if (report_) {
+    const auto is_volatile = [&](const ModelRecord& record) {
+      return record.name == model && !record.options.durable;
+    };
+    const double disk_rate =
+        std::ranges::any_of(snapshot_->models, is_volatile) ? 0 : report_->disk_rate;
+    for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
+  }
   const auto shown = model_gflops_.find(model);
   if (shown != model_gflops_.end()) planning::take_model_speeds(shown->second, devices);
   return devices;
@@ -281,6 +300,7 @@ void Core::prepare(const ModelRecord& model) {
   }
   if (preparing_ || now_.steady < settled_at_) return;
   const Basis basis = basis_of(model);
+  if (!repair) considered_[model.name] = {objective_of(model)};
   const auto devices = devices_with(model.name);
   preparing_ = Preparing{++last_work_, model.name, basis, devices, repair};
   log(Log::Level::info, repair ? "model.repairing" : "model.preparing",
@@ -290,25 +310,53 @@ void Core::prepare(const ModelRecord& model) {
                                      files_to_plan(model.files),
                                      basis.wanted_plan_json,
                                      basis.wanted_replication,
-                                     basis.wanted_objective,
+                                     objective_of(model),
                                      trusted(devices),
                                      repair,
                                      {},
-                                     repair ? model.bundles : std::vector<protocol::BundleRef>()});
+                                     repair ? model.bundles : std::vector<protocol::BundleRef>(),
+                                     model.options,
+                                     hub_});
 }
 
 // ---- following the devices --------------------------------------------------------------------
 
+std::string Core::objective_of(const ModelRecord& model) const {
+  const std::string wanted = model.wanted_objective.empty() ? "latency" : model.wanted_objective;
+  const bool follows_load = wanted == "latency" && !model.options.fixed_objective &&
+                            model.wanted_plan_json.empty() && model.wanted_replication.empty();
+  return follows_load && streaming_.contains(model.name) ? "throughput" : wanted;
+}
+
+bool Core::load_calls_for_new_plan(const ModelRecord& model) {
+  const partition::Plan* plan = plan_of(model);
+  if (plan == nullptr || !report_ || devices_.size() < 2 || now_.steady < settled_at_) return false;
+  const std::string objective = objective_of(model);
+  // An uncut network needs only copies to serve a stream.
+  if (objective == to_string(plan->objective) ||
+      (objective == "throughput" && partition::is_fusable(*plan))) {
+    considered_[model.name] = {objective};
+    return false;
+  }
+  const Considered& last = considered_[model.name];
+  return last.objective != objective || now_.steady >= last.retry_at;
+}
+
 void Core::improve(const ModelRecord& model) {
   const auto records = std::count_if(snapshot_->models.begin(), snapshot_->models.end(),
                                      [&](const auto& other) { return other.name == model.name; });
-  const bool may_move =
-      records == 1 && model.state == "ready" && model.wanted_plan_json.empty() && !paces_.empty();
+  const bool may_move = records == 1 && !model.routes.empty() &&
+                        (model.wanted_plan_json.empty() || model.options.has_constraints()) &&
+                        hub_.has(protocol::capability::kLiveReplanning);
   if (preparing_ || !may_move) return;
   std::vector<WorkerId> used;
   for (const protocol::Route& route : model.routes) used.push_back(route.worker);
   const auto devices = devices_with(model.name);
-  if (!improvement_.is_due(model.name, devices, used, now_.steady)) return;
+  if (!improvement_.is_due(model.name, devices, used, now_.steady) &&
+      !load_calls_for_new_plan(model)) {
+    return;
+  }
+  considered_[model.name] = {objective_of(model)};
   preparing_ = Preparing{++last_work_, model.name, basis_of(model), devices, false, true};
   log(Log::Level::info, "model.reconsidered", {{"model", model.name.text}});
   effects_.emplace_back(PrepareModel{last_work_,
@@ -316,10 +364,13 @@ void Core::improve(const ModelRecord& model) {
                                      files_to_plan(model.files),
                                      "",
                                      model.wanted_replication,
-                                     model.wanted_objective,
+                                     objective_of(model),
                                      trusted(devices),
                                      false,
-                                     {model.plan_json, model.routes}});
+                                     {model.plan_json, model.routes},
+                                     {},
+                                     model.options,
+                                     hub_});
 }
 
 void Core::tell_improvements() {
@@ -374,92 +425,12 @@ void Core::forget_removed() {
     if (wants_preparation(model)) waiting.insert(model.name);
   }
   std::erase_if(plans_, [&](const auto& entry) { return !plans.contains(entry.first); });
+  std::erase_if(considered_, [&](const auto& entry) { return !names.contains(entry.first); });
   std::erase_if(sent_routes_, [&](const auto& entry) { return !plans.contains(entry.first); });
   std::erase_if(outcomes_, [&](const auto& entry) { return !waiting.contains(entry.first); });
   std::erase_if(picture_bytes_, [&](const auto& entry) { return !names.contains(entry.first); });
   std::erase_if(model_gflops_, [&](const auto& entry) { return !names.contains(entry.first); });
   improvement_.forget_but(names);
-}
-
-const partition::Plan* Core::plan_of(const ModelRecord& model) {
-  const auto known = plans_.find(model.plan);
-  if (known != plans_.end()) return &known->second;
-  auto plan = partition::plan_from_json(model.plan_json);
-  if (!plan) {
-    log(Log::Level::warn, "plan.unreadable",
-        {{"model", model.name.text}, {"error", plan.error().message}});
-    return nullptr;
-  }
-  if (protocol::has_file(model.files, protocol::kAnyZoneFile)) {
-    for (partition::Partition& part : plan->partitions) part.safe_zone = false;
-  }
-  return &plans_.emplace(model.plan, std::move(*plan)).first->second;
-}
-
-Routing Core::current_routing(const ModelRecord& model) const {
-  const auto sent = sent_routes_.find(model.plan);
-  if (sent == sent_routes_.end()) return {model.routes, model.problem};
-  const Routing& routing = sent->second.routing;
-  const bool overdue = now_.steady - sent->second.at >= kResend;
-  const bool arrived =
-      same_routes(routing.routes, model.routes) && routing.problem == model.problem;
-  if (overdue && !arrived) return {model.routes, model.problem};
-  return routing;
-}
-
-void Core::place_all() {
-  for (const ModelRecord& model : snapshot_->models) {
-    const partition::Plan* plan = model.plan.empty() ? nullptr : plan_of(model);
-    if (plan == nullptr) continue;
-    Held held;
-    for (const ModelRecord& other : snapshot_->models) {
-      if (other.name == model.name || other.plan.empty()) continue;
-      const partition::Plan* others = plan_of(other);
-      if (others != nullptr) add_held(*others, current_routing(other).routes, devices_, held);
-    }
-    place(model, *plan, held);
-  }
-  // The same workers and plans would have the same places; but what was said of them may be lost.
-  placing_due_.reset();
-  for (const auto& [plan, sent] : sent_routes_) {
-    const Milliseconds again = sent.at + kResend;
-    const bool is_next = !placing_due_ || again < *placing_due_;
-    if (again > now_.steady && is_next) placing_due_ = again;
-  }
-}
-
-std::multiset<PartitionName> Core::late_of(const ModelRecord& model) const {
-  std::multiset<PartitionName> late;
-  for (const protocol::LatePartition& which : snapshot_->late) {
-    if (which.plan == model.plan) late.insert(which.partition);
-  }
-  return late;
-}
-
-Epoch Core::epoch_after(const Routing& routing) const {
-  Epoch last = max_epoch_;
-  for (const protocol::Route& changed : routing.routes) last = std::max(last, changed.epoch);
-  return last + 1;
-}
-
-void Core::place(const ModelRecord& model, const partition::Plan& plan, const Held& held) {
-  const Routing current = current_routing(model);
-  const auto devices =
-      devices_for(partition::has_picture(plan.partitions.front()), devices_with(model.name));
-  Routing wanted = route(plan, current.routes, devices, held, max_epoch_ + 1);
-  add_helpers(plan, late_of(model), current.routes, devices, held, epoch_after(wanted), wanted);
-  for (const protocol::SourceWorker& own : source_workers_) {
-    if (own.plan != model.plan) continue;
-    add_whole_layers(plan, own.worker, current.routes, devices, held, epoch_after(wanted), wanted);
-  }
-  if (same_routes(wanted.routes, current.routes) && wanted.problem == current.problem) return;
-  max_epoch_ = epoch_after(wanted) - 1;
-  log(wanted.problem.empty() ? Log::Level::info : Log::Level::warn, "model.placed",
-      {{"model", model.name.text},
-       {"partitions", std::to_string(wanted.routes.size())},
-       {"problem", wanted.problem}});
-  publish(protocol::SetRoutes{model.plan, wanted.routes, wanted.problem});
-  sent_routes_[model.plan] = {std::move(wanted), now_.steady};
 }
 
 void Core::publish(protocol::Message message) {

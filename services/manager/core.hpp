@@ -29,6 +29,8 @@ class Core {
   Effects step(const Event& event, Now now);
 
  private:
+  static constexpr Milliseconds kResend{3000};  // a decision the snapshot does not show
+
   // What a decision was made from; it is void when this changes.
   struct Basis {
     std::vector<protocol::FileRef> files;
@@ -84,13 +86,18 @@ class Core {
   // A better plan for a model that runs: looks for one, and says it until the hub has it.
   void improve(const protocol::ModelRecord& model);
   void tell_improvements();
+  // The objective that was given or, by default, the one that the model's load calls for.
+  [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
+  [[nodiscard]] bool load_calls_for_new_plan(const protocol::ModelRecord& model);
   // As they are for that model: what it is sent, and how fast they were with it.
   [[nodiscard]] std::vector<planning::Device> devices_with(const ModelName& model) const;
   void place_all();
   [[nodiscard]] std::multiset<PartitionName> late_of(const protocol::ModelRecord& model) const;
   // The first that no route has had.
   [[nodiscard]] Epoch epoch_after(const Routing& routing) const;
-  void place(const protocol::ModelRecord& model, const partition::Plan& plan, const Held& held);
+  void place(const protocol::ModelRecord& model, const partition::Plan& plan);
+  // What the other models hold on each worker.
+  [[nodiscard]] Held held_by_others(const protocol::ModelRecord& model, bool only_essential);
   // What the hub has, or will have once our last message is there.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);
@@ -112,6 +119,14 @@ class Core {
   std::map<ModelName, std::uint64_t> picture_bytes_;              // likewise, or earlier
   std::map<ModelName, std::map<WorkerId, double>> model_gflops_;  // likewise
   std::vector<planning::Device> devices_;                         // online
+  protocol::Capabilities hub_;
+  std::optional<protocol::HubReport> report_;
+  std::set<ModelName> streaming_;
+  struct Considered {
+    std::string objective;
+    Milliseconds retry_at = Milliseconds::max();
+  };
+  std::map<ModelName, Considered> considered_;  // What each model was last planned for.
   std::optional<Preparing> preparing_;
   std::map<ModelName, Outcome> outcomes_;
   std::map<ModelName, Outcome> improvements_;

@@ -66,6 +66,8 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   bool repairs = false;  // what is wanted is the plan that the hub has: its files are made again
   Running running;       // not empty: a plan is wanted only if it is clearly better than this one
   std::vector<protocol::BundleRef> were = {};  // those that are made again
+  protocol::ModelOptions options = {};
+  protocol::Capabilities hub = {};
 };
 using Log = runtime::LogLine;
 

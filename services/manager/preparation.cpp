@@ -221,7 +221,7 @@ void Preparation::run_builder() {
     const BuildResult result =
         build({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
                order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
-               order_.running, order_.were, profiles_},
+               order_.running, order_.were, profiles_, order_.options, order_.hub},
               cancelled_);
     if (const auto* built = std::get_if<Built>(&result)) {
       const Status added = add_bundles(*built, folder_ / "bundles", done);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/planning/copies.hpp"
 #include "common/planning/holdings.hpp"
 
 namespace hyps::manager {
@@ -46,7 +47,7 @@ Held held_besides(const Plan& plan, const std::vector<Device>& devices, const He
   Holdings all(devices, held);
   for (const auto& [name, workers] : others) {
     const Partition* part = plan.find(name);
-    if (part == nullptr) continue;
+    if (part == nullptr || part->replication.replicas == 1) continue;
     for (const WorkerId& worker : workers) all.add(*part, worker);
   }
   return all.all();
@@ -92,6 +93,30 @@ void relieve(const Plan& plan, const std::vector<Device>& devices, const Held& b
     held.remove(part, here->second);
     held.add(part, other->id);
     worker_of.erase(here);
+  }
+}
+
+// Tiles of a group that share a worker run one after another. That is left from a worker's absence,
+// so the surplus is placed again once a device without a tile of the group has space.
+void spread_tiles(const Plan& plan, const std::vector<Device>& devices, const Held& besides,
+                  WorkerOf& worker_of) {
+  Holdings held(devices, besides);
+  std::map<std::int64_t, std::set<WorkerId>> used;  // By the group's first node.
+  std::vector<const Partition*> surplus;
+  for (const auto& [name, worker] : worker_of) {
+    const Partition* part = plan.find(name);
+    if (part == nullptr) continue;
+    held.add(*part, worker);
+    if (part->kind == partition::Kind::tile && !used[part->nodes.begin].insert(worker).second) {
+      surplus.push_back(part);
+    }
+  }
+  for (const Partition* tile : surplus) {
+    const Device* free = roomiest_other(*tile, used[tile->nodes.begin], devices, held);
+    if (free == nullptr) continue;
+    used[tile->nodes.begin].insert(free->id);
+    held.add(*tile, free->id);
+    worker_of.erase(tile->name);
   }
 }
 
@@ -147,6 +172,7 @@ Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector
   WorkerOf previous = on_devices(old, devices, others);
   const Held besides = held_besides(plan, devices, held, others);
   relieve(plan, devices, besides, previous);
+  spread_tiles(plan, devices, besides, previous);
   const planning::Placement placement = planning::place(plan, devices, previous, besides);
   planning::Replicas replicas = planning::place_replicas(plan, devices, placement, others, held);
   Routing routing;
@@ -204,12 +230,51 @@ void add_helpers(const Plan& plan, const std::multiset<PartitionName>& late,
   for (const PartitionName& name : late) {
     const Partition* part = plan.find(name);
     if (part == nullptr || !may_have_more(*part) || there[name].empty()) continue;
+    if (there[name].size() > late.count(name)) continue;  // Its copies already help.
     const Device* helper = helper_for(*part, there[name], old, devices, all);
     if (helper == nullptr) continue;
     all.add(*part, helper->id);
     there[name].insert(helper->id);
     add_route(name, helper->id, old, new_epoch, routing.routes);
   }
+}
+
+void add_copies(const Plan& plan, const std::vector<Route>& old, const std::vector<Device>& devices,
+                const Held& held, Epoch new_epoch, Routing& routing) {
+  WorkersOf previous;
+  for (const Route& route : old) previous[route.partition].push_back(route.worker);
+  WorkersOf replicas;
+  const planning::Placement first{on_devices(routing.routes, devices, replicas), {}};
+  auto copies = planning::with_copies(plan, first, devices, previous,
+                                      held_besides(plan, devices, held, replicas))
+                    .copies;
+  for (auto& [name, workers] : copies) {
+    std::ranges::sort(workers);
+    for (const WorkerId& worker : workers) add_route(name, worker, old, new_epoch, routing.routes);
+  }
+}
+
+void complete_fused(const Plan& plan, const std::vector<Route>& old,
+                    const std::vector<Device>& devices, Epoch new_epoch, Routing& routing) {
+  WorkersOf others;
+  if (!planning::is_fused(plan, {on_devices(routing.routes, devices, others), {}})) return;
+  for (const WorkerId& worker : others[plan.partitions[1].name]) {
+    if (partition::fuse(plan).memory_bytes() > find_device(devices, worker)->memory_bytes) continue;
+    for (const Partition* end : {&plan.partitions.front(), &plan.partitions.back()}) {
+      if (!may_have_more(*end) || std::ranges::count(others[end->name], worker) > 0) continue;
+      add_route(end->name, worker, old, new_epoch, routing.routes);
+    }
+  }
+}
+
+std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes) {
+  std::set<PartitionName> seen;
+  std::erase_if(routes, [&](const Route& route) {
+    const Partition* part = plan.find(route.partition);
+    return !seen.insert(route.partition).second && part != nullptr &&
+           part->replication.replicas == 1;
+  });
+  return routes;
 }
 
 void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vector<Route>& old,

@@ -38,6 +38,19 @@ void add_helpers(const partition::Plan& plan, const std::multiset<PartitionName>
                  const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                  Routing& routing);
 
+// Adds copies for data parallelism (common/planning/copies.hpp). Call this directly after route().
+void add_copies(const partition::Plan& plan, const std::vector<protocol::Route>& old,
+                const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
+                Routing& routing);
+// If the plan is fused on its first worker, every other worker with the network gets ingest and
+// report too.
+void complete_fused(const partition::Plan& plan, const std::vector<protocol::Route>& old,
+                    const std::vector<planning::Device>& devices, Epoch new_epoch,
+                    Routing& routing);
+// The routes that the plan cannot do without. Copies and helpers yield to other models.
+std::vector<protocol::Route> essential_routes(const partition::Plan& plan,
+                                              std::vector<protocol::Route> routes);
+
 // This worker gets all that is no slice, tile or replica too, as far as it has room.
 void add_whole_layers(const partition::Plan& plan, const WorkerId& worker,
                       const std::vector<protocol::Route>& old,

@@ -57,7 +57,7 @@ void tell_source(State& s, const Line& line, bool is_new) {
 std::string birth_topic(const Config& config) { return config.home_assistant + "/status"; }
 
 std::string last_answer_of(State& s, const JobSummary& job, const json& answer) {
-  if (s.config.home_assistant.empty() || job.best.empty() || is_spot_check(job)) return {};
+  if (s.config.home_assistant.empty() || job.best.empty() || is_internal(job)) return {};
   if (!may_have(s, line_of(job))) {
     s.log(Log::Level::warn, "home_assistant.full",
           {{"model", job.model.text}, {"source", job.source}});

@@ -24,7 +24,7 @@ json jobs_json(const State& s, const Question& question) {
     const std::size_t most = found.size() + limit;
     for (auto job = jobs.rbegin(); job != jobs.rend() && found.size() < most; ++job) {
       const JobSummary& summary = job->second.summary;
-      if (summary.is_promised && !is_spot_check(summary)) add(summary);
+      if (summary.is_promised && !is_internal(summary)) add(summary);
     }
   };
   add_newest(s.jobs);

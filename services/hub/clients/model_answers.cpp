@@ -24,10 +24,6 @@ std::string objective_of(const State& s, const protocol::ModelRecord& model) {
                                         : model.wanted_objective;
 }
 
-bool has_half_weights(const protocol::ModelRecord& model) {
-  return protocol::has_file(model.files, protocol::kHalfWeightsFile);
-}
-
 std::string partition_state(const State& s, const PlanState& plan, const PartitionName& name,
                             const WorkerId& holder) {
   const auto worker = s.workers.find(holder);
@@ -45,7 +41,8 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
     if (job.summary.plan != plan) continue;
     for (std::size_t i = 0; i < job.tasks.size(); ++i) {
       const Task::State state = job.tasks[i].state;
-      if (state != Task::State::idle && state != Task::State::stored) ++counts[i];
+      if (state != Task::State::idle && state != Task::State::stored)
+        ++counts[job.is_fused ? 1 : i];
     }
   }
   return counts;
@@ -65,7 +62,7 @@ json partition_json(const PlanState& plan, std::size_t index, int running) {
           {"worker", ""},
           {"epoch", 0},
           {"memory_bytes", partition.memory_bytes()},
-          {"runs", plan.runs[index]},
+          {"runs", plan.runs[index] + (plan.fused ? plan.runs[*plan.fused] : 0)},
           {"running", running},
           {"state", "unassigned"}};
 }
@@ -83,14 +80,15 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"problem", problem_of(s, last)},
               {"plan", model.plan.text},
               {"objective", objective_of(s, model)},
-              {"partitions", plan == s.plans.end() ? 0 : plan->second.plan.partitions.size()},
+              {"partitions", plan == s.plans.end() ? 0 : plan->second.declared().size()},
               {"jobs_waiting", jobs.waiting},
               {"jobs_running", jobs.running},
               {"jobs_done", counted.done},
               {"jobs_failed", counted.failed},
               {"jobs_superseded", counted.superseded},
-              {"keep", keeps_newest(model) ? kNewest : "all"},
-              {"weights", has_half_weights(model) ? "half" : "full"},
+              {"keep", model.options.keep_newest ? kNewest : "all"},
+              {"weights", model.options.half_weights ? "half" : "full"},
+              {"durability", model.options.durable ? "full" : "none"},
               {"submit", true}};
   if (fits_nowhere(last)) out["fits_nowhere"] = true;
   if (&last != &model) out["replaces"] = model.plan.text;
@@ -108,6 +106,8 @@ json model_json(const State& s, const ModelName& name) {
     files.push_back({{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}});
   }
   out["files"] = std::move(files);
+  const auto image = s.picture_sizes.find(name);
+  out["image_bytes"] = image == s.picture_sizes.end() ? 0 : std::llround(image->second.told);
   out["feature_maps"] = plan == s.plans.end() ? json::array() : traffic_json(plan->second.traffic);
   return out;
 }
@@ -119,7 +119,7 @@ json partitions_json(const State& s, const std::string& model) {
   for (const auto& [id, plan] : s.plans) {
     if (!model.empty() && plan.model.text != model) continue;
     const std::vector<int> running = count_running(s, id);
-    for (std::size_t i = 0; i < plan.plan.partitions.size(); ++i) {
+    for (std::size_t i = 0; i < plan.declared().size(); ++i) {
       const json entry = partition_json(plan, i, running[i]);
       const auto& name = plan.plan.partitions[i].name;
       const auto routes = plan.routes.find(name);

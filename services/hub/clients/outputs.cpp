@@ -8,6 +8,7 @@
 #include "common/partition/bands.hpp"
 #include "services/hub/events.hpp"
 #include "services/hub/jobs/answers.hpp"
+#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/records/keys.hpp"
 
@@ -54,6 +55,7 @@ void send_output(State& s, const Peer& peer, const protocol::OutputGet& get,
 
 // An output that report joined is stored in bands, and under its own name their names, one a line.
 struct InBands {
+  JobId holder;
   Output output;
   std::vector<std::string> names;
   std::vector<cnn::Value> bands;
@@ -68,7 +70,7 @@ void take_bands(State& s, const Peer& peer, const protocol::OutputGet& get,
     return send_output(s, peer, get, all->output.digest, is_one ? joined[0].data : Blob());
   }
   const std::string& name = all->names[all->tensors.size()];
-  s.read(feature_map_key(get.job, name), [&s, peer, get, all, name](const Result<Blob>& data) {
+  s.read(feature_map_key(all->holder, name), [&s, peer, get, all, name](const Result<Blob>& data) {
     if (!data.ok()) return refuse(s, peer, get.request, data.error());
     cnn::Value band = all->output.value;
     const auto part = partition::band_named(name);
@@ -87,16 +89,38 @@ void take_bands(State& s, const Peer& peer, const protocol::OutputGet& get,
   });
 }
 
-void on_output(State& s, const Peer& peer, const protocol::OutputGet& get, const Output& output,
-               const Result<Blob>& data) {
+void on_output(State& s, const Peer& peer, const protocol::OutputGet& get, const JobId& holder,
+               const Output& output, const Result<Blob>& data) {
   const bool in_bands = data.ok() && output.value.shape.size() > partition::kBandAxis &&
                         data->text().starts_with(get.tensor + "#") &&
                         digest_of(data->bytes()).hex() != output.digest;
   if (!in_bands) return send_output(s, peer, get, output.digest, data);
-  auto all = std::make_shared<InBands>(InBands{output, {}, {}, {}});
+  auto all = std::make_shared<InBands>(InBands{holder, output, {}, {}, {}});
   std::istringstream lines{std::string(data->text())};
   for (std::string name; std::getline(lines, name);) all->names.push_back(name);
   take_bands(s, peer, get, all);
+}
+
+// `holder` is the job under whose keys the output is stored.
+void read_output(State& s, const Peer& peer, const protocol::OutputGet& get, const JobId& holder,
+                 const Output& output) {
+  s.read(feature_map_key(holder, get.tensor),
+         [&s, peer, get, holder, output](const Result<Blob>& data) {
+           on_output(s, peer, get, holder, output, data);
+         });
+}
+
+// With the same deployment, another processor or plan changes only the last bits.
+Result<Output> recomputed_output(const State& s, const Job& original, const std::string& tensor,
+                                 const Result<const Job*>& again) {
+  if (!again.ok()) return again.error();
+  const auto output = output_in((*again)->answer, tensor);
+  if (output && (output->digest == output_in(original.answer, tensor)->digest ||
+                 deployment_of(s, (*again)->summary.plan) == original.fused_deployment)) {
+    return *output;
+  }
+  return Error{ErrorKind::not_found,
+               "its model has changed; send the image again with --keep-outputs"};
 }
 
 void on_record(State& s, const Peer& peer, const protocol::OutputGet& get,
@@ -111,10 +135,15 @@ void on_record(State& s, const Peer& peer, const protocol::OutputGet& get,
         s, peer, get.request,
         {ErrorKind::not_found, "job " + get.job.text + " has no output '" + get.tensor + "'"});
   }
-  s.read(feature_map_key(get.job, get.tensor),
-         [&s, peer, get, output = *output](const Result<Blob>& data) {
-           on_output(s, peer, get, output, data);
-         });
+  if (job->fused_deployment.empty() || get.tensor == partition::kImageTensor) {
+    return read_output(s, peer, get, get.job, *output);
+  }
+  recompute(s, job->summary, [&s, peer, get, original = *job](const Result<const Job*>& again) {
+    const auto recomputed = recomputed_output(s, original, get.tensor, again);
+    if (recomputed.ok()) return read_output(s, peer, get, (*again)->summary.id, *recomputed);
+    refuse(s, peer, get.request,
+           recomputed.error().about("cannot recompute the output of job " + get.job.text));
+  });
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/bus/topics.hpp"
+#include "services/hub/clients/advice.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/jobs.hpp"
@@ -73,6 +74,11 @@ json status_json(const State& s) {
   }
   return {{"unix_ms", s.now.unix_ms},
           {"release", HYPS_VERSION},
+          {"capabilities", protocol::hub_capabilities().names},
+          {"advice", advice_of(s)},
+          {"disk_written_bytes_per_day", std::llround(s.disk_usage.bytes_per_day())},
+          {"disk_bytes_per_s", std::llround(s.disk_usage.sync_rate())},
+          {"link_bytes_per_s", s.config.link_mbit * 125'000},
           {"workers_online", online},
           {"workers_quarantined", quarantined},
           {"votes_open", s.ballots.size()},

@@ -90,6 +90,7 @@ json worker_json(const State& s, const Worker& worker) {
           {"draining", worker.draining},
           {"zone", worker.info.safe_zone ? "safe" : "open"},
           {"sources", worker.sources},
+          {"capabilities", worker.capabilities.names},
           {"isa", worker.info.isa},
           {"arithmetic", worker.info.arithmetic},
           {"cores", worker.info.cores},

@@ -83,7 +83,7 @@ bool lacks_bundle(const State& s, const WorkerId& id, const PlanState& plan,
   if (worker == s.workers.end() || worker->second.lacks.empty()) return false;
   const auto& lacks = worker->second.lacks;
   return std::any_of(plan.bundles.begin(), plan.bundles.end(), [&](const auto& bundle) {
-    return bundle.partition == partition &&
+    return std::ranges::count(protocol::stages_of(partition), bundle.partition) > 0 &&
            std::any_of(bundle.files.begin(), bundle.files.end(),
                        [&](const auto& file) { return lacks.contains(file.digest); });
   });

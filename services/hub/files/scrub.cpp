@@ -49,10 +49,12 @@ void scrub(State& s) {
   s.scrub.last = s.now.steady;
   if (!choose_file(s)) return;
   s.scrub.reading = true;
-  s.read(file_part_key(s.scrub.file, s.scrub.offset),
-         [&s, file = s.scrub.file, offset = s.scrub.offset](const Result<Blob>& part) {
-           on_read(s, file, offset, part);
-         });
+  s.read(
+      file_part_key(s.scrub.file, s.scrub.offset),
+      [&s, file = s.scrub.file, offset = s.scrub.offset](const Result<Blob>& part) {
+        on_read(s, file, offset, part);
+      },
+      /*in_background=*/true);
 }
 
 }  // namespace hyps::hub

@@ -94,6 +94,10 @@ std::string fault_of(const State& s, const UserInput& input) {
   if (!input.keep.empty() && input.keep != "all" && input.keep != kNewest) {
     return "keep is 'all' or 'newest'";
   }
+  if (!input.durability.empty() && input.durability != "full" && input.durability != "none") {
+    return "durability must be 'full' or 'none'";
+  }
+  if (!input.outputs.empty() && input.outputs != "keep") return "outputs must be 'keep' or absent";
   const auto model = s.models.find(input.model);
   if (model == s.models.end()) {
     return fmt::format("no model is called '{}'; deploy it first", input.model.text);
@@ -159,7 +163,8 @@ void on_promised(State& s, const JobId& id, const Status& status) {
   job->summary.is_promised = true;
   ++s.tally.models[job->summary.model].accepted;
   s.status_due = true;
-  s.log(Log::Level::info, "job.accepted", {{"job", id.text}, {"model", job->summary.model.text}});
+  s.log(log_level_of(job->summary), "job.accepted",
+        {{"job", id.text}, {"model", job->summary.model.text}});
   // With what has happened since; the outcome is told when it is synced.
   for (const TimelineEvent& event : job->timeline) {
     if (!is_outcome(event) && !job->pending_events.contains(event.n)) tell(s, job->summary, event);
@@ -183,10 +188,24 @@ void on_written(State& s, const JobId& id, const Status& status, const Then& the
   job->summary.state = JobState::waiting;
   s.schedule_due = true;
   join_line(s, *job);
-  s.sync([&s, id, then](const Status& synced) {
+  const auto promise = [&s, id, then](const Status& synced) {
     on_promised(s, id, synced);
     if (then) then(synced);
-  });
+  };
+  if (!job->summary.is_durable) return promise({});
+  s.sync(promise);
+}
+
+bool is_durable(const State& s, const UserInput& input) {
+  return input.durability.empty() ? s.models.at(input.model).options.durable
+                                  : input.durability != "none";
+}
+
+// A client that sends NumPy arrays (.npy or .npz), as a parent cluster does, expects arrays back.
+bool wants_outputs(const UserInput& input) {
+  const std::string_view payload = input.payload.text();
+  return input.outputs == "keep" || payload.starts_with("\x93NUMPY") ||
+         payload.starts_with("PK\3\4");
 }
 
 void accept(State& s, const UserInput& input, const std::string& detail, const Then& then) {
@@ -200,7 +219,9 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
   job.summary.source = input.source;
   job.summary.name = input.name.substr(0, kMaxPictureName);
   job.summary.keeps_newest =
-      input.keep.empty() ? keeps_newest(*s.find_model(input.model)) : input.keep == kNewest;
+      input.keep.empty() ? s.models.at(input.model).options.keep_newest : input.keep == kNewest;
+  job.summary.is_durable = is_durable(s, input);
+  job.summary.keeps_outputs = wants_outputs(input);
   job.accepted_at = s.now.steady;
   job.askers.push_back(asker_of(s, input));
   const protocol::TensorRef image{partition::kImageTensor, input.payload.size(), job.summary.image};
@@ -211,6 +232,7 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
   note(s, job, std::move(accepted));
 
   job.summary.is_promised = false;
+  s.demands[input.model].add_job(s.now.steady);
   note_picture(s, input.model, input.payload.size());
 
   store::Batch batch;
@@ -232,7 +254,8 @@ void on_user_input(State& s, const UserInput& input) {
     return refuse(s, input, fault);
   }
   if (!input.job_id.empty() && answer_repeated(s, input)) return;
-  if (const std::string reason = refusal_reason(s, input.model, input.source); !reason.empty()) {
+  if (const std::string reason = refusal_reason(s, input.model, input.source, is_durable(s, input));
+      !reason.empty()) {
     s.status_due = true;
     return refuse(s, input, reason);
   }
@@ -249,10 +272,40 @@ void accept_replay(State& s, const UserInput& input, const std::string& detail, 
   if (const std::string fault = fault_of(s, input); !fault.empty()) {
     return then(Error{ErrorKind::invalid, fault});
   }
-  if (const std::string reason = refusal_reason(s, input.model, input.source); !reason.empty()) {
+  if (const std::string reason = refusal_reason(s, input.model, input.source, is_durable(s, input));
+      !reason.empty()) {
     return then(Error{ErrorKind::overloaded, reason});
   }
   accept(s, input, detail, then);
+}
+
+JobId add_internal_job(State& s, JobSummary summary, const Blob& image,
+                       std::function<void(const JobId&)> on_failure) {
+  Job job;
+  job.summary = std::move(summary);
+  JobId id = job.summary.id = new_job_id(s);
+  job.summary.keeps_outputs = true;
+  job.summary.state = JobState::waiting;
+  job.summary.sequence = s.next_sequence++;
+  job.summary.accepted_unix_ms = s.now.unix_ms;
+  job.summary.image = digest_of(image.bytes());
+  job.accepted_at = s.now.steady;
+  const protocol::TensorRef ref{partition::kImageTensor, image.size(), job.summary.image};
+  job.stored.emplace(ref.tensor, ref);
+  store::Batch batch;  // not synced: nobody waits for it
+  batch.puts.emplace_back(feature_map_key(id, ref.tensor), image);
+  batch.puts.emplace_back(feature_map_ref_key(id, ref.tensor), encode_ref(ref));
+  batch.puts.emplace_back(job_key(id), encode_job(job));
+  Job& added = add_job(s, std::move(job));
+  if (const PlanState* plan = s.find_plan(s.models.at(added.summary.model).plan)) {
+    set_state(s, added, JobState::running);
+    bind_plan(added, *plan);
+  }
+  s.schedule_due = true;
+  s.persist(std::move(batch), [id, on_failure = std::move(on_failure)](const Status& status) {
+    if (!status.ok() && on_failure) on_failure(id);
+  });
+  return id;
 }
 
 }  // namespace hyps::hub

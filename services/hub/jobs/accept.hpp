@@ -24,4 +24,9 @@ bool is_answer_topic(const Config& config, const std::string& topic);
 
 JobId new_job_id(State& s);  // one that no job has
 
+// Starts a spot check or a recomputation, ahead of all waiting jobs. `on_failure` is called if
+// the image cannot be written.
+JobId add_internal_job(State& s, JobSummary summary, const Blob& image,
+                       std::function<void(const JobId&)> on_failure = {});
+
 }  // namespace hyps::hub

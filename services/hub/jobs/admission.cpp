@@ -41,8 +41,15 @@ std::string queue_problem(const State& s, const ModelName& model) {
   return fmt::format("the queue is full: {} jobs wait for {}", jobs, model.text);
 }
 
-std::string refusal_reason(const State& s, const ModelName& model, const std::string& source) {
-  if (s.is_disk_full) return disk_problem(s);
+std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
+                           bool is_durable) {
+  if (is_durable && s.is_disk_full) return disk_problem(s);
+  if (!is_durable && s.volatile_queued_bytes >= s.config.max_volatile_bytes) {
+    return fmt::format(
+        "the queue is full: images with durability none occupy {} of memory; send fewer, or raise "
+        "max_volatile_bytes",
+        format_bytes(s.volatile_queued_bytes));
+  }
   std::string problem = queue_problem(s, model);
   if (problem.empty()) return {};
   const std::int64_t limit = s.config.max_waiting_jobs;

@@ -9,7 +9,8 @@
 namespace hyps::hub {
 
 // Why a job from this source would be refused.
-std::string refusal_reason(const State& s, const ModelName& model, const std::string& source);
+std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
+                           bool is_durable);
 // Why the hub as a whole is overloaded: the disk is full, or every model's queue is.
 std::string overload_reason(const State& s);
 // Reports that the model's queue is full.

@@ -39,6 +39,7 @@ cnn::Shape shape_in(const json& output) {
 std::string failed_answer(const JobSummary& job, const char* state, const std::string& error) {
   json answer{{"job", job.id.text}, {"model", job.model.text}, {"state", state}, {"error", error}};
   if (!job.source.empty()) answer["source"] = job.source;
+  if (!job.is_durable) answer["durability"] = "none";
   if (job.ended != 0) answer["sequence"] = job.ended;
   if (!job.superseded_by.empty()) answer["superseded_by"] = job.superseded_by.text;
   return dump(answer);
@@ -55,6 +56,7 @@ void write_answer(State& s, Job& job, const Blob& report) {
   answer["model"] = job.summary.model.text;
   answer["state"] = "done";
   if (!job.summary.source.empty()) answer["source"] = job.summary.source;
+  if (!job.summary.is_durable) answer["durability"] = "none";
   answer["latency_ms"] = job.summary.latency_ms;
   answer["recoveries"] = job.summary.recoveries;
   answer["sequence"] = job.summary.ended;
@@ -62,6 +64,14 @@ void write_answer(State& s, Job& job, const Blob& report) {
   job.answer = dump(answer);
   job.summary.best = best_of(answer);
   job.last_answer = last_answer_of(s, job.summary, answer);
+}
+
+void set_latency(Job& job, std::int64_t ms) {
+  // Editing the text is much cheaper than parsing it. Inside a string, the quotes would be escaped.
+  const auto field = [](std::int64_t value) { return "\"latency_ms\":" + std::to_string(value); };
+  const std::string old_field = field(std::exchange(job.summary.latency_ms, ms));
+  const std::size_t at = job.answer.find(old_field);
+  if (at != std::string::npos) job.answer.replace(at, old_field.size(), field(ms));
 }
 
 std::optional<Output> output_in(const std::string& answer, const std::string& tensor) {

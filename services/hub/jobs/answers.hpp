@@ -12,6 +12,8 @@ namespace hyps::hub {
 Status check_report(const Blob& report);
 // Into the job, with what lists and Home Assistant tell of it. REQUIRES: check_report().
 void write_answer(State& s, Job& job, const Blob& report);
+// Updates the summary and the answer.
+void set_latency(Job& job, std::int64_t ms);
 // Of a job without outputs.
 std::string failed_answer(const JobSummary& job, const char* state, const std::string& error);
 

@@ -17,7 +17,7 @@ constexpr std::size_t kMostAtOnce = 1000;  // each is told to whoever asked, in 
 // One that is being accepted or closed has its outcome in a moment.
 bool may_end(const Job& job) {
   const JobState state = job.summary.state;
-  return (state == JobState::waiting || state == JobState::running) && !is_spot_check(job.summary);
+  return (state == JobState::waiting || state == JobState::running) && !is_internal(job.summary);
 }
 
 struct Outcome {
@@ -55,11 +55,7 @@ void on_cancel(State& s, const Peer& peer, const protocol::Cancel& cancel) {
   }
   const Outcome outcome = is_of_one ? cancel_one(s, cancel.job) : cancel_all(s, cancel.model);
   // The reply waits for the disk, so that a power cut cannot bring cancelled jobs back.
-  s.sync([&s, peer, request = cancel.request, outcome](const Status& status) {
-    if (!status.ok()) return refuse(s, peer, request, status.error());
-    s.send(peer, protocol::Reply{request,
-                                 dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}})});
-  });
+  s.confirm(peer, cancel.request, dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}}));
 }
 
 }  // namespace hyps::hub

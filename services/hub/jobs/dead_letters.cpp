@@ -1,5 +1,6 @@
 #include "services/hub/jobs/dead_letters.hpp"
 
+#include "common/bus/parcel.hpp"
 #include "services/hub/events.hpp"
 #include "services/hub/jobs/accept.hpp"
 #include "services/hub/jobs/jobs.hpp"
@@ -12,18 +13,33 @@ namespace hyps::hub {
 
 namespace {
 
-bool is_kept(const JobSummary& job, const std::string& tensor) {
-  const JobState outcome = outcome_of(job);
+bool is_kept(const Job& job, const std::string& tensor) {
+  if (job.intermediates.contains(tensor)) return false;
+  const JobState outcome = outcome_of(job.summary);
   const bool is_input = tensor == partition::kImageTensor;
   return outcome == JobState::done || (outcome == JobState::failed && is_input);
 }
 
 }  // namespace
 
+std::set<std::string> intermediates_of(const PlanState& plan, const Job& job) {
+  std::set<std::string> names;
+  for (const auto& [tensor, producer] : plan.producer) {
+    const auto stored = job.stored.find(tensor);
+    // A late vote may still be compared with a stored output.
+    if (stored != job.stored.end() && stored->second.bytes > bus::kSmallTensorBytes &&
+        !plan.plan.partitions[producer].replication.votes()) {
+      names.insert(tensor);
+    }
+  }
+  for (const auto& output : plan.declared().back().inputs) names.erase(output.name);
+  return names;
+}
+
 void delete_unkept(const Job& job, store::Batch& batch) {
-  if (is_spot_check(job.summary)) return;  // they may show who has lied
+  if (is_internal(job.summary)) return;  // they may show who has lied
   for (const auto& [tensor, ref] : job.stored) {
-    if (is_kept(job.summary, tensor)) continue;
+    if (is_kept(job, tensor)) continue;
     batch.deletes.push_back(feature_map_key(job.summary.id, tensor));
     batch.deletes.push_back(feature_map_ref_key(job.summary.id, tensor));
   }
@@ -32,7 +48,7 @@ void delete_unkept(const Job& job, store::Batch& batch) {
 std::int64_t kept_bytes(const Job& job) {
   std::int64_t bytes = 0;
   for (const auto& [tensor, ref] : job.stored) {
-    if (is_kept(job.summary, tensor)) bytes += static_cast<std::int64_t>(ref.bytes);
+    if (is_kept(job, tensor)) bytes += static_cast<std::int64_t>(ref.bytes);
   }
   return bytes;
 }

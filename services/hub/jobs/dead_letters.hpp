@@ -12,4 +12,8 @@ std::int64_t kept_bytes(const Job& job);
 
 void on_replay(State& s, const Peer& peer, const protocol::Replay& replay);
 
+// The large feature maps that nothing can read once the job is done. Deleted early, most of them
+// never leave RocksDB's write buffer, so they are written only once, to the log.
+std::set<std::string> intermediates_of(const PlanState& plan, const Job& job);
+
 }  // namespace hyps::hub

@@ -14,14 +14,14 @@ namespace hyps::hub {
 
 using nlohmann::json;
 
-const Dispatch* Task::with(const WorkerId& worker) const {
+const Attempt* Task::with(const WorkerId& worker) const {
   const auto at = std::find_if(dispatches.begin(), dispatches.end(),
-                               [&](const Dispatch& dispatch) { return dispatch.worker == worker; });
+                               [&](const Attempt& dispatch) { return dispatch.worker == worker; });
   return at == dispatches.end() ? nullptr : &*at;
 }
 
-Dispatch* Task::with(const WorkerId& worker) {
-  return const_cast<Dispatch*>(std::as_const(*this).with(worker));
+Attempt* Task::with(const WorkerId& worker) {
+  return const_cast<Attempt*>(std::as_const(*this).with(worker));
 }
 
 const char* to_string(JobState state) {
@@ -61,6 +61,7 @@ std::string to_line(const JobSummary& job, const TimelineEvent& event) {
   if (event.compute_ms) out.key("compute_ms").add(*event.compute_ms);
   if (event.computed_at) out.key("computed_at_ms").add(*event.computed_at);
   if (!event.detail.empty()) out.key("detail").add(event.detail);
+  if (!job.is_durable) out.key("durability").add("none");
   out.key("event").add(event.event);
   out.key("id").add(job.id.text + '/' + std::to_string(event.n));
   out.key("job").add(job.id.text);
@@ -90,6 +91,7 @@ json to_json(const JobSummary& job) {
   out["finished_unix_ms"] = finished ? json(job.finished_unix_ms) : json(nullptr);
   out["latency_ms"] = finished ? json(job.latency_ms) : json(nullptr);
   out["error"] = job.error;
+  if (!job.is_durable) out["durability"] = "none";
   if (!job.source.empty()) out["source"] = job.source;
   if (!job.superseded_by.empty()) out["superseded_by"] = job.superseded_by.text;
   if (!job.name.empty()) out["name"] = job.name;
@@ -166,6 +168,9 @@ Job job_from_json(const json& in) {
   summary.keeps_newest = in.value("keep", "") == kNewest;
   summary.superseded_by = JobId(in.value("superseded_by", ""));
   summary.name = in.value("name", "");
+  summary.is_durable = in.value("durability", "") != "none";
+  summary.keeps_outputs = in.value("outputs", "") == "keep";
+  job.fused_deployment = in.value("fused", "");
   if (in.contains("best")) summary.best = dump(in.at("best"));
   job.next_event = in.at("next_event").get<std::uint64_t>();
   job.answer = in.at("answer").get<std::string>();
@@ -194,9 +199,11 @@ Blob encode_job(const Job& job) {
   }
   out.close(']');
   if (!summary.best.empty()) out.key("best").raw(summary.best);
+  if (!summary.is_durable) out.key("durability").add("none");
   out.key("ended").add(summary.ended);
   out.key("error").add(summary.error);
   out.key("finished").add(summary.finished_unix_ms);
+  if (!job.fused_deployment.empty()) out.key("fused").add(job.fused_deployment);
   out.key("image").add(summary.image.hex());
   out.key("job").add(summary.id.text);
   if (summary.keeps_newest) out.key("keep").add(kNewest);
@@ -205,6 +212,7 @@ Blob encode_job(const Job& job) {
   out.key("model").add(summary.model.text);
   if (!summary.name.empty()) out.key("name").add(summary.name);
   out.key("next_event").add(job.next_event);
+  if (summary.keeps_outputs) out.key("outputs").add("keep");
   out.key("partitions").add(summary.partitions);
   out.key("plan").add(summary.plan.text);
   out.key("recoveries").add(summary.recoveries);

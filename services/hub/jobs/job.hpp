@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
@@ -14,7 +15,7 @@
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/protocol/worker.hpp"
-#include "services/hub/tasks/holding.hpp"
+#include "services/hub/tasks/attempt.hpp"
 #include "services/hub/votes/spot_check.hpp"
 
 namespace hyps::hub {
@@ -82,27 +83,19 @@ struct JobSummary {
   std::optional<std::size_t> known_image;  // a spot check: nobody has asked for it
   std::string source;                      // whose picture it is; empty: nobody said
   bool keeps_newest = false;               // newest.hpp
+  bool is_durable = true;                  // If false, its records exist only in memory.
+  bool keeps_outputs = false;  // Its raw outputs must reach the hub, so it is not fused.
+  JobId recomputes;            // The job whose outputs it computes again (recompute.hpp).
   JobId superseded_by;
   std::string name;  // of the picture, for people; empty: nobody said
   std::string best;  // JSON: of its answer what a list of jobs tells
 };
+// The hub created the job itself. It has no events and no published result.
+inline bool is_internal(const JobSummary& job) {
+  return job.known_image || !job.recomputes.empty();
+}
 // Of one whose outcome is decided.
 JobState outcome_of(const JobSummary& job);
-
-// With a worker whose outputs are wanted.
-struct Dispatch : Holding {
-  struct Received {
-    Blob data;
-    Digest digest;
-  };
-  WorkerId worker;
-  Digest made_of =
-      {};  // of the inputs that its latest Run names: another result is not of this task
-  // Some of its inputs are not sent: another task there has them (shared_inputs.hpp).
-  bool shares = false;
-  Milliseconds done_at{0};
-  std::map<std::string, Received> received = {};
-};
 
 // One partition of a running job.
 struct Task {
@@ -115,8 +108,8 @@ struct Task {
   };
   State state = State::idle;
   // dispatched: one, or two where the first is late. storing: the one whose outputs are written.
-  std::vector<Dispatch> dispatches;
-  std::optional<Dispatch> ahead;  // idle: a worker does it without having been given it (ahead.hpp)
+  std::vector<Attempt> dispatches;
+  std::optional<Attempt> ahead;  // idle: a worker does it without having been given it (ahead.hpp)
 
   // Drawn once: of a trusted worker's results one in check_one_in is checked by its replicas.
   std::optional<bool> is_checked;
@@ -124,8 +117,13 @@ struct Task {
   std::int64_t attempts = 0;  // failures
   std::int64_t losses = 0;    // workers that vanished with it
 
-  [[nodiscard]] Dispatch* with(const WorkerId& worker);  // nullptr: it has not been given it
-  [[nodiscard]] const Dispatch* with(const WorkerId& worker) const;
+  [[nodiscard]] Attempt* with(const WorkerId& worker);  // nullptr: it has not been given it
+  [[nodiscard]] const Attempt* with(const WorkerId& worker) const;
+};
+
+struct HeldResult {  // See frame_order.hpp.
+  Milliseconds deadline{0};
+  std::function<void()> commit;
 };
 
 struct Job {
@@ -139,9 +137,13 @@ struct Job {
   std::map<std::string, protocol::TensorRef> stored;  // by tensor
   std::vector<Task> tasks;                            // as the plan's partitions
   std::map<std::size_t, Maker> made_by;               // stored outputs, by partition
-  bool remade = false;                                // a stored feature map was made once more
-  std::string answer;                                 // JSON; when closing
-  std::string last_answer;                            // likewise, for home_assistant.hpp
+  bool is_fused = false;                              // See fusion.hpp.
+  std::string fused_deployment;  // Identifies the model's files if the outputs were not kept.
+  std::optional<HeldResult> held_result;
+  std::set<std::string> intermediates;  // Feature maps that are deleted with the job's result.
+  bool remade = false;                  // a stored feature map was made once more
+  std::string answer;                   // JSON; when closing
+  std::string last_answer;              // likewise, for home_assistant.hpp
 };
 
 std::string to_line(const JobSummary& job, const TimelineEvent& event);  // of JSON

@@ -9,6 +9,7 @@
 #include "services/hub/jobs/answers.hpp"
 #include "services/hub/jobs/dead_letters.hpp"
 #include "services/hub/jobs/newest.hpp"
+#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/jobs/retention.hpp"
 #include "services/hub/records/keys.hpp"
 #include "services/hub/tasks/recovery.hpp"
@@ -44,13 +45,20 @@ void publish_to_all(State& s, const JobId& id, Finished& job) {
   }
 }
 
+std::int64_t volatile_bytes(const Job& job) {
+  return job.summary.is_durable
+             ? 0
+             : static_cast<std::int64_t>(job.stored.at(partition::kImageTensor).bytes);
+}
+
 void close(State& s, Job& job) {
   set_state(s, job, JobState::closing);
+  job.held_result.reset();
   job.summary.ended = s.next_sequence++;
   job.summary.finished_unix_ms = s.now.unix_ms;
   job.summary.latency_ms = since_acceptance(s, job);
   s.schedule_due = s.status_due = true;
-  if (is_spot_check(job.summary)) return;
+  if (is_internal(job.summary)) return;
   Totals& totals = s.totals[job.summary.model];
   const JobState outcome = outcome_of(job.summary);
   if (outcome == JobState::done) ++totals.done;
@@ -61,6 +69,8 @@ void close(State& s, Job& job) {
 }  // namespace
 
 Job& add_job(State& s, Job job) {
+  if (!job.summary.is_durable) s.effects.emplace_back(KeepInMemory{job.summary.id});
+  s.volatile_queued_bytes += volatile_bytes(job);
   auto& home = home_of(s, job.summary);
   job.place = job.summary.sequence;
   const std::uint64_t place = job.place;
@@ -95,6 +105,7 @@ const JobSummary* find_summary(const State& s, const JobId& id) {
 
 void erase_job(State& s, const JobId& id) {
   const auto job = s.unfinished.find(id);
+  s.volatile_queued_bytes -= volatile_bytes(*job->second);
   s.queues[job->second->summary.model].remove(job->second->summary.source, job->second->place);
   home_of(s, job->second->summary).erase(job->second->place);
   s.unfinished.erase(job);
@@ -135,12 +146,14 @@ std::map<ModelName, JobCounts> count_jobs(const State& s) {
   std::map<ModelName, JobCounts> counts;
   for (const auto& [model, jobs] : s.waiting) counts[model].waiting = std::ssize(jobs);
   for (const auto& [sequence, job] : s.jobs) ++counts[job.summary.model].running;
-  for (const auto& [model, id] : s.spot_checks.running) {
-    const auto check = s.unfinished.find(id);
-    if (check == s.unfinished.end()) continue;
-    const bool waits = check->second->summary.state == JobState::waiting;
-    --(waits ? counts[model].waiting : counts[model].running);
-  }
+  const auto exclude = [&](const JobId& id) {
+    const auto internal = s.unfinished.find(id);
+    if (internal == s.unfinished.end()) return;
+    const JobSummary& job = internal->second->summary;
+    --(job.state == JobState::waiting ? counts[job.model].waiting : counts[job.model].running);
+  };
+  for (const auto& [model, id] : s.spot_checks.running) exclude(id);
+  for (const auto& [original, recomputation] : s.recomputations) exclude(recomputation.job);
   return counts;
 }
 
@@ -157,7 +170,7 @@ TimelineEvent note(State& s, Job& job, TimelineEvent event) {
 }
 
 void tell(State& s, const JobSummary& job, const TimelineEvent& event) {
-  if (is_spot_check(job) || !job.is_promised) return;
+  if (is_internal(job) || !job.is_promised) return;
   s.publish_line(bus::events_topic(job.model), to_line(job, event));
 }
 
@@ -204,7 +217,8 @@ protocol::TaskKey key_of(const Job& job, const partition::Partition& partition) 
 
 void bind_plan(Job& job, const PlanState& plan) {
   job.summary.plan = plan.id;
-  job.summary.partitions = static_cast<std::int64_t>(plan.plan.partitions.size());
+  job.summary.partitions = std::ssize(plan.declared());
+  job.is_fused = false;
   job.summary.stored = 0;
   job.tasks.assign(plan.plan.partitions.size(), {});
   job.made_by.clear();
@@ -232,7 +246,7 @@ void fail_job(State& s, Job& job, const std::string& message) {
         if (failing == nullptr) return std::nullopt;
         store::Batch batch;
         add_closing_records(s, *failing, batch);
-        delete_unkept(*failing, batch);
+
         return batch;
       },
       [&s, id = job.summary.id] { finish_job(s, id); });
@@ -241,6 +255,8 @@ void fail_job(State& s, Job& job, const std::string& message) {
 void close_with_answer(State& s, Job& job, const Blob& report) {
   close(s, job);
   write_answer(s, job, report);
+  job.intermediates = intermediates_of(s.plans.at(job.summary.plan), job);
+  if (job.is_fused) job.fused_deployment = deployment_of(s, job.summary.plan);
   TimelineEvent answered;
   answered.event = "answered";
   note(s, job, std::move(answered));
@@ -259,7 +275,7 @@ void add_outputs_in_bands(const State& s, const Job& job, store::Batch& batch) {
   const auto plan = s.plans.find(job.summary.plan);
   if (plan == s.plans.end() || job.answer.empty()) return;
   std::map<std::string, std::string> names;  // by output
-  for (const cnn::Value& input : plan->second.plan.partitions.back().inputs) {
+  for (const cnn::Value& input : plan->second.declared().back().inputs) {
     if (const auto band = partition::band_of(input)) names[band->whole] += input.name + "\n";
   }
   for (auto& [output, bands] : names) {
@@ -269,12 +285,14 @@ void add_outputs_in_bands(const State& s, const Job& job, store::Batch& batch) {
 
 void add_closing_records(const State& s, const Job& job, store::Batch& batch) {
   const JobSummary& summary = job.summary;
-  batch.sync = true;  // an outcome that was told must not be forgotten
+  batch.sync = summary.is_durable;  // an outcome that was told must not be forgotten
   batch.puts.emplace_back(job_key(summary.id), encode_job(job));
   add_outputs_in_bands(s, job, batch);
   drop_marks(s, summary.id, batch);
-  if (is_spot_check(summary)) return;
+  delete_unkept(job, batch);
+  if (is_internal(summary)) return;
   batch.puts.emplace_back(unannounced_key(summary.id), Blob{});
+  if (!summary.is_durable) return;
   if (!job.last_answer.empty()) {
     batch.puts.emplace_back(last_answer_key(summary.model, summary.source),
                             Blob::copy_of(std::string_view(job.last_answer)));
@@ -295,6 +313,22 @@ void count_outcome(ModelTally& tally, const JobSummary& job) {
   tally.latencies.add(job.latency_ms);
 }
 
+// The latency includes the wait for the disk, so the synced record cannot hold it yet.
+void record_final_latency(State& s, Job& job) {
+  const std::int64_t ms = since_acceptance(s, job);
+  if (job.summary.state != JobState::done || ms == job.summary.latency_ms) return;
+  set_latency(job, ms);
+  job.summary.finished_unix_ms = s.now.unix_ms;
+  const auto answered = std::find_if(job.timeline.rbegin(), job.timeline.rend(), is_outcome);
+  if (answered != job.timeline.rend()) {
+    answered->ms = ms;
+    answered->unix_ms = s.now.unix_ms;
+  }
+  store::Batch batch;
+  batch.puts.emplace_back(job_key(job.summary.id), encode_job(job));
+  s.persist(std::move(batch), [](const Status&) {});
+}
+
 // A verdict may have been noted since.
 void tell_outcome(State& s, const Job& job) {
   const auto outcome = std::find_if(job.timeline.rbegin(), job.timeline.rend(), is_outcome);
@@ -307,13 +341,15 @@ void finish_job(State& s, const JobId& id) {
   Job* job = s.find_job(id);
   if (job == nullptr || job->summary.state != JobState::closing) return;
   if (is_spot_check(job->summary)) return end_spot_check(s, id);
+  if (is_internal(job->summary)) return end_recomputation(s, *job);
   let_go_of_plan(s, job->summary);
   drop_tasks(s, *job);
   release_kept_results(s, *job);
   job->summary.state = outcome_of(job->summary);
+  record_final_latency(s, *job);
   count_outcome(s.tally.models[job->summary.model], job->summary);
   tell_outcome(s, *job);
-  s.log(Log::Level::info, "job.finished",
+  s.log(log_level_of(job->summary), "job.finished",
         {{"job", id.text},
          {"model", job->summary.model.text},
          {"state", to_string(job->summary.state)},
@@ -352,10 +388,16 @@ void on_answer_sent(State& s, const JobId& id, bool sent) {
 
 void announce(State& s) {
   if (!s.connected || s.unannounced.empty()) return;
+  std::multimap<std::uint64_t, JobId> unpublished;  // Results must keep their order.
+  for (const JobId& id : s.unannounced) {
+    const Finished& job = s.finished.at(id);
+    if (!job.published) unpublished.emplace(job.summary.ended, id);
+  }
+  for (const auto& [sequence, id] : unpublished) publish_to_all(s, id, s.finished.at(id));
   store::Batch batch;
   std::erase_if(s.unannounced, [&](const JobId& id) {
     Finished& job = s.finished.at(id);
-    if (!job.published) publish_to_all(s, id, job);
+
     if (job.under_way > 0) return false;
     job.askers.clear();
     job.answer = {};

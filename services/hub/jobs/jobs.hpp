@@ -56,4 +56,9 @@ void on_answer_sent(State& s, const JobId& id, bool sent);
 // Publishes again what the bus did not take; takes the mark off what the broker has.
 void announce(State& s);
 
+// A job without durability must not write to the disk through the log either.
+inline Log::Level log_level_of(const JobSummary& job) {
+  return job.is_durable ? Log::Level::info : Log::Level::debug;
+}
+
 }  // namespace hyps::hub

@@ -26,8 +26,8 @@ bool is_of_any_plan(const std::string& tensor) { return tensor.find('#') == std:
 bool is_image(const std::string& tensor) { return tensor == partition::kImageTensor; }
 
 bool can_run(State& s, const PlanState& plan) {
-  return std::all_of(plan.plan.partitions.begin(), plan.plan.partitions.end(),
-                     [&](const auto& partition) { return has_workers(s, plan, partition); });
+  return std::ranges::all_of(
+      plan.declared(), [&](const auto& partition) { return has_workers(s, plan, partition); });
 }
 
 // What the new plan has no use for is deleted.

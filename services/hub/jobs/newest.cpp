@@ -7,10 +7,6 @@
 
 namespace hyps::hub {
 
-bool keeps_newest(const protocol::ModelRecord& model) {
-  return protocol::has_file(model.files, protocol::kKeepNewestFile);
-}
-
 Line line_of(const JobSummary& job) { return {job.model, job.source}; }
 
 void join_line(State& s, Job& job) {
@@ -21,8 +17,12 @@ void join_line(State& s, Job& job) {
   Job* newer = &job;
   if (newer->summary.sequence < older->summary.sequence) std::swap(older, newer);
   newest->second = newer->summary.id;
-  older->summary.superseded_by = newer->summary.id;
-  fail_job(s, *older, "superseded by " + newer->summary.id.text);
+  supersede(s, *older, newer->summary.id);
+}
+
+void supersede(State& s, Job& job, const JobId& by) {
+  job.summary.superseded_by = by;
+  fail_job(s, job, "superseded by " + by.text);
 }
 
 void leave_line(State& s, const JobSummary& job) {
@@ -33,10 +33,13 @@ void leave_line(State& s, const JobSummary& job) {
 std::int64_t most_of_source(const PlanState& plan) {
   if (plan.plan.objective != partition::Objective::throughput) return 1;
   std::set<WorkerId> workers;
+  std::set<WorkerId> with_copies;
   for (const auto& [partition, routes] : plan.routes) {
-    if (!routes.empty()) workers.insert(routes.front().worker);
+    for (const auto& route : routes) {
+      (&route == &routes.front() ? workers : with_copies).insert(route.worker);
+    }
   }
-  return std::max<std::int64_t>(1, std::ssize(workers));
+  return std::max<std::int64_t>(1, std::ssize(workers) + std::ssize(with_copies));
 }
 
 }  // namespace hyps::hub

@@ -10,6 +10,7 @@ namespace hyps::hub {
 namespace {
 
 constexpr Milliseconds kPrunePeriod{60'000};
+constexpr Milliseconds kUploadSettles{3'000};
 constexpr Milliseconds kReclaimPause{5'000};
 
 bool is_below_reserve(const State& s) {
@@ -32,6 +33,7 @@ void drop_feature_maps_of(State& s, Finished& job, Pruned& pruned) {
   if (!job.has_feature_maps) return;
   job.has_feature_maps = false;
   s.feature_map_bytes -= job.feature_map_bytes;
+  if (!job.summary.is_durable) s.volatile_kept_bytes -= job.feature_map_bytes;
   kept_of(s, job).with_feature_maps.erase(place_of(job));
   pruned.feature_maps.push_back(job.summary.id);
 }
@@ -85,8 +87,22 @@ void drop_above(State& s, std::int64_t most_bytes, Pruned& pruned) {
   }
 }
 
+// Finished jobs may use the memory that unfinished ones leave.
+void drop_volatile(State& s, Pruned& pruned) {
+  const std::int64_t limit =
+      std::max<std::int64_t>(0, s.config.max_volatile_bytes - s.volatile_queued_bytes);
+  for (Kept* kept : {&s.failed, &s.done}) {
+    auto at = kept->with_feature_maps.begin();
+    while (s.volatile_kept_bytes > limit && at != kept->with_feature_maps.end()) {
+      Finished& job = s.finished.at((at++)->second);
+      if (!job.summary.is_durable) drop_feature_maps_of(s, job, pruned);
+    }
+  }
+}
+
 void drop_feature_maps(State& s, Pruned& pruned) {
   drop_many_and_old(s, pruned);
+  drop_volatile(s, pruned);
   if (is_below_reserve(s)) {
     drop_above(s, -1, pruned);
   } else if (s.disk_total > 0) {
@@ -121,6 +137,7 @@ Finished& remember(State& s, Finished job) {
   if (job.has_feature_maps) {
     kept.with_feature_maps.insert(place_of(job));
     s.feature_map_bytes += job.feature_map_bytes;
+    if (!job.summary.is_durable) s.volatile_kept_bytes += job.feature_map_bytes;
   }
   return s.finished.insert_or_assign(id, std::move(job)).first->second;
 }
@@ -138,6 +155,7 @@ void set_disk(State& s, const DiskFree& disk, bool is_full) {
 
 // Before jobs are refused, what was deleted is given back; meanwhile half of the reserve may go.
 void on_disk_free(State& s, const DiskFree& disk) {
+  s.disk_usage.sample(disk.written, s.now.steady - s.last_part < kUploadSettles, s.now.steady);
   const std::int64_t reserve = s.config.disk_reserve_bytes;
   const bool may_get_room =
       disk.bytes >= reserve / 2 && (s.is_reclaiming || s.has_deleted || s.feature_map_bytes > 0);

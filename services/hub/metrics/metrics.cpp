@@ -74,6 +74,9 @@ constexpr Measure<Hub> kOfHub[] = {
      [](const Hub& h) { return number(h.state.disk_free.value_or(0)); }},
     {"hyps_store_disk_size_bytes", kGauge, "What that disk holds in all",
      [](const Hub& h) { return number(h.state.disk_total); }},
+    {"hyps_store_written_bytes_total", kCounter,
+     "Bytes that the hub has written to disk, including compactions",
+     [](const Hub& h) { return number(h.state.disk_usage.written()); }},
     {"hyps_store_writes_retried", kGauge, "Writes that have failed and are tried again",
      [](const Hub& h) { return number(h.state.retries.size()); }},
     {"hyps_managers", kGauge, "Managers that are there",
@@ -124,7 +127,7 @@ constexpr Measure<Model> kOfModels[] = {
     {"hyps_model_partitions", kGauge, "Partitions of its plan",
      [](const Model& m) {
        const auto plan = m.state.plans.find(m.record.plan);
-       return number(plan == m.state.plans.end() ? 0 : plan->second.plan.partitions.size());
+       return number(plan == m.state.plans.end() ? 0 : plan->second.declared().size());
      }},
     {"hyps_model_ready", kGauge, "1: it answers",
      [](const Model& m) { return number(m.record.state == "ready"); }},

@@ -10,6 +10,7 @@
 #include "services/hub/events.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/records/json_text.hpp"
 #include "services/hub/records/keys.hpp"
@@ -50,10 +51,11 @@ void on_deployed(State& s, const Peer& peer, std::uint64_t request, Place place,
   std::vector<protocol::FileRef> old_files;
   if (const auto* old = find_record(s, place, record.name)) old_files = old->files;
   (place == Place::model ? s.models : s.successors).insert_or_assign(record.name, record);
+  if (record.options.keep_newest) s.demands[record.name].assume_streaming(s.now.steady);
   s.log(Log::Level::info, "model.deployed", {{"model", record.name.text}});
   s.snapshot_due = s.status_due = s.plans_due = true;
   collect_files(s, old_files);
-  s.send(peer, protocol::Reply{request, model_text(s, record.name)});
+  s.confirm(peer, request, model_text(s, record.name));
 }
 
 // What runs is wanted after all.
@@ -67,7 +69,7 @@ void drop_successor(State& s, const Peer& peer, const protocol::Deploy& deploy) 
               const auto dropped = s.successors.extract(name);
               s.snapshot_due = s.status_due = s.plans_due = true;
               if (!dropped.empty()) collect_files(s, dropped.mapped().files);
-              s.send(peer, protocol::Reply{request, model_text(s, name)});
+              s.confirm(peer, request, model_text(s, name));
             });
 }
 
@@ -105,23 +107,46 @@ void refuse(State& s, const Peer& peer, std::uint64_t request, const Error& erro
   s.send(peer, protocol::Refused{request, {}, 0, to_string(error.kind), error.message});
 }
 
-void on_deploy(State& s, const Peer& peer, const protocol::Deploy& deploy) {
+void update_demands(State& s) {
+  if (s.config.help_after_ms == 0) return;
+  auto counts = count_jobs(s);
+  for (const auto& [place, job] : s.jobs) {
+    // These wait for the disk, and not for a worker.
+    if (job.summary.state == JobState::closing && !is_internal(job.summary)) {
+      --counts[job.summary.model].running;
+    }
+  }
+  for (const auto& [name, model] : s.models) {
+    const bool has_backlog =
+        model.state == "ready" && counts[name].waiting + counts[name].running > 1;
+    Demand& demand = s.demands[name];
+    if (!demand.update(has_backlog, Milliseconds(s.config.help_after_ms), s.now.steady)) continue;
+    s.snapshot_due = true;
+    s.log(Log::Level::info, demand.is_streaming() ? "stream.started" : "stream.ended",
+          {{"model", name.text}});
+  }
+}
+
+void on_deploy(State& s, const Peer& peer, const protocol::Deploy& deploy,
+               const protocol::ModelOptions& options) {
   if (const Status status = check_deploy(s, deploy); !status.ok()) {
     return refuse(s, peer, deploy.request, status.error());
   }
   const auto is_same = [&](const protocol::ModelRecord& known) {
-    return known.files == deploy.files && known.wanted_plan_json == deploy.plan_json &&
+    return known.files == deploy.files && known.options == options &&
+           known.wanted_plan_json == deploy.plan_json &&
            known.wanted_replication == deploy.replication &&
            known.wanted_objective == deploy.objective && known.state != "failed";
   };
   const auto* model = s.find_model(deploy.model);
   if (model != nullptr && is_same(last_deployed(s, *model))) {
-    return s.send(peer, protocol::Reply{deploy.request, model_text(s, deploy.model)});
+    return s.confirm(peer, deploy.request, model_text(s, deploy.model));
   }
   if (model != nullptr && is_same(*model)) return drop_successor(s, peer, deploy);
   protocol::ModelRecord record;
   record.name = deploy.model;
   record.files = deploy.files;
+  record.options = options;
   record.wanted_plan_json = deploy.plan_json;
   record.wanted_replication = deploy.replication;
   record.wanted_objective = deploy.objective;
@@ -149,6 +174,8 @@ void on_remove(State& s, const Peer& peer, const protocol::Remove& remove) {
   }
   // At once, so that no job is accepted for it in between.
   drop_spot_checks(s, remove.model);
+  drop_recomputations(s, remove.model);
+  s.demands.erase(remove.model);
   s.models.erase(remove.model);
   s.waiting.erase(remove.model);
   s.queues.erase(remove.model);

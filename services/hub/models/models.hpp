@@ -5,8 +5,12 @@
 
 namespace hyps::hub {
 
-void on_deploy(State& s, const Peer& peer, const protocol::Deploy& deploy);
+void on_deploy(State& s, const Peer& peer, const protocol::Deploy& deploy,
+               const protocol::ModelOptions& options);
 void on_remove(State& s, const Peer& peer, const protocol::Remove& remove);
+
+// Called on every tick. Tells the managers when a stream starts or ends.
+void update_demands(State& s);
 
 // Names valid and unique, all stored whole.
 Status check_files(const State& s, const std::vector<protocol::FileRef>& files);

@@ -68,6 +68,7 @@ void unbind_untouched_jobs(State& s, const ModelName& model, const PlanId& plan)
     set_state(s, job, JobState::waiting);
     job.summary.plan = {};
     job.tasks.clear();
+    job.is_fused = false;
     join_line(s, job);
   }
 }
@@ -159,7 +160,8 @@ Status check_epoch(const PlanState& plan, const protocol::Route& route) {
 Status check_routes(const State& s, const PlanState& plan, const protocol::SetRoutes& set) {
   std::set<std::pair<PartitionName, WorkerId>> seen;
   for (const auto& route : set.routes) {
-    if (!index_of(plan, route.partition) || !seen.emplace(route.partition, route.worker).second) {
+    if (!is_valid_name(route.partition.text) || !index_of(plan, route.partition) ||
+        !seen.emplace(route.partition, route.worker).second) {
       return Error{ErrorKind::invalid,
                    fmt::format("a route of {} to {}: not in the plan, or given twice",
                                route.partition.text, route.worker.text)};
@@ -185,7 +187,7 @@ Status check_routes(const State& s, const PlanState& plan, const protocol::SetRo
 bool every_partition_routed(const PlanState& plan, const protocol::SetRoutes& set) {
   std::set<PartitionName> routed;
   for (const auto& route : set.routes) routed.insert(route.partition);
-  return routed.size() == plan.plan.partitions.size();
+  return routed.size() == plan.declared().size();
 }
 
 // The model as it is with these routes, and its successor; those that have the plan.
@@ -215,8 +217,7 @@ void on_routes_written(State& s, const protocol::SetRoutes& set,
                        const Status& status) {
   PlanState* plan = s.find_plan(set.plan);
   if (!status.ok() || plan == nullptr) return;
-  plan->routes.clear();
-  for (const auto& route : set.routes) plan->routes[route.partition].push_back(route);
+  plan->set_routes(set.routes);
   for (const auto& [place, now] : updated) {
     auto* model = find_record(s, place, plan->model);
     if (model == nullptr || model->plan != set.plan) continue;

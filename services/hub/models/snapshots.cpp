@@ -27,9 +27,9 @@ protocol::Snapshot snapshot_of(const State& s) {
     snapshot.workers.push_back({worker.info, worker.online, worker.known, is_quarantined(s, id)});
   }
   std::map<std::pair<PlanId, PartitionName>, int> wanted;  // further workers
-  for (const auto& [which, when] : s.late) wanted[which] = 1;
   for (const auto& [which, crowd] : s.crowds) {
-    wanted[which] = std::max(wanted[which], crowd.wanted);
+    int& workers = wanted[{which.first, protocol::main_stage_of(which.second)}];
+    workers = std::max(workers, crowd.wanted);
   }
   for (const auto& [which, workers] : wanted) {
     snapshot.late.insert(snapshot.late.end(), static_cast<std::size_t>(workers),
@@ -52,6 +52,20 @@ protocol::Snapshot snapshot_of(const State& s) {
     }
   }
   return snapshot;
+}
+
+protocol::HubReport report_of(const State& s, const protocol::Snapshot& snapshot) {
+  protocol::HubReport report{snapshot.version,
+                             protocol::hub_capabilities(),
+                             static_cast<double>(s.config.link_mbit) * 125e3,
+                             s.disk_usage.sync_rate(),
+                             {}};
+  for (const auto& model : snapshot.models) {
+    const auto demand = s.demands.find(model.name);
+    report.models.push_back({protocol::encode_options(model.options),
+                             demand != s.demands.end() && demand->second.is_streaming()});
+  }
+  return report;
 }
 
 bool is_needed(const State& s, const PlanState& plan) {
@@ -106,6 +120,7 @@ void send_snapshots(State& s) {
     s.send({bus::Role::manager, id}, source_workers(s));
     s.send({bus::Role::manager, id}, picture_sizes(s));
     s.send({bus::Role::manager, id}, model_paces(s));
+    s.send({bus::Role::manager, id}, report_of(s, snapshot));
     s.send({bus::Role::manager, id}, snapshot);
   }
 }

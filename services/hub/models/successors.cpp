@@ -17,7 +17,7 @@ namespace {
 constexpr Milliseconds kLoading{120'000};
 
 bool is_same_deployment(const protocol::ModelRecord& a, const protocol::ModelRecord& b) {
-  return a.files == b.files && a.wanted_plan_json == b.wanted_plan_json &&
+  return a.files == b.files && a.options == b.options && a.wanted_plan_json == b.wanted_plan_json &&
          a.wanted_replication == b.wanted_replication && a.wanted_objective == b.wanted_objective;
 }
 
@@ -32,7 +32,9 @@ bool is_loaded(const State& s, const PlanState& plan) {
 bool may_succeed(State& s, const protocol::ModelRecord& successor) {
   PlanState* plan = s.find_plan(successor.plan);
   const bool is_routed = plan != nullptr && successor.problem.empty() &&
-                         plan->routes.size() == plan->plan.partitions.size();
+                         std::ranges::all_of(plan->declared(), [&](const auto& part) {
+                           return plan->routes.contains(part.name);
+                         });
   if (!is_routed) return false;
   if (!plan->routed_since) plan->routed_since = s.now.steady;
   return is_loaded(s, *plan) || s.now.steady - *plan->routed_since > kLoading;

@@ -7,6 +7,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
+#include "common/store/store.hpp"
 
 namespace hyps::hub {
 
@@ -21,7 +22,7 @@ inline constexpr const char* kUnannounced = "u/";
 inline constexpr const char* kFeatureMaps = "c/";
 inline constexpr const char* kFeatureMapRefs = "d/";
 inline constexpr const char* kFiles = "F/";
-inline constexpr const char* kFileParts = "f/";
+inline constexpr const char* kFileParts = store::kFilePrefix;
 inline constexpr const char* kTotals = "t/";
 inline constexpr const char* kReputations = "r/";
 inline constexpr const char* kUnconfirmed = "n/";

@@ -8,6 +8,7 @@
 
 #include "common/base/json.hpp"
 #include "common/protocol/codec.hpp"
+#include "common/protocol/model_options_json.hpp"
 #include "services/hub/jobs/job.hpp"
 #include "services/hub/records/keys.hpp"
 
@@ -34,7 +35,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, partition, worker, epoch)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BundleRef, partition, files)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ModelRecord, name, files, wanted_plan_json,
                                                 wanted_replication, wanted_objective, state,
-                                                problem, plan, plan_json, bundles, routes)
+                                                problem, plan, plan_json, bundles, routes, options)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(WorkerInfo, id, incarnation, memory_bytes, cores,
                                                 safe_zone, isa, arithmetic, max_batch)
 // How busy a worker was says nothing after a restart.
@@ -100,6 +101,7 @@ Result<protocol::ModelRecord> decode_model(const Blob& record) {
   if (is_json(record)) return decode_json<protocol::ModelRecord>(record, "model");
   HYPS_TRY(auto snapshot, decode_frame<protocol::Snapshot>(record, "model"));
   if (snapshot.models.size() != 1) return damaged("model");
+  snapshot.models.front().options = protocol::options_from_markers(snapshot.models.front().files);
   return std::move(snapshot.models.front());
 }
 

@@ -16,9 +16,9 @@ constexpr std::int64_t kSmallSide = 320;                         // pixels
 constexpr std::int64_t kMostShrinkBytes = 64LL << 20U;
 
 // Reads the stored feature map and checks its bytes.
-Result<Blob> read_verified(const store::Store& store, const JobId& job,
-                           const protocol::TensorRef& tensor) {
-  HYPS_TRY(Blob data, store.get(feature_map_key(job, tensor.tensor)));
+Result<Blob> read_verified(const VolatileRecords& memory, const store::Store& store,
+                           const JobId& job, const protocol::TensorRef& tensor) {
+  HYPS_TRY(Blob data, memory.get(feature_map_key(job, tensor.tensor), store));
   if (data.size() == tensor.bytes && digest_of(data.bytes()) == tensor.digest) return data;
   return Error{ErrorKind::corrupt, "the stored " + tensor.tensor + " is not what was stored"};
 }
@@ -56,7 +56,7 @@ struct Act {
     bus::Compressor::Way way{.task = task, .tensor = tensor, .peer = to.text};
     if (worker != workers.end()) {
       way.further = static_cast<double>(worker->second.arriving_rate);
-      way.reads_palettes = worker->second.pace.has_value();
+      way.reads_palettes = worker->second.capabilities.has(protocol::capability::kPalettes);
     }
     auto encode =
         hub.ports_.encoder(way, [=, now = hub.ports_.now, mailbox = hub.mailbox_](bus::Sent sent) {
@@ -73,11 +73,11 @@ struct Act {
     if (e.tensor.bytes <= hub.ports_.small_tensor_bytes) return send_small(e);
     // Read when its turn has come: what waits for the line is not in memory.
     auto writer = std::make_shared<std::optional<bus::StreamWriter>>();
-    auto source = [e, writer, store = hub.ports_.store, mailbox = hub.mailbox_,
-                   encode = encoder(e.to, e.task, e.tensor.tensor),
+    auto source = [e, writer, memory = hub.volatile_, store = hub.ports_.store,
+                   mailbox = hub.mailbox_, encode = encoder(e.to, e.task, e.tensor.tensor),
                    stream = hub.next_stream_++](std::size_t bytes) -> std::optional<Blob> {
       if (!*writer) {
-        auto data = read_verified(*store, e.task.job, e.tensor);
+        auto data = read_verified(*memory, *store, e.task.job, e.tensor);
         if (!data.ok()) {
           mailbox->put(not_sent(e, data.error()));
           return std::nullopt;
@@ -94,7 +94,7 @@ struct Act {
   }
 
   void send_small(const SendCheckpoint& e) const {
-    auto data = read_verified(*hub.ports_.store, e.task.job, e.tensor);
+    auto data = read_verified(*hub.volatile_, *hub.ports_.store, e.task.job, e.tensor);
     if (!data.ok()) {
       hub.failures_.emplace_back(not_sent(e, data.error()));
       return;
@@ -146,7 +146,7 @@ struct Act {
 
   void operator()(const SendStoredValue& e) const {
     hub.write_all();
-    auto data = read_verified(*hub.ports_.store, e.task.job, e.tensor);
+    auto data = read_verified(*hub.volatile_, *hub.ports_.store, e.task.job, e.tensor);
     if (data.ok()) {
       return (*this)(SendValue{e.to, {e.task, e.epoch, e.tensor.tensor, std::move(data).value()}});
     }
@@ -172,8 +172,11 @@ struct Act {
 
   void operator()(Publish& e) const { hub.outgoing_.add(std::move(e)); }
 
+  void operator()(const KeepInMemory& e) const { hub.volatile_->add_job(e.job); }
+
   void operator()(Persist& e) const {
-    for (const auto& [key, value] : e.batch.puts) hub.write_bytes_ += value.size();
+    e.batch = hub.volatile_->absorb(std::move(e.batch));
+    hub.write_bytes_ += e.batch.value_bytes();
     hub.writes_.push_back(std::move(e));
     if (hub.write_bytes_ > kMostWriteBytes) hub.write_all();
   }
@@ -186,7 +189,11 @@ struct Act {
 
   void operator()(const ReadRecord& e) const {
     hub.write_all();
-    hub.answers_.emplace_back(RecordRead{e.token, hub.ports_.store->get(e.key)});
+    auto read = [e, memory = hub.volatile_, store = hub.ports_.store]() -> Event {
+      return RecordRead{e.token, memory->get(e.key, *store)};
+    };
+    if (e.in_background) return hub.ports_.aside("read", std::move(read));
+    hub.answers_.push_back(read());
   }
 
   // On another file system it copies gigabytes.

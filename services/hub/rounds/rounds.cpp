@@ -45,7 +45,9 @@ void Rounds::log(Log::Level level, std::string event, runtime::Fields fields) co
   ports_.log({level, std::move(event), std::move(fields)});
 }
 
-DiskFree Rounds::disk() const { return {ports_.store->free_bytes(), ports_.store->total_bytes()}; }
+DiskFree Rounds::disk() const {
+  return {ports_.store->free_bytes(), ports_.store->total_bytes(), ports_.store->written_bytes()};
+}
 
 // ---- what arrives -------------------------------------------------------------------------------
 
@@ -133,11 +135,17 @@ void Rounds::write_all() {
   if (writes_.empty()) return;
   std::vector<store::Batch> batches;
   for (Persist& write : writes_) batches.push_back(std::move(write.batch));
-  const Status together = ports_.store->write(batches);
+  const bool needs_disk = !std::ranges::all_of(batches, &store::Batch::empty);
+  const Status together = needs_disk ? ports_.store->write(batches) : Status();
   for (std::size_t i = 0; i < batches.size(); ++i) {
-    const bool again = !together.ok() && batches.size() > 1;
-    answers_.emplace_back(
-        Persisted{writes_[i].token, again ? ports_.store->write(batches[i]) : together});
+    Persisted done{writes_[i].token, {}};
+    if (!batches[i].empty()) {
+      const bool again = !together.ok() && batches.size() > 1;
+      done.status = again ? ports_.store->write(batches[i]) : together;
+      done.is_buffered = ports_.store->has_backlog();
+      done.bytes = batches[i].value_bytes();
+    }
+    answers_.emplace_back(std::move(done));
   }
   writes_.clear();
   write_bytes_ = 0;

@@ -20,6 +20,7 @@
 #include "common/store/store.hpp"
 #include "services/hub/core.hpp"
 #include "services/hub/records/restore.hpp"
+#include "services/hub/records/volatile_records.hpp"
 #include "services/hub/rounds/mailbox.hpp"
 #include "services/hub/rounds/outgoing.hpp"
 #include "services/hub/rounds/pulses.hpp"
@@ -92,6 +93,7 @@ class Rounds {
   const std::filesystem::path backup_folder_;
   Core core_;
   std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();  // taken with the next tick
+  std::shared_ptr<VolatileRecords> volatile_ = std::make_shared<VolatileRecords>();
   Aliases aliases_;
   Outgoing outgoing_;
   RelayStreams relays_;

@@ -6,6 +6,7 @@
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/tasks/objections.hpp"
 #include "services/hub/tasks/orders.hpp"
+#include "services/hub/tasks/ranking.hpp"
 #include "services/hub/tasks/results.hpp"
 #include "services/hub/votes/ballot_ends.hpp"
 
@@ -31,20 +32,17 @@ void add(Names& made, const Partition& partition) {
   for (const auto& output : partition.outputs) made.insert(output.name);
 }
 
-// The worker's route, if the partition would go to it anyhow.
+// The worker's route, if it may compute the partition alone.
 const protocol::Route* own_route(State& s, const PlanState& plan, const Partition& partition,
                                  const WorkerId& worker) {
-  const auto routes = plan.routes.find(partition.name);
-  if (routes == plan.routes.end() || routes->second.empty()) return nullptr;
-  const protocol::Route& first = routes->second.front();
-  const bool is_its =
-      first.worker == worker && !partition.replication.votes() &&
+  const bool is_eligible =
+      !partition.replication.votes() &&
       objection_to_partition(s, plan, partition, worker, As::alone) == Objection::none;
-  return is_its ? &first : nullptr;
+  return is_eligible ? route_to(plan, partition.name, worker) : nullptr;
 }
 
 // nullptr: the ledger does not know that this worker does it ahead.
-Dispatch* done_ahead(State& s, const WorkerId& worker, const protocol::TaskKey& key, Epoch epoch) {
+Attempt* done_ahead(State& s, const WorkerId& worker, const protocol::TaskKey& key, Epoch epoch) {
   const auto at = find_task(s, key);
   if (!at || at->job->summary.state != JobState::running) return nullptr;
   Task& task = at->job->tasks[at->index];
@@ -53,27 +51,21 @@ Dispatch* done_ahead(State& s, const WorkerId& worker, const protocol::TaskKey& 
   return is_it ? &*task.ahead : nullptr;
 }
 
-bool is_whole(const Dispatch& ahead) {
-  return ahead.done &&
-         std::all_of(ahead.done->outputs.begin(), ahead.done->outputs.end(),
-                     [&](const auto& ref) { return ahead.received.contains(ref.tensor); });
-}
-
 // All that came of it ahead is here, and waits.
 bool is_done_ahead(const Task& task) {
-  return task.state == Task::State::idle && task.ahead && is_whole(*task.ahead);
+  return task.state == Task::State::idle && task.ahead && task.ahead->is_complete();
 }
 
 void adopt(State& s, const TaskPlace& at) {
   Task& task = at.job->tasks[at.index];
   const PlanState& plan = *s.find_plan(at.job->summary.plan);
   const Partition& partition = plan.plan.partitions[at.index];
-  const Dispatch ahead = *std::exchange(task.ahead, std::nullopt);
+  const Attempt ahead = *std::exchange(task.ahead, std::nullopt);
   const protocol::Route* route = own_route(s, plan, partition, ahead.worker);
   if (route == nullptr || route->epoch != ahead.epoch) return;
   const Digest inputs = protocol::digest_of_inputs(inputs_of(*at.job, partition));
   if (ahead.done->made_of != inputs) return;  // one of them was made once more
-  Dispatch given{give(s, *at.job, at.index, *route), route->worker};
+  Attempt given = give(s, *at.job, at.index, *route);
   given.given -=
       std::chrono::duration_cast<Milliseconds>(std::chrono::microseconds(ahead.done->compute_us));
   given.made_of = inputs;
@@ -88,16 +80,13 @@ void adopt(State& s, const TaskPlace& at) {
 
 }  // namespace
 
-void on_goes_on(State& s, const WorkerId& id) {
-  if (Worker* worker = s.find_worker(id)) worker->goes_on = true;
-}
-
 void let_go_on(State& s, const TaskPlace& at, const WorkerId& id) {
   const Worker* worker = s.find_worker(id);
   const PlanState& plan = *s.find_plan(at.job->summary.plan);
   const auto& partitions = plan.plan.partitions;
-  const bool may_go_on = worker != nullptr && worker->goes_on && s.suspects.empty() &&
-                         !partitions[at.index].replication.votes();
+  const bool may_go_on = worker != nullptr &&
+                         worker->capabilities.has(protocol::capability::kChaining) &&
+                         s.suspects.empty() && !partitions[at.index].replication.votes();
   if (!may_go_on) return;
   Names made;
   add(made, partitions[at.index]);
@@ -107,12 +96,12 @@ void let_go_on(State& s, const TaskPlace& at, const WorkerId& id) {
     Task& task = at.job->tasks[i];
     if (task.state != Task::State::idle || !are_among(next.inputs, made)) continue;
     const protocol::Route* route = own_route(s, plan, next, id);
-    if (route == nullptr) continue;
+    if (route == nullptr || !is_best_to_continue(s, plan, *at.job, i, id)) continue;
     small = small && are_small(next.outputs);
     protocol::GoOn order{key_of(*at.job, next), route->epoch, {}, !small};
     for (const auto& input : next.inputs) order.inputs.push_back(input.name);
     s.send_worker(id, std::move(order));
-    Dispatch& ahead = task.ahead.emplace();
+    Attempt& ahead = task.ahead.emplace();
     ahead.epoch = route->epoch;
     ahead.worker = id;
     add(made, next);
@@ -120,20 +109,19 @@ void let_go_on(State& s, const TaskPlace& at, const WorkerId& id) {
 }
 
 bool take_ahead(State& s, const WorkerId& worker, const protocol::TaskDone& done) {
-  Dispatch* ahead = done_ahead(s, worker, done.task, done.epoch);
+  Attempt* ahead = done_ahead(s, worker, done.task, done.epoch);
   if (ahead == nullptr) return false;
-  ahead->done = done;
+  ahead->report(done, s.now.steady);
   adopt_ahead(s, done.task.job);
   return true;
 }
 
 bool take_ahead(State& s, const WorkerId& worker, const bus::Arrival& arrival) {
-  Dispatch* ahead = done_ahead(s, worker, arrival.task, arrival.epoch);
+  Attempt* ahead = done_ahead(s, worker, arrival.task, arrival.epoch);
   if (ahead == nullptr || arrival.data.size() > bus::kSmallTensorBytes) return false;
   const PlanState& plan = *s.find_plan(arrival.task.plan);
   if (!has_output(*plan.plan.find(arrival.task.partition), arrival.tensor)) return false;
-  ahead->received.insert_or_assign(arrival.tensor,
-                                   Dispatch::Received{arrival.data, arrival.digest});
+  ahead->receive(arrival);
   adopt_ahead(s, arrival.task.job);
   return true;
 }

@@ -7,8 +7,6 @@
 
 namespace hyps::hub {
 
-void on_goes_on(State& s, const WorkerId& worker);
-
 // Just before the order of this task.
 void let_go_on(State& s, const TaskPlace& at, const WorkerId& worker);
 

@@ -1,11 +1,15 @@
-// Holding: a worker has a task, be it alone or as a replica.
+// Attempt: one worker's execution of a task, whether alone, as a replica or chained to another
+// task.
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
+#include "common/bus/stream.hpp"
 #include "common/protocol/worker.hpp"
 
 namespace hyps::hub {
@@ -38,14 +42,44 @@ struct Lease {
   }
 };
 
-struct Holding {
+// pending ──report──▶ reported ──receive, for each output──▶ complete
+// Outputs may also arrive before the report.
+struct Attempt {
+  struct Received {
+    Blob data;
+    Digest digest;
+  };
+  WorkerId worker;
   Epoch epoch = 0;
   Milliseconds given{0};
-  bool as_suspect = false;  // when it was given (suspects.hpp)
+  double queued_ms = 0;                      // The expected wait behind the worker's other tasks.
+  std::optional<double> turnaround_ms = {};  // As predicted when it was given.
+  bool as_suspect = false;                   // when it was given (suspects.hpp)
   Lease lease = {};
+  Digest made_of =
+      {};  // of the inputs that its latest Run names: another result is not of this task
+  // Some of its inputs are not sent: another task there has them (shared_inputs.hpp).
+  bool shares = false;
   std::optional<protocol::TaskDone> done = {};  // as the worker has said; a replica's vote
   std::optional<Milliseconds> told = {};        // when it has said so first
   std::optional<Milliseconds> sent = {};        // when the last large input had left
+  Milliseconds done_at{0};                      // The timeout for the outputs starts here.
+  std::map<std::string, Received> received = {};
+
+  // Returns false if the worker has reported before.
+  bool report(const protocol::TaskDone& message, Milliseconds now) {
+    const bool is_first = !std::exchange(done, message);
+    if (is_first) told = done_at = now;
+    return is_first;
+  }
+  void receive(const bus::Arrival& output) {
+    received.insert_or_assign(output.tensor, Received{output.data, output.digest});
+  }
+  [[nodiscard]] bool is_complete() const {
+    return done && std::ranges::all_of(done->outputs, [&](const auto& output) {
+             return received.contains(output.tensor);
+           });
+  }
 };
 
 }  // namespace hyps::hub

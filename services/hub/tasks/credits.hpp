@@ -2,23 +2,64 @@
 // neither do they hold up the others, nor the others them. Pure values.
 #pragma once
 
+#include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <set>
+#include <vector>
 
+#include "common/base/time.hpp"
 #include "common/protocol/refs.hpp"
 
 namespace hyps::hub {
 
 class Credits {
  public:
-  void take(const protocol::TaskKey& task, bool is_quick) {
-    tasks_.insert(task);
-    if (is_quick) quick_.insert(task);
+  struct Queued {
+    protocol::TaskKey task;
+    double compute_ms = 0;
+    Milliseconds starts{0};  // At the earliest: its inputs must arrive, and earlier tasks finish.
+    bool is_live = false;    // It is a frame of a camera (--keep newest).
+  };
+
+  void take(Queued queued, bool is_quick) {
+    if (is_quick) quick_.insert(queued.task);
+    if (tasks_.insert(queued.task).second) queue_.push_back(std::move(queued));
+  }
+  // The worker has computed the task. The credit stays taken until the result is stored.
+  // Returns false if that was known already.
+  bool computed(const protocol::TaskKey& task, Milliseconds now) {
+    if (!dequeue(task)) return false;
+    if (!queue_.empty()) queue_.front().starts = std::max(queue_.front().starts, now);
+    return true;
+  }
+  // The job's result is here and waits for the disk or for an older frame. The worker need not
+  // wait.
+  void park(const protocol::TaskKey& task) {
+    if (tasks_.contains(task) && !quick_.contains(task) && parked_.size() < kMaxParked) {
+      parked_.insert(task);
+    }
   }
   void give_back(const protocol::TaskKey& task) {
     tasks_.erase(task);
     quick_.erase(task);
+    parked_.erase(task);
+    dequeue(task);
   }
+
+  // The expected time until the worker reaches `task` or, by default, has computed everything.
+  [[nodiscard]] double backlog_ms(Milliseconds now, const protocol::TaskKey& task = {}) const {
+    double ms = 0;
+    for (const Queued& queued : queue_) {
+      if (queued.task == task) break;
+      const auto elapsed = &queued == &queue_.front() ? (now - queued.starts).count() : 0;
+      // An overdue task is expected to need as long again as it is overdue.
+      ms += std::abs(queued.compute_ms - static_cast<double>(elapsed));
+    }
+    return ms;
+  }
+  [[nodiscard]] const std::vector<Queued>& queue() const { return queue_; }
+  [[nodiscard]] std::size_t parked() const { return parked_.size(); }
   [[nodiscard]] bool contains(const protocol::TaskKey& task) const { return tasks_.contains(task); }
   [[nodiscard]] bool empty() const { return tasks_.empty(); }
   [[nodiscard]] std::size_t size() const { return tasks_.size(); }
@@ -26,6 +67,14 @@ class Credits {
   [[nodiscard]] const std::set<protocol::TaskKey>& all() const { return tasks_; }
 
  private:
+  static constexpr std::size_t kMaxParked = 64;  // A worker keeps at most 256 tasks.
+
+  bool dequeue(const protocol::TaskKey& task) {
+    return std::erase_if(queue_, [&](const Queued& queued) { return queued.task == task; }) > 0;
+  }
+
+  std::vector<Queued> queue_;  // Not computed yet, oldest first.
+  std::set<protocol::TaskKey> parked_;
   std::set<protocol::TaskKey> tasks_;
   std::set<protocol::TaskKey> quick_;  // of those
 };

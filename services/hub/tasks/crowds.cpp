@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/tasks/fusion.hpp"
 #include "services/hub/tasks/quick.hpp"
-#include "services/hub/tasks/stealing.hpp"
+#include "services/hub/tasks/rebalance.hpp"
 #include "services/hub/workers/reputations.hpp"
 
 namespace hyps::hub {
@@ -12,6 +13,7 @@ namespace hyps::hub {
 namespace {
 
 constexpr Milliseconds kPause{1'000};  // between two waiting tasks of one crowd
+constexpr Milliseconds kBackupStays{60'000};
 constexpr Milliseconds kHelpStays{600'000};
 
 // Not where the plan says who has a partition, or that devices are to have little.
@@ -27,11 +29,13 @@ bool waits(State& s, const PlanState& plan, const TaskPlace& at) {
   const auto& partition = plan.plan.partitions[at.index];
   if (!may_have_more(plan.plan, partition)) return false;
   if (task.state == Task::State::idle) {
-    return task.not_before <= s.now.steady && inputs_stored(*at.job, partition);
+    return task.not_before <= s.now.steady && is_ready(plan, *at.job, at.index);
   }
-  return task.state == Task::State::dispatched && task.dispatches.size() == 1 &&
-         !task.dispatches.front().done && !is_soon_done(s, plan, at.index) &&
-         waits_ms(s, at, task.dispatches.front().worker) > 0;
+  const Attempt* attempt = movable_attempt(s, at);
+  if (attempt == nullptr) return false;
+  const Worker& worker = s.workers.at(attempt->worker);
+  return !is_soon_done(s, plan, at.index, worker) &&
+         worker.credits.backlog_ms(s.now.steady, key_of(*at.job, partition)) > 0;
 }
 
 // Workers of one machine share its cores.
@@ -60,7 +64,7 @@ bool may_have_another(State& s, const PlanState& plan, const partition::Partitio
   return std::any_of(s.workers.begin(), s.workers.end(), [&](const auto& entry) {
     const auto& [id, worker] = entry;
     return worker.online && worker.credits.empty() && !worker.draining && !is_quarantined(s, id) &&
-           may_run(worker.info, partition) && has_free_cores(s, worker) &&
+           may_run(worker, partition) && has_free_cores(s, worker) &&
            route_to(plan, partition.name, id) == nullptr;
   });
 }
@@ -69,9 +73,11 @@ void note_crowd(State& s, const PlanState& plan, const partition::Partition& par
   Crowd& crowd = s.crowds[{plan.id, partition.name}];
   if (!crowd.since || s.now.steady - crowd.last > kPause) crowd.since = s.now.steady;
   crowd.last = s.now.steady;
+  crowd.until = s.now.steady + (crowd.wanted == 0 ? kPause : kHelpStays);
   if (s.now.steady - *crowd.since < Milliseconds(s.config.help_after_ms)) return;
   if (!may_have_another(s, plan, partition, crowd)) return;
   ++crowd.wanted;
+  crowd.until = s.now.steady + kHelpStays;
   crowd.since.reset();
   s.snapshot_due = true;
   s.log(Log::Level::info, "partition.crowded",
@@ -82,19 +88,31 @@ void note_crowd(State& s, const PlanState& plan, const partition::Partition& par
 
 }  // namespace
 
+void request_backup_worker(State& s, const protocol::TaskKey& task) {
+  Crowd& crowd = s.crowds[{task.plan, task.partition}];
+  s.snapshot_due = s.snapshot_due || crowd.wanted == 0;
+  crowd.wanted = std::max(crowd.wanted, 1);
+  crowd.until = std::max(crowd.until, s.now.steady + kBackupStays);
+}
+
+void keep_extra_workers(State& s, const protocol::TaskKey& task) {
+  const auto crowd = s.crowds.find({task.plan, task.partition});
+  if (crowd != s.crowds.end() && crowd->second.wanted > 0) request_backup_worker(s, task);
+}
+
 void note_crowds(State& s) {
-  if (!s.connected || s.config.help_after_ms == 0) return;
+  if (!s.connected) return;
   for (auto& [place, job] : s.jobs) {
     const PlanState* plan = s.find_plan(job.summary.plan);
     if (plan == nullptr || job.summary.state != JobState::running) continue;
     for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+      if (s.config.help_after_ms == 0) break;
       if (waits(s, *plan, {&job, i})) note_crowd(s, *plan, plan->plan.partitions[i]);
     }
   }
   const auto over = std::erase_if(s.crowds, [&](const auto& entry) {
     const auto& [which, crowd] = entry;
-    return s.find_plan(which.first) == nullptr ||
-           s.now.steady - crowd.last > (crowd.wanted == 0 ? kPause : kHelpStays);
+    return s.find_plan(which.first) == nullptr || s.now.steady > crowd.until;
   });
   s.snapshot_due = s.snapshot_due || over > 0;
 }

@@ -5,14 +5,17 @@
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/newest.hpp"
 #include "services/hub/tasks/ahead.hpp"
+#include "services/hub/tasks/crowds.hpp"
+#include "services/hub/tasks/fusion.hpp"
 #include "services/hub/tasks/objections.hpp"
 #include "services/hub/tasks/orders.hpp"
 #include "services/hub/tasks/quick.hpp"
+#include "services/hub/tasks/ranking.hpp"
+#include "services/hub/tasks/rebalance.hpp"
 #include "services/hub/tasks/relays.hpp"
 #include "services/hub/tasks/room.hpp"
 #include "services/hub/tasks/shared_inputs.hpp"
 #include "services/hub/tasks/sources.hpp"
-#include "services/hub/tasks/stealing.hpp"
 #include "services/hub/votes/ballot_ends.hpp"
 #include "services/hub/votes/ballots.hpp"
 #include "services/hub/workers/failures.hpp"
@@ -26,6 +29,12 @@ namespace {
 bool has_fixed_tiles(const partition::Plan& plan) {
   return std::any_of(plan.partitions.begin(), plan.partitions.end(), [](const auto& part) {
     return part.kind == partition::Kind::tile && !part.worker.empty();
+  });
+}
+
+bool shares_work(const PlanState& plan) {
+  return std::ranges::any_of(plan.routes, [&](const auto& entry) {
+    return entry.second.size() > 1 && !plan.plan.find(entry.first)->replication.votes();
   });
 }
 
@@ -54,10 +63,13 @@ std::int64_t in_flight(State& s, const PlanState& plan) {
 void start_jobs(State& s) {
   std::map<ModelName, std::int64_t> running;
   std::map<Line, std::int64_t> of_source;  // of those whose newest picture is wanted
+  std::map<PlanId, std::int64_t> unsent;   // Fused camera frames that have no worker yet.
   for (const auto& [place, job] : s.jobs) {
-    if (job.summary.state != JobState::running) continue;
+    if (job.summary.state != JobState::running || job.held_result) continue;
     ++running[job.summary.model];
-    if (job.summary.keeps_newest) ++of_source[line_of(job.summary)];
+    if (!job.summary.keeps_newest) continue;
+    ++of_source[line_of(job.summary)];
+    if (job.is_fused && job.tasks.back().state == Task::State::idle) ++unsent[job.summary.plan];
   }
   for (auto& [name, jobs] : s.waiting) {
     const auto* model = s.find_model(name);
@@ -65,9 +77,11 @@ void start_jobs(State& s) {
     if (plan == nullptr || jobs.empty()) continue;
     const std::int64_t limit = in_flight(s, *plan);
     const auto can_start = [&, &waiting = jobs](std::uint64_t place) {
-      const JobSummary& job = waiting.at(place).summary;
-      if (job.state != JobState::waiting) return false;  // it is still being written
-      return !job.keeps_newest || of_source[line_of(job)] < most_of_source(*plan);
+      const Job& job = waiting.at(place);
+      if (job.summary.state != JobState::waiting) return false;  // it is still being written
+      if (!job.summary.keeps_newest) return true;
+      return should_fuse(s, *plan, job) ? count_hungry_workers(s, *plan, job) > unsent[plan->id]
+                                        : of_source[line_of(job.summary)] < most_of_source(*plan);
     };
     while (may_start(s, *plan, running[name], limit)) {
       const auto place = s.queues[name].next(can_start);
@@ -77,6 +91,7 @@ void start_jobs(State& s) {
       note_source(s, job.summary);
       set_state(s, job, JobState::running);
       bind_plan(job, *plan);
+      if (job.summary.keeps_newest && should_fuse(s, *plan, job)) ++unsent[plan->id];
       ++running[name];
       s.status_due = true;
     }
@@ -100,13 +115,13 @@ bool skips_vote(State& s, Task& task, const protocol::TaskKey& key, const protoc
 void dispatch_tasks_of(State& s, Job& job) {
   const PlanState* plan = s.find_plan(job.summary.plan);
   if (plan == nullptr) return;
+  choose_fusion(s, *plan, job);
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     Task& task = job.tasks[i];
     const auto& partition = plan->plan.partitions[i];
-    if (task.state != Task::State::idle || task.not_before > s.now.steady) continue;
-    if (!inputs_stored(job, partition)) continue;
+    if (!is_ready(*plan, job, i) || task.not_before > s.now.steady) continue;
     if (makes_answer(partition) && has_unconfirmed(s, job.summary.id)) continue;
-    const protocol::Route* route = free_route(s, *plan, job, i);
+    const protocol::Route* route = choose_route(s, *plan, job, i);
     if (partition.replication.votes() && !skips_vote(s, task, key_of(job, partition), route)) {
       open_or_continue(s, job, i);
     } else if (route != nullptr) {
@@ -132,7 +147,8 @@ void dispatch(State& s, const TaskPlace& at, const protocol::Route& route,
   const auto& partition = plan.plan.partitions[at.index];
   Task& task = job.tasks[at.index];
   const protocol::TaskKey key = key_of(job, partition);
-  Dispatch given{give(s, job, at.index, route, taken_from), route.worker};
+  if (route != plan.routes.at(partition.name).front()) keep_extra_workers(s, key);
+  Attempt given = give(s, job, at.index, route, taken_from);
   Order order{.worker = route.worker,
               .epoch = route.epoch,
               .but_for = use_relays(s, job, key, route.worker, route.epoch),
@@ -145,37 +161,6 @@ void dispatch(State& s, const TaskPlace& at, const protocol::Route& route,
   task.ahead.reset();
   let_go_on(s, at, route.worker);
   send_order(s, job, partition, order);
-}
-
-// The others stand by. Of those that are asked last, one with room: a straggler, or else the one
-// that failed the longest time ago.
-const protocol::Route* free_route(State& s, const PlanState& plan, const Job& job,
-                                  std::size_t index) {
-  const PartitionName& partition = plan.plan.partitions[index].name;
-  const auto routes = plan.routes.find(partition);
-  if (routes == plan.routes.end()) return nullptr;
-  if (const protocol::Route* own = route_of_source(s, plan, job, index)) {
-    const protocol::Route* idle = idle_instead_of(s, plan, job, index, own->worker);
-    return idle != nullptr ? idle : own;
-  }
-  const protocol::Route* last = nullptr;
-  Milliseconds last_failed{0};
-  for (const protocol::Route& route : routes->second) {
-    const Objection objection = objection_to_task(s, plan, job, index, route.worker, As::alone);
-    if (!passes_by_itself(objection)) continue;
-    const Worker& worker = *s.find_worker(route.worker);
-    const auto failed = failed_at(s, worker, plan.id, partition);
-    const bool is_free = objection == Objection::none;
-    if (!failed && !worker.straggles_with) {
-      const protocol::Route* idle = idle_instead_of(s, plan, job, index, route.worker);
-      return idle != nullptr ? idle : is_free ? &route : nullptr;
-    }
-    const Milliseconds when = failed.value_or(Milliseconds::min());
-    if (!is_free || (last != nullptr && last_failed <= when)) continue;
-    last = &route;
-    last_failed = when;
-  }
-  return last;
 }
 
 }  // namespace hyps::hub

@@ -6,6 +6,7 @@
 
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/tasks/fusion.hpp"
 #include "services/hub/tasks/room.hpp"
 #include "services/hub/tasks/suspects.hpp"
 #include "services/hub/votes/owed_votes.hpp"
@@ -22,7 +23,7 @@ const char* to_string(Objection objection) {
     case Objection::zone:
       return "is outside the safe zone";
     case Objection::release:
-      return "runs hyps 0.1.0, which does not know how";
+      return "runs hyps 0.1.0, which cannot compute it";
     case Objection::memory:
       return "has too little memory for it";
     case Objection::lacks_files:
@@ -49,8 +50,8 @@ Objection objection_to_partition(State& s, const PlanState& plan,
   if (worker == nullptr || !worker->online) return Objection::offline;
   if (!worker->assigned) return Objection::unassigned;
   if (!may_see(worker->info, partition)) return Objection::zone;
-  if (!knows_how(worker->info, partition)) return Objection::release;
-  if (!may_run(worker->info, partition)) return Objection::memory;
+  if (!knows_how(*worker, partition)) return Objection::release;
+  if (!may_run(*worker, partition)) return Objection::memory;
   if (lacks_bundle(s, id, plan, partition.name)) return Objection::lacks_files;
   if (as == As::alone && is_quarantined(s, id)) return Objection::quarantined;
   return Objection::none;
@@ -118,9 +119,7 @@ std::vector<std::string> hindrances(State& s, const Job& job) {
   std::vector<std::string> found;
   if (job.summary.state != JobState::running || plan == nullptr) return found;
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-    const bool could_begin =
-        job.tasks[i].state == Task::State::idle && inputs_stored(job, plan->plan.partitions[i]);
-    if (could_begin) add_hindrances(s, *plan, job, i, found);
+    if (is_ready(*plan, job, i)) add_hindrances(s, *plan, job, i, found);
   }
   return found;
 }

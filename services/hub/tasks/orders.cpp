@@ -1,28 +1,38 @@
 #include "services/hub/tasks/orders.hpp"
 
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/tasks/estimates.hpp"
 #include "services/hub/tasks/room.hpp"
 #include "services/hub/votes/ballot_ends.hpp"
 #include "services/hub/votes/owed_votes.hpp"
 
 namespace hyps::hub {
 
-Holding give(State& s, Job& job, std::size_t index, const protocol::Route& route,
+Attempt give(State& s, Job& job, std::size_t index, const protocol::Route& route,
              const WorkerId& taken_from) {
   const PlanState& plan = *s.find_plan(job.summary.plan);
   const auto& partition = plan.plan.partitions[index];
   const protocol::TaskKey key = key_of(job, partition);
   forgo_votes_on_inputs(s, key.job, plan, partition, route.worker);
-  take_credit(s, *s.find_worker(route.worker), job, index);
+  Worker& worker = *s.find_worker(route.worker);
+  const double queued_ms = worker.credits.backlog_ms(s.now.steady);
+  take_credit(s, worker, job, index);
   TimelineEvent started;
   started.event = "started";
-  started.partition = partition.name.text;
+
   started.worker = route.worker.text;
   if (!taken_from.text.empty())
     started.detail = "taken from " + taken_from.text + ", where it waited";
-  note_and_tell(s, job, std::move(started));
-  Holding holding{
-      .epoch = route.epoch, .given = s.now.steady, .as_suspect = s.suspects.contains(key)};
+  for (const PartitionName& stage : protocol::stages_of(partition.name)) {
+    started.partition = stage.text;
+    note_and_tell(s, job, started);
+  }
+  Attempt holding{.worker = route.worker,
+                  .epoch = route.epoch,
+                  .given = s.now.steady,
+                  .queued_ms = queued_ms,
+                  .turnaround_ms = plan.costs.turnaround_ms(index, host_of(worker), s.now.steady),
+                  .as_suspect = s.suspects.contains(key)};
   holding.lease.begin(s.now.steady);
   return holding;
 }
@@ -42,9 +52,9 @@ void send_order(State& s, const Job& job, const partition::Partition& partition,
 }
 
 void on_input_sent(State& s, const InputSent& input) {
-  Holding* holding = find_copy(s, input.task, input.worker);
+  Attempt* holding = find_copy(s, input.task, input.worker);
   if (const auto at = find_task(s, input.task)) {
-    Dispatch* given = at->job->tasks[at->index].with(input.worker);
+    Attempt* given = at->job->tasks[at->index].with(input.worker);
     if (given != nullptr) holding = given;
   }
   if (holding != nullptr && input.at >= holding->given) holding->sent = input.at;
@@ -54,7 +64,7 @@ namespace {
 
 void send_again(State& s, const TaskPlace& at, const WorkerId& worker, bool with_inputs) {
   const PlanState* plan = s.find_plan(at.job->summary.plan);
-  Dispatch* dispatch = at.job->tasks[at.index].with(worker);
+  Attempt* dispatch = at.job->tasks[at.index].with(worker);
   if (plan == nullptr || dispatch == nullptr) return;
   dispatch->lease.sent = s.now.steady;
   dispatch->shares = dispatch->shares && !with_inputs;

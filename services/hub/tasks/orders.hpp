@@ -11,7 +11,7 @@ namespace hyps::hub {
 
 // The worker has the task from now on, and the job's timeline says so, and who had it until now, if
 // anybody; its order is still to be sent.
-Holding give(State& s, Job& job, std::size_t index, const protocol::Route& route,
+Attempt give(State& s, Job& job, std::size_t index, const protocol::Route& route,
              const WorkerId& taken_from = {});
 
 struct Order {

@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "common/bus/parcel.hpp"
+#include "services/hub/tasks/estimates.hpp"
 #include "services/hub/tasks/shared_inputs.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
-constexpr double kComputeWeight = 0.25;  // of the latest time
-constexpr double kMostQuickTasks = 64;   // a worker keeps 256 tasks at most
+constexpr double kMostQuickTasks = 64;  // a worker keeps 256 tasks at most
 constexpr std::int64_t kMostRunning = 256;
 
 bool is_small(std::int64_t bytes) {
@@ -19,22 +19,16 @@ bool is_small(std::int64_t bytes) {
 
 }  // namespace
 
-void learn_compute_time(PlanState& plan, std::size_t index, std::uint64_t compute_us) {
-  const double ms = static_cast<double>(compute_us) / 1000.0;
-  double& known = plan.compute_ms[index];
-  known = known < 0 ? ms : known + kComputeWeight * (ms - known);
-}
-
-bool is_soon_done(const State& s, const PlanState& plan, std::size_t index) {
-  const double ms = plan.compute_ms[index];
-  return ms >= 0 && ms * static_cast<double>(s.config.worker_credits) <
-                        static_cast<double>(s.config.worker_ahead_ms);
+bool is_soon_done(const State& s, const PlanState& plan, std::size_t index, const Worker& worker) {
+  return plan.costs.is_measured(index) &&
+         compute_ms(s, plan, index, worker) * static_cast<double>(s.config.worker_credits) <
+             static_cast<double>(s.config.worker_ahead_ms);
 }
 
 std::size_t most_quick_tasks(const State& s, const Job& job, const PlanState& plan,
                              std::size_t index, const WorkerId& worker) {
   const auto& partition = plan.plan.partitions[index];
-  if (!is_soon_done(s, plan, index)) return 0;
+  if (!is_soon_done(s, plan, index, s.workers.at(worker))) return 0;
   const auto shared = shared_inputs(s, job, plan, index, worker);
   // What is not stored yet arrives in several chunks (relays.hpp).
   const auto is_small_input = [&](const auto& input) {
@@ -47,7 +41,7 @@ std::size_t most_quick_tasks(const State& s, const Job& job, const PlanState& pl
       std::all_of(partition.outputs.begin(), partition.outputs.end(),
                   [](const auto& output) { return is_small(output.bytes()); });
   if (!is_light) return 0;
-  const double ms = std::max(plan.compute_ms[index], 0.001);
+  const double ms = std::max(compute_ms(s, plan, index, s.workers.at(worker)), 0.001);
   const double most = static_cast<double>(s.config.worker_ahead_ms) / ms;
   return static_cast<std::size_t>(std::min(most, kMostQuickTasks));
 }

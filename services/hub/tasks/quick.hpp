@@ -7,11 +7,8 @@
 
 namespace hyps::hub {
 
-// A run of this partition took so long on a worker.
-void learn_compute_time(PlanState& plan, std::size_t index, std::uint64_t compute_us);
-
 // Whether a worker computes more than its worker_credits of them in worker_ahead_ms.
-bool is_soon_done(const State& s, const PlanState& plan, std::size_t index);
+bool is_soon_done(const State& s, const PlanState& plan, std::size_t index, const Worker& worker);
 
 // So many of this task that worker may have at a time; 0: it is none of the quick ones, which
 // worker_credits bound.

@@ -18,7 +18,7 @@ namespace {
 
 std::vector<WorkerId> workers_of(const Task& task) {
   std::vector<WorkerId> workers;
-  for (const Dispatch& dispatch : task.dispatches) workers.push_back(dispatch.worker);
+  for (const Attempt& dispatch : task.dispatches) workers.push_back(dispatch.worker);
   return workers;
 }
 
@@ -30,10 +30,13 @@ void release(State& s, const WorkerId& id, const protocol::TaskKey& key) {
 
 void release_dispatches(State& s, Task& task, const protocol::TaskKey& key,
                         const WorkerId& but_for) {
-  std::erase_if(task.dispatches, [&](const Dispatch& dispatch) {
+  std::erase_if(task.dispatches, [&](const Attempt& dispatch) {
     if (dispatch.worker == but_for) return false;
     release(s, dispatch.worker, key);
-    s.send_worker(dispatch.worker, protocol::Forget{key});
+    const Worker* worker = s.find_worker(dispatch.worker);
+    if (worker == nullptr || worker->straggles_with != key) {
+      s.send_worker(dispatch.worker, protocol::Forget{key});
+    }
     return true;
   });
   s.schedule_due = true;
@@ -78,7 +81,7 @@ void take_back(State& s, const TaskPlace& at, const WorkerId& worker, const std:
   lose_copy(s, key, worker, why);
   if (how != TakeBack::lost) s.send_worker(worker, protocol::Forget{key});
   std::erase_if(at.job->tasks[at.index].dispatches,
-                [id = worker](const Dispatch& dispatch) { return dispatch.worker == id; });
+                [id = worker](const Attempt& dispatch) { return dispatch.worker == id; });
   come_back(s, at, worker, why, how);
 }
 
@@ -104,7 +107,7 @@ void come_back(State& s, const TaskPlace& at, const WorkerId& worker, const std:
          {"why", why}});
   TimelineEvent recovered;
   recovered.event = "recovered";
-  recovered.partition = partition.name.text;
+  recovered.partition = protocol::main_stage_of(partition.name).text;
   recovered.worker = worker.text;
   recovered.detail = why;
   note_and_tell(s, job, std::move(recovered));
@@ -254,7 +257,7 @@ void on_input_not_sent(State& s, const InputNotSent& event) {
   const Copy* copy = find_copy(s, event.task, event.worker);
   const bool voting = task.state == Task::State::voting && copy != nullptr && copy->is_awaited() &&
                       copy->epoch == event.epoch;
-  const Dispatch* dispatch = task.with(event.worker);
+  const Attempt* dispatch = task.with(event.worker);
   const bool dispatched = task.state == Task::State::dispatched && dispatch != nullptr &&
                           dispatch->epoch == event.epoch;
   if (!voting && !dispatched) return;
@@ -278,7 +281,7 @@ void on_tensor_lost(State& s, const TensorLost& event) {
   const Task& task = at->job->tasks[at->index];
   const auto dispatch =
       std::find_if(task.dispatches.begin(), task.dispatches.end(),
-                   [&](const Dispatch& given) { return given.epoch == event.tensor.epoch; });
+                   [&](const Attempt& given) { return given.epoch == event.tensor.epoch; });
   if (task.state != Task::State::dispatched || dispatch == task.dispatches.end()) return;
   s.log(Log::Level::warn, "result.broken",
         {{"job", event.tensor.task.job.text},
@@ -291,7 +294,7 @@ void on_tensor_lost(State& s, const TensorLost& event) {
 void restart_timeouts(State& s) {
   for (auto& [sequence, job] : s.jobs) {
     for (Task& task : job.tasks) {
-      for (Dispatch& dispatch : task.dispatches) dispatch.given = dispatch.done_at = s.now.steady;
+      for (Attempt& dispatch : task.dispatches) dispatch.given = dispatch.done_at = s.now.steady;
     }
   }
   for (auto& [key, ballot] : s.ballots) {
@@ -308,7 +311,7 @@ void expire_tasks(State& s) {
     for (std::size_t i = 0; i < job.tasks.size(); ++i) {
       for (const WorkerId& worker : workers_of(job.tasks[i])) {
         if (job.tasks[i].state != Task::State::dispatched) continue;
-        const Dispatch& given = *job.tasks[i].with(worker);
+        const Attempt& given = *job.tasks[i].with(worker);
         if (given.done && s.now.steady - given.done_at > result_timeout) {
           take_back(s, {&job, i}, worker, "its outputs did not arrive in time", TakeBack::moved);
         } else if (s.now.steady - given.given > task_timeout) {

@@ -49,6 +49,7 @@ void redo_from(State& s, const TaskPlace& at, const std::string& why, TakeBack h
   }
   delete_feature_maps(s, job.summary.id, {wrong.begin(), wrong.end()}, std::move(marked));
   job.remade = true;
+  job.held_result.reset();
   come_back(s, at, {}, why, how);
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/tasks/dispatch.hpp"
+#include "services/hub/tasks/ranking.hpp"
 #include "services/hub/tasks/shared_inputs.hpp"
 #include "services/hub/votes/ballot_ends.hpp"
 #include "services/hub/votes/owed_votes.hpp"
@@ -92,7 +92,7 @@ const protocol::Route* next_route(State& s, const Job& job, const PlanState& pla
   if (const Relay* other = relay_for(s, key_of(job, partition), {})) {
     return is_good_at_taker(s, *other) ? route_to(plan, partition.name, other->to) : nullptr;
   }
-  const protocol::Route* route = free_route(s, plan, job, index);
+  const protocol::Route* route = choose_route(s, plan, job, index);
   const bool owes_vote =
       route != nullptr &&
       owed_votes_on_inputs(s, job.summary.id, plan, partition, route->worker) != OwedVotes::none;
@@ -142,7 +142,7 @@ bool is_good_at_sender(State& s, const Relay& relay) {
            stored->second.digest == relay.digest;
   }
   const bool going_on = task.state == Task::State::dispatched || task.state == Task::State::storing;
-  const Dispatch* given = task.with(relay.sender);
+  const Attempt* given = task.with(relay.sender);
   return going_on && given != nullptr && given->epoch == relay.from_epoch &&
          !is_quarantined(s, relay.sender);
 }
@@ -174,7 +174,7 @@ void on_stream_began(State& s, const TensorComing& event) {
   const PlanState& plan = *s.find_plan(event.task.plan);
   const auto& partition = plan.plan.partitions[at->index];
   const Task& task = job.tasks[at->index];
-  const Dispatch* given = task.with(sender);
+  const Attempt* given = task.with(sender);
   const bool is_result = job.summary.state == JobState::running &&
                          task.state == Task::State::dispatched && given != nullptr &&
                          given->epoch == event.epoch && has(partition.outputs, event.tensor);

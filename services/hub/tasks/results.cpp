@@ -3,14 +3,15 @@
 #include <algorithm>
 
 #include "services/hub/jobs/answers.hpp"
+#include "services/hub/jobs/frame_order.hpp"
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/records/keys.hpp"
 #include "services/hub/tasks/ahead.hpp"
 #include "services/hub/tasks/orders.hpp"
 #include "services/hub/tasks/quick.hpp"
+#include "services/hub/tasks/rebalance.hpp"
 #include "services/hub/tasks/recovery.hpp"
 #include "services/hub/tasks/relays.hpp"
-#include "services/hub/tasks/stragglers.hpp"
 #include "services/hub/votes/ballot_ends.hpp"
 #include "services/hub/votes/ballots.hpp"
 #include "services/hub/votes/values.hpp"
@@ -34,7 +35,7 @@ struct Place {
   const partition::Partition& partition;
   std::size_t index;
   Task& task;
-  Dispatch& given;
+  Attempt& given;
   [[nodiscard]] TaskPlace place() const { return {&job, index}; }
 };
 
@@ -43,7 +44,7 @@ std::optional<Place> dispatched_task(State& s, const WorkerId& worker, const pro
   const auto found = find_task(s, key);
   if (!found) return std::nullopt;
   Task& task = found->job->tasks[found->index];
-  Dispatch* given = task.with(worker);
+  Attempt* given = task.with(worker);
   const bool same =
       task.state == Task::State::dispatched && given != nullptr && given->epoch == epoch;
   if (!same) return std::nullopt;
@@ -61,7 +62,7 @@ void drop_stale(State& s, const WorkerId& worker, const protocol::TaskKey& key) 
   s.send_worker(worker, protocol::Forget{key});
 }
 
-bool is(const Dispatch::Received& received, const protocol::TensorRef& ref) {
+bool is(const Attempt::Received& received, const protocol::TensorRef& ref) {
   return received.data.size() == ref.bytes && received.digest == ref.digest;
 }
 
@@ -74,17 +75,23 @@ bool are_the_outputs(const partition::Partition& partition,
                      [&](const auto& ref) { return has_output(partition, ref.tensor); });
 }
 
-TimelineEvent stored_event(const Job& job, const partition::Partition& partition,
-                           const Dispatch& given) {
-  TimelineEvent stored;
-  if (given.sent) stored.sent_at = (*given.sent - job.accepted_at).count();
-  if (given.told) stored.computed_at = (*given.told - job.accepted_at).count();
-  stored.event = "stored";
-  stored.partition = partition.name.text;
-  stored.worker = given.worker.text;
-  stored.compute_ms = static_cast<double>(given.done->compute_us) / 1000.0;
-  stored.load_ms = static_cast<double>(given.done->load_us) / 1000.0;
-  return stored;
+// A fused task gives one event for each stage. Its times are attributed to the network.
+std::vector<TimelineEvent> stored_events(const Job& job, const partition::Partition& partition,
+                                         const Attempt& given) {
+  std::vector<TimelineEvent> events;
+  for (const PartitionName& stage : protocol::stages_of(partition.name)) {
+    TimelineEvent& stored = events.emplace_back();
+    if (given.sent) stored.sent_at = (*given.sent - job.accepted_at).count();
+    if (given.told) stored.computed_at = (*given.told - job.accepted_at).count();
+    stored.event = "stored";
+    stored.partition = stage.text;
+    stored.worker = given.worker.text;
+    const bool is_main = stage == protocol::main_stage_of(partition.name);
+    stored.compute_ms = is_main ? static_cast<double>(given.done->compute_us) / 1000.0 : 0;
+    stored.load_ms = is_main ? static_cast<double>(given.done->load_us) / 1000.0 : 0;
+    if (job.is_fused) stored.detail = "fused";
+  }
+  return events;
 }
 
 // Forwarded before its replicas have agreed.
@@ -102,16 +109,19 @@ bool is_being_stored(const Task& task, const Outputs& outputs) {
                     [](const auto& output, const auto& ref) { return output.first == ref; });
 }
 
-void count_stored(Tally& tally, const ModelName& model, const Outputs& outputs) {
-  ++tally.models[model].computed;
-  tally.checkpoints += std::ssize(outputs);
+void count_stored(State& s, const JobSummary& job, std::int64_t partitions,
+                  const Outputs& outputs) {
+  s.tally.models[job.model].computed += partitions;
+  if (!job.is_durable) return;
+  s.tally.checkpoints += std::ssize(outputs);
   for (const auto& [ref, data] : outputs) {
-    tally.checkpoint_bytes += static_cast<std::int64_t>(ref.bytes);
+    s.tally.checkpoint_bytes += static_cast<std::int64_t>(ref.bytes);
+    s.demands[job.model].add_checkpoint(ref.bytes);
   }
 }
 
 void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
-               const TimelineEvent& stored) {
+               const std::vector<TimelineEvent>& events) {
   const auto found = find_task(s, key);
   if (!found) return;
   Job& job = *found->job;
@@ -119,10 +129,11 @@ void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
   if (!is_being_stored(task, outputs)) return;
   for (const auto& [ref, data] : outputs) job.stored.insert_or_assign(ref.tensor, ref);
   task.state = Task::State::stored;
-  ++job.summary.stored;
+  job.summary.stored += std::ssize(events);
   s.suspects.erase(key);
   ++s.find_plan(key.plan)->runs[found->index];
-  count_stored(s.tally, job.summary.model, outputs);
+  count_stored(s, job.summary, std::ssize(events), outputs);
+  const TimelineEvent& stored = events[events.size() / 2];
   if (Worker* worker = s.find_worker(WorkerId(stored.worker))) {
     ++worker->done;
     worker->compute_us += static_cast<std::int64_t>(*stored.compute_ms * 1000.0);
@@ -135,20 +146,22 @@ void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
     release_dispatches(s, task, key);
   }
   on_ballot_stored(s, key);
-  job.pending_events.erase(stored.n);
-  tell(s, job.summary, stored);
+  for (const TimelineEvent& event : events) {
+    job.pending_events.erase(event.n);
+    tell(s, job.summary, event);
+  }
   s.schedule_due = s.status_due = true;
   const bool answered = std::any_of(outputs.begin(), outputs.end(), [](const auto& output) {
     return output.first.tensor == partition::kAnswerTensor;
   });
-  if (answered) return finish_job(s, key.job);
+  if (answered) return commit_in_order(s, job, [&s, id = key.job] { finish_job(s, id); });
   adopt_ahead(s, key.job);
 }
 
 // What came before its announcement, and is not what is announced, may be of a time before this
 // task had these inputs.
 void judge_early_outputs(State& s, const Place& at) {
-  Dispatch& given = at.given;
+  Attempt& given = at.given;
   const auto dropped = std::erase_if(given.received, [&](const auto& received) {
     return std::any_of(
         given.done->outputs.begin(), given.done->outputs.end(),
@@ -180,15 +193,33 @@ std::optional<store::Batch> outputs_batch(State& s, const protocol::TaskKey& key
     answered = answered || ref.tensor == partition::kAnswerTensor;
   }
   if (answered) {
-    ++job.summary.stored;  // in the record only: it is counted once stored
+    // In the record only: it is counted once stored.
+    const std::int64_t stored = std::exchange(job.summary.stored, job.summary.partitions);
     add_closing_records(s, job, batch);
-    --job.summary.stored;
+    job.summary.stored = stored;
   } else if (is_ahead(job)) {
     s.unsaved.insert(key.job);  // it is written with what follows at once
   } else {
     batch.puts.emplace_back(job_key(key.job), encode_job(job));
   }
   return batch;
+}
+
+void write_outputs(State& s, const protocol::TaskKey& key,
+                   const std::shared_ptr<const Outputs>& outputs,
+                   const std::optional<Blob>& report) {
+  const auto at = find_task(s, key);
+  if (!at || !is_being_stored(at->job->tasks[at->index], *outputs)) return;
+  Job& job = *at->job;
+  auto events = stored_events(job, s.plans.at(key.plan).plan.partitions[at->index],
+                              job.tasks[at->index].dispatches.front());
+  for (TimelineEvent& event : events) {
+    event = note(s, job, event);
+    job.pending_events.insert(event.n);
+  }
+  if (report) close_with_answer(s, job, *report);
+  s.persist_until_done([&s, key, outputs] { return outputs_batch(s, key, *outputs); },
+                       [&s, key, outputs, events] { on_stored(s, key, *outputs, events); });
 }
 
 // All outputs are here and right.
@@ -207,22 +238,22 @@ void store_outputs(State& s, const Place& at) {
   const protocol::TaskKey key = key_of(at.job, at.partition);
   at.given.received.clear();
   at.task.state = Task::State::storing;
-  const Worker* worker = s.find_worker(at.given.worker);
+  Worker* worker = s.find_worker(at.given.worker);
   note_success(s, at.given.worker, key);
   const bool alone = find_ballot(s, key) == nullptr;
   at.job.made_by[at.index] = {at.given.worker, worker == nullptr ? 0 : worker->info.incarnation,
                               alone};
   if (alone) {
-    learn_pace(*s.find_plan(at.job.summary.plan), at.index, s.now.steady - at.given.given);
+    const auto elapsed_ms = static_cast<double>((s.now.steady - at.given.given).count());
+    const double compute_ms = static_cast<double>(at.given.done->compute_us) / 1000;
+    s.plans.at(key.plan).costs.add_overhead(at.index, elapsed_ms - at.given.queued_ms - compute_ms);
   }
-  learn_compute_time(*s.find_plan(at.job.summary.plan), at.index, at.given.done->compute_us);
-  const TimelineEvent stored = note(s, at.job, stored_event(at.job, at.partition, at.given));
-  at.job.pending_events.insert(stored.n);
-  if (report) close_with_answer(s, at.job, *report);
   release_dispatches(s, at.task, key, WorkerId(at.given.worker));
   const auto shared = std::make_shared<const Outputs>(std::move(outputs));
-  s.persist_until_done([&s, key, shared] { return outputs_batch(s, key, *shared); },
-                       [&s, key, shared, stored] { on_stored(s, key, *shared, stored); });
+  const auto write = [&s, key, shared, report] { write_outputs(s, key, shared, report); };
+  if (!report) return write();
+  if (worker != nullptr) worker->credits.park(key);
+  commit_in_order(s, at.job, write);
 }
 
 // It was this worker's fault.
@@ -248,6 +279,7 @@ void store_when_complete(State& s, const Place& at) {
 }  // namespace
 
 void on_task_done(State& s, const WorkerId& worker, const protocol::TaskDone& done) {
+  note_computed(s, worker, done);
   if (take_ahead(s, worker, done)) return;
   const auto at = dispatched_task(s, worker, done.task, done.epoch);
   if (!at) return on_vote(s, worker, done) ? void() : drop_stale(s, worker, done.task);
@@ -264,11 +296,7 @@ void on_task_done(State& s, const WorkerId& worker, const protocol::TaskDone& do
   if (!are_the_outputs(at->partition, done.outputs)) {
     return fail_task(s, *at, "the worker reported outputs that are not the plan's");
   }
-  const bool is_first = !at->given.done;
-  at->given.done = done;
-  if (is_first) {
-    at->given.done_at = s.now.steady;
-    at->given.told = s.now.steady;
+  if (at->given.report(done, s.now.steady)) {
     judge_early_outputs(s, *at);
   } else if (s.now.steady - at->given.lease.sent >= kAskAgain) {
     // It says so again and renews its lease, yet its outputs are not on their way: it may not have
@@ -285,8 +313,7 @@ void on_tensor(State& s, const WorkerId& worker, const bus::Arrival& arrival) {
   const bool is_wanted = at && has_output(at->partition, arrival.tensor);
   if (is_wanted) {
     note_result(s, worker, arrival);
-    at->given.received.insert_or_assign(arrival.tensor,
-                                        Dispatch::Received{arrival.data, arrival.digest});
+    at->given.receive(arrival);
     store_when_complete(s, *at);
   }
   // Afterwards: it may just have been found out that the worker lies.

@@ -4,6 +4,7 @@
 
 #include "common/cnn/sharing.hpp"
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/tasks/estimates.hpp"
 #include "services/hub/tasks/quick.hpp"
 #include "services/hub/tasks/relays.hpp"
 
@@ -65,7 +66,8 @@ bool has_credit(const State& s, const Worker& worker, const Job& job, std::size_
     return quick < most;
   const protocol::TaskKey key = key_of(job, plan.plan.partitions[index]);
   const std::set<protocol::TaskKey> expected = expected_tasks(s, worker.info.id, key);
-  const auto tasks = static_cast<std::int64_t>(worker.credits.size() - quick + expected.size());
+  const auto tasks = static_cast<std::int64_t>(worker.credits.size() - quick -
+                                               worker.credits.parked() + expected.size());
   if (tasks == 0) return true;
   const auto memory = static_cast<std::int64_t>(worker.info.memory_bytes);
   const std::int64_t held = bytes_of_tasks(s, worker.credits.all()) + bytes_of_tasks(s, expected);
@@ -79,7 +81,9 @@ bool has_credit(const State& s, const Worker& worker, const Job& job, std::size_
 
 void take_credit(State& s, Worker& worker, const Job& job, std::size_t index) {
   const PlanState& plan = *s.find_plan(job.summary.plan);
-  worker.credits.take(key_of(job, plan.plan.partitions[index]),
+  const Milliseconds transfer(std::llround(transfer_ms(plan, job, index, worker)));
+  worker.credits.take({key_of(job, plan.plan.partitions[index]), compute_ms(s, plan, index, worker),
+                       s.now.steady + transfer, job.summary.keeps_newest},
                       most_quick_tasks(s, job, plan, index, worker.info.id) > 0);
 }
 

@@ -17,7 +17,7 @@ bool takes(const partition::Partition& partition, const std::string& tensor) {
 // It has been sent its inputs, and has not said that it needs them no more.
 bool is_with(const Task& task, const WorkerId& worker) {
   if (task.state != Task::State::dispatched) return false;
-  const Dispatch* given = task.with(worker);
+  const Attempt* given = task.with(worker);
   return given != nullptr && !given->done;
 }
 
@@ -38,7 +38,7 @@ bool has_made(const Job& job, const PlanState& plan, const std::string& tensor,
 
 bool keeps_result(const State& s, const Worker& worker, std::uint64_t bytes) {
   return bytes > static_cast<std::uint64_t>(s.config.share_inputs_above) &&
-         !protocol::is_of_0_1_0(worker.info);
+         worker.capabilities.has(protocol::capability::kKeptResults);
 }
 
 std::set<std::string> shared_inputs(const State& s, const Job& job, const PlanState& plan,
@@ -85,7 +85,7 @@ void on_lacking(State& s, const WorkerId& worker, const protocol::Lacking& lacki
   const auto at = find_task(s, lacking.task);
   if (!at) return;
   Task& task = at->job->tasks[at->index];
-  Dispatch* given = task.with(worker);
+  Attempt* given = task.with(worker);
   const bool is_its = task.state == Task::State::dispatched && given != nullptr &&
                       given->epoch == lacking.epoch && given->shares;
   if (is_its) send_task(s, *at, worker);

@@ -2,21 +2,12 @@
 
 #include <algorithm>
 
-#include "services/hub/tasks/objections.hpp"
-#include "services/hub/workers/failures.hpp"
-
 namespace hyps::hub {
 
 namespace {
 
 constexpr std::size_t kMostSources = 64;  // of a worker
 constexpr Milliseconds kStays{600'000};   // weights are a lot to send
-
-bool may_be_preferred(const partition::Plan& plan, const partition::Partition& partition) {
-  return plan.objective == partition::Objective::latency &&
-         !partition::is_sibling(partition.kind) && partition.replication.replicas <= 1 &&
-         partition.worker.empty();
-}
 
 }  // namespace
 
@@ -53,23 +44,6 @@ protocol::SourceWorkers source_workers(const State& s) {
     }
   }
   return told;
-}
-
-const protocol::Route* route_of_source(State& s, const PlanState& plan, const Job& job,
-                                       std::size_t index) {
-  const auto& partition = plan.plan.partitions[index];
-  const auto routes = plan.routes.find(partition.name);
-  const bool has_any = !job.summary.source.empty() && routes != plan.routes.end();
-  if (!has_any || !may_be_preferred(plan.plan, partition)) return nullptr;
-  const auto can_have_it = [&](const protocol::Route& route) {
-    const Worker* worker = s.find_worker(route.worker);
-    return worker != nullptr && worker->sources.contains(job.summary.source) &&
-           !worker->straggles_with && has_loaded(*worker, plan.id, partition.name) &&
-           !failed_at(s, *worker, plan.id, partition.name) &&
-           objection_to_task(s, plan, job, index, route.worker, As::alone) == Objection::none;
-  };
-  const auto own = std::find_if(routes->second.begin(), routes->second.end(), can_have_it);
-  return own == routes->second.end() ? nullptr : &*own;
 }
 
 }  // namespace hyps::hub

@@ -15,9 +15,4 @@ void note_source(State& s, const JobSummary& job);
 // Only of plans for latency: others say who has what for a reason.
 protocol::SourceWorkers source_workers(const State& s);
 
-// Of the partition's workers the one that this picture's source belongs to, if it can have the
-// task. Slices and tiles run beside each other, so they stay where they are.
-const protocol::Route* route_of_source(State& s, const PlanState& plan, const Job& job,
-                                       std::size_t index);
-
 }  // namespace hyps::hub

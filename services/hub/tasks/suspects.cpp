@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "services/hub/jobs/jobs.hpp"
+#include "services/hub/tasks/fusion.hpp"
 #include "services/hub/tasks/objections.hpp"
 
 namespace hyps::hub {
@@ -23,7 +24,7 @@ bool waits_for(State& s, const protocol::TaskKey& key, const WorkerId& worker) {
   const As as = partition.replication.votes() ? As::replica : As::alone;
   return route_to(plan, key.partition, worker) != nullptr &&
          objection_to_partition(s, plan, partition, worker, as) == Objection::none &&
-         has_workers(s, plan, partition) && inputs_stored(*at->job, partition);
+         has_workers(s, plan, partition) && is_ready(plan, *at->job, at->index);
 }
 
 std::string names_of(const std::set<WorkerId>& workers) {
@@ -44,7 +45,7 @@ std::optional<Given> believed_computing(State& s, const WorkerId& worker) {
   };
   for (auto& [sequence, job] : s.jobs) {
     for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-      const Dispatch* given = job.tasks[i].with(worker);
+      const Attempt* given = job.tasks[i].with(worker);
       if (given == nullptr || given->done) continue;
       if (job.tasks[i].state == Task::State::dispatched) {
         consider({{&job, i}, given->as_suspect}, given->given);

@@ -10,12 +10,12 @@
 #include "common/base/time.hpp"
 #include "common/partition/replication.hpp"
 #include "common/protocol/worker.hpp"
-#include "services/hub/tasks/holding.hpp"
+#include "services/hub/tasks/attempt.hpp"
 
 namespace hyps::hub {
 
 // One replica's part in it.
-struct Copy : Holding {
+struct Copy : Attempt {
   std::string arithmetic = {};  // of the process that voted; its worker may be another one by now
   std::string failure = {};     // not empty: it is out, and why; a vote it has given stays
   bool holds_credit = true;     // until its vote can no longer matter, or the result is stored

@@ -98,15 +98,10 @@ void take_outputs(State& s, const TaskPlace& at, Ballot& ballot, const WorkerId&
   ballot.forwarded = worker;
   task.state = Task::State::dispatched;
   task.dispatches.clear();
-  Dispatch& dispatch = task.dispatches.emplace_back();
-  dispatch.worker = worker;
-  dispatch.epoch = copy.epoch;
-  dispatch.given = s.now.steady;
-  dispatch.lease.begin(s.now.steady);
-  dispatch.done = copy.done;
-  dispatch.told = copy.told;
-  dispatch.sent = copy.sent;
-  dispatch.done_at = s.now.steady;
+  Attempt& attempt = task.dispatches.emplace_back(copy);
+  attempt.given = attempt.done_at = s.now.steady;
+  attempt.as_suspect = false;
+  attempt.lease.begin(s.now.steady);
   ask_again(s, at, worker);
 }
 

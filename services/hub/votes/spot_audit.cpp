@@ -104,7 +104,7 @@ void finish(State& s, const AuditPtr& audit) {
   const PlanState* plan = job == nullptr ? nullptr : s.find_plan(job->summary.plan);
   if (plan == nullptr) return;
   std::vector<voting::Made> made;
-  for (const auto& partition : plan->plan.partitions) {
+  for (const auto& partition : plan->declared()) {
     made.emplace_back();
     for (const auto& input : partition.inputs) made.back().inputs.push_back(input.name);
     for (const auto& output : partition.outputs) made.back().outputs.push_back(output.name);

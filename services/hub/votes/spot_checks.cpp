@@ -35,33 +35,12 @@ std::vector<KnownImage> known_images(const State& s, const protocol::ModelRecord
 }
 
 void begin_job(State& s, const ModelName& model, const KnownImage& known, const Blob& image) {
-  Job job;
-  job.summary.id = new_job_id(s);
-  job.summary.model = model;
-  job.summary.known_image = known.number;
-  job.summary.state = JobState::waiting;
-  job.summary.sequence = s.next_sequence++;
-  job.summary.accepted_unix_ms = s.now.unix_ms;
-  job.summary.image = digest_of(image.bytes());
-  job.accepted_at = s.now.steady;
-  const protocol::TensorRef ref{partition::kImageTensor, image.size(), job.summary.image};
-  job.stored.emplace(ref.tensor, ref);
-  const JobId id = job.summary.id;
-  store::Batch batch;  // not synced: nobody waits for it
-  batch.puts.emplace_back(feature_map_key(id, ref.tensor), image);
-  batch.puts.emplace_back(feature_map_ref_key(id, ref.tensor), encode_ref(ref));
-  batch.puts.emplace_back(job_key(id), encode_job(job));
-  s.spot_checks.running[model] = id;
-  Job& check = add_job(s, std::move(job));
-  // Behind all that wait it would come too late to be one in so many.
-  if (const PlanState* plan = s.find_plan(s.find_model(model)->plan)) {
-    set_state(s, check, JobState::running);
-    bind_plan(check, *plan);
-  }
-  s.schedule_due = true;
-  s.persist(std::move(batch), [&s, id](const Status& status) {
-    if (!status.ok()) forget_spot_check(s, id);
-  });
+  JobSummary check;
+  check.model = model;
+  check.known_image = known.number;
+  check.is_durable = s.models.at(model).options.durable;
+  s.spot_checks.running[model] = add_internal_job(
+      s, std::move(check), image, [&s](const JobId& id) { forget_spot_check(s, id); });
 }
 
 void begin_check(State& s, const ModelName& model, const KnownImage& known) {
@@ -84,7 +63,7 @@ void maybe_spot_check(State& s, const ModelName& name) {
   const auto* model = s.find_model(name);
   SpotChecks& checks = s.spot_checks;
   if (s.config.spot_check_one_in == 0 || model == nullptr) return;
-  if (model->plan.empty() || !refusal_reason(s, name, {}).empty()) return;
+  if (model->plan.empty() || !refusal_reason(s, name, {}, model->options.durable).empty()) return;
   const auto one_in = static_cast<std::uint64_t>(s.config.spot_check_one_in);
   if (!checks.due.contains(name) && s.random.below(one_in) != 0) return;
   if (checks.running.contains(name)) {

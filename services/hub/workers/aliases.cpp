@@ -54,6 +54,8 @@ void Aliases::hide(protocol::Message& message) {
     for (auto& assigned : assign->partitions) assigned.plan.text = alias_of(assigned.plan.text);
   } else if (auto* run = std::get_if<protocol::Run>(&message)) {
     run->task = hidden(run->task);
+  } else if (auto* next = std::get_if<protocol::GoOn>(&message)) {
+    next->task = hidden(next->task);
   } else if (auto* forget = std::get_if<protocol::Forget>(&message)) {
     forget->task = hidden(forget->task);
   }

@@ -38,7 +38,7 @@ void on_drain(State& s, const Peer& peer, const protocol::Drain& drain) {
   s.persist(std::move(batch), [&s, peer, drain](const Status& status) {
     if (!status.ok()) return refuse(s, peer, drain.request, status.error());
     apply_drain(s, drain);
-    s.send(peer, protocol::Reply{drain.request, dump({{"draining", !drain.undo}})});
+    s.confirm(peer, drain.request, dump({{"draining", !drain.undo}}));
   });
 }
 

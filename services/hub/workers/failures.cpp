@@ -1,5 +1,7 @@
 #include "services/hub/workers/failures.hpp"
 
+#include "services/hub/tasks/crowds.hpp"
+
 namespace hyps::hub {
 
 namespace {
@@ -14,9 +16,7 @@ void note_failure(State& s, const WorkerId& id, const protocol::TaskKey& task) {
   std::erase_if(worker->failed_at,
                 [&](const auto& entry) { return s.now.steady - entry.second >= kAskedLast; });
   worker->failed_at[{task.plan, task.partition}] = s.now.steady;
-  const bool is_news = !s.late.contains({task.plan, task.partition});
-  s.late[{task.plan, task.partition}] = s.now.steady;
-  s.snapshot_due = s.snapshot_due || is_news;
+  request_backup_worker(s, task);
 }
 
 void note_success(State& s, const WorkerId& id, const protocol::TaskKey& task) {

@@ -43,8 +43,10 @@ double gflops_of(const Worker& worker) { return worker.pace->gflops * worker.pac
 
 void note_run(State& s, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms) {
-  const bool tells = partition::has_layers(partition.kind) &&
-                     !partition::reads_picture(partition) && compute_ms >= kLeast_ms;
+  const bool tells =
+      partition::has_layers(partition.kind) &&
+      !(partition.kind == partition::Kind::tile && partition::reads_picture(partition)) &&
+      compute_ms >= kLeast_ms;
   Worker* worker = s.find_worker(id);
   if (!tells || worker == nullptr) return;
   ModelSpeed& speed = worker->model_speeds[model];

@@ -20,7 +20,7 @@ void on_keep_profile(State& s, const Peer& peer, const protocol::KeepProfile& ke
   batch.sync = true;
   s.persist(std::move(batch), [&s, peer, request = keep.request](const Status& written) {
     if (!written.ok()) return refuse(s, peer, request, written.error());
-    s.send(peer, protocol::Reply{request, "{}"});
+    s.confirm(peer, request, "{}");
   });
 }
 

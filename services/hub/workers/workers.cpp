@@ -30,10 +30,10 @@ void save(State& s, const protocol::WorkerInfo& info) {
 protocol::Assign work_of(const State& s, const Worker& worker) {
   protocol::Assign assign{worker.info.incarnation, {}};
   for (const auto& [id, plan] : s.plans) {
-    for (const auto& partition : plan.plan.partitions) {
+    for (const auto& partition : plan.declared()) {
       const auto* route = route_to(plan, partition.name, worker.info.id);
       if (route == nullptr) continue;
-      if (!may_run(worker.info, partition)) continue;
+      if (!may_run(worker, partition)) continue;
       protocol::AssignedPartition assigned{id,
                                            partition.name,
                                            partition::to_string(partition.kind),
@@ -85,7 +85,9 @@ void begin_incarnation(State& s, Worker& worker, std::uint64_t incarnation) {
   worker.failed_at.clear();
   worker.assigned.reset();
   worker.loaded.clear();
-  worker.draining = worker.goes_on = false;
+  worker.draining = false;
+  worker.capabilities = {};
+  worker.straggles_with.reset();
   worker.sources.clear();
   worker.pace.reset();  // it may be an earlier release now, which tells none
   if (worker.condition) worker.condition->slowdown = 1;
@@ -155,10 +157,12 @@ void on_hello(State& s, const WorkerId& id, const protocol::Hello& hello) {
   const bool of_0_1_0 = !info.arithmetic.starts_with(info.isa + " ");
   if (of_0_1_0) info.arithmetic = info.isa + " " + info.arithmetic;
   if (unknown || !same_info(worker.info, info)) {
+    worker.capabilities = {};
     s.snapshot_due = true;
     save(s, info);
   }
   worker.info = std::move(info);
+  protocol::learn_capabilities(protocol::Hello{worker.info}, worker.capabilities);
   worker.detector.begin(s.now.steady);
   s.log(Log::Level::info, "worker.hello", {{"worker", id.text}});
   greet(s, worker);
@@ -183,7 +187,7 @@ Lease* lease_of(State& s, const WorkerId& worker, const protocol::TaskKey& key) 
   const auto at = find_task(s, key);
   if (!at) return nullptr;
   Task& task = at->job->tasks[at->index];
-  if (Dispatch* given = task.with(worker); given != nullptr) {
+  if (Attempt* given = task.with(worker); given != nullptr) {
     return task.state == Task::State::dispatched ? &given->lease : nullptr;
   }
   Copy* copy = find_copy(s, key, worker);
@@ -220,7 +224,7 @@ void compare_tasks(State& s, Worker& worker, const protocol::Heartbeat& heartbea
     worker.straggles_with.reset();
   }
   for (const auto& key : listed) {
-    if (!is_awaited(s, worker.info.id, key)) {
+    if (worker.straggles_with != key && !is_awaited(s, worker.info.id, key)) {
       s.send_worker(worker.info.id, protocol::Forget{key});
     }
   }

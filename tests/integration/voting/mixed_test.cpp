@@ -84,6 +84,33 @@ TEST_P(MixedReleases, NobodyOfAnEarlierReleaseIsAccused) {
   ask_all({});
 }
 
+TEST_P(MixedReleases, AStreamIsServedBesideEachServiceOfAnEarlierRelease) {
+  const std::filesystem::path released = std::filesystem::path(GetParam()).parent_path();
+  if (released.empty())
+    GTEST_SKIP() << "no earlier release is beside the checkout, or none starts here";
+  for (const std::string old : {"worker", "manager", "hub"}) {
+    SCOPED_TRACE(old);
+    Cluster cluster(workers(3, "64M"));
+    const std::string command =
+        fmt::format("shift {}; HYPS_METRICS_PORT=0 exec '{}/hyps-{}' \"$@\"", old == "hub" ? 4 : 3,
+                    released.string(), old);
+    cluster.run_under(old == "worker" ? "w3" : old,
+                      {"env", "HOME=" + cluster.home().string(), "sh", "-c", command, "sh"});
+    cluster.start_all();
+    Client client(cluster.port());
+    ASSERT_TRUE(client.wait_workers_online(3));
+    const std::string model = source("models/shapes.onnx");
+    ASSERT_EQ(cluster.hyps({"deploy", model, "--keep", "newest"}).code, 0);
+    for (const Picture& picture : pictures_)
+      client.ask("shapes", picture.file, picture.bytes, picture.file);
+    ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
+    for (const Picture& picture : pictures_) {
+      EXPECT_EQ(client.answer_of(picture.file).at("top").at(0).at("label"), picture.label);
+    }
+    EXPECT_EQ(cluster.hyps({"deploy", model, "--durability", "none"}).code, old == "hub" ? 4 : 0);
+  }
+}
+
 TEST_F(Mixed, ALiarAmongPisAndPcsIsNamed) {
   const char* worker = std::getenv("HYPS_ARM64_WORKER");  // NOLINT(concurrency-mt-unsafe)
   if (worker == nullptr) GTEST_SKIP() << "tests/arm64.sh runs this with a worker for Raspberry Pis";

@@ -30,7 +30,16 @@ class HubProcess::Disk final : public store::Store {
 
   Status write(std::span<const store::Batch> batches) override {
     hub_.may_die();
-    const Status status = world_.disk.write(batches);
+    // A buffered write returns before its sync.
+    is_buffered_ = is_slow_ && world_.random.below(2) == 0;
+    std::vector<store::Batch> written(batches.begin(), batches.end());
+    for (store::Batch& batch : written) {
+      batch.sync = batch.sync && !is_buffered_;
+      for (const auto& [key, value] : batch.puts) {
+        if (is_volatile(key.substr(2))) world_.violate(key + " is written despite durability none");
+      }
+    }
+    const Status status = world_.disk.write(written);
     for (const store::Batch& batch : batches) {
       hub_.say([&] { return "writes " + describe(batch) + (status.ok() ? "" : ": fails"); });
     }
@@ -51,6 +60,7 @@ class HubProcess::Disk final : public store::Store {
     return world_.disk.now().scan_keys(prefix, found);
   }
   Status backup(const std::filesystem::path&) const override { return {}; }  // nobody asks for one
+  [[nodiscard]] bool has_backlog() const override { return is_buffered_; }
   Status reclaim() override { return {}; }
   [[nodiscard]] std::int64_t free_bytes() const override { return world_.disk_free; }
   [[nodiscard]] std::int64_t total_bytes() const override { return 0; }
@@ -58,6 +68,8 @@ class HubProcess::Disk final : public store::Store {
  private:
   HubProcess& hub_;
   World& world_;
+  const bool is_slow_ = world_.random.below(4) == 0;
+  bool is_buffered_ = false;
 };
 
 class HubProcess::Outlet final : public bus::Outlet {

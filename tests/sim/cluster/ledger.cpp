@@ -27,6 +27,13 @@ bool contains(const std::string& text, std::string_view part) {
 // Fails never: what the hub publishes is JSON.
 json parse(std::string_view text) { return parse_json_or_discard(text); }
 
+// The latency includes the result's own sync, so a power cut can leave an earlier value.
+json without_latency(std::string_view answer) {
+  json parsed = parse(answer);
+  if (parsed.is_object()) parsed.erase("latency_ms");
+  return parsed;
+}
+
 bool has_voted(const hub::State& state, const protocol::TaskKey& task, const WorkerId& worker) {
   const auto ballot = state.ballots.find(task);
   if (ballot == state.ballots.end()) return false;
@@ -50,7 +57,11 @@ void Ledger::on_start(const hub::State& state) {
   asked_.clear();
   told_.clear();
   scrutineer.on_start();
-  for (const auto& [id, job] : jobs_) {
+  for (auto& [id, job] : jobs_) {
+    if (is_volatile(id)) {
+      job.accepted = false;
+      job.answer.clear();
+    }
     if (!job.accepted) continue;
     const bool unfinished = state.unfinished.contains(JobId(id));
     const auto finished = state.finished.find(JobId(id));
@@ -97,7 +108,7 @@ void Ledger::before(const hub::State& state, const hub::Event& event) {
 // What workers have said and sent of it.
 std::size_t Ledger::results_of(const hub::Task& task) {
   std::size_t results = 0;
-  for (const hub::Dispatch& given : task.dispatches) {
+  for (const hub::Attempt& given : task.dispatches) {
     results += given.received.size() + (given.done ? 1 : 0);
   }
   return results;
@@ -107,7 +118,7 @@ void Ledger::claim(const hub::State& state, const std::string& worker,
                    const protocol::TaskKey& task, Epoch epoch) {
   const hub::Task* known = find_task(state, task);
   if (known == nullptr) return;
-  const hub::Dispatch* with = known->with(WorkerId(worker));
+  const hub::Attempt* with = known->with(WorkerId(worker));
   const auto ballot = state.ballots.find(task);
   const auto asked = [&](const hub::Ballot& votes) {
     const auto copy = votes.copies.find(WorkerId(worker));
@@ -205,7 +216,7 @@ void Ledger::check_write(const std::string& key, const Blob& value, const store:
     job.image = std::string(value.text());
     job.written = ++written_;
   } else if (!is_right(job.image, tensor, value.text())) {
-    if (tensor != partition::kAnswerTensor && is_in_doubt(id, batch)) return;
+    if (tensor != partition::kAnswerTensor && (is_volatile(id) || is_in_doubt(id, batch))) return;
     world_.violate("a wrong feature map is stored: " + tensor + " of job " + id);
   }
 }
@@ -223,8 +234,7 @@ bool Ledger::is_intact(const JobId& job, const std::string& tensor) {
 void Ledger::check_run(const hub::State& state, const WorkerId& worker, const protocol::Run& run) {
   if (has_voted(state, run.task, worker)) return;  // it is asked to show what it has computed
   const auto ballot = state.ballots.find(run.task);
-  const partition::Plan* plan = find_plan(run.task.plan);
-  const partition::Partition* part = plan == nullptr ? nullptr : plan->find(run.task.partition);
+  const partition::Partition* part = partition_of(run.task);
   if (part == nullptr) return world_.violate("a task of no plan is given out");
   const bool stored =
       std::all_of(part->outputs.begin(), part->outputs.end(),
@@ -239,8 +249,7 @@ void Ledger::check_run(const hub::State& state, const WorkerId& worker, const pr
 
 void Ledger::check_zone(const hub::State& state, const WorkerId& worker,
                         const protocol::TaskKey& task) {
-  const partition::Plan* plan = find_plan(task.plan);
-  const partition::Partition* part = plan == nullptr ? nullptr : plan->find(task.partition);
+  const partition::Partition* part = partition_of(task);
   if (part == nullptr) return world_.violate("a task of no plan is given out");
   const auto known = state.workers.find(worker);
   if (part->safe_zone && known != state.workers.end() && !known->second.info.safe_zone) {
@@ -288,7 +297,8 @@ void Ledger::check_forget(const hub::State& state, const WorkerId& worker,
   const hub::Task* task = find_task(state, forget.task);
   if (task == nullptr || task->state != TaskState::storing) return;
   if (task->with(worker) == nullptr) return;
-  const auto* part = find_plan(forget.task.plan)->find(forget.task.partition);
+  if (is_volatile(forget.task.job.text)) return;
+  const auto* part = partition_of(forget.task);
   for (const auto& output : part->outputs) {
     if (world_.disk.now().get(hub::feature_map_key(forget.task.job, output.name)).ok()) continue;
     world_.violate(worker.text + " is told to forget " + part->name.text + " of job " +
@@ -301,7 +311,7 @@ void Ledger::check_accepted(const std::string& event) {
   Job& job = jobs_[id];
   if (job.accepted) world_.violate("job " + id + " is accepted a second time");
   job.accepted = true;
-  if (!world_.disk.synced().get(hub::job_key(JobId(id))).ok()) {
+  if (!is_volatile(id) && !world_.disk.synced().get(hub::job_key(JobId(id))).ok()) {
     world_.violate("job " + id + " is called accepted before it is synced");
   }
 }
@@ -326,7 +336,7 @@ void Ledger::check_answer(const hub::Publish& publish) {
 
 void Ledger::check_outcome(const std::string& id, const std::string& answer) {
   Job& job = jobs_[id];
-  if (!job.answer.empty() && job.answer != answer) {
+  if (!job.answer.empty() && without_latency(job.answer) != without_latency(answer)) {
     return world_.violate("job " + id + " has two outcomes: " + job.answer + " and " + answer);
   }
   if (!job.answer.empty()) return;
@@ -340,9 +350,17 @@ void Ledger::check_outcome(const std::string& id, const std::string& answer) {
   if (!job.is_done && !job.image_rotten && !is_superseded(job, next)) {
     world_.violate("job " + id + " failed without need: " + answer);
   }
+  if (job.is_done && !job.source.empty() &&
+      std::exchange(newest_result_[job.source], job.written) > job.written) {
+    world_.violate("the result of " + id + " follows a newer one of its camera");
+  }
+  if (is_volatile(id) != (told.value("durability", "") == "none")) {
+    world_.violate("the result of " + id + " misstates its durability");
+  }
+  if (is_volatile(id)) return;
   const auto record = world_.disk.synced().get(hub::job_key(JobId(id)));
   const auto stored = record.ok() ? hub::decode_job(*record) : Result<hub::Job>(record.error());
-  if (!stored.ok() || stored->answer != answer) {
+  if (!stored.ok() || without_latency(stored->answer) != without_latency(answer)) {
     world_.violate("the answer of job " + id + " is told before it is synced");
   }
 }

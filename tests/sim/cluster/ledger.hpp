@@ -84,6 +84,7 @@ class Ledger {
   World& world_;
   std::map<std::string, Job> jobs_;
   int written_ = 0;
+  std::map<std::string, int> newest_result_;  // Job::written, by camera.
   std::optional<Claim> claim_;
   // Of this life: feature maps that the hub wants deleted, whether the disk has done it or not.
   std::set<std::string> given_up_;

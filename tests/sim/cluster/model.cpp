@@ -187,6 +187,7 @@ namespace {
 
 std::vector<Plan> shapes() {
   return {
+      plan({whole("ingest", 0, 1), whole("v01", 1, 5), whole("report", 5, 6)}),
       plan({whole("ingest", 0, 1), whole("v01", 1, 2), sliced("h02", 3, 0, 2),
             sliced("h02", 3, 1, 2), whole("v03", 3, 5, 2), whole("report", 5, 6)}),
       plan({whole("ingest", 0, 1), whole("v01", 1, 3), whole("v02", 3, 5), whole("report", 5, 6)}),
@@ -241,6 +242,15 @@ const Plan* find_plan(const PlanId& id) {
   }();
   const auto found = by_id.find(id);
   return found == by_id.end() ? nullptr : found->second;
+}
+
+const Partition* partition_of(const protocol::TaskKey& task) {
+  static const Partition fused = partition::fuse(plans().front());
+  const Plan* found = find_plan(task.plan);
+  if (found == nullptr) return nullptr;
+  return partition::is_fusable(*found) && task.partition == fused.name
+             ? &fused
+             : found->find(task.partition);
 }
 
 std::vector<NamedFile> model_files() { return {file("model.onnx", "the whole network")}; }

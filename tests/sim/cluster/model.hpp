@@ -31,7 +31,7 @@ std::map<std::string, Blob> compute(const partition::Partition& partition,
 
 // All of the same network: layer 2 in two slices; no slices; layer 3 in three slices. Each without
 // replicas, and with each of `replications()`.
-inline constexpr std::size_t kShapes = 3;
+inline constexpr std::size_t kShapes = 4;
 const std::vector<partition::Plan>& plans();
 // The first one is none.
 const std::vector<partition::Replication>& replications();
@@ -47,5 +47,11 @@ struct NamedFile {
 };
 std::vector<NamedFile> model_files();
 std::vector<NamedFile> bundle_of(const partition::Plan& plan, const partition::Partition& part);
+
+// Finds fused tasks too. Returns nullptr for an unknown task.
+const partition::Partition* partition_of(const protocol::TaskKey& task);
+
+// The user sends these jobs with durability none.
+inline bool is_volatile(const std::string& job) { return job.starts_with("live"); }
 
 }  // namespace hyps::sim

@@ -5,6 +5,7 @@
 
 #include "model.hpp"
 #include "services/hub/records/keys.hpp"
+#include "services/hub/tasks/estimates.hpp"
 #include "services/hub/tasks/relays.hpp"
 #include "services/hub/workers/failures.hpp"
 
@@ -204,6 +205,18 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
     if (!idle || is_quarantined(state, route.worker)) continue;
     if (hub::failed_at(state, known->second, plan->second.id, part->name)) continue;
     if (part->safe_zone && !known->second.info.safe_zone) continue;
+    // The ranking may prefer a standby that is faster, or to which the camera belongs.
+    const hub::Job& job = *state.unfinished.at(run.task.job);
+    const hub::Worker& chosen = state.workers.at(worker);
+    const auto finish_ms = [&, index = *hub::index_of(plan->second, part->name)](const auto& who) {
+      return hub::transfer_ms(plan->second, job, index, who) +
+             hub::compute_ms(state, plan->second, index, who);
+    };
+    if (!hub::has_loaded(known->second, plan->second.id, part->name) ||
+        chosen.sources.contains(job.summary.source) ||
+        finish_ms(chosen) < finish_ms(known->second)) {
+      continue;
+    }
     world_.violate(part->name.text + " is given to " + worker.text + ", while " +
                    route.worker.text + " is there for it");
   }

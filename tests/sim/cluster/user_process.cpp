@@ -36,13 +36,18 @@ UserProcess::UserProcess(World& world, Network& network, int jobs, Milliseconds 
 void UserProcess::make_jobs(int count, Milliseconds from, Milliseconds to) {
   for (int i = 0; i < count; ++i) {
     Job job;
-    job.id = fmt::format("job{}", next_job_++);
+    job.id = fmt::format("{}{}", world_.random.below(5) == 0 ? "live" : "job", next_job_++);
     job.image = fmt::format("image {}", world_.random.below(4));
-    job.quiet = world_.random.below(3) == 0;
+    job.quiet = !is_volatile(job.id) && world_.random.below(3) == 0;
     if (world_.random.below(3) == 0) job.response_topic = kAnswers;
     job.correlation = "of " + job.id;
     if (world_.random.below(3) == 0) job.source = world_.random.below(3) == 0 ? "gate" : "door";
     job.due = world_.random_ms(from.count(), to.count());
+    // Bursts make frames of one camera run at the same time.
+    if (i > 0 && world_.random.below(3) == 0) {
+      job.due = jobs_.back().due + world_.random_ms(0, 300);
+      job.source = jobs_.back().source;
+    }
     jobs_.push_back(std::move(job));
   }
 }
@@ -114,6 +119,7 @@ void UserProcess::publish_input(const std::string& image, const std::string& job
   input.response_topic = topic;
   input.correlation = correlation;
   if (!job_id.empty()) input.properties = {{"job-id", job_id}};
+  if (is_volatile(job_id)) input.properties.emplace_back("durability", "none");
   if (!source.empty()) {
     input.topic = bus::input_topic(ModelName(kModel), source);
     input.properties.emplace_back("keep", "newest");
@@ -123,7 +129,7 @@ void UserProcess::publish_input(const std::string& image, const std::string& job
 
 void UserProcess::ask(Job& job) {
   say([&] { return "asks for " + job.id; });
-  if (world_.random.below(4) == 0) {
+  if (!is_volatile(job.id) && world_.random.below(4) == 0) {
     submit(job);
   } else {
     publish_input(job.image, job.id, job.response_topic, job.correlation, job.source);
@@ -152,6 +158,8 @@ void UserProcess::ask_anonymously() {
 }
 
 void UserProcess::ask_wrongly(const Job& job) {
+  if (is_volatile(job.id)) return;  // A restarted hub does not know the ID.
+
   say([&] { return "uses the id of " + job.id + " for another image"; });
   publish_input("another image", job.id, kAnswers, kWrong);
 }

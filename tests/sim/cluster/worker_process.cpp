@@ -294,8 +294,8 @@ void WorkerProcess::do_work(const worker::Compute& batch) {
 }
 
 void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute::Item& item) {
-  const auto at = life_->loaded.find(batch.serial);
-  if (at == life_->loaded.end()) {
+  const auto stages = batch.stages.empty() ? std::vector{batch.serial} : batch.stages;
+  if (!std::ranges::all_of(stages, [&](auto stage) { return life_->loaded.contains(stage); })) {
     return world_.violate(setup_.id + " computes with a partition that is not loaded");
   }
   if (world_.happens(world_.rates.failing_work)) {
@@ -305,7 +305,10 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   for (const auto& input : item.inputs) inputs[input.name] = input.data;
   const auto together = static_cast<std::uint32_t>(batch.items.size());
   worker::Computed done{item.task, {}, 500 + 1000 / together, together};
-  const partition::Partition& part = *at->second.partition;
+  for (std::size_t i = 0; i + 1 < stages.size(); ++i) {
+    inputs = sim::compute(*life_->loaded.at(stages[i]).partition, inputs, setup_.arithmetic);
+  }
+  const partition::Partition& part = *life_->loaded.at(stages.back()).partition;
   for (auto& [name, data] : sim::compute(part, inputs, setup_.arithmetic)) {
     done.outputs.push_back({{name, data.size(), digest_of(data.bytes())}, data});
   }

@@ -2,9 +2,12 @@
 // folder $HYPS_FAULTS say. They may change while it runs.
 //   clock   so many seconds are added to the time of day; the monotonic clock goes on as it does
 //   fsync   writing through to the disk fails with this errno
+//   fsync_ms  writing through to the disk takes this much longer
+// Each sync appends a byte to the file `syncs`, if that exists.
 #include <dlfcn.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -88,7 +91,21 @@ int wait_until(const timespec& deadline, Wait wait) {
 
 int fsync_error() { return static_cast<int>(number_in("fsync")); }
 
+void count_sync() {
+  const char* folder = std::getenv("HYPS_FAULTS");  // NOLINT(concurrency-mt-unsafe)
+  if (folder == nullptr) return;
+  char path[4096];
+  std::snprintf(path, sizeof(path), "%s/syncs", folder);
+  struct stat info {};
+  if (::stat(path, &info) == 0) (void)!::truncate(path, info.st_size + 1);
+}
+
 int sync_with(const char* name, int fd) {
+  count_sync();
+  if (const long ms = number_in("fsync_ms"); ms > 0) {
+    const timespec delay = after({}, ms * 1'000'000);
+    ::nanosleep(&delay, nullptr);
+  }
   if (const int error = fsync_error(); error != 0) {
     errno = error;
     return -1;

@@ -35,7 +35,7 @@ class Failures : public testing::Test {
         protocol::TaskFailed{{}, 0, false, "v01 cannot be loaded: Too many open files"};
   }
   bool is_late() {
-    return w.state().late.contains({w.state().plans.begin()->first, PartitionName("v01")});
+    return w.state().crowds.contains({w.state().plans.begin()->first, PartitionName("v01")});
   }
 
   World w;
@@ -90,6 +90,8 @@ TEST_F(Failures, OneThatIsStartedAnewIsAskedAsBefore) {
   w.kill_worker(first);
   w.start_worker(first);
   w.settle();
+  w.beat();  // It has loaded its partitions.
+  w.run_dry();
   EXPECT_EQ(run("job2"), 0);
   EXPECT_GT(w.workers.at(first).computed.size(), 0U);
 }

@@ -47,6 +47,8 @@ FakeWorker::FakeWorker(const partition::Plan* plan, const std::string& id, bool 
 std::vector<Event> FakeWorker::hello() const {
   std::vector<Event> events{FromPeer{peer(), protocol::Hello{info}}};
   if (goes_on) events.emplace_back(FromPeer{peer(), protocol::GoesOn{}});
+  if (fuses)
+    events.emplace_back(FromPeer{peer(), protocol::Capabilities{{protocol::capability::kFusion}}});
   return events;
 }
 
@@ -122,7 +124,7 @@ std::vector<Event> FakeWorker::heartbeat(Milliseconds now) {
   beat.incarnation = info.incarnation;
   std::vector<Event> events;
   std::erase_if(held_, [&](const auto& item) {
-    return item.second.outputs.empty() && now - item.second.touched > Milliseconds(5000);
+    return item.second.outputs.empty() && now - item.second.touched > input_timeout;
   });
   for (auto& [key, held] : held_) {
     beat.tasks.push_back(key);
@@ -155,7 +157,12 @@ std::vector<Event> FakeWorker::try_compute(const TaskKey& key, Held& held) {
     return {FromPeer{peer(), failed}};
   }
   ++computed[key];
-  for (auto& [name, right] : compute(*plan_->find(key.partition), inputs)) {
+  std::map<std::string, Blob> outputs;
+  for (const PartitionName& stage : protocol::stages_of(key.partition)) {
+    inputs.merge(outputs);
+    outputs = compute(*plan_->find(stage), inputs);
+  }
+  for (auto& [name, right] : outputs) {
     const Blob data = lie ? lie(right) : right;
     Digest digest = digest_of(data.bytes());
     if (lie_about_digests) digest.low ^= 1;

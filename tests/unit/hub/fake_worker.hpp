@@ -39,6 +39,8 @@ class FakeWorker {
   // Tests may have it fail, or keep its results to itself.
   std::optional<protocol::TaskFailed> fail_with;
   bool mute = false;
+  bool fuses = false;
+  Milliseconds input_timeout{5000};
   bool goes_on = false;             // takes GoOn
   std::uint64_t compute_us = 1500;  // that each task takes, as it says
   bool lie_about_digests = false;

@@ -76,7 +76,7 @@ TEST(HubReleases, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
   w.infer("job1", "image");
   w.run_dry();
   EXPECT_EQ(w.query("job", "job1")["waits_for"],
-            json::array({"ingest: w1 runs hyps 0.1.0, which does not know how"}));
+            json::array({"ingest: w1 runs hyps 0.1.0, which cannot compute it"}));
 }
 
 // Workers of 0.1.0 say nothing but that beside their ISA; two of them may differ in it.

@@ -23,6 +23,7 @@ class Sources : public testing::Test {
     }
     w.deploy();
     w.add_worker("w4", true);  // which has no slices
+    w.workers.at("w4").compute_us = 200'000;
     w.infer("warm");
     w.settle();
     w.beat();

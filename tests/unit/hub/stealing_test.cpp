@@ -1,11 +1,10 @@
 // Tasks that wait for a busy worker are computed by an idle one that has their partition, and a
 // partition whose tasks wait gets more workers.
-#include "services/hub/tasks/stealing.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
+#include "services/hub/tasks/rebalance.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -147,7 +146,7 @@ TEST_F(Stealing, NothingIsTakenThatWouldBeDoneSoonerWhereItIs) {
   const std::string other = stop_at_v01("second");
   w.infer("third");
   w.run_dry();
-  w.workers.at(other).info.id = WorkerId(other);
+  w.workers.at(other).compute_us = 60'000'000;
   protocol::Pace slow{0.001, 1, "a", 1};
   protocol::Pace fast{10, 1, "b", 1};
   w.from_worker(other, slow);

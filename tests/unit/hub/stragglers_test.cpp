@@ -1,8 +1,7 @@
 // Tasks that take much longer than expected are given to a second worker too.
-#include "services/hub/tasks/stragglers.hpp"
-
 #include <gtest/gtest.h>
 
+#include "services/hub/tasks/rebalance.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -108,9 +107,8 @@ TEST_F(Stragglers, AWorkerIsGivenNoMoreUntilItSaysItHasDoneWithTheLateTask) {
   EXPECT_EQ(w.answers("meanwhile").size(), 1U) << "waits for nobody";
   w.alive.insert(stopped);
   w.workers.at(stopped).mute = false;
-  w.beat();  // has it still, and is told that nobody waits for it
-  w.run_dry();
-  w.beat();
+  w.advance(3000);
+  w.beat();  // It reports the late task.
   w.run_dry();
   EXPECT_FALSE(straggler.straggles_with.has_value());
   const std::int64_t done = straggler.done;
@@ -146,7 +144,7 @@ TEST_F(Stragglers, WhereThereIsNoSecondWorkerTheManagerIsAskedForOne) {
     if (ms % 1000 == 0) w.beat();
   }
   ASSERT_TRUE(late_told());
-  const auto late = w.state().late;
+  const auto late = w.state().crowds;
   ASSERT_EQ(late.size(), 1U);
   const PartitionName name = late.begin()->first.second;
   std::vector<protocol::Route> all;
@@ -168,23 +166,7 @@ TEST_F(Stragglers, WhereThereIsNoSecondWorkerTheManagerIsAskedForOne) {
   w.settle(60'000);
   expect_right("job");
   for (int ms = 0; ms < 61'000; ms += 100) w.advance(100);
-  EXPECT_TRUE(w.state().late.empty()) << "it has caught up long ago";
-}
-
-TEST(StragglerPace, IsLearnedAndOfTheUnseenGuessedFromTheSeen) {
-  PlanState plan;
-  plan.plan = diamond_plan();
-  plan.paces.resize(plan.plan.partitions.size(), -1.0);
-  EXPECT_FALSE(expected_time(plan, 1).has_value());
-  plan.plan.partitions[1].cost.flops = 1000;
-  plan.plan.partitions[2].cost.flops = 4000;
-  plan.plan.partitions[3].cost.flops = 10;
-  learn_pace(plan, 1, Milliseconds(100));
-  EXPECT_EQ(expected_time(plan, 1), Milliseconds(100));
-  EXPECT_NEAR(static_cast<double>(expected_time(plan, 2)->count()), 400, 1);
-  EXPECT_EQ(expected_time(plan, 3), Milliseconds(100)) << "never less than what was seen";
-  for (int i = 0; i < 40; ++i) learn_pace(plan, 1, Milliseconds(300));
-  EXPECT_NEAR(static_cast<double>(expected_time(plan, 1)->count()), 300, 1);
+  EXPECT_TRUE(w.state().crowds.empty()) << "it has caught up long ago";
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ TEST_F(Voting, ThreeThatAgreeGiveTheAnswerAndSendItOnce) {
 TEST_F(Voting, TheMemberWhoseOutputsAreAskedIsNotGivenTheTaskAgainByTheNextHeartbeat) {
   begin(Mode::majority, 3, 2, 3);
   w.infer("job");
-  const auto asked = [&]() -> const Dispatch* {
+  const auto asked = [&]() -> const Attempt* {
     for (const auto& [key, ballot] : w.state().ballots) {
       if (ballot.forwarded.empty() || ballot.stored) continue;
       for (const auto& [sequence, job] : w.state().jobs) {

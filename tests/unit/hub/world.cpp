@@ -85,6 +85,13 @@ partition::Plan diamond_plan(const std::string& model) {
   return plan;
 }
 
+partition::Plan uncut_plan() {
+  partition::Plan plan = diamond_plan();
+  plan.partitions[1].outputs = plan.partitions[4].outputs;
+  plan.partitions.erase(plan.partitions.begin() + 2, plan.partitions.begin() + 5);
+  return plan;
+}
+
 World::World(Config configuration) : config(std::move(configuration)) { start_hub(); }
 World::World() { start_hub(); }
 World::~World() {
@@ -135,13 +142,17 @@ struct Perform {
     w.network.push_back({true, AnswerSent{e.answer_of}, "the broker", {}, {}});
   }
   void operator()(const Sync&) const {
+    ++w.syncs;
     if (w.disk_syncs) w.inside_.emplace_back(Synced{w.disk.sync()});
   }
+  void operator()(const KeepInMemory& e) const { w.memory->add_job(e.job); }
   void operator()(const Persist& e) const {
-    w.inside_.emplace_back(Persisted{e.token, w.disk.write(e.batch)});
+    const store::Batch batch = w.memory->absorb(e.batch);
+    w.inside_.emplace_back(batch.empty() ? Persisted{e.token, {}}
+                                         : Persisted{e.token, w.disk.write(batch), w.disk_buffers});
   }
   void operator()(const ReadRecord& e) const {
-    w.inside_.emplace_back(RecordRead{e.token, w.disk.now().get(e.key)});
+    w.inside_.emplace_back(RecordRead{e.token, w.memory->get(e.key, w.disk.now())});
   }
   void operator()(const WriteBackup& e) const { w.backups.push_back(e.name); }
   void operator()(const ShrinkPicture& e) const { w.shrinking.push_back(e.file); }
@@ -244,6 +255,7 @@ void World::crash_hub(std::size_t unsynced_kept) {
 }
 
 void World::start_hub() {
+  memory = std::make_unique<VolatileRecords>();
   auto restored = read_records(disk.now());
   ASSERT_TRUE(restored.ok());
   core_ = std::make_unique<Core>(config, std::move(restored).value(), seed_++, now);
@@ -377,7 +389,7 @@ void World::deliver(Packet packet) {
                        worker.on_input(relay.task, relay.epoch, relay.tensor, data, now.steady));
   }
   const SendCheckpoint& send = *packet.checkpoint;
-  auto data = disk.now().get(feature_map_key(send.task.job, send.tensor.tensor));
+  auto data = memory->get(feature_map_key(send.task.job, send.tensor.tensor), disk.now());
   if (data.ok() && digest_of(data->bytes()) != send.tensor.digest) {
     data = Error{ErrorKind::corrupt, "rotten"};
   }

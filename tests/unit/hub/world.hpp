@@ -11,6 +11,7 @@
 
 #include "fake_worker.hpp"
 #include "services/hub/core.hpp"
+#include "services/hub/records/volatile_records.hpp"
 #include "tests/support/disk.hpp"
 
 namespace hyps::hub {
@@ -23,6 +24,9 @@ inline Blob wrong(const Blob& right) { return Blob::of("wrong " + std::string(ri
 
 // ingest → v01 → h02.0, h02.1 → v03 → report
 partition::Plan diamond_plan(const std::string& model = "net");
+
+// ingest → v01 → report
+partition::Plan uncut_plan();
 
 // All tasks and jobs count, though they are small: what tests are about that count them.
 inline Config counted_config() {
@@ -101,6 +105,9 @@ class World {
   std::vector<bus::Arrival> values;       // the same
   std::vector<protocol::TaskKey> values_stopped;
   test::Disk disk;
+  std::unique_ptr<VolatileRecords> memory;
+  bool disk_buffers = false;  // Writes are reported as still waiting for a slow disk.
+  int syncs = 0;
   Now now{Milliseconds(1'000'000), 1'700'000'000'000};
   std::map<std::string, FakeWorker> workers;
   std::set<std::string> alive;

@@ -122,8 +122,8 @@ TEST_F(Bands, BundlesNameNoModelButThoseOfEarlierReleasesThatAreMadeAgain) {
   EXPECT_EQ(read_file(manifest, 1U << 20U).value(), earlier);
 }
 
-// The bytes of a partition's weights, as the manager writes them for a model with these files.
-std::size_t written_weights(const std::vector<const char*>& files) {
+// The bytes of a partition's weights, as the manager writes them .
+std::size_t written_weights(const protocol::ModelOptions& options) {
   const TemporaryFolder folder("hyps-builder");
   cnn::Graph graph;
   graph.inputs = {{"x", cnn::DType::f32, {1, 64}}};
@@ -132,8 +132,8 @@ std::size_t written_weights(const std::vector<const char*>& files) {
   graph.nodes = {{"MatMul", "product", {"x", "w"}, {"y"}, {}}};
   EXPECT_TRUE(cnn::infer_shapes(graph).ok());
   EXPECT_TRUE(onnx::save(graph, folder.path() / "model.onnx").ok());
-  for (const char* name : files) EXPECT_TRUE(write_file(folder.path() / name, "half").ok());
   BuildOrder order;
+  order.options = options;
   order.model = ModelName("net");
   order.files = folder.path();
   order.bundles = folder.path() / "bundles";
@@ -149,7 +149,7 @@ std::size_t written_weights(const std::vector<const char*>& files) {
 
 TEST(HalfWeights, AreWrittenAsSuchOnlyWhereAskedFor) {
   EXPECT_EQ(written_weights({}), 64U * 64 * 4) << "whose digests are known to others";
-  EXPECT_EQ(written_weights({protocol::kHalfWeightsFile}), 64U * 64 * 2);
+  EXPECT_EQ(written_weights({.half_weights = true}), 64U * 64 * 2);
 }
 
 // The manager leaves fp16 weights unconverted. Slices by row share them; slices by column copy

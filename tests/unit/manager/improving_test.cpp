@@ -17,9 +17,11 @@ class ManagerImproving : public ::testing::Test {
  protected:
   void SetUp() override {
     world_.truth.workers = {worker("w1", 100)};
-    tell_paces({"w1"});
     world_.deploy("m");
-    world_.start();
+    world_.send(Connected{});
+    tell_paces({"w1"});
+    world_.pass(3000);
+    world_.show();
     world_.settle(world_.send(Prepared{work(), partition::to_json(first_), {}}));
     ASSERT_EQ(world_.model_named("m").state, "ready");
   }

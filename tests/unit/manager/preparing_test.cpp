@@ -56,7 +56,7 @@ TEST(ManagerPreparing, DevicesAreAsFastAsTheyTold) {
 
 TEST(ManagerPreparing, TheObjectiveWantedIsPlannedForAndAnotherOneIsAnotherPlan) {
   World world = with_model();
-  EXPECT_EQ(effects_of<PrepareModel>(world.all).at(0).wanted_objective, "");
+  EXPECT_EQ(effects_of<PrepareModel>(world.all).at(0).wanted_objective, "latency");
   prepared(world);
   world.model_named("m").wanted_objective = "throughput";
   const auto orders = effects_of<PrepareModel>(world.show());

@@ -83,6 +83,10 @@ class World {
   // The hub sends its snapshot.
   Effects show() {
     ++truth.version;
+    if (report) {
+      send(Received{protocol::HubReport{
+          truth.version, protocol::hub_capabilities(), 0, 0, {truth.models.size(), *report}}});
+    }
     return send(Received{truth});
   }
 
@@ -177,6 +181,7 @@ class World {
   std::unique_ptr<Core> core = std::make_unique<Core>(CoreConfig{});
   Now now{Milliseconds(1'000'000), 0};
   protocol::Snapshot truth;
+  std::optional<protocol::ModelReport> report;  // For every model; a hub before 0.3.0 sends none.
   Effects all;
 };
 

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "common/base/random.hpp"
+#include "common/planning/copies.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
@@ -88,10 +89,20 @@ std::int64_t largest_of(const Plan& plan) {
 TEST(PlanFor, every_partition_fits_the_smallest_device_if_that_is_possible) {
   const cnn::Graph graph = classifier({25088, 4096, 4096, 1000});
   const auto plan = plan_for(
-      graph, "m", {device("a", 512, true), device("b", 110, false), device("c", 256, false)});
+      graph, "m", {device("a", 450, true), device("b", 110, false), device("c", 256, false)});
   ASSERT_TRUE(plan.ok()) << plan.error().message;
   EXPECT_LE(largest_of(*plan), 110 * kMega);
   EXPECT_EQ(count_of(*plan, Kind::horizontal), 4U);  // 392 MB in four
+}
+
+TEST(PlanFor, small_devices_do_not_slow_down_a_model_that_a_larger_one_holds) {
+  const cnn::Graph graph = classifier({4096, 4096, 1000});
+  std::vector devices{device("a", 512, true), device("b", 30, false)};
+  devices[0].gflops = 50;
+  devices[1].gflops = 1;
+  for (const auto objective : {partition::Objective::latency, partition::Objective::throughput}) {
+    EXPECT_TRUE(partition::is_fusable(*plan_for(graph, "m", devices, objective)));
+  }
 }
 
 TEST(PlanFor, one_tiny_device_does_not_shred_the_model) {
@@ -323,6 +334,8 @@ TEST(Place, is_valid_and_near_the_best_load_that_brute_force_finds) {
     }
     const Outcome outcome = outcome_of(test, placement);
     const auto best = best_load(test);
+    // A fused plan is balanced by copying it, not by spreading its partitions.
+    if (is_fused(test.plan, placement)) continue;
     if (!best || *best == 0) continue;
     ++feasible;
     if (outcome.turns) {

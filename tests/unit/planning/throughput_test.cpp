@@ -7,6 +7,7 @@
 #include <numeric>
 #include <set>
 
+#include "common/planning/copies.hpp"
 #include "common/planning/planning.hpp"
 #include "networks.hpp"
 
@@ -43,7 +44,7 @@ Planned planned(const cnn::Graph& graph, const std::vector<Device>& devices, Obj
   auto plan = plan_for(graph, "m", devices, objective);
   EXPECT_TRUE(plan.ok()) << plan.error().message;
   Planned result{std::move(plan).value(), {}, 0};
-  result.placement = place(result.plan, devices, {}, {});
+  result.placement = place_automatic(result.plan, devices);
   EXPECT_TRUE(result.placement.unplaced.empty());
   result.interval_s = predict_interval_s(result.plan, result.placement, devices, link);
   return result;
@@ -135,6 +136,40 @@ TEST(Interval, is_the_work_of_the_busiest_device) {
   EXPECT_DOUBLE_EQ(predict_interval_s(plan, placement, devices, link), 0.5 + 2 + 1 + 2);
   placement.worker_of.erase(PartitionName("p1"));
   EXPECT_TRUE(std::isinf(predict_interval_s(plan, placement, devices, link)));
+}
+
+TEST(Throughput, a_network_that_fits_is_copied_to_every_safe_device) {
+  const auto graph = network("mobilenet_v2");
+  auto devices = with_speeds({5, 5, 5, 5, 5, 5});
+  const auto six = planned(graph, devices, Objective::throughput);
+  EXPECT_TRUE(is_fused(six.plan, six.placement));
+  EXPECT_NEAR(planned(graph, with_speeds({5}), Objective::throughput).interval_s / six.interval_s,
+              6, 1e-6);
+  devices.back().safe_zone = false;
+  EXPECT_EQ(place_automatic(six.plan, devices).copies.at(PartitionName("v01")).size(), 4U);
+}
+
+TEST(Throughput, a_network_that_does_not_fit_runs_on_copies_of_a_pipeline) {
+  const auto graph = network("resnet18");
+  const auto two = planned(graph, with_speeds({1, 1}, 40), Objective::throughput);
+  const auto six = planned(graph, with_speeds({1, 1, 1, 1, 1, 1}, 40), Objective::throughput);
+  EXPECT_FALSE(six.placement.copies.empty());
+  EXPECT_GE(two.interval_s / six.interval_s, 2.6);
+}
+
+TEST(Throughput, the_link_and_the_disk_of_the_hub_are_limits) {
+  const auto graph = network("squeezenet1_1");
+  for (const Hub hub : {Hub{.link_rate = kUsualPicture}, Hub{.disk_rate = kUsualPicture}}) {
+    auto devices = with_speeds({5, 5, 5, 5});
+    for (Device& device : devices) device.hub = hub;
+    EXPECT_NEAR(planned(graph, devices, Objective::throughput).interval_s, 1, 1e-6);
+  }
+  auto devices = with_speeds({1, 1, 1, 1});
+  EXPECT_FALSE(
+      partition::is_fusable(planned(network("resnet18"), devices, Objective::latency).plan));
+  for (Device& device : devices) device.hub.disk_rate = 60e3;
+  EXPECT_TRUE(
+      partition::is_fusable(planned(network("resnet18"), devices, Objective::latency).plan));
 }
 
 }  // namespace

@@ -1,0 +1,52 @@
+// Predicts how long each partition of a plan takes on each worker (README.md, "Scheduling").
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "common/base/time.hpp"
+#include "common/partition/plan.hpp"
+
+namespace hyps::hub {
+
+class CostModel {
+ public:
+  struct Host {
+    WorkerId id;
+    double gflops = 1;  // The speed that it reports, reduced by the load of other programs.
+  };
+
+  CostModel() = default;
+  explicit CostModel(const std::vector<partition::Partition>& partitions);
+
+  void add_compute(std::size_t index, const Host& host, double ms, Milliseconds now);
+  // Records the time that a task took beyond queueing and computing: transfers and loading.
+  void add_overhead(std::size_t index, double ms);
+
+  // The worker's own recent time or, without one, healthy_ms().
+  [[nodiscard]] double compute_ms(std::size_t index, const Host& host, Milliseconds now) const;
+  // What a worker of this speed takes when nothing slows it down.
+  [[nodiscard]] double healthy_ms(std::size_t index, const Host& host) const;
+  // Computing and overhead together. Returns nullopt until a task of the plan has finished.
+  [[nodiscard]] std::optional<double> turnaround_ms(std::size_t index, const Host& host,
+                                                    Milliseconds now) const;
+  [[nodiscard]] bool is_measured(std::size_t index) const { return !costs_[index].samples.empty(); }
+
+ private:
+  struct Sample {
+    double ms = 0;
+    double gflops = 0;
+    Milliseconds at{0};
+    double lifetime_ms = 0;
+  };
+  struct Cost {
+    double planned_work = 0;  // Work is time multiplied by speed, in ms * gflops.
+    double work = 0;          // The least that was measured recently.
+    double overhead_ms = 0;
+    std::map<WorkerId, Sample> samples = {};
+  };
+  std::vector<Cost> costs_;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,93 @@
+// Plans and copies follow the load.
+#include <gmock/gmock.h>
+
+#include "tests/unit/manager/world.hpp"
+
+namespace hyps::manager::testing {
+namespace {
+
+class Streams : public ::testing::Test {
+ protected:
+  void begin(const partition::Plan& plan) {
+    world.truth.workers = {worker("w1", 100), worker("w2", 100), worker("w3", 100)};
+    world.deploy_planned(plan);
+    world.send(Connected{});
+    world.pass(3000);
+    report(false);
+  }
+  // Returns the plans that the manager starts to make.
+  std::vector<PrepareModel> report(bool is_streaming) {
+    world.all.clear();
+    world.report = {protocol::encode_options(options), is_streaming};
+    world.settle(world.show());
+    return effects_of<PrepareModel>(world.all);
+  }
+  std::size_t routes() { return world.model_named("m").routes.size(); }
+
+  World world;
+  protocol::ModelOptions options;
+};
+
+TEST_F(Streams, AnUncutNetworkIsCopiedWithoutANewPlan) {
+  begin(chain("m", 1, 60));
+  EXPECT_EQ(routes(), 3U);
+  EXPECT_TRUE(report(true).empty());
+  EXPECT_EQ(routes(), 9U);
+  report(false);
+  EXPECT_EQ(routes(), 3U);
+}
+
+TEST_F(Streams, CopiesMakeRoomForAnotherModel) {
+  begin(chain("m", 1, 60));
+  report(true);
+  world.deploy_planned(chain("other", 1, 60));
+  report(true);
+  EXPECT_EQ(world.model_named("other").state, "ready");
+  EXPECT_EQ(routes(), 6U);
+}
+
+TEST_F(Streams, ACutNetworkIsPlannedOnceForThroughput) {
+  begin(chain("m", 2, 60));
+  const auto orders = report(true);
+  ASSERT_EQ(orders.size(), 1U);
+  EXPECT_EQ(orders[0].wanted_objective, "throughput");
+  world.send(PrepareFailed{orders[0].work, PrepareFailed::Cause::running, "no better"});
+  EXPECT_TRUE(report(true).empty());
+}
+
+TEST_F(Streams, AnExplicitObjectiveIsKept) {
+  options.fixed_objective = true;
+  begin(chain("m", 2, 60));
+  EXPECT_TRUE(report(true).empty());
+  EXPECT_EQ(routes(), 4U);
+}
+
+TEST_F(Streams, ConstraintsApplyWhenTheDevicesChange) {
+  options.strategy = "runs";
+  begin(chain("m", 2, 60));
+  world.model_named("m").wanted_plan_json = world.model_named("m").plan_json;
+  world.truth.workers.push_back(worker("w4", 100));
+  report(false);
+  const auto orders = effects_of<PrepareModel>(world.pass(60'000));
+  ASSERT_EQ(orders.size(), 1U);
+  EXPECT_EQ(orders[0].options.strategy, "runs");
+}
+
+TEST(ReturningWorker, GetsItsTileBack) {
+  partition::Plan plan = chain("m", 2, 10);
+  for (const int i : {0, 1}) {
+    auto& tile = plan.partitions.at(static_cast<std::size_t>(i) + 1);
+    tile.kind = partition::Kind::tile;
+    tile.slice_index = i;
+    tile.slice_count = 2;
+  }
+  const planning::Device a{.id = WorkerId("a"), .memory_bytes = 100, .safe_zone = true};
+  const planning::Device b{.id = WorkerId("b"), .memory_bytes = 100, .safe_zone = true};
+  const Routing during = route(plan, {}, {a}, {}, 1);
+  const Routing after = route(plan, during.routes, {a, b}, {}, 10);
+  EXPECT_NE(after.routes.at(1).worker, after.routes.at(2).worker);
+  EXPECT_EQ(route(plan, after.routes, {a, b}, {}, 20), after);
+}
+
+}  // namespace
+}  // namespace hyps::manager::testing
