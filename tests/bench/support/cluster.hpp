@@ -109,10 +109,12 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  void send(const std::string& model, const Blob& input) {
+  void send(const std::string& model, const Blob& input,
+            std::vector<std::pair<std::string, std::string>> properties = {}) {
     const auto sent = bus_->publish({.topic = bus::input_topic(ModelName(model)),
                                      .payload = input,
-                                     .response_topic = kAnswers});
+                                     .response_topic = kAnswers,
+                                     .properties = std::move(properties)});
     if (!sent.ok()) fail("the input cannot be published: " + sent.error().message);
   }
   // What comes next, if anything does before `until`.

@@ -21,10 +21,13 @@ struct Devices {
   std::string worker = "768M";       // and what its worker takes of it for partitions
   std::string compression = "auto";  // of feature maps on their way
   bool help = true;                  // idle workers get partitions of busy and late ones
+  std::string hub_rate = "none";
+  int spare = 0;  // Further devices, which run no worker.
 
   void add_to(const Arguments& arguments) {
     arguments.option("--devices", &count, "How many").between(1, 200).show_default();
     arguments.option("--rate", &rate, "Of each link, as tests/testbed takes it").show_default();
+    arguments.option("--hub-rate", &hub_rate, "Of the hub's link").show_default();
     arguments.option("--cpu", &cpu, "Cores of each device").show_default();
     arguments.option("--device-memory", &memory, "Of each device").show_default();
     arguments.option("--worker-memory", &worker, "Of each worker").show_default();
@@ -41,9 +44,10 @@ class Testbed {
     // A listening socket belongs to the namespace of the thread that made it: first of all.
     const auto check = testbed({"check"});
     if (check.code == 77) throw CannotRunHere(check.errors);
-    const auto up = testbed({"up", "--devices", std::to_string(devices.count), "--rate",
-                             devices.rate, "--cpu", devices.cpu, "--memory", devices.memory,
-                             "--period-ms", std::to_string(devices.period_ms)});
+    const auto up =
+        testbed({"up", "--devices", std::to_string(devices.count + devices.spare), "--hub-rate",
+                 devices.hub_rate, "--rate", devices.rate, "--cpu", devices.cpu, "--memory",
+                 devices.memory, "--period-ms", std::to_string(devices.period_ms)});
     if (up.code != 0) fail(up.errors);
     enter("/run/netns/hyps-" + name_ + "-hub");
   }
@@ -59,10 +63,13 @@ class Testbed {
     return command({"run", std::to_string(device), "--"});
   }
   // Of its link from now on: 100mbit, none, or from the device and to it, 1.1mbit/4.6mbit.
-  void set_rate(int device, const std::string& rate) const {
-    const auto set = testbed({"rate", std::to_string(device), rate});
-    if (set.code != 0) fail(set.errors);
+  void set_rate(int device, const std::string& rate) const { change("rate", device, rate); }
+  // `verb` is "rate", "cpu" or "adopt".
+  void change(const std::string& verb, int device, const std::string& value) const {
+    const auto changed = testbed({verb, std::to_string(device), value});
+    if (changed.code != 0) fail(changed.errors);
   }
+
   static constexpr const char* kHub = "10.77.0.1";
 
  private:
@@ -88,7 +95,9 @@ class Testbed {
 
 class DeviceCluster {
  public:
-  explicit DeviceCluster(const Devices& devices)
+  // `configure` may adjust the services before they start.
+  explicit DeviceCluster(const Devices& devices,
+                         const std::function<void(test::Cluster&)>& configure = {})
       : testbed_(devices), cluster_({}, hub_settings(devices), "0.0.0.0") {
     for (int i = 1; i <= devices.count; ++i) {
       const std::string id = "w" + std::to_string(i);
@@ -97,6 +106,7 @@ class DeviceCluster {
       cluster_.set(id, "compression=" + devices.compression);
       cluster_.run_under(id, testbed_.run_on(i));
     }
+    if (configure) configure(cluster_);
     cluster_.start_all();
     for (int tries = 0; tries < 600; ++tries) {
       const auto status = cluster_.hyps({"get", "workers", "-o", "json"});
@@ -113,12 +123,14 @@ class DeviceCluster {
     return std::move(outcome.output);
   }
   [[nodiscard]] const Testbed& testbed() const { return testbed_; }
+  [[nodiscard]] test::Cluster& services() { return cluster_; }
   [[nodiscard]] int port() const { return cluster_.port(); }
   [[nodiscard]] pid_t pid(const std::string& service) const { return cluster_.pid(service); }
 
  private:
   static std::vector<std::string> hub_settings(const Devices& devices) {
     std::vector<std::string> settings{"compression=" + devices.compression};
+    if (devices.hub_rate == "none") settings.emplace_back("link_mbit=100000");
     if (!devices.help) {
       settings.insert(settings.end(), {"help_after_ms=0", "straggler_after_ms=86400000"});
     }

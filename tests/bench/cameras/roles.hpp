@@ -1,0 +1,17 @@
+// The processes that bench_cameras starts on emulated devices.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+namespace hyps::bench {
+
+// The baseline: decodes, infers and postprocesses in a loop. Takes {model, photo, seconds}, and
+// returns the frames per second.
+nlohmann::json run_loop(const nlohmann::json& order);
+
+// Publishes frames at a fixed rate. Takes {port, model, photo, cameras, fps, seconds, durability},
+// and returns [arrival on the monotonic clock, age] in ms for each result. Fails if a result is
+// wrong or out of order, or if a frame gets no outcome.
+nlohmann::json run_cameras(const nlohmann::json& order);
+
+}  // namespace hyps::bench

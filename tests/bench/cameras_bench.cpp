@@ -1,0 +1,266 @@
+// Frame rate, result age and disk writes of an emulated cluster that cameras keep busy.
+#include "tests/bench/cameras/roles.hpp"
+#include "tests/bench/cameras/site.hpp"
+#include "tests/bench/support/cluster.hpp"
+#include "tests/bench/support/usage.hpp"
+
+namespace hyps::bench {
+namespace {
+
+const std::vector<std::string> kSixDevices(6, "0.2");
+
+struct Bench {
+  Options options;
+  std::string photo = test::assets_folder() + "/photos/darknet_dog.jpg";
+  double seconds = 20;
+  int frames = 100'000;
+  std::optional<Report> report;
+  std::string model;  // The file that is being measured.
+  TemporaryFolder folder{"hyps-cameras"};
+
+  void add(const std::string& what, const std::string& unit, Side a, std::optional<Side> b,
+           std::optional<Aim> aim) {
+    report->add({std::filesystem::path(model).stem().string() + ", " + what, unit, std::move(a),
+                 std::move(b), aim});
+  }
+  [[nodiscard]] Side jpeg() const {
+    return {"the JPEG", {static_cast<double>(std::filesystem::file_size(photo))}};
+  }
+};
+
+struct Series {
+  Samples baseline;
+  std::vector<Measured> runs;
+
+  [[nodiscard]] Side of(double Measured::*field, const char* name = "cluster") const {
+    Side side{name, {}};
+    for (const Measured& run : runs) side.samples.push_back(run.*field);
+    return side;
+  }
+};
+
+// Alternates the baseline with the cluster, which has `count` equal devices.
+Series compare(Bench& b, Site& site, int count, Load load, const std::string& what, double target,
+               const std::function<void()>& repair = {}) {
+  Series series;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    series.baseline.push_back(site.baseline_fps(b.model, "0.2", b.seconds / 5));
+    load.capacity = count * series.baseline.back();
+    load.seconds = b.seconds;
+    series.runs.push_back(site.measure("net", load));
+    if (repair) repair();
+  }
+  b.add(what, "frames/s", series.of(&Measured::fps), Side{"one process", series.baseline},
+        ratio_at_least(target));
+  return series;
+}
+
+void one_device(Bench& b) {
+  Site site({"0.2"}, b.photo);
+  site.deploy(b.model, "net");
+  compare(b, site, 1, {}, "one device", 0.9);
+}
+
+void six_devices(Bench& b) {
+  Site site(kSixDevices, b.photo);
+  site.deploy(b.model, "net");
+  compare(b, site, 6, {.cameras = 1}, "six devices, 1 camera", 5.2);
+  Series two = compare(b, site, 6, {}, "six devices, 2 cameras", 5.2);
+  for (double& fps : two.baseline) fps = 1000 / fps;
+  b.add("age of a result", "ms", two.of(&Measured::age_ms),
+        Side{"frame time of one process", two.baseline}, ratio_at_most(1.6));
+  b.add("worker traffic per computed frame", "bytes", two.of(&Measured::link_bytes), b.jpeg(),
+        ratio_at_most(1.3));
+  compare(b, site, 6, {.cameras = 12}, "six devices, 12 cameras", 5.2);
+  for (const char* service : {"hub", "broker"}) {
+    site.cluster().testbed().change("adopt", 1, std::to_string(site.cluster().pid(service)));
+  }
+  compare(b, site, 6, {}, "hub and broker on the first device", 4.8);
+}
+
+void faults(Bench& b) {
+  Site site(kSixDevices, b.photo);
+  site.deploy(b.model, "net");
+  DeviceCluster& cluster = site.cluster();
+  const auto restart = [&] {
+    cluster.services().kill("w1");
+    cluster.testbed().change("cpu", 1, "0.2");
+    cluster.services().start("w1");
+    while (cluster.hyps({"get", "status"}).find("6 online") == std::string::npos) {
+      site.wait_until_loaded();
+    }
+    site.wait_until_loaded();
+  };
+  compare(b, site, 6, {.fault = [&] { cluster.services().kill("w1"); }}, "from 5 s after a kill",
+          0.9 * 5, restart);
+  compare(b, site, 6, {.fault = [&] { cluster.testbed().change("cpu", 1, "0.02"); }},
+          "from 5 s after throttling to a tenth", 0.9 * 5, restart);
+}
+
+void unequal_devices(Bench& b) {
+  Site site({"0.1", "0.2", "0.4"}, b.photo);
+  site.deploy(b.model, "net");
+  Series series;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    double sum = 0;
+    for (const char* cores : {"0.1", "0.2", "0.4"})
+      sum += site.baseline_fps(b.model, cores, b.seconds / 5);
+    series.baseline.push_back(sum);
+    series.runs.push_back(
+        site.measure("net", {.capacity = sum, .seconds = b.seconds, .warm_up_s = 6}));
+  }
+  b.add("0.1, 0.2 and 0.4 cores", "frames/s", series.of(&Measured::fps),
+        Side{"sum of three processes", series.baseline}, ratio_at_least(0.85));
+}
+
+void disk(Bench& b) {
+  Site site(kSixDevices, b.photo, "1gbit");  // Only to deploy VGG16 sooner.
+  site.deploy(save_model(zoo_model("vgg16"), b.folder.path()), "idle", {"--strategy", "whole"});
+  site.deploy(b.model, "net");
+  Load load{.capacity = 6 * site.baseline_fps(b.model, "0.2", b.seconds / 5)};
+  constexpr double kFramesForCompactions = 1200;
+  load.seconds = kFramesForCompactions / (1.5 * load.capacity);
+  b.add("disk writes per frame beside VGG16", "bytes",
+        {"hub", {site.measure("net", load).disk_bytes}}, b.jpeg(), ratio_at_most(2.5));
+}
+
+void slow_disk(Bench& b) {
+  Site site(kSixDevices, b.photo);
+  site.deploy(b.model, "net");
+  Load load{.capacity = 6 * site.baseline_fps(b.model, "0.2", b.seconds / 5),
+            .seconds = b.seconds,
+            .durability = "none"};
+  Series fast;
+  Series slow;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    site.set_fsync_ms(0);
+    fast.runs.push_back(site.measure("net", load));
+    site.set_fsync_ms(1000);
+    slow.runs.push_back(site.measure("net", load));
+  }
+  b.add("durability none, disk writes per frame", "bytes", fast.of(&Measured::disk_bytes, "hub"),
+        {}, median_at_most(1000));
+  b.add("durability none, fsyncs", "calls", fast.of(&Measured::syncs, "hub"), {}, max_at_most(0));
+  b.add("durability none, slow disk", "frames/s", slow.of(&Measured::fps, "1 s fsyncs"),
+        fast.of(&Measured::fps, "fast disk"), ratio_at_least(0.95));
+}
+
+void pipelines(Bench& b) {
+  b.model = save_model(zoo_model("vgg16"), b.folder.path());
+  const auto fps = [&](std::size_t count, const std::vector<std::string>& options) {
+    Site site({count, "0.2"}, b.photo, "1gbit", "320M");
+    site.deploy(b.model, "net", options);
+    Samples samples;
+    for (int round = 0; round < b.options.rounds; ++round) {
+      samples.push_back(site.measure("net", {.capacity = 2 * static_cast<double>(count),
+                                             .seconds = 2 * b.seconds,
+                                             .warm_up_s = 10})
+                            .fps);
+    }
+    return samples;
+  };
+  const Samples automatic = fps(2, {"--keep", "newest"});
+  const Samples stages =
+      fps(2, {"--keep", "newest", "--strategy", "stages", "--objective", "throughput"});
+  b.add("320 MB per device", "frames/s", {"six devices", fps(6, {"--keep", "newest"})},
+        Side{"better plan for two",
+             summary_of(stages).median > summary_of(automatic).median ? stages : automatic},
+        ratio_at_least(2.6));
+}
+
+double folder_mb(const std::filesystem::path& folder) {
+  double bytes = 0;
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    std::error_code deleted;
+    const auto size = entry.file_size(deleted);
+    if (!deleted) bytes += static_cast<double>(size);
+  }
+  return bytes / 1e6;
+}
+
+void endurance(Bench& b) {
+  constexpr int kCameras = 12;
+  b.model = test::source("models/shapes.onnx");
+  Site site({"none", "none"}, b.photo, "1gbit");
+  site.deploy(b.model, "net");
+  const Blob frame = Blob::of(test::text_of(test::source("models/images/star.jpg")));
+  Client client(site.cluster().port());
+  for (int i = 0; i < kCameras; ++i) client.send("net", frame, {{"source", std::to_string(i)}});
+  std::array<Samples, 3> memory;
+  std::array<Samples, 3> store;
+  for (int i = 0; i < b.frames; ++i) {
+    const auto seen = client.next(Client::Clock::now() + std::chrono::seconds(30));
+    if (!seen) fail("no result within 30 s");
+    const auto result = parse_json(seen->message.payload.text());
+    if (result.at("state") != "done") fail("a frame failed: " + result.dump());
+    client.send("net", frame, {{"source", result.at("source")}});
+    if (i % 100 != 0) continue;
+    const auto third = static_cast<std::size_t>(3LL * i / b.frames);
+    double& mb = memory.at(third).emplace_back();
+    for (const char* service : {"hub", "broker", "manager", "w1", "w2"}) {
+      mb += resident_mb(site.cluster().pid(service));
+    }
+    store.at(third).push_back(folder_mb(site.cluster().services().folder() / "hub"));
+  }
+  for (const auto& [what, mb] :
+       {std::pair{"memory of all services", memory}, {"store size", store}}) {
+    b.add(fmt::format("{} over {} frames", what, b.frames), "MB", {"last third", mb[2]},
+          Side{"middle third", mb[1]}, ratio_at_most(1.1));
+  }
+}
+
+int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::string>& parts) {
+  if (!std::filesystem::exists(b.photo))
+    throw CannotRunHere("set HYPS_ASSETS, or give --photo and --model");
+  if (models.empty()) {
+    models = {test::assets_folder() + "/detectors/yolox_nano.onnx"};
+    if (const char* yolo = std::getenv("HYPS_YOLO11N"))
+      models.emplace_back(yolo);  // NOLINT(concurrency-mt-unsafe)
+  }
+  b.report.emplace("cameras", b.options);
+  const auto run_if_chosen = [&](const char* name, void (*part)(Bench&)) {
+    if (parts.empty() || std::ranges::count(parts, name) > 0) part(b);
+  };
+  for (const std::string& model : models) {
+    b.model = model;
+    run_if_chosen("one", one_device);
+    run_if_chosen("six", six_devices);
+    run_if_chosen("faults", faults);
+    run_if_chosen("unequal", unequal_devices);
+    run_if_chosen("slow-disk", slow_disk);
+  }
+  b.model = models.front();
+  run_if_chosen("disk", disk);
+  run_if_chosen("pipelines", pipelines);
+  run_if_chosen("endurance", endurance);
+  return b.report->finish();
+}
+
+}  // namespace
+}  // namespace hyps::bench
+
+int main(int argc, char** argv) {
+  using namespace hyps;
+  return bench::run([&] {
+    const Arguments arguments("Frame rate, result age and disk writes with cameras");
+    bench::Bench b;
+    std::vector<std::string> models;
+    std::vector<std::string> parts;
+    std::string role;
+    b.options.add_to(arguments);
+    arguments.option("--model", &models, "Detectors to measure [YOLOX-nano and $HYPS_YOLO11N]");
+    arguments.option("--photo", &b.photo, "The frame that the cameras send");
+    arguments.option("--seconds", &b.seconds, "Length of each measurement").show_default();
+    arguments.option("--frames", &b.frames, "Length of the endurance run").show_default();
+    arguments.option("--parts", &parts, "Run only these parts")
+        .one_of({"one", "six", "faults", "unequal", "slow-disk", "disk", "pipelines", "endurance"});
+    arguments.option("--role", &role, "Internal: the order for a process on a device, as JSON");
+    if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
+    if (role.empty()) return bench::run_parts(b, models, parts);
+    const auto order = parse_json(role);
+    fmt::print(
+        "{}",
+        (order.contains("cameras") ? bench::run_cameras(order) : bench::run_loop(order)).dump());
+    return 0;
+  });
+}
