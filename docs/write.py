@@ -11,7 +11,7 @@ import re
 import subprocess
 import sys
 from pathlib import Path
-from typing import Callable
+from typing import Any, Callable, Iterable, Sequence
 
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "tests/bench/results"
@@ -25,54 +25,219 @@ def say(program: Path, *arguments: str) -> str:
     return subprocess.run([program, *arguments], capture_output=True, text=True, check=True, env=environment).stdout
 
 
-# Figures: each stands in a result, and is found by the name of its row.
+# Figures: each comes from a file in RESULTS, and is found by the name of its row.
 
-def row(bench: str, name: str) -> dict[str, float]:
-    rows = json.loads((RESULTS / f"bench_{bench}.json").read_text())["rows"]
-    found = next(entry for entry in rows if entry["name"] == name)
-    return {"median": found["a"]["median"], "ratio": found.get("ratio") or 0.0}
-
-
-def seconds(milliseconds: float) -> str:
-    return f"{milliseconds / 1000:.2g} s"
+Json = dict[str, Any]
+DETECTORS = {"yolox_nano": "YOLOX-nano", "yolo11n": "YOLO11n"}
+SHARED_HUB = "hub and broker on the first device"
 
 
-def recovery(what: str) -> list[str]:
-    """Rounds, median and worst of a line of the table that tests/chaos/recovery.sh makes."""
-    for line in (ROOT / "tests/bench/README.md").read_text().splitlines():
-        cells = [cell.strip() for cell in line.strip("|").split("|")]
-        if cells[0] == what:
-            return [cells[2], cells[3], cells[6]]
-    raise KeyError(what)
+def result(bench: str) -> Json:
+    content: Json = json.loads((RESULTS / f"bench_{bench}.json").read_text())
+    return content
+
+
+def rows(bench: str, pattern: str = "(.*)") -> dict[str, Json]:
+    """The rows whose names match, keyed by the pattern's group."""
+    return {found[1]: row for row in result(bench)["rows"] if (found := re.fullmatch(pattern, row["name"]))}
+
+
+def series(bench: str, plot: str, name: str) -> dict[Any, float]:
+    drawn = next(entry for entry in result(bench)["notes"]["plots"] if entry["file"] == plot)
+    return dict(zip(drawn["x"], next(entry["values"] for entry in drawn["series"] if entry["name"] == name)))
+
+
+def script_result(name: str) -> tuple[dict[str, list[str]], str]:
+    """The rows and the source of a script's result: a line of conditions, an empty line and a table."""
+    conditions, _, _, _, *lines = (RESULTS / f"{name}.md").read_text().splitlines()
+    cells = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines]
+    return {row[0]: row[1:] for row in cells}, f"\n[Source](../tests/bench/results/{name}.md): {conditions}\n"
+
+
+def source(bench: str) -> str:
+    run = result(bench)
+    machine = run["machine"]
+    command = " ".join([f"bench_{run['bench']}", *run["arguments"]])
+    return (f"\n[Source](../tests/bench/results/bench_{bench}.json): `{command}`; {machine['cpu']}, {machine['cores']} cores, "
+            f"{machine['isa']}; {machine['release']}-dev, `{machine['commit']}`.\n")
+
+
+def number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def median(row: Json, side: str = "a") -> str:
+    return f"{number(row[side]['median'])} {row['unit']}".strip()
+
+
+def figure_table(head: Sequence[str], body: Iterable[Sequence[str]]) -> str:
+    return table_row(*head) + "|---" * len(head) + "|\n" + "".join(table_row(*cells) for cells in body)
+
+
+def target(row: Json) -> str:
+    _, relation, bound = row["aim"].split()
+    return f"{'≤' if relation == '<=' else '≥'} {bound}{'' if row['met'] else ', **missed**'}"
+
+
+def camera_rows() -> dict[str, Json]:
+    return rows("cameras") if (RESULTS / "bench_cameras.json").exists() else {}
+
+
+def cameras() -> str:
+    body = []
+    for name, row in camera_rows().items():
+        model, what = name.split(", ", 1)
+        compared = [f"{median(row, 'b')} ({row['b']['name']})", f"{row['ratio']:.2f}"] if "b" in row else ["", ""]
+        measured = median(row) + ("" if row["a"]["name"] == "cluster" else f" ({row['a']['name']})")
+        has_target = what != SHARED_HUB or model == "yolo11n"
+        body.append([DETECTORS.get(model, model), what, measured, *compared, target(row) if has_target else ""])
+    if not body:
+        return ""
+    run = result("cameras")
+    return (figure_table(["Model", "Case", "Measured", "Compared with", "Ratio", "Target"], body) + source("cameras")
+            + f"Each case ran for {run['rounds']} × {run['notes']['seconds']:g} s. VGG16's rounds are twice as long, "
+            "and `shapes` and the writes beside VGG16 are one long run each.\n")
+
+
+def camera_headline() -> str:
+    gains = [f"{row['ratio']:.1f} times {'with YOLO11n (random weights)' if model == 'yolo11n' else f'with {label}'}"
+             for model, label in DETECTORS.items() if (row := camera_rows().get(f"{model}, six devices, 2 cameras"))]
+    return f"""\
+- Six emulated devices raise the frame rate {' and '.join(gains)}, compared with a plain loop on one.
+  Two cameras send the frames, each device has 0.2 cores, the hub has its own CPU time, and every link has 100 Mbit/s.
+""" if gains else ""
+
+
+def recovery() -> str:
+    times, origin = script_result("recovery")
+    cases = {
+        "kill -9, warm standby: of all it computed": "A worker is killed, with a warm standby",
+        "kill -9, bundle in the cache: of all it computed": "A worker is killed, and its replacement loads from its disk cache",
+        "SIGSTOP, warm standby: of all it computed": "A worker freezes, with a warm standby",
+        "cut link, warm standby: of all it computed": "A worker's link is cut, with a warm standby",
+        "broker restart: the next answer": "The broker restarts",
+        "hub restart, 10000 jobs stored: first result of an unfinished job": "The hub restarts with 10,000 stored jobs",
+    }
+    return figure_table(["Failure", "Rounds", "Median", "Worst"],
+                        ([label, times[name][0], f"{times[name][1]} ms", f"{times[name][4]} ms"] for name, label in cases.items())) + origin
+
+
+def fp32_latencies() -> dict[str, str]:
+    """By memory limit. Side B is fp32 in a result that also measures fp16."""
+    return {limit: f"{row.get('b', row['a'])['median'] / 1000:.2g} s" for limit, row in rows("memory", r"vgg16 in (\d+ MB)").items()}
+
+
+def memory() -> str:
+    latencies = fp32_latencies()
+    peaks = rows("memory", r"peak resident set in (\d+ MB)(?:, full weights)?")
+    return figure_table(["Memory limit", *latencies],
+                        [["Latency", *latencies.values()], ["Peak resident set", *map(median, peaks.values())]]) + source("memory")
+
+
+def engine() -> str:
+    one, two = (rows("onnxruntime", f"(.*), threads: {count}") for count in (1, 2))
+    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Ratio with two threads"],
+                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", f"{two[name]['ratio']:.2f}"]
+                         for name, row in one.items())) + source("onnxruntime")
+
+
+def instructions() -> str:
+    counts, origin = script_result("instructions")
+    return figure_table(["", *counts], zip(["hyps", "XNNPACK alone"], *counts.values())) + origin
+
+
+def overhead() -> str:
+    cut = rows("cluster")["vgg16, 4 V-partitions, fc6 in 4 H-partitions"]
+    secure = rows("sealing")["vgg16, what certificates and sealing add"]
+    local, link = (rows(bench, ".*: the same, (compressed) where it pays")["compressed"] for bench in ("transport", "transport-100mbit"))
+    votes = rows("votes")
+    sentences = {
+        "cluster": f"VGG16 in four V-partitions and four slices of fc6 takes {median(cut)} on four local workers, and {median(cut, 'b')} uncut in one process.",
+        "sealing": f"Certificates and end-to-end encryption together multiply a partitioned VGG16's latency by {secure['ratio']:.2f} on a local cluster.",
+        "transport": f"A feature map of 12.8 MB takes {median(local, 'b')} from worker to worker over loopback, including its checkpoint.",
+        "transport-100mbit": f"Over 100 Mbit/s it takes {median(link, 'b')}, or {median(link)} with compression if half of its values are zero.",
+        "votes": f"Three local replicas of SqueezeNet send {votes['outputs and what is said about them, a job']['ratio']:.2f} times as many bytes to the hub as one.",
+    }
+    return "".join(f"- {sentence}\n  {source(bench).lstrip()}" for bench, sentence in sentences.items())
+
+
+def plot_link(label: str, file: str) -> str:
+    return f"[{label}](../tests/bench/results/{file}.svg)"
+
+
+def hybrid() -> str:
+    layers = rows("figures", "figure 8: (.*), communication")
+    sizes = series("figures", "figure-09", "output")
+    cuts = rows("figures")["figure 11: communication, 6 V-partitions"]
+    fc6, job = (rows("figures", rf"figure 12: fc6 in (\d+) H-partitions, {what}") for what in ("both", "latency of the job"))
+    return figure_table(["Figure", "In the paper", "In hyps"], [
+        [plot_link("8", "figure-08"), "Communication time follows the size of the feature map.",
+         f"It is {median(layers['conv1_2'])} for conv1_2, {median(layers['pool1'])} for pool1 and {median(layers['pool5'])} for pool5."],
+        [plot_link("9", "figure-09"), "Feature maps are smallest after pooling layers.",
+         f"The same layers output {number(sizes['conv1_2'])}, {number(sizes['pool1'])} and {number(sizes['pool5'])} kB."],
+        [plot_link("11", "figure-11"), "Cuts after pooling layers need less communication.",
+         f"It takes {median(cuts)}, against {median(cuts, 'b')} with cuts after convolutions."],
+        [plot_link("12", "figure-12"), "On one device, inference takes twice as long with 50 H-partitions of fc6 as with 4.",
+         f"On six devices, fc6 takes {median(fc6['50'])} instead of {median(fc6['4'])}, and the job {median(job['50'])} instead of {median(job['4'])}."],
+    ]) + source("figures")
+
+
+def tiles() -> str:
+    found = rows("tiles")
+    strategies = ["ftp-steal-reuse", "ftp-steal", "ftp-share", "modnn"]
+
+    def line(label: str, file: str, name: str) -> list[str]:
+        return [plot_link(label, file), *(median(found[name.format(strategy)]) for strategy in strategies)]
+
+    alone = found["figure 13: one device alone over all devices"]
+    depth = series("tiles", "deepthings-15", "tiles")
+    return figure_table(["Figure", *(f"`{strategy}`" for strategy in strategies)], [
+        line("11: memory of the largest worker", "deepthings-11", "figure 11: {}, memory of the largest worker"),
+        line("12: traffic per image", "deepthings-12", "figure 12: {} on 6 devices, moved for a picture"),
+        line("13: latency of one image", "deepthings-13", "figure 13: {} on 6 devices, one picture"),
+        [plot_link("14: images per second, six sources", "deepthings-14"), *(number(series("tiles", "deepthings-14", name)[6]) for name in strategies)],
+    ]) + f"""
+One device takes {median(alone)}, so `ftp-steal-reuse` is {alone['ratio']:.1f} times as fast; the paper reports 3.5.
+For the first 4 or 8 layers, the speedup is {depth[4]:.1f} or {depth[8]:.1f} ({plot_link('figure 15', 'deepthings-15')}).
+""" + source("tiles")
+
+
+def end_edge() -> str:
+    cases = [(hub, link) for hub in ("edge", "end") for link in ("3G", "4G", "WiFi")]
+    columns = [rows("end_edge", f"(.*), {link}, hub at the {hub}") for hub, link in cases]
+
+    def cell(row: Json) -> str:
+        return number(row["a"]["median"]) + (f" ({number(row['b']['median'])})" if row["ratio"] != 1 else "")
+
+    return figure_table(["Network", *(plot_link(f"Hub at {hub}, {link}", f"end-edge-hub-at-{hub}-{link}-measured") for hub, link in cases)],
+                        ([name, *(cell(column[name]) for column in columns)] for name in columns[0])) + source("end_edge")
+
+
+def profile() -> str:
+    layers = rows("profile", "R² of (.*), unseen shapes and loads")
+    (count, error), = rows("profile", r"whole networks, mean error over (\d+)").items()
+    return figure_table(["R²", *layers], [
+        ["With load as a feature", *map(median, layers.values())],
+        ["Without", *(median(row, "b") for row in layers.values())],
+        ["The paper's best, with load", *(row["aim"].split()[-1] for row in layers.values())],
+    ]) + f"\nThe predicted CPU time of {count} whole networks is off by {median(error)} on average.\n" + source("profile")
+
+
+def changing() -> str:
+    row = rows("changing")["resnet18, while the faster device is loaded"]
+    return (f"While five other processes load the faster of two devices (0.4 cores and one core), ResNet-18 takes {median(row)} with replanning\n"
+            f"and {median(row, 'b')} with a fixed plan ({plot_link('plot', 'changing')}).\n" + source("changing"))
 
 
 def headline() -> str:
-    rounds, median, worst = recovery("kill -9, warm standby: of all it computed")
-    small, large = (row("memory", f"vgg16 in {size} MB")["median"] for size in (48, 1024))
-    devices = row("stream-5", "tower on 5 devices of 0.3 core")["ratio"] * 5
-    vgg, mobile = (row("onnxruntime", f"{name}, threads: 1")["ratio"] for name in ("vgg16", "mobilenet_v2"))
-    return f"""\
-- With a warm standby, a killed worker's tasks are finished elsewhere after {median} ms (median of {rounds}; worst {worst} ms).
-- VGG16 takes {seconds(small)} per image on one worker with 48 MB, and {seconds(large)} with 1 GB.
-- On a synthetic network of sixty equal convolutions, five emulated devices reach
-  {devices:.1f} times the throughput of one. The hub's link was unlimited.
-- On one core, VGG16 takes {vgg:.2f} of ONNX Runtime's time and MobileNetV2 {mobile:.2f}.
+    rounds, typical, _, _, worst, _ = script_result("recovery")[0]["kill -9, warm standby: of all it computed"]
+    (small, slow), *_, (large, fast) = fp32_latencies().items()
+    ratios = [row["ratio"] for row in rows("onnxruntime", "(.*), threads: 1").values()]
+    return camera_headline() + f"""\
+- With a small model and a warm standby, a killed worker's tasks are finished elsewhere after {typical} ms (median of {rounds}; worst {worst} ms).
+- VGG16 takes {slow} per image on one worker with {small}, which rereads the weights from disk, and {fast} with {large}.
+- On one core, classic networks such as VGG16 and MobileNetV2 take {min(ratios):.2f} to {max(ratios):.2f} of ONNX Runtime's time.
   Current YOLO models are slower than in ONNX Runtime.
-"""
-
-
-def papers() -> str:
-    plots = json.loads((RESULTS / "bench_figures.json").read_text())["notes"]["plots"]
-    lines = ["| VGG16 on six emulated devices of 0.3 cores behind 100 Mbit/s | |", "|---|---|"]
-    lines += [f"| [{plot['title']}](../tests/bench/results/{plot['file']}.svg) | {plot['here']} |" for plot in plots]
-    return "\n".join(lines) + "\n"
-
-
-def planning() -> str:
-    ratios = [f"{row(f'stream-{count}', f'tower on {count} devices of 0.3 core')['ratio'] * count:.1f}" for count in range(2, 6)]
-    return f"""\
-On a synthetic network of sixty equal convolutions, pipelines of 2, 3, 4 and 5 devices reach
-{', '.join(ratios[:-1])} and {ratios[-1]} times the throughput of one.
 """
 
 
@@ -83,7 +248,8 @@ def topics(programs: Path) -> str:
     return lines
 
 
-BLOCKS: dict[str, Callable[[], str]] = {"headline": headline, "papers": papers, "planning": planning}
+BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
+    headline, cameras, recovery, memory, engine, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Tables and plots of a folder of benchmark results (run.sh fills it).
 
-    report.py FOLDER              writes FOLDER/table.md and FOLDER/*.svg
-    report.py FOLDER --readme     and puts the table into README.md beside this file
-    report.py --stamp FILE LOAD   adds the machine's description to a result; LOAD: before it ran
+    report.py FOLDER                          writes FOLDER/table.md and FOLDER/*.svg
+    report.py FOLDER --readme                 also copies what docs/performance.md cites to results/
+    report.py --stamp FILE LOAD [ARGUMENT…]   records the machine, its load before the run, and the benchmark's arguments
 """
 import datetime
 import json
@@ -17,11 +17,11 @@ import sys
 import plot
 
 HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
 PACKAGES = [  # of Debian 12 and 13; those that are installed are told of
     "g++-12", "libdnnl2", "mosquitto", "libpaho-mqtt1.3", "librocksdb7.8", "libonnx1", "libopencv-dnn406",
     "g++-14", "libdnnl3.6", "librocksdb9.10", "libonnx1t64", "libopencv-dnn410",
 ]
-BEGIN, END = "<!-- results -->", "<!-- end of results -->"
 
 
 def output_of(*command):
@@ -58,6 +58,7 @@ def machine(load_before):
         "load_after": os.getloadavg()[0],
         "commit": output_of("git", "-C", str(HERE), "rev-parse", "--short", "HEAD") + dirty,
         "packages": versions,
+        "release": found(r"^## ([\d.]+)", (ROOT / "CHANGELOG.md").read_text()),
     }
 
 
@@ -108,7 +109,7 @@ def table(folder):
             lines += ["| what | A, median | B, median | A / B | aim |", "|---|---|---|---|---|"]
             lines += [row_line(row) for row in result["rows"]]
         for drawn in result.get("notes", {}).get("plots", []):
-            lines += ["", f"**{drawn['title']}** ([plot](results/{drawn['file']}.svg))"]
+            lines += ["", f"**{drawn['title']}** ([plot]({drawn['file']}.svg))"]
             lines += [f"- {label}: {drawn[key]}" for label, key in
                       (("paper", "paper"), ("here", "here"), ("note", "note")) if key in drawn]
     return "\n".join(lines) + "\n"
@@ -123,17 +124,24 @@ def draw_all(folder):
             (folder / (file.stem + ".svg")).write_text(plot.draw_ratios(file.stem, compared))
 
 
-def put_into_readme(text):
-    readme = HERE / "README.md"
-    before, rest = readme.read_text().split(BEGIN)
-    after = rest.split(END)[1]
-    readme.write_text(before + BEGIN + "\n" + text + END + after)
+def publish(folder):
+    """Keeps only the results that the performance page names, and the plots that it links."""
+    page = (ROOT / "docs/performance.md").read_text()
+    for file, result in results_in(folder):
+        if file.stem not in re.findall(r"bench_[\w-]+", page):
+            continue
+        (HERE / "results" / file.name).write_text(file.read_text())
+        for drawn in result.get("notes", {}).get("plots", []):
+            name = f"results/{drawn['file']}.svg"
+            if name in page:
+                drawn.pop("here", None)  # The page states our figures.
+                (HERE / name).write_text(plot.draw(drawn))
 
 
 def main(arguments):
-    if len(arguments) == 3 and arguments[0] == "--stamp":
+    if len(arguments) >= 3 and arguments[0] == "--stamp":
         file = pathlib.Path(arguments[1])
-        stamped = json.loads(file.read_text()) | {"machine": machine(float(arguments[2]))}
+        stamped = json.loads(file.read_text()) | {"machine": machine(float(arguments[2])), "arguments": arguments[3:]}
         file.write_text(json.dumps(stamped, indent=1) + "\n")
         return 0
     if not arguments or arguments[1:] not in ([], ["--readme"]):
@@ -144,7 +152,7 @@ def main(arguments):
     text = table(folder)
     (folder / "table.md").write_text(text)
     if arguments[1:]:
-        put_into_readme(text)
+        publish(folder)
     print(text)
     return 0
 

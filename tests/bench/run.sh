@@ -7,7 +7,7 @@
 #     --only NAME,NAME              bench_NAME only
 #     --out FOLDER                  [build/bench]
 #     --no-build                    what is built already
-#     --readme                      put table and plots into tests/bench (README.md, results/), beside what is there
+#     --readme                      also update tests/bench/results, docs/performance.md and README.md
 #
 # A benchmark that cannot run here says why, and the rest goes on; one that fails makes the exit code 1.
 set -euo pipefail
@@ -65,7 +65,7 @@ run_one() { # PROGRAM NAME ARGUMENTS…
     tail -n 20 "$out/$name.log"
     echo "$name: failed with exit code $code: $(tail -n 1 "$out/$name.log")" | tee -a "$out/not-run.txt"
   else
-    $python tests/bench/report.py --stamp "$out/$name.json" "$load"
+    $python tests/bench/report.py --stamp "$out/$name.json" "$load" "${@:3}"
   fi
 }
 
@@ -81,12 +81,6 @@ for program in "$bin"/bench_*; do
   done 3< <(runs_of "$name")
 done
 say "Table and plots: $out"
-$python tests/bench/report.py "$out"
-if [[ -n $readme ]]; then
-  mkdir -p tests/bench/results
-  cp "$out"/bench_*.json tests/bench/results/
-  $python tests/bench/report.py tests/bench/results --readme >/dev/null
-  rm -f tests/bench/results/table.md
-  docs/write.py "$bin"
-fi
+$python tests/bench/report.py "$out" ${readme:+"$readme"}
+[[ -z $readme ]] || docs/write.py "$bin"
 exit $status
