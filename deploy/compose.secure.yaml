@@ -1,4 +1,4 @@
-# With compose.yaml: the broker asks for certificates, which deploy/secure.sh makes in deploy/certs. Each service sees its own.
+# Use with compose.yaml to require certificates, which deploy/secure.sh creates in deploy/certs. Each service mounts its own.
 
 x-health: &health
   HYPS_BROKER: mqtts://mosquitto:8883
@@ -6,7 +6,7 @@ x-health: &health
   HYPS_HEALTH_PORT: 8883
 
 services:
-  # Runs while certificates are made, and has the authority's key; nobody else can read it.
+  # This container runs only to manage certificates. No other container can read the authority's key.
   authority:
     image: ${HYPS_IMAGE:-hyps}
     profiles: [authority]
@@ -22,7 +22,7 @@ services:
     environment: {<<: *health, HYPS_BROKER_HOST: 127.0.0.1}
     ports: ["${BROKER_BIND:-127.0.0.1}:${PEOPLE_PORT:-8883}:8883"]
     volumes: ["./certs:/etc/hyps/certs:ro"]
-    # It reads no keys of those whose words it carries.
+    # These empty mounts hide the clients' private keys from the broker.
     tmpfs: [/etc/hyps/certs/hub, /etc/hyps/certs/manager, /etc/hyps/certs/voter, /etc/hyps/certs/operator,
             /etc/hyps/certs/worker1, /etc/hyps/certs/worker2, /etc/hyps/certs/worker3, /etc/hyps/certs/worker4]
 

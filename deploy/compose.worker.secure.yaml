@@ -1,9 +1,10 @@
-# With compose.worker.yaml, for a cluster whose broker asks for certificates. On the first machine, whose WORKER_NAME is not ours:
+# Use with compose.worker.yaml if the broker requires certificates. Run these commands on the first machine,
+# replacing `second` with the new machine's WORKER_NAME:
 #
 #   deploy/secure.sh issue second-1 --as worker && deploy/secure.sh issue second-2 --as worker
 #   sudo tar -C deploy/certs -c second-1 second-2 health | ssh pi2 'sudo tar -C hyps/deploy -x --one-top-level=certs'
 #
-# and here:
+# Then start the workers on the new machine:
 #
 #   BROKER_HOST=192.168.1.10 docker compose -f deploy/compose.worker.yaml -f deploy/compose.worker.secure.yaml up --build --detach
 

@@ -1,13 +1,13 @@
-# Adds this machine's workers to a cluster whose broker runs elsewhere: every further Raspberry Pi.
+# Run this file on each additional machine to add its workers to an existing cluster.
 #
 #   BROKER_HOST=192.168.1.10 docker compose -f deploy/compose.worker.yaml up --build --detach
 #
-# The first machine must let others reach its broker: BROKER_BIND=0.0.0.0 in its deploy/.env.
-# Workers are named after WORKER_NAME, which must differ from machine to machine.
+# Set BROKER_BIND=0.0.0.0 in the first machine's deploy/.env, so that other machines can reach the broker.
+# WORKER_NAME is the prefix of the workers' names and must be unique to each machine.
 
 x-worker: &worker
   image: ${HYPS_IMAGE:-hyps}
-  pull_policy: never # worker1 builds it for both
+  pull_policy: never # worker1 builds the image for both workers.
   restart: unless-stopped
   command: ["hyps-worker"]
   read_only: true
@@ -46,7 +46,7 @@ services:
 
   worker2:
     <<: *worker
-    depends_on: [worker1] # for its image
+    depends_on: [worker1] # worker1 builds the image.
     environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-2"}
 
 secrets:

@@ -1,16 +1,16 @@
-# A whole cluster on one machine: broker, hub, manager, voter and four workers.
+# This file runs a whole cluster on one machine: the broker, hub, manager, voter and four workers.
 #
 #   docker compose -f deploy/compose.yaml up --build --detach
 #
-# Works with `docker compose` and with docker-compose 1.29. Settings: deploy/.env.example, copied to
-# deploy/.env. Every service is configured by the environment: HYPS_<KEY>, keys as in
-# `hyps-<service> --print-config`. More machines join with deploy/compose.worker.yaml.
+# It works with `docker compose` and docker-compose 1.29. To change settings, copy deploy/.env.example to
+# deploy/.env. Services read HYPS_<KEY> environment variables; `hyps-<service> --print-config` lists
+# the keys. To add machines, use deploy/compose.worker.yaml.
 
 x-service: &service
   image: ${HYPS_IMAGE:-hyps}
-  pull_policy: never # the broker's service, which starts first, builds it for all
+  pull_policy: never # The mosquitto service starts first and builds the shared image.
   restart: unless-stopped
-  # No rights, nothing writable but volumes and /tmp, and of the kernel what the engine's default seccomp profile lets through.
+  # Containers have no capabilities, write only to volumes and /tmp, and use the engine's default seccomp profile.
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -27,7 +27,7 @@ x-environment: &environment
   HYPS_LOG_LEVEL: ${HYPS_LOG_LEVEL:-info}
   HYPS_LOG_FORMAT: ${HYPS_LOG_FORMAT:-text}
 
-# docker/health says who is healthy.
+# The health checks run docker/health.
 x-health: &health
   interval: 3s
   timeout: 5s
@@ -55,7 +55,7 @@ services:
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${BROKER_PORT:-1883}:1883"
-      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"  # the first free one
+      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"  # Docker uses the first free port.
     healthcheck:
       <<: *health
       test: ["CMD", "hyps-health"]
@@ -71,7 +71,7 @@ services:
       HYPS_HOME_ASSISTANT_LABELS: ${HOME_ASSISTANT_LABELS:-}
       HYPS_METRICS_ADDRESS: 0.0.0.0
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184-9203}:9184"  # the first free one
+      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184-9203}:9184"  # Docker uses the first free port.
     mem_limit: ${HUB_MEM_LIMIT:-1g}
     volumes: ["hub:/var/lib/hyps/hub"]
     depends_on:
@@ -86,7 +86,7 @@ services:
     environment:
       <<: *environment
       HYPS_ID: manager
-      # This cluster as one worker of a larger one (docs/clusters.md).
+      # These settings make the cluster a worker of a parent cluster (docs/clusters.md).
       HYPS_PARENT_HOST: ${PARENT_HOST:-}
       HYPS_PARENT_PORT: ${PARENT_PORT:-1883}
       HYPS_PARENT_ID: ${PARENT_ID:-}
@@ -117,7 +117,7 @@ services:
     environment: &worker-environment
       <<: *environment
       HYPS_ID: worker1
-      # Of the workers, this one may see the images and the answers.
+      # Workers in the safe zone may see images and results.
       HYPS_ZONE: safe
       HYPS_MEMORY: ${WORKER_MEMORY:-0}
     healthcheck: &worker-health
@@ -139,7 +139,7 @@ services:
     environment: {<<: *worker-environment, HYPS_ID: worker4, HYPS_ZONE: open}
     healthcheck: *worker-health
 
-  # With `--profile metrics` only: Prometheus and Grafana, with alerts and a dashboard (deploy/grafana/README.md).
+  # Prometheus and Grafana start only with `--profile metrics` (deploy/grafana/README.md).
   prometheus:
     image: prom/prometheus:v2.53.3
     profiles: [metrics]
@@ -155,7 +155,7 @@ services:
     profiles: [metrics]
     restart: unless-stopped
     environment:
-      GF_AUTH_ANONYMOUS_ENABLED: "true"  # everybody may look
+      GF_AUTH_ANONYMOUS_ENABLED: "true"  # Viewing requires no login.
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:-admin}
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/hyps/dashboard.json
     mem_limit: 512m

@@ -1,31 +1,31 @@
-# A cluster on k3s: docs/install.md says how to use it. Every process is configured by the environment: HYPS_<KEY>, keys as in
-# docs/configuration.md.
+# These manifests run a cluster on k3s (docs/install.md). Services read HYPS_<KEY> environment variables;
+# docs/configuration.md lists the keys.
 #
-# Ready is who says "online" on its retained status topic; a last will takes that back. Alive is also who cannot say so because the
-# broker is away: it connects again by itself.
+# A service is ready while its retained status is "online"; its MQTT last will resets the status. Liveness probes also pass
+# while the broker is down, because services reconnect automatically.
 apiVersion: v1
 kind: Namespace
 metadata: {name: hyps}
 ---
-# MQTT and the cluster's page, on every node's address.
+# This service exposes MQTT and the dashboard on every node's address.
 apiVersion: v1
 kind: Service
 metadata: {name: broker, namespace: hyps}
 spec:
   type: LoadBalancer
   selector: {app: first}
-  publishNotReadyAddresses: true # the broker serves, whatever the others in its pod do
+  publishNotReadyAddresses: true # The broker stays reachable while other containers in its pod are not ready.
   ports:
     - {name: mqtt, port: 1883}
     - {name: page, port: 8080}
 ---
-# Broker, hub, manager and voter. The hub's store is what must not be lost.
+# This pod runs the broker, hub, manager and voter. Only the hub's store must persist.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: first, namespace: hyps}
 spec:
   serviceName: broker
-  replicas: 1 # a second hub would only stand by
+  replicas: 1 # A second hub would only stand by.
   selector:
     matchLabels: {app: first}
   template:
@@ -42,7 +42,7 @@ spec:
           ports: [{containerPort: 1883}, {containerPort: 8080}]
           resources:
             requests: {cpu: 50m, memory: 32Mi}
-            limits: {cpu: "1", memory: 512Mi} # two clients with full queues
+            limits: {cpu: "1", memory: 512Mi} # The memory covers two clients with full queues.
           securityContext: &alone {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           readinessProbe: {tcpSocket: {port: 1883}}
           livenessProbe:
@@ -66,7 +66,7 @@ spec:
             timeoutSeconds: 5
           livenessProbe:
             exec: {command: [sh, -c, "! mosquitto_pub -t hyps/health -n -q 1 || mosquitto_sub -t hyps/hub/hub/status -C 1 -W 2 | grep -qx online"]}
-            initialDelaySeconds: 300 # a large store is read first
+            initialDelaySeconds: 300 # The hub may have to load a large store first.
             periodSeconds: 30
             timeoutSeconds: 10
           volumeMounts: [{name: store, mountPath: /var/lib/hyps}, {name: scratch, mountPath: /tmp}]
@@ -115,7 +115,7 @@ spec:
         resources:
           requests: {storage: 8Gi}
 ---
-# A worker on every node, called as the node is.
+# Every node runs one worker, which is named after the node.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: worker, namespace: hyps}
@@ -137,10 +137,10 @@ spec:
             - {name: HYPS_BROKER_HOST, value: broker}
             - name: HYPS_ID
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            - {name: HYPS_ZONE, value: safe} # open: it sees no image and no answer; at least one is safe
+            - {name: HYPS_ZONE, value: safe} # An `open` worker sees no images or results. At least one must be `safe`.
           resources:
             requests: {cpu: 100m, memory: 128Mi}
-            limits: {cpu: "4", memory: 512Mi} # it fills three quarters of it with partitions
+            limits: {cpu: "4", memory: 512Mi} # The worker uses up to 75% of this memory for partitions.
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           readinessProbe:
             exec: {command: [sh, -c, 'mosquitto_sub -h broker -t "hyps/worker/$HYPS_ID/status" -C 1 -W 2 | grep -qx online']}

@@ -1,14 +1,14 @@
-# The cluster of ../hyps.yaml with a broker that asks for certificates. Only who needs a secret is given it; a worker's is on its
-# own node. On the first node, which needs `hyps` (a package, or from source):
+# This overlay makes the broker in ../hyps.yaml require certificates. Each container gets only the secrets that it needs, and each
+# worker reads its key from its own node. Install `hyps` on the first node, from a package or from source, and run:
 #
 #   sudo hyps certs init --broker-settings deploy/mosquitto.conf
 #   sudo hyps certs issue health --as guest
 #   for node in $(kubectl get nodes -o name); do sudo hyps certs issue "${node#node/}" --as worker; done
 #   sudo chown -R 10001 /etc/hyps/certs/*/
-#   sudo tar -C /etc/hyps/certs -c pi2 | ssh pi2 'sudo tar -C /etc/hyps -x --one-top-level=certs'     # each other node its own
+#   sudo tar -C /etc/hyps/certs -c pi2 | ssh pi2 'sudo tar -C /etc/hyps -x --one-top-level=certs'     # Repeat for each other node.
 #   sudo kubectl kustomize --load-restrictor LoadRestrictionsNone deploy/k3s/secure | sudo kubectl apply -f -
 #
-# From then on `hyps` speaks to mqtts://NODE:8883, as whom its certificate says (docs/security.md).
+# Afterwards, `hyps` connects to mqtts://NODE:8883 and authenticates with its certificate (docs/security.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../hyps.yaml]

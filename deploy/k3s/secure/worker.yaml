@@ -18,5 +18,5 @@ spec:
             - {name: own, mountPath: /etc/hyps/certs, subPathExpr: $(HYPS_ID), readOnly: true}
             - {name: health, mountPath: /etc/hyps/health}
       volumes:
-        - {name: own, hostPath: {path: /etc/hyps/certs}} # of that node: its folder was carried there
+        - {name: own, hostPath: {path: /etc/hyps/certs}} # The worker's certificate folder must be copied to its node.
         - {name: health, secret: {secretName: health, defaultMode: 0440}}
