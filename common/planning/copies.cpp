@@ -30,6 +30,9 @@ std::vector<CopySet> copy_sets_of(const partition::Plan& plan, const Placement& 
                     {part.name},
                     {placement.worker_of.at(part.name)},
                     part.worker.empty() && part.replication.replicas == 1});
+    if (const auto given = placement.copies.find(part.name); given != placement.copies.end()) {
+      std::ranges::copy(given->second, std::back_inserter(sets.back().workers));
+    }
   }
   if (!is_fused(plan, placement)) return sets;
   return {{partition::fuse(plan),
@@ -73,7 +76,7 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
   Holdings holdings(devices, held);
   double total_work = 0;
   for (const CopySet& set : sets) {
-    holdings.add(set.part, set.workers.front());
+    for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);
     total_work += work_of(set.part);
   }
   const double target_work = total_work / (kOverprovisioning * static_cast<double>(devices.size()));

@@ -167,10 +167,14 @@ Result<Plan> plan_for_throughput(const Order& order, std::int64_t budget) {
 }
 
 // A plan that is cut to fit the smallest devices must beat the uncut network on the larger ones.
-Plan or_uncut(const Order& order, Plan plan) {
+Plan or_uncut(const Order& order, Plan plan, int replicas) {
   if (partition::is_fusable(plan)) return plan;
   auto uncut = make(order, order.safe_budget, 1);
   if (!uncut || !partition::is_fusable(*uncut)) return plan;
+  const auto can_hold = [&](const Device& device) {
+    return device.safe_zone && uncut->partitions[1].memory_bytes() <= device.memory_bytes;
+  };
+  if (std::ranges::count_if(order.devices, can_hold) < replicas) return plan;
   const auto seconds = [&](Plan any) {
     refine(order.graph, any, order.devices);
     return forecast_of(any, place_automatic(any, order.devices), order.devices, {})
@@ -275,7 +279,7 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
       problem = plan.error();
     } else if (most_slices(*plan) <= kMostSlicesForSmallDevices) {
       if (strategy != Strategy::automatic) return plan;
-      return or_uncut(order, std::move(*plan));
+      return or_uncut(order, std::move(*plan), wishes.replicas);
     } else if (!shredded) {
       shredded = std::move(plan).value();
     }

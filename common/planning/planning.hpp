@@ -94,8 +94,9 @@ Strategy strategy_named(const std::string& name);
 struct Wishes {
   std::map<std::string, WorkerId> pins;                  // layer → who has it
   std::vector<std::pair<WorkerId, WorkerId>> forbidden;  // who gives no feature map to whom
-  WorkerId end;   // of two tiers; empty: the slowest in the safe zone
-  WorkerId edge;  // empty: the fastest other one
+  WorkerId end;      // of two tiers; empty: the slowest in the safe zone
+  WorkerId edge;     // empty: the fastest other one
+  int replicas = 1;  // The plan will be replicated on this many devices.
 
   [[nodiscard]] bool bind() const { return !pins.empty() || !forbidden.empty(); }
 };

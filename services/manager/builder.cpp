@@ -90,8 +90,9 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
     if (!objective) return failure(objective.error());
   }
   const protocol::ModelOptions& options = order.options;
-  const auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
+  auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
   if (!wishes) return failure(wishes.error());
+  wishes->replicas = replication.replicas;
   const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
   if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
     return failure(invalid("unknown strategy '" + strategy + "'; upgrade the manager"));

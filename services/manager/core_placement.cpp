@@ -92,8 +92,10 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan) {
   const Routing current = current_routing(model);
   const auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), devices_with(model.name));
-  Routing wanted =
-      route(plan, current.routes, devices, held_by_others(model, true), max_epoch_ + 1);
+  const Held essential = held_by_others(model, true);
+  Routing wanted = route(plan, current.routes, devices, essential, max_epoch_ + 1);
+  add_helpers(plan, late_of(model), current.routes, devices, essential, epoch_after(wanted),
+              wanted);
   const Held held = held_by_others(model, false);
   const bool is_for_stream = plan.objective == partition::Objective::throughput ||
                              (partition::is_fusable(plan) && objective_of(model) == "throughput");
@@ -102,7 +104,7 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan) {
       !model.options.has_constraints()) {
     add_copies(plan, current.routes, devices, held, epoch_after(wanted), wanted);
   }
-  add_helpers(plan, late_of(model), current.routes, devices, held, epoch_after(wanted), wanted);
+
   for (const protocol::SourceWorker& own : source_workers_) {
     if (own.plan != model.plan) continue;
     add_whole_layers(plan, own.worker, current.routes, devices, held, epoch_after(wanted), wanted);

@@ -199,7 +199,9 @@ const Device* helper_for(const Partition& part, const std::set<WorkerId>& there,
   for (const Route& route : old) {
     const Device* device = find_device(devices, route.worker);
     const bool helped = route.partition == part.name && !there.contains(route.worker);
-    if (helped && device != nullptr && !device->quarantined) return device;
+    if (helped && device != nullptr && !device->quarantined &&
+        (device->safe_zone || !part.safe_zone) && held.more(part, device->id) <= held.room(*device))
+      return device;
   }
   return roomiest_other(part, there, devices, held);
 }
@@ -230,7 +232,7 @@ void add_helpers(const Plan& plan, const std::multiset<PartitionName>& late,
   for (const PartitionName& name : late) {
     const Partition* part = plan.find(name);
     if (part == nullptr || !may_have_more(*part) || there[name].empty()) continue;
-    if (there[name].size() > late.count(name)) continue;  // Its copies already help.
+
     const Device* helper = helper_for(*part, there[name], old, devices, all);
     if (helper == nullptr) continue;
     all.add(*part, helper->id);
@@ -243,12 +245,13 @@ void add_copies(const Plan& plan, const std::vector<Route>& old, const std::vect
                 const Held& held, Epoch new_epoch, Routing& routing) {
   WorkersOf previous;
   for (const Route& route : old) previous[route.partition].push_back(route.worker);
-  WorkersOf replicas;
-  const planning::Placement first{on_devices(routing.routes, devices, replicas), {}};
-  auto copies = planning::with_copies(plan, first, devices, previous,
-                                      held_besides(plan, devices, held, replicas))
-                    .copies;
+  WorkersOf others;
+  const planning::Placement given{on_devices(routing.routes, devices, others), {}, others};
+  auto copies = planning::with_copies(plan, given, devices, previous, held).copies;
   for (auto& [name, workers] : copies) {
+    std::erase_if(workers, [&routed = others[name]](const WorkerId& worker) {
+      return std::ranges::count(routed, worker) > 0;
+    });
     std::ranges::sort(workers);
     for (const WorkerId& worker : workers) add_route(name, worker, old, new_epoch, routing.routes);
   }

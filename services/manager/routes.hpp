@@ -38,7 +38,8 @@ void add_helpers(const partition::Plan& plan, const std::multiset<PartitionName>
                  const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                  Routing& routing);
 
-// Adds copies for data parallelism (common/planning/copies.hpp). Call this directly after route().
+// Adds copies for data parallelism (common/planning/copies.hpp). They take only the memory that
+// helpers leave.
 void add_copies(const partition::Plan& plan, const std::vector<protocol::Route>& old,
                 const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                 Routing& routing);

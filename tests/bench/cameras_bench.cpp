@@ -218,6 +218,7 @@ int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::
       models.emplace_back(yolo);  // NOLINT(concurrency-mt-unsafe)
   }
   b.report.emplace("cameras", b.options);
+  b.report->note("seconds", b.seconds);
   const auto run_if_chosen = [&](const char* name, void (*part)(Bench&)) {
     if (parts.empty() || std::ranges::count(parts, name) > 0) part(b);
   };

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # How long until all goes on, after something died, fell silent or was started again: the table in
-# tests/bench/README.md. Run it on a quiet machine; the load in the last column says how quiet it was.
+# docs/performance.md. Run it on a quiet machine; the load in the last column says how quiet it was.
 #
 #   tests/chaos/recovery.sh [ROUNDS [TESTS]]    200, all; HYPS_STORED_JOBS=N [10000] for the hub's restart
 set -euo pipefail

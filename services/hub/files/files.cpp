@@ -84,7 +84,8 @@ void hash_stored_parts(State& s, const Digest& digest, File& file) {
 }
 
 void on_part_written(State& s, const Peer& peer, const protocol::PartPut& put,
-                     const Status& status) {
+                     const Persisted& write) {
+  const Status& status = write.status;
   const auto at = s.files.find(put.file);
   if (at == s.files.end()) {
     return refuse(s, peer, put.file, put.offset, {ErrorKind::not_found, "the upload was dropped"});
@@ -93,6 +94,7 @@ void on_part_written(State& s, const Peer& peer, const protocol::PartPut& put,
   if (!status.ok()) {
     // Its record may not be there either: it begins anew.
     if (!file.record.verified && file.parts.empty()) s.files.erase(at);
+    if (status.error().kind == ErrorKind::overloaded) return;  // The peer sends the part again.
     return refuse(s, peer, put.file, put.offset, status.error());
   }
   if (!file.record.verified) {
@@ -106,7 +108,10 @@ void on_part_written(State& s, const Peer& peer, const protocol::PartPut& put,
     }
     hash_stored_parts(s, put.file, file);
   }
-  s.send(peer, protocol::PartStored{put.file, put.offset});
+  const protocol::PartStored stored{put.file, put.offset};
+  if (!write.is_buffered) return s.send(peer, stored);
+  // Backpressure: the upload must not outrun the disk.
+  s.sync([&s, peer, stored](const Status&) { s.send(peer, stored); });
 }
 
 bool is_referred_to(const State& s, const Digest& digest) {
@@ -155,8 +160,8 @@ void on_part_put(State& s, const Peer& peer, const protocol::PartPut& put) {
   store::Batch batch;
   batch.puts.emplace_back(file_part_key(put.file, put.offset), put.data);
   if (fresh) batch.puts.emplace_back(file_key(put.file), encode_file(file.record));
-  s.persist(std::move(batch),
-            [&s, peer, put](const Status& status) { on_part_written(s, peer, put, status); });
+  s.write(std::move(batch),
+          [&s, peer, put](const Persisted& write) { on_part_written(s, peer, put, write); });
 }
 
 void on_part_get(State& s, const Peer& peer, const protocol::PartGet& get) {

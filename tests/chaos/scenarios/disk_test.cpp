@@ -98,6 +98,9 @@ class Disk : public Scenario, public testing::WithParamInterface<Damage> {
     for (const auto& worker : cluster_.worker_names()) cluster_.kill(worker);
     cluster_.add_worker({"fresh"});
     cluster_.start("fresh");
+    // Its downloads may find damage that the scrubber has not reached yet.
+    ask_many(1);
+    for (int tries = 0; tries < 60 && !client_.wait_answered(1000); ++tries) heal();
     expect_still_answering(60'000);
   }
 

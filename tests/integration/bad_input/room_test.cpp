@@ -111,8 +111,12 @@ class FullDisk : public Disk {
 };
 
 TEST_F(FullDisk, NewJobsAreRefusedAndTakenAgainWhenThereIsRoom) {
-  fill(4U << 20U);
-  ASSERT_TRUE(wait_accepting(false));
+  // The hub first reclaims its log, so the disk may have to be filled again.
+  ASSERT_TRUE(client_.wait_query("status", "", [&](const json& status) {
+    if (!status.value("accepting", true)) return true;
+    if (std::filesystem::space(cluster_.folder() / "hub").available > (5U << 20U)) fill(4U << 20U);
+    return false;
+  }));
   EXPECT_EQ(state_of_new_job("late"), "refused");
   std::filesystem::remove(ballast());
   ASSERT_TRUE(wait_accepting(true));

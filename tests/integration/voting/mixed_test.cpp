@@ -101,10 +101,9 @@ TEST_P(MixedReleases, AStreamIsServedBesideEachServiceOfAnEarlierRelease) {
     ASSERT_TRUE(client.wait_workers_online(3));
     const std::string model = source("models/shapes.onnx");
     ASSERT_EQ(cluster.hyps({"deploy", model, "--keep", "newest"}).code, 0);
-    for (const Picture& picture : pictures_)
-      client.ask("shapes", picture.file, picture.bytes, picture.file);
-    ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
     for (const Picture& picture : pictures_) {
+      client.ask("shapes", picture.file, picture.bytes);
+      ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
       EXPECT_EQ(client.answer_of(picture.file).at("top").at(0).at("label"), picture.label);
     }
     EXPECT_EQ(cluster.hyps({"deploy", model, "--durability", "none"}).code, old == "hub" ? 4 : 0);

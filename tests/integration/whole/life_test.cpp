@@ -124,7 +124,7 @@ TEST_F(Life, TheSameJobIdSentAgainIsComputedOnceAndAnsweredToEachWhoAsks) {
   }
   EXPECT_GE(mine, 2);
   for (const auto& [partition, times] : starts_of("twice")) EXPECT_EQ(times, 1) << partition;
-  EXPECT_EQ(starts_of("twice").size(), partitions().size());
+  EXPECT_EQ(starts_of("twice").size(), client_.query("model", "shapes").at("partitions"));
   EXPECT_EQ(client_.query("status").at("jobs_done"), 1);
 }
 

@@ -96,5 +96,16 @@ TEST(SlowDisk, ABufferedCheckpointIsNotCalledStored) {
   EXPECT_EQ(w.events("job", "stored").size(), 1U);
 }
 
+TEST(SlowDisk, AnUploadWaitsForIt) {
+  World w;
+  w.disk_buffers = true;
+  w.disk_syncs = false;
+  const Blob part = Blob::of(std::string("weights"));
+  w.request(protocol::PartPut{digest_of(part.bytes()), part.size(), 0, part});
+  EXPECT_TRUE(w.to_client.empty());
+  w.step(Synced{w.disk.sync()});
+  EXPECT_TRUE(std::holds_alternative<protocol::PartStored>(w.to_client.at(0)));
+}
+
 }  // namespace
 }  // namespace hyps::hub

@@ -102,6 +102,10 @@ TEST(PlanFor, small_devices_do_not_slow_down_a_model_that_a_larger_one_holds) {
   devices[1].gflops = 1;
   for (const auto objective : {partition::Objective::latency, partition::Objective::throughput}) {
     EXPECT_TRUE(partition::is_fusable(*plan_for(graph, "m", devices, objective)));
+    Wishes replicated;
+    replicated.replicas = 2;
+    EXPECT_FALSE(partition::is_fusable(
+        *plan_for(graph, "m", devices, objective, Strategy::automatic, replicated)));
   }
 }
 
