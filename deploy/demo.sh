@@ -29,7 +29,7 @@ clean_up() {
 }
 trap clean_up EXIT
 
-say "1. Installing what is missing, and building (minutes the first time)"
+say "1. Installing dependencies and building (this takes minutes the first time)"
 deploy/install.sh build
 cmake --preset release >"$scratch/configure.log" ||
   { cat "$scratch/configure.log"; fail "configuring failed"; }
@@ -38,7 +38,7 @@ cmake --build --preset programs
 export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alone
 begin=$SECONDS
 
-say "2. A broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
+say "2. Starting a broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
 "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
 cluster=$!
 for _ in $(seq 700); do
@@ -50,14 +50,14 @@ grep -q 'The cluster is up' "$scratch/up.log" || fail "the cluster did not start
 grep -E '^(broker|workers|pids)' "$scratch/up.log"
 pid_of() { grep '^pids' "$scratch/up.log" | grep -oE "\b$1 [0-9]+" | cut -d' ' -f2; }
 
-say "3. Installing the model: the manager cuts it and places the partitions"
+say "3. Deploying the model: the manager splits it and places the partitions"
 "$bin/hyps" deploy models/shapes.onnx
 "$bin/hyps" get partitions
 
 "$bin/hyps" logs --follow >"$scratch/events" &
 watcher=$!
 
-say "4. Classifying the shipped pictures"
+say "4. Classifying the sample images"
 mapfile -t pictures < <(cut -f1 models/images/expected.tsv | grep -v '^#' | sed 's|^|models/images/|')
 "$bin/hyps" infer "${pictures[@]}" | tee "$scratch/answers"
 wrong=0
@@ -68,8 +68,8 @@ while IFS=$'\t' read -r file label _; do
     wrong=$((wrong + 1))
   }
 done <models/images/expected.tsv
-[[ $wrong == 0 ]] || fail "$wrong answers are wrong"
-echo "all ${#pictures[@]} answers are right"
+[[ $wrong == 0 ]] || fail "$wrong results are wrong"
+echo "all ${#pictures[@]} results are correct"
 
 # A worker is frozen first, so that the next job is certain to be in its middle when worker and hub are
 # killed: the worker whose first partition comes last.
@@ -78,7 +78,7 @@ read -r victim first before < <("$bin/hyps" get partitions |
 victim_pid=$(pid_of "$victim")
 frozen=$victim_pid
 hub_pid=$(pid_of hub)
-say "5. Freezing $victim (it runs $first), sending a picture, then kill -9 of $victim and of the hub"
+say "5. Freezing $victim (it runs $first), sending an image, then killing $victim and the hub with SIGKILL"
 past=$(wc -l <"$scratch/events")
 kill -STOP "$victim_pid"
 "$bin/hyps" infer models/images/star.jpg -o json >"$scratch/answer.json" &
@@ -94,19 +94,19 @@ kill -9 "$victim_pid" "$hub_pid"
 unset frozen
 job=$(tail -n +$((past + 1)) "$scratch/events" | awk '{ print $1; exit }')
 echo "killed with $stored partitions of job ${job:-?} stored"
-wait "$question" || fail "the job that was interrupted has no answer"
+wait "$question" || fail "the interrupted job returned no result"
 
 say "6. What happened to that job (ms since it was accepted)"
 "$bin/hyps" logs "$job" | tee "$scratch/timeline"
-grep -q '"label": "star"' "$scratch/answer.json" || fail "the interrupted job's answer is wrong"
+grep -q '"label": "star"' "$scratch/answer.json" || fail "the interrupted job's result is wrong"
 grep -q ' resumed ' "$scratch/timeline" || fail "the hub was not killed in the middle of the job"
 again=$(awk '$3 == "stored" { done[$4] = 1 } $3 == "started" && done[$4] { print $4 }' "$scratch/timeline")
-[[ -z $again ]] || fail "computed again although stored: $again"
+[[ -z $again ]] || fail "stored partitions were recomputed: $again"
 kept=$(awk '$3 == "resumed" { exit } $3 == "stored" { printf "%s ", $4 }' "$scratch/timeline")
 moved=$(awk '$3 == "resumed" { after = 1 } after && $3 == "stored" { printf "%s(%s) ", $4, $5 }' "$scratch/timeline")
 cat <<END
 
-The answer is right. From the checkpoint, not computed again: $kept
-Computed after the kills, by: $moved
-$((SECONDS - begin)) s after the build.
+The result is correct. Restored from checkpoints, not recomputed: $kept
+Computed after the kills, as partition(worker): $moved
+The demo took $((SECONDS - begin)) s, excluding the build.
 END

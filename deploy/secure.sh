@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# From now on the broker of the containers' cluster on this machine asks for certificates; a cluster that runs goes on with
-# them. Again: nothing changes.
+# Makes the broker of this machine's container cluster require certificates. A running cluster switches to them.
+# The script is idempotent.
 #
-#   deploy/secure.sh                                 the cluster of deploy/compose.yaml
-#   deploy/secure.sh issue alice [--model shapes]…   a certificate more, in deploy/certs/alice (hyps certs issue --help)
+#   deploy/secure.sh                                 secures the cluster of deploy/compose.yaml
+#   deploy/secure.sh issue alice [--model shapes]…   issues a certificate into deploy/certs/alice (hyps certs issue --help)
 #   deploy/secure.sh revoke alice
 #   deploy/secure.sh reload|restart                  makes the broker read its access list, or also its certificates
 set -euo pipefail
@@ -67,7 +67,7 @@ case ${1:-} in
     grep -q '^BROKER_SETTINGS=' .env || printf '%s\n' 'BROKER_SETTINGS=/etc/hyps/certs/mosquitto.conf' \
       'COMPOSE_FILE=compose.yaml:compose.secure.yaml' >>.env
     compose up --detach
-    echo "secure.sh: the broker asks for certificates. In deploy: docker compose ps, and for hyps on this machine"
+    echo "secure.sh: the broker now requires certificates. Check it with 'docker compose ps' in deploy. To use hyps on this machine, run:"
     echo "  export HYPS_BROKER=mqtts://127.0.0.1:8883 HYPS_BROKER_CERTIFICATE=$PWD/certs/operator/operator.crt"
     ;;
   *)

@@ -134,7 +134,7 @@ void end_lines_plainly(std::string& text) {
 Result<std::string> plain_text(std::string_view bytes) {
   std::optional<std::string> text = decoded(bytes);
   if (!text || text->find('\0') != std::string::npos) {
-    return invalid("it is no text in UTF-8, UTF-16 or Windows-1252: save it as UTF-8");
+    return invalid("the text is not UTF-8, UTF-16 or Windows-1252: save it as UTF-8");
   }
   end_lines_plainly(*text);
   return std::move(*text);

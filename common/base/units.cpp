@@ -30,7 +30,7 @@ Result<std::int64_t> parse(std::string_view text, double multiple, const char* w
   }
   if (!known || number > 9e18) {
     return Error{ErrorKind::invalid,
-                 "'" + std::string(text) + "' is no " + what + "; write for example 64M"};
+                 "'" + std::string(text) + "' is not a " + what + "; write for example 64M"};
   }
   return static_cast<std::int64_t>(std::llround(number));
 }

@@ -42,7 +42,7 @@ void Inbox::take(Message message, Milliseconds now) {
   } else if (!is_ours(message.topic)) {
     take_(ForeignMessage{std::move(message.topic), std::move(message.payload)});
   } else {
-    take_(FrameDropped{message.topic, "a topic that means nothing"});
+    take_(FrameDropped{message.topic, "unknown topic"});
   }
 }
 
@@ -85,7 +85,7 @@ void Inbox::take_part_of_submit(const Peer& peer, const protocol::Chunk& chunk, 
   const auto message = protocol::decode((*arrival)->data);
   if (!message.ok()) return drop(message.error().message);
   const auto* submit = std::get_if<protocol::Submit>(&*message);
-  if (submit == nullptr) return drop("a client's chunks hold a Submit");
+  if (submit == nullptr) return drop("a client's chunks must contain a Submit message");
   take_(UserInput{submit->model, submit->picture, submit->job.text, submit->answer_topic,
                   submit->job.text, submit->source, submit->keep, submit->name, user_of(peer)});
 }
@@ -134,7 +134,7 @@ void Inbox::take_status(const StatusTopic& of, const Message& message) {
 }
 
 void Inbox::drop_silent(Milliseconds now) {
-  const Error error{ErrorKind::disconnected, "its stream fell silent"};
+  const Error error{ErrorKind::disconnected, "the stream timed out"};
   for (const Arrival& lost : streams_.expire(now, bounds_.silence)) {
     TensorComing tensor{Peer(), lost.stream, lost.task, lost.epoch, lost.tensor};
     take_(TensorLost{std::move(tensor), error});

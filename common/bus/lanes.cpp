@@ -28,8 +28,8 @@ Status Lanes::add_control(Message message) {
   }
   if (queue_.size() >= max_messages_ || queued_bytes_ + bytes > max_bytes_) {
     return Error{ErrorKind::overloaded,
-                 fmt::format("{} messages with {} bytes wait for the broker already", queue_.size(),
-                             queued_bytes_)};
+                 fmt::format("{} messages with {} bytes are already queued for the broker",
+                             queue_.size(), queued_bytes_)};
   }
   queued_bytes_ += bytes;
   queue_.push_back({std::move(message), 0});
@@ -39,7 +39,8 @@ Status Lanes::add_control(Message message) {
 Status Lanes::add_bulk(std::string topic, Source source) {
   const std::size_t sources = sources_.size() + asleep_.size();
   if (sources >= kMaxSources) {
-    return Error{ErrorKind::overloaded, fmt::format("{} transfers are under way already", sources)};
+    return Error{ErrorKind::overloaded,
+                 fmt::format("{} transfers are already in progress", sources)};
   }
   sources_.emplace_back(std::move(topic), std::move(source));
   return {};

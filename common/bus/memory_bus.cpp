@@ -87,7 +87,9 @@ class MemoryBus : public Bus {
       const std::lock_guard lock(mutex_);
       if (state_ == State::stopped) return Error{ErrorKind::disconnected, "the bus is stopped"};
       if (state_ == State::fresh) {
-        if (early_.size() >= kQueue) return Error{ErrorKind::overloaded, "too many before start"};
+        if (early_.size() >= kQueue)
+          return Error{ErrorKind::overloaded,
+                       "too many messages were queued before the bus started"};
         early_.push_back(std::move(message));
         return {};
       }
@@ -163,7 +165,7 @@ class MemoryBus : public Bus {
     }
   }
   static Status not_a_topic(const std::string& topic) {
-    return Error{ErrorKind::invalid, "'" + topic + "' is no topic to publish to"};
+    return Error{ErrorKind::invalid, "'" + topic + "' is not a valid topic for publishing"};
   }
 
   std::shared_ptr<MemoryBroker> broker_;

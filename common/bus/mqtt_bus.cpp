@@ -91,7 +91,7 @@ class MqttBus : public Bus {
 
  private:
   static Status not_a_topic(const std::string& topic) {
-    return Error{ErrorKind::invalid, "'" + topic + "' is no topic to publish to"};
+    return Error{ErrorKind::invalid, "'" + topic + "' is not a valid topic for publishing"};
   }
 
   // If it has something to do: a wake-up costs as much as a small message. Without the lock, which
@@ -160,7 +160,7 @@ class MqttBus : public Bus {
       sending_.begin();
       arriving_.begin();
     }
-    drop(too_large, "it is above the broker's maximum packet");
+    drop(too_large, "the message exceeds the broker's maximum packet size");
     reporter_.connected();
     if (handlers_.connected) handlers_.connected();
     std::unique_lock lock(mutex_);
@@ -174,7 +174,7 @@ class MqttBus : public Bus {
     const bool with_will = with_will_;
     const std::vector<Message> given_up = lanes_.lost();
     lock.unlock();
-    drop(given_up, "the connection broke at each of many attempts");
+    drop(given_up, "the connection was lost on every attempt");
     if (reason.empty()) link.disconnect(with_will ? will() : std::nullopt);
     if (!reason.empty()) reporter_.lost(reason);
     if (!reason.empty() && handlers_.disconnected) handlers_.disconnected(reason);
@@ -273,8 +273,8 @@ class MqttBus : public Bus {
   }
 
   static std::string reason_of(Outcome outcome, std::size_t bytes) {
-    if (outcome == Outcome::refused) return "the broker refuses it";
-    return fmt::format("the broker takes no message of {}: raise its message_size_limit",
+    if (outcome == Outcome::refused) return "the broker rejected the message";
+    return fmt::format("the broker rejected a message of {}: raise its message_size_limit",
                        format_bytes(static_cast<std::int64_t>(bytes)));
   }
 

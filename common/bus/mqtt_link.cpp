@@ -170,7 +170,7 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
     for (const std::string& filter : filters) {
       auto token = client_.subscribe(filter, kQos);
       if (!is_answered(*token)) {
-        return Error{ErrorKind::disconnected, "no answer to subscribing to " + filter};
+        return Error{ErrorKind::disconnected, "timeout while subscribing to " + filter};
       }
       const auto response = token->get_subscribe_response();
       for (const auto code : response.get_reason_codes()) {
@@ -190,7 +190,7 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
     const Outcome outcome = outcome_of(token);
     if (outcome != Outcome::taken) return events_.ended(serial_of(token), outcome);
     // Paho fails what is under way just before it says that the connection is lost.
-    events_.lost("cut while sending");
+    events_.lost("connection lost while sending");
   }
   static Outcome outcome_of(const mqtt::token& token) {
     const int code = static_cast<int>(token.get_reason_code());

@@ -60,13 +60,13 @@ std::vector<Blob> pack(std::vector<Blob> frames) {
 void unpack(const Blob& packet, const std::function<void(Result<protocol::Message>)>& take) {
   if (!packet.text().starts_with(kParcelMagic)) return take(protocol::decode(packet));
   if (packet.size() > kMaxParcelBytes) {
-    return take(Error{ErrorKind::corrupt, "a parcel larger than any that is packed"});
+    return take(Error{ErrorKind::corrupt, "the message batch exceeds the size limit"});
   }
   for (std::size_t at = kParcelMagic.size(); at < packet.size();) {
     const std::size_t left = packet.size() - at;
     const std::size_t length = left < kLengthBytes ? 0 : length_at(packet.text(), at);
     if (left < kLengthBytes || length > left - kLengthBytes) {
-      return take(Error{ErrorKind::corrupt, "a parcel that is cut short"});
+      return take(Error{ErrorKind::corrupt, "the message batch is truncated"});
     }
     auto message = protocol::decode(packet.slice(at + kLengthBytes, length));
     const bool is_damaged = !message.ok() && message.error().kind == ErrorKind::corrupt;

@@ -26,7 +26,8 @@ std::optional<Partner> partner_of(const std::string& topic) {
 }
 
 Error not_sealed(const std::string& topic) {
-  return {ErrorKind::unsupported, topic + ": it does not seal, and broker_sealing is required"};
+  return {ErrorKind::unsupported,
+          topic + ": the peer does not use end-to-end encryption, but broker_sealing is required"};
 }
 
 void tell(const Report& report, const std::string& from, const HubSide::Taken& taken) {

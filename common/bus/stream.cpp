@@ -114,7 +114,7 @@ Status StreamReader::open(const Key& key, const protocol::Chunk& chunk, Millisec
   if (chunk.total > max_bytes_ - bytes_ || streams_.size() >= kMaxStreams) {
     return about(chunk, ErrorKind::overloaded,
                  std::to_string(streams_.size()) + " unfinished streams hold " +
-                     std::to_string(bytes_) + " bytes; there is no room for more");
+                     std::to_string(bytes_) + " bytes; the receive limit is reached");
   }
   Stream stream;
   stream.arrival = {chunk.task, chunk.epoch, chunk.tensor, {}, {}, chunk.stream, 0};
@@ -146,7 +146,7 @@ Result<std::optional<Arrival>> StreamReader::accept(const std::string& sender,
     if (chunk.offset > 0 && std::find(ended_.begin(), ended_.end(), key) != ended_.end()) {
       return std::optional<Arrival>();
     }
-    if (chunk.offset > 0) return about(chunk, ErrorKind::corrupt, "its beginning is missing");
+    if (chunk.offset > 0) return about(chunk, ErrorKind::corrupt, "the first chunk is missing");
     HYPS_CHECK(open(key, chunk, now));
     found = streams_.find(key);
   }

@@ -297,7 +297,7 @@ Status Authority::save() const {
 Status Authority::issue(const Identity& identity, int days) {
   if (!is_valid_name(identity.name)) {
     return Error{ErrorKind::invalid,
-                 "'" + identity.name + "' is no name: 1 to 64 of A-Z a-z 0-9 . _ -"};
+                 "'" + identity.name + "' is not a valid name: use 1 to 64 of A-Z a-z 0-9 . _ -"};
   }
   const Lock lock(folder_);
   HYPS_CHECK(load());
@@ -307,9 +307,10 @@ Status Authority::issue(const Identity& identity, int days) {
     const bool is_taken =
         std::find_first_of(names.begin(), names.end(), taken.begin(), taken.end()) != names.end();
     if (is_taken && (name != identity.name || other.kind != identity.kind)) {
-      return Error{ErrorKind::invalid, fmt::format("{} would be taken for the {} {}; revoke that "
-                                                   "first, or say another name",
-                                                   identity.name, other.kind, name)};
+      return Error{
+          ErrorKind::invalid,
+          fmt::format("{} conflicts with the {} {}; revoke that first, or choose another name",
+                      identity.name, other.kind, name)};
     }
   }
   HYPS_CHECK(add_key_identifier(folder_));
@@ -340,7 +341,7 @@ Status Authority::revoke(const std::string& name) {
   HYPS_CHECK(load());
   const auto serials = serials_.find(name);
   if (serials == serials_.end()) {
-    return Error{ErrorKind::not_found, "nobody here is called " + name};
+    return Error{ErrorKind::not_found, "no certificate was issued to " + name};
   }
   revoked_.insert(revoked_.end(), serials->second.begin(), serials->second.end());
   serials_.erase(serials);
@@ -372,7 +373,7 @@ Result<std::string> name_in(const fs::path& certificate) {
   std::array<char, 256> name{};
   const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(read.get()), NID_commonName,
                                              name.data(), static_cast<int>(name.size()));
-  if (size <= 0) return Error{ErrorKind::corrupt, certificate.string() + " names nobody"};
+  if (size <= 0) return Error{ErrorKind::corrupt, certificate.string() + " has no common name"};
   return std::string(name.data(), static_cast<std::size_t>(size));
 }
 

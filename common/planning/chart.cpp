@@ -113,8 +113,8 @@ class Chart {
   void draw_slot(const Slot& slot, int y) {
     const partition::Colour& colour = colours_.at(slot.worker);
     svg_ += fmt::format(
-        "<g><title>{}: {:.1f} ms on its way, {:.1f} ms computing, {:.1f} ms until its results "
-        "had left</title>\n",
+        "<g><title>{}: {:.1f} ms receiving inputs, {:.1f} ms computing, {:.1f} ms sending "
+        "results</title>\n",
         partition::escaped(slot.partition.text), (slot.begin_s - slot.given_s) * 1000,
         (slot.end_s - slot.begin_s) * 1000, (slot.sent_s - slot.end_s) * 1000);
     draw_bar(slot.given_s, slot.sent_s, y + kBar / 4, kBar / 2, colour.pale);

@@ -34,7 +34,7 @@ std::string why_it_ends(const partition::Plan& plan, std::size_t index,
   const Partition& part = plan.partitions[index];
   const Partition& next = plan.partitions[index + 1];
   if (next.kind == Kind::report) return "up to the end";
-  if (next.kind == Kind::tile) return "up to layers that several devices compute at the same time";
+  if (next.kind == Kind::tile) return "up to layers that several devices compute in parallel";
   if (next.kind == Kind::horizontal) return "up to a layer that is too large for one device";
   const std::int64_t together = part.memory_bytes() + next.cost.weight_bytes;
   const std::int64_t budget = largest_budget(devices, part.safe_zone || next.safe_zone);
@@ -43,12 +43,12 @@ std::string why_it_ends(const partition::Plan& plan, std::size_t index,
                        format_bytes(together), format_bytes(budget));
   }
   if (!next.worker.empty() && next.worker != part.worker) {
-    return fmt::format("for the next layers are better off on {}", next.worker.text);
+    return fmt::format("because the next layers are better placed on {}", next.worker.text);
   }
   if (plan.objective == partition::Objective::throughput) {
-    return "so that devices have as little to do for each image";
+    return "to balance the load per image across devices";
   }
-  return "as was asked";
+  return "as requested";
 }
 
 std::string reason_of(const partition::Plan& plan, std::size_t index,
@@ -58,9 +58,9 @@ std::string reason_of(const partition::Plan& plan, std::size_t index,
     case Kind::ingest:
       return "reads the picture, in the safe zone";
     case Kind::report:
-      return "makes the answer, in the safe zone";
+      return "produces the result, in the safe zone";
     case Kind::tile:
-      return fmt::format("{} in {} bands of rows, at the same time", layers_text(part),
+      return fmt::format("{} in {} bands of rows, computed in parallel", layers_text(part),
                          part.slice_count);
     case Kind::horizontal:
       return fmt::format("{} in {} slices: one device has too little memory for it",
@@ -109,7 +109,7 @@ std::vector<std::string> reasons_of_cuts(const partition::Plan& plan,
     const Partition& part = plan.partitions[i];
     if (part.slice_index > 0) continue;
     const std::string last =
-        part.slice_count > 1 ? " and the like" : "";  // of siblings one line says all
+        part.slice_count > 1 ? " and its siblings" : "";  // of siblings one line says all
     lines.push_back(part.name.text + last + ": " + reason_of(plan, i, devices));
   }
   return lines;

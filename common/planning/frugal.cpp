@@ -33,7 +33,7 @@ Result<Fitting> fitting(const std::vector<Device>& devices, const PlanFor& plan_
   std::int64_t most = 0;
   for (const Device& device : devices) {
     if (held.room(device) < 0) {
-      return invalid("worker '" + device.id.text + "' would have to take turns");
+      return invalid("worker '" + device.id.text + "' cannot keep all its partitions in memory");
     }
     most = std::max(most, held.bytes(device.id));
   }

@@ -187,8 +187,8 @@ Status check_devices(const std::vector<Device>& devices) {
   if (devices.empty()) return invalid("there is no worker to plan for: start one");
   if (largest_safe_budget(devices) >= 0) return {};
   return invalid(
-      "there is no worker in the safe zone, and only such a one may see image and answer: start "
-      "one with zone: safe");
+      "there is no worker in the safe zone, which is required for images and results: start one "
+      "with zone: safe");
 }
 
 // Where nobody wants another one.
@@ -242,8 +242,8 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
   }
   if (wishes.bind()) {
     return invalid(
-        "pinned layers and forbidden links take a strategy that says who has what: leave out "
-        "--strategy, or take runs or end-edge");
+        "pinned layers and forbidden links need a strategy that assigns layers to workers: leave "
+        "out --strategy, or use runs or end-edge");
   }
   const auto for_one_image = [&](const std::vector<Device>& some) {
     return plan_for(graph, model_name, some, partition::Objective::latency, Strategy::whole);

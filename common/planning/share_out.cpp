@@ -50,7 +50,7 @@ Result<std::vector<Device>> two_tiers(const std::vector<Device>& devices, const 
   }
   if (end == edge || end == devices.size() || edge == devices.size()) {
     return invalid(
-        "two tiers are two workers, an end device in the safe zone and an edge device: start "
+        "two tiers need two workers, an end device in the safe zone and an edge device: start "
         "another one, or name them with --tiers");
   }
   return std::vector<Device>{devices[end], devices[edge]};
@@ -111,23 +111,22 @@ Error why_not(const std::vector<Layer>& layers, const Network& network, const Cr
               network.stretches[i].front().memory_bytes <= crew.memory_bytes[d];
     }
     if (!may) {
-      return invalid(fmt::format(
-          "none of these workers may have layer '{}': it is pinned to another one, or sees image "
-          "or answer, which takes a worker in the safe zone",
-          layers[i].name));
+      return invalid(
+          fmt::format("none of these workers may run layer '{}': it is pinned to another one, or "
+                      "it sees the image or result and needs a worker in the safe zone",
+                      layers[i].name));
     }
     if (!fits) {
-      return invalid(
-          fmt::format("layer '{}' is too large for a worker that may have it, and cannot be "
-                      "sliced; the largest "
-                      "has {}: auto, whole and tiles may compute it in tiles",
-                      layers[i].name, format_bytes(largest)));
+      return invalid(fmt::format(
+          "layer '{}' is too large for every eligible worker and cannot be sliced; the largest has "
+          "{}: try the strategy auto, whole or tiles, which may compute it in tiles",
+          layers[i].name, format_bytes(largest)));
     }
   }
-  return invalid(fmt::format(
-      "no way was found to share its layers out: {} may hold too little together, or links are "
-      "forbidden that it needs",
-      crew.size() == 1 ? "the worker" : "the workers"));
+  return invalid(
+      fmt::format("cannot assign the model's layers: {} may have too little memory in total, or a "
+                  "required link is forbidden",
+                  crew.size() == 1 ? "the worker" : "the workers"));
 }
 
 // Runs of layers on the same side, each as long as its device can hold it.
@@ -216,10 +215,9 @@ Result<SharedOut> share_out(const cnn::Graph& graph, const std::string& model_na
                             Strategy strategy, const Wishes& wishes, std::int64_t most_bytes) {
   const std::vector<Layer> layers = shared_layers_of(graph);
   if (layers.size() > kMostLayersShared) {
-    return Error{
-        ErrorKind::unsupported,
-        fmt::format("the model has {} layers; the most that this strategy shares out is {}",
-                    layers.size(), kMostLayersShared)};
+    return Error{ErrorKind::unsupported,
+                 fmt::format("the model has {} layers; this strategy supports at most {}",
+                             layers.size(), kMostLayersShared)};
   }
   HYPS_TRY(const auto team, team_of(devices, strategy, wishes));
   Crew crew = crew_of(graph, layers, team, {});

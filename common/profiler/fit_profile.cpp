@@ -104,7 +104,7 @@ Result<Profile> fit_profile(const std::string& device, const std::vector<Sample>
     if (data.rows.size() >= kLeastSamples) profile.kinds[kind] = best_fit(data);
   }
   if (profile.kinds.size() < 2) {  // of which one is the waiting
-    return invalid("there are too few samples to fit anything to: profile the device for longer");
+    return invalid("there are too few samples to fit a profile: profile the device for longer");
   }
   return profile;
 }

@@ -61,8 +61,8 @@ Result<SampleFile> SampleFile::open(std::filesystem::path path, std::string devi
     const std::string text(bytes.text());
     if (!text.starts_with(head)) {
       return invalid(
-          fmt::format("{} was not measured by this device as it is now ({}): move it "
-                      "away to begin anew",
+          fmt::format("{} was not measured on this device in its current configuration ({}): move "
+                      "it away to start over",
                       file.path_.string(), device));
     }
     std::istringstream lines(text.substr(head.size()));

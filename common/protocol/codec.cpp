@@ -91,7 +91,7 @@ Result<Message> decode(const Blob& frame) {
   try {
     const auto checksum = frame::FrameReader(frame, kChecksumOffset).integer<std::uint64_t>();
     if (checksum != checksum_of(frame.bytes().subspan(kCheckedOffset))) {
-      return Error{ErrorKind::corrupt, "frame with a wrong checksum: damaged on its way"};
+      return Error{ErrorKind::corrupt, "frame with a wrong checksum: damaged in transit"};
     }
     return read_checked(frame);
   } catch (const std::exception& problem) {

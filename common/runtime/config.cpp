@@ -181,7 +181,8 @@ Status Schema::load_yaml(const std::string& text, const std::string& where) {
   try {
     const YAML::Node root = YAML::Load(text);
     if (root.IsNull()) return {};
-    if (!root.IsMap()) return Error{ErrorKind::invalid, where + ": write one `key: value` a line"};
+    if (!root.IsMap())
+      return Error{ErrorKind::invalid, where + ": write one `key: value` per line"};
     for (const auto& item : root) {
       const std::string line = fmt::format("{}, line {}", where, item.first.Mark().line + 1);
       const bool takes_list = std::any_of(fields_.begin(), fields_.end(), [&](const Field& field) {
@@ -236,8 +237,8 @@ Result<bool> parse_service_arguments(int argc, char** argv, const char* service,
     if (argument == "--help") {
       fmt::print(
           "usage: {} [--config FILE] [--set KEY=VALUE]… [--print-config] [--version]\n"
-          "Later ones win: defaults, file, environment, --set. --log-format json is the same as\n"
-          "--set log_format=json, and so with every key. The keys:\n\n{}",
+          "Later sources override earlier ones: defaults, file, environment, --set. Every key is\n"
+          "also an option: --log-format json is the same as --set log_format=json. The keys:\n\n{}",
           service, schema.sample());
       return false;
     }

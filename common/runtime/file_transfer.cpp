@@ -33,7 +33,7 @@ Status write_part(const std::filesystem::path& path, const protocol::Part& part)
   out.close();
   if (!out.fail()) return {};
   const std::string why =
-      errno == 0 ? "the disk does not take it" : std::generic_category().message(errno);
+      errno == 0 ? "the disk write failed" : std::generic_category().message(errno);
   return Error{ErrorKind::io, "cannot write " + path.string() + ": " + why};
 }
 
@@ -203,7 +203,7 @@ void FileFetcher::conclude(Downloads::iterator finished) {
     std::filesystem::rename(download.path, path_of(download.file), ignored);
     downloads_.erase(finished);
   } else if (++download.starts > kMaxStarts) {
-    give_up(finished, digest.ok() ? download.file.name + " arrived damaged again and again"
+    give_up(finished, digest.ok() ? download.file.name + " arrived damaged on every attempt"
                                   : digest.error().message);
   } else {
     download.parts.restart();
@@ -222,8 +222,8 @@ std::optional<Error> FileFetcher::on_refused(const protocol::Refused& refused) {
   const auto found = downloads_.find(refused.file);
   if (found == downloads_.end()) return std::nullopt;
   const Error error{ErrorKind::not_found,
-                    fmt::format("the hub gives no {} ({}): {}", found->second->file.name,
-                                refused.file.hex(), refused.message)};
+                    fmt::format("cannot download {} ({}) from the hub: {}",
+                                found->second->file.name, refused.file.hex(), refused.message)};
   give_up(found, error.message);
   return error;
 }

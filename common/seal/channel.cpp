@@ -72,7 +72,8 @@ Result<std::shared_ptr<Channel>> Channel::make(std::uint64_t id, Keys keys) {
                     keys.receiving.size() == kKeyBytes &&
                     EVP_CIPHER_get_key_length(cipher->cipher) == int{kCipherKeyBytes} &&
                     EVP_CIPHER_get_iv_length(cipher->cipher) == int{kNonceBytes};
-  if (!fits) return Error{ErrorKind::unsupported, "no cipher to seal with: " + keys.cipher};
+  if (!fits)
+    return Error{ErrorKind::unsupported, "no cipher for end-to-end encryption: " + keys.cipher};
   return std::shared_ptr<Channel>(new Channel(id, std::move(keys), std::move(cipher)));
 }
 
@@ -108,12 +109,12 @@ Blob Channel::seal(Lane lane, std::string_view topic, const Blob& message) {
 
 Result<Blob> Channel::open(std::string_view topic, const Blob& packet) {
   const std::string_view bytes = packet.text();
-  const Error not_ours{ErrorKind::corrupt, "a packet that its sender has not sealed"};
+  const Error not_ours{ErrorKind::corrupt, "the packet failed authentication"};
   if (channel_of(bytes) != id_) return not_ours;
   const auto lane = static_cast<std::uint8_t>(bytes[kLaneAt]);
   if (lane >= kLanes) return not_ours;
   const std::uint64_t number = number_at(bytes, kNumberAt);
-  if (number < opened_[lane]) return Error{ErrorKind::invalid, "a packet that came before"};
+  if (number < opened_[lane]) return Error{ErrorKind::invalid, "duplicate or replayed packet"};
   const std::size_t size = packet.size() - kSealedHeadBytes - kTagBytes;
   const auto message = untouched_bytes(size);
   auto* out = reinterpret_cast<unsigned char*>(message.get());

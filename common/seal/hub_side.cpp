@@ -18,7 +18,7 @@ HubSide::Taken HubSide::take(const Partner& from, const std::string& topic, cons
   if (const auto greeting = greeting_in(packet.text())) return take_greeting(from, *greeting);
   if (!is_sealed(packet.text())) return take_unsealed(from, packet);
   const auto id = channel_of(packet.text());
-  if (!id) return {.problem = "a packet that is cut short"};
+  if (!id) return {.problem = "the packet is truncated"};
   const auto channel = find(from.address, *id);
   if (channel == nullptr) return {.answer = packed({*id, Greeting::Step::unknown})};
   auto message = channel->open(topic, packet);
@@ -30,14 +30,16 @@ HubSide::Taken HubSide::take(const Partner& from, const std::string& topic, cons
 
 HubSide::Taken HubSide::take_unsealed(const Partner& from, const Blob& packet) {
   if (must_seal(from)) {
-    return {.problem = "it does not seal what it sends, and broker_sealing is required"};
+    return {.problem =
+                "the peer does not use end-to-end encryption, but broker_sealing is required"};
   }
   const std::lock_guard lock(mutex_);
   const auto line = lines_.find(from.address);
   if (line == lines_.end()) return {.message = packet};
-  if (!line->second.is_gone) return {.problem = "a packet in its name that is not sealed"};
+  if (!line->second.is_gone)
+    return {.problem = "an unencrypted packet claims to come from this peer"};
   lines_.erase(line);
-  return {.message = packet, .problem = "it sealed what it sent, and does no more"};
+  return {.message = packet, .problem = "the peer stopped using end-to-end encryption"};
 }
 
 HubSide::Taken HubSide::take_greeting(const Partner& from, const Greeting& greeting) {
@@ -67,11 +69,11 @@ HubSide::Taken HubSide::take_greeting(const Partner& from, const Greeting& greet
 Result<std::shared_ptr<Channel>> HubSide::finish(const Holder& expected, const Greeting& greeting,
                                                  const Begun& begun) {
   HYPS_CHECK(begun.handshake->step(greeting.data));
-  if (!begun.handshake->is_done()) return Error{ErrorKind::unsupported, "half a handshake"};
+  if (!begun.handshake->is_done()) return Error{ErrorKind::unsupported, "incomplete handshake"};
   const Holder found = begun.handshake->other();
   if (!is_held_by(found, expected)) {
-    return Error{ErrorKind::unsupported, "its certificate is that of " + found.kind + " " +
-                                             found.name + ", not of " + expected.kind + " " +
+    return Error{ErrorKind::unsupported, "the peer's certificate belongs to " + found.kind + " " +
+                                             found.name + ", not to " + expected.kind + " " +
                                              expected.name};
   }
   return begun.handshake->channel(greeting.channel);

@@ -44,7 +44,7 @@ PeerSide::Effects PeerSide::tick(Milliseconds now) {
 PeerSide::Effects PeerSide::begin(Milliseconds now) {
   since_ = now;
   if (!is_connected_ || hub_ == Hub::none) return {};
-  if (hub_ == Hub::does_not_seal) return go_without("the hub does not seal what it sends");
+  if (hub_ == Hub::does_not_seal) return go_without("the hub does not use end-to-end encryption");
   state_ = State::greeting;
   id_ = random_number();
   made_.reset();
@@ -71,7 +71,7 @@ PeerSide::Effects PeerSide::take(const std::string& topic, const Blob& packet, M
   if (const auto greeting = greeting_in(packet.text())) return take_greeting(*greeting, now);
   if (!is_sealed(packet.text())) {
     if (is_unsealed_) return {.message = packet};
-    return refused("a packet in its name that is not sealed");
+    return refused("an unencrypted packet claims to come from the hub");
   }
   const auto id = channel_of(packet.text());
   for (const auto& channel : {made_, channel_, before_}) {
@@ -101,7 +101,7 @@ PeerSide::Effects PeerSide::take_greeting(const Greeting& greeting, Milliseconds
   }
   if (state_ != State::greeting || greeting.channel != id_) return {};
   if (greeting.step == Greeting::Step::refused) {
-    return go_without("the hub does not take our certificate: " + greeting.data);
+    return go_without("the hub rejected this service's certificate: " + greeting.data);
   }
   const bool goes_on = greeting.step == Greeting::Step::answer && handshake_ != nullptr;
   return goes_on ? answer(greeting) : Effects();
@@ -113,7 +113,8 @@ PeerSide::Effects PeerSide::answer(const Greeting& greeting) {
   if (!handshake_->is_done()) return {};
   const Holder other = handshake_->other();
   if (!is_a("hub", other)) {
-    return go_without("its certificate is no hub's, but that of " + other.kind + " " + other.name);
+    return go_without("expected a hub's certificate, but it belongs to " + other.kind + " " +
+                      other.name);
   }
   auto channel = handshake_->channel(id_);
   if (!channel.ok()) return go_without(channel.error().message);

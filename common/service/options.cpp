@@ -46,7 +46,8 @@ std::string host_name() {
 
 Status check_id(const std::string& id) {
   if (is_valid_name(id)) return {};
-  return Error{ErrorKind::invalid, "id '" + id + "' is no name: 1 to 64 of A-Z a-z 0-9 . _ -"};
+  return Error{ErrorKind::invalid,
+               "id '" + id + "' is not a valid name: use 1 to 64 of A-Z a-z 0-9 . _ -"};
 }
 
 std::filesystem::path cache_folder(const std::string& id) { return user_cache() / "hyps" / id; }

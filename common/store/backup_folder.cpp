@@ -13,16 +13,17 @@ Status clear_backup_folder(const fs::path& folder) {
   if (found == fs::file_type::directory && fs::is_empty(folder, error)) {
     fs::remove(folder, error);
   } else if (found != fs::file_type::not_found) {
-    return Error{ErrorKind::invalid, folder.string() +
-                                         " is there already and no empty folder; a backup needs a "
-                                         "name of its own"};
+    return Error{
+        ErrorKind::invalid,
+        folder.string() +
+            " already exists and is not an empty folder; choose another name for the backup"};
   } else {
     error.clear();
     if (folder.has_parent_path()) fs::create_directories(folder.parent_path(), error);
   }
   if (!error) return {};
-  return Error{ErrorKind::io,
-               "cannot make room for the backup " + folder.string() + ": " + error.message()};
+  return Error{ErrorKind::io, "cannot prepare the folder for the backup " + folder.string() + ": " +
+                                  error.message()};
 }
 
 }  // namespace hyps::store

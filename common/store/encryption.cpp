@@ -113,7 +113,7 @@ class Provider final : public rocksdb::EncryptionProvider {
       const std::string& file, const rocksdb::EnvOptions& /*options*/, rocksdb::Slice& prefix,
       std::unique_ptr<rocksdb::BlockAccessCipherStream>* stream) override {
     Header header;
-    if (prefix.size() < sizeof(header)) return rocksdb::Status::Corruption(file, "is cut short");
+    if (prefix.size() < sizeof(header)) return rocksdb::Status::Corruption(file, "is truncated");
     std::memcpy(&header, prefix.data(), sizeof(header));
     if (header.mark != kMark || header.key_name != key_name_) {
       return rocksdb::Status::Corruption(file, "is not encrypted with this key");
@@ -123,7 +123,7 @@ class Provider final : public rocksdb::EncryptionProvider {
   }
   rocksdb::Status AddCipher(const std::string& /*name*/, const char* /*key*/, std::size_t /*size*/,
                             bool /*for_write*/) override {
-    return rocksdb::Status::NotSupported("it has one key");
+    return rocksdb::Status::NotSupported("only one key is supported");
   }
 
  private:
@@ -135,8 +135,8 @@ class Provider final : public rocksdb::EncryptionProvider {
 
 Result<std::unique_ptr<rocksdb::Env>> make_encrypted_env(const std::string& key) {
   if (key.size() != kKeyBytes) {
-    return invalid("a store's key has " + std::to_string(kKeyBytes) + " bytes, and this one " +
-                   std::to_string(key.size()));
+    return invalid("a store's key must have " + std::to_string(kKeyBytes) +
+                   " bytes, but this one has " + std::to_string(key.size()));
   }
   // Tells keys apart, and nothing about them.
   constexpr std::string_view kPurpose = "name of a hyps store's key";

@@ -112,10 +112,12 @@ Status rewrite_locked(const fs::path& folder, rocksdb::Env& encrypted, bool to_e
   const std::int64_t room = files.room + kMega;
   const auto available = static_cast<std::int64_t>(space.available);
   if (available < room) {
-    return Error{ErrorKind::overloaded,
-                 fmt::format("to rewrite the store {} {} takes {} MB on its disk, which has {} MB",
-                             folder.string(), to_encrypted ? "encrypted" : "readable",
-                             room / kMega + 1, available / kMega)};
+    return Error{
+        ErrorKind::overloaded,
+        fmt::format(
+            "rewriting the store {} as {} needs {} MB of disk space, but only {} MB are free",
+            folder.string(), to_encrypted ? "encrypted" : "plaintext", room / kMega + 1,
+            available / kMega)};
   }
   if (begins) begins(files.bytes);
   rocksdb::Env& readable = *rocksdb::Env::Default();

@@ -245,8 +245,7 @@ class RocksStore final : public Store {
     const auto db = current();
     rocksdb::Status status = db ? reclaim_space(*db->rocks, *db->records, free_bytes()) : closed();
     if (status.ok()) status = reclaim_space(*db->rocks, *db->files, free_bytes());
-    return as_status(status,
-                     "cannot give back what was deleted from the store " + folder_.string());
+    return as_status(status, "cannot reclaim disk space in the store " + folder_.string());
   }
 
   [[nodiscard]] std::int64_t free_bytes() const override {
@@ -458,7 +457,7 @@ class RocksStore final : public Store {
     return db_;
   }
   static rocksdb::Status closed() {
-    return rocksdb::Status::IOError("it failed, and could not be opened again yet");
+    return rocksdb::Status::IOError("the store failed and has not been reopened yet");
   }
 
   static constexpr std::chrono::seconds kReviveEvery{1};

@@ -7,73 +7,73 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The hub does not answer; accepted jobs are safe and go on when it is back
-          description: journalctl --unit hyps-hub, or docker logs
+          summary: The hub is not responding; accepted jobs are safe and resume when it is back
+          description: Check `journalctl --unit hyps-hub` or `docker logs`.
       - alert: HypsHubRestarts
         expr: changes(hyps_hub_start_time_seconds[1h]) > 3
         labels: {severity: warning}
         annotations:
-          summary: The hub has been started {{ $value }} times in an hour
-          description: journalctl --unit hyps-hub, or docker logs
+          summary: The hub has restarted {{ $value }} times in an hour
+          description: Check `journalctl --unit hyps-hub` or `docker logs`.
       - alert: HypsRefusesJobs
         expr: hyps_hub_accepting == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The hub takes no jobs
-          description: hyps get status says why; mostly its disk is full
+          summary: The hub is refusing jobs
+          description: Run `hyps get status` for the reason. The usual cause is a full disk.
       - alert: HypsDiskFillsUp
         expr: hyps_store_disk_free_bytes / hyps_store_disk_size_bytes < 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: The hub's disk has {{ $value | humanizePercentage }} left
-          description: below disk_reserve_bytes it takes no jobs; keep_feature_maps_percent is what it keeps itself
+          description: The hub refuses jobs below disk_reserve_bytes. Free some space, or lower keep_feature_maps_percent.
       - alert: HypsWorkerGone
         # One that left for good is told of for a day.
         expr: hyps_worker_online == 0 and max_over_time(hyps_worker_online[1d]) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Worker {{ $labels.worker }} is gone; others compute what it had
-          description: that machine, its network, and hyps get workers
+          summary: Worker {{ $labels.worker }} is offline; other workers take over its tasks
+          description: Check the machine, its network and `hyps get workers`.
       - alert: HypsModelNotReady
         expr: hyps_model_ready == 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Model {{ $labels.model }} does not answer
-          description: hyps get models says what it waits for
+          summary: Model {{ $labels.model }} is not ready
+          description: Run `hyps get models` to see what the model is waiting for.
       - alert: HypsModelTroubled
         expr: hyps_model_ready == 1 and hyps_model_troubled == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Model {{ $labels.model }} answers, but has a problem
-          description: hyps get models says which
+          summary: Model {{ $labels.model }} is running, but has a problem
+          description: Run `hyps get models` to see the problem.
       - alert: HypsJobsFail
         expr: increase(hyps_jobs_failed_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: Jobs of {{ $labels.model }} fail
-          description: hyps get jobs --failed; hyps replay JOB computes one again
+          summary: Jobs of {{ $labels.model }} are failing
+          description: List them with `hyps get jobs --failed`, and retry one with `hyps replay JOB`.
       - alert: HypsJobsStandStill
         expr: hyps_jobs_waiting + hyps_jobs_running > 0 and increase(hyps_jobs_answered_total[10m]) == 0
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: Jobs of {{ $labels.model }} wait, and none was answered in ten minutes
-          description: hyps describe job JOB says what it waits for
+          summary: Jobs of {{ $labels.model }} are waiting, and none has succeeded in ten minutes
+          description: Run `hyps describe job JOB` to see what a job is waiting for.
       - alert: HypsWorkerLies
         expr: hyps_worker_quarantined == 1
         labels: {severity: warning}
         annotations:
-          summary: Worker {{ $labels.worker }} gave wrong results, and does not count until it has agreed ten times
-          description: hyps get votes; its memory or its disk may be worn
+          summary: Worker {{ $labels.worker }} returned wrong results and is quarantined until it agrees with a quorum ten times
+          description: See `hyps get votes`. The worker's memory or disk may be faulty.
       - alert: HypsJobKillsWorkers
         expr: hyps_suspects > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Workers die with a partition that is not computed yet
-          description: hyps get jobs, and the log of the worker that went last
+          summary: An unfinished task may be crashing its workers
+          description: Check `hyps get jobs` and the log of the last worker that crashed.

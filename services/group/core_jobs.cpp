@@ -35,7 +35,8 @@ Result<Blob> input_of(const bundle::Manifest& manifest, const worker::Compute::I
     const auto given = std::find_if(item.inputs.begin(), item.inputs.end(),
                                     [&](const auto& input) { return input.name == value.name; });
     if (given == item.inputs.end() || std::cmp_not_equal(given->data.size(), value.bytes())) {
-      return Error{ErrorKind::invalid, "input '" + value.name + "' is missing, or of another size"};
+      return Error{ErrorKind::invalid,
+                   "input '" + value.name + "' is missing or has the wrong size"};
     }
     arrays.emplace(value.name, cnn::Tensor{value.type, value.shape, given->data});
   }
@@ -86,7 +87,8 @@ void Core::begin_again(Jobs::iterator found) {
   attempts_[job.inputs] = ++job.attempt;
   if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
   if (job.attempt % kMostAttempts == 0) {
-    return tell(worker::ComputeFailed{job.task, false, "its hub does not keep outputs"});
+    return tell(
+        worker::ComputeFailed{job.task, false, "the nested cluster's hub does not keep outputs"});
   }
   begin(std::move(job));
 }
@@ -146,7 +148,7 @@ void Core::finish_when_fetched(Jobs::iterator found) {
     const auto data = job.outputs.find(output.name);
     if (data == job.outputs.end()) return;
     if (std::cmp_not_equal(data->second.size(), output.bytes())) {
-      return fail(found, "'" + output.name + "' came back in another size");
+      return fail(found, "'" + output.name + "' was returned with the wrong size");
     }
     const Blob& bytes = data->second;
     computed.outputs.push_back({{output.name, bytes.size(), digest_of(bytes.bytes())}, bytes});
@@ -164,7 +166,7 @@ void Core::fail(Jobs::iterator found, const std::string& why) {
   if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
   const worker::TaskId task = found->second.task;
   jobs_.erase(found);
-  tell(worker::ComputeFailed{task, false, "its cluster: " + why});
+  tell(worker::ComputeFailed{task, false, "nested cluster: " + why});
 }
 
 }  // namespace hyps::group

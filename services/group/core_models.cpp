@@ -39,8 +39,9 @@ const json* find_record(const json& records, const ModelName& name) {
 void Core::on(const Load& event) {
   const std::int64_t bytes = bytes_of(event.manifest.inputs);
   if (bytes > kMostInputBytes) {
-    return tell(worker::LoadFailed{event.serial, "it takes feature maps of " + format_bytes(bytes) +
-                                                     ", and a cluster that is a worker takes " +
+    return tell(worker::LoadFailed{event.serial, "the partition needs input feature maps of " +
+                                                     format_bytes(bytes) +
+                                                     ", but a nested cluster accepts at most " +
                                                      format_bytes(kMostInputBytes) + " at a time"});
   }
   Model& model = models_[event.model];
@@ -62,7 +63,8 @@ void Core::on(const worker::Unload& event) {
   std::erase_if(jobs_, [&](const auto& entry) {
     const Job& job = entry.second;
     if (job.model != name.mapped()) return false;
-    tell(worker::ComputeFailed{job.task, false, "the partition is not wanted here any more"});
+    tell(worker::ComputeFailed{job.task, false,
+                               "the partition is no longer assigned to this cluster"});
     return true;
   });
   remove(name.mapped());

@@ -101,7 +101,7 @@ void redo_unconfirmed(State& s, Job& job, const Restored& restored) {
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     if (!marks->second.contains(plan->plan.partitions[i].name)) continue;
     redo_from(s, {&job, i},
-              "it was forwarded, and the hub was restarted before its replicas agreed",
+              "the result was forwarded, and the hub restarted before its replicas agreed",
               TakeBack::moved);
   }
 }
@@ -186,7 +186,7 @@ void tell_resumed(State& s) {
     }
     TimelineEvent resumed;
     resumed.event = "resumed";
-    resumed.detail = stored.empty() ? "nothing is stored yet but the input"
+    resumed.detail = stored.empty() ? "only the input is stored so far"
                                     : "stored, and not computed again: " + stored;
     s.log(Log::Level::info, "job.resumed",
           {{"job", job.summary.id.text}, {"detail", resumed.detail}});

@@ -155,17 +155,16 @@ Status check(const Config& config) {
   in_addr address{};
   if (::inet_pton(AF_INET, config.metrics_address.c_str(), &address) != 1) {
     return Error{ErrorKind::invalid, "metrics_address: '" + config.metrics_address +
-                                         "' is no IPv4 address; write 127.0.0.1, or 0.0.0.0"};
+                                         "' is not an IPv4 address; write 127.0.0.1, or 0.0.0.0"};
   }
   const std::string& prefix = config.home_assistant;
   const bool is_prefix = prefix.find_first_of("+#$") == std::string::npos &&
                          !prefix.starts_with('/') && !prefix.ends_with('/') &&
                          !bus::is_ours(prefix);
   if (is_prefix) return {};
-  return Error{ErrorKind::invalid,
-               "home_assistant: '" + prefix +
-                   "' can be no discovery prefix: that is a topic outside hyps/ without + # $, and "
-                   "without / at its ends"};
+  return Error{ErrorKind::invalid, "home_assistant: '" + prefix +
+                                       "' is not a valid discovery prefix: use a topic outside "
+                                       "hyps/ without + # $, and without a leading or trailing /"};
 }
 
 std::filesystem::path backup_folder(const Config& config) {

@@ -54,7 +54,7 @@ void drop(State& s, const Peer& peer) {
   ++s.dropped_frames;
   s.status_due = true;
   s.log(Log::Level::warn, "message.dropped",
-        {{"peer", bus::to_string(peer)}, {"why", "not for this role to say"}});
+        {{"peer", bus::to_string(peer)}, {"why", "the sender's role may not send this message"}});
 }
 
 struct FromWorker {

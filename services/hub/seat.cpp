@@ -80,8 +80,8 @@ bool Seat::wait(const std::atomic<bool>& stopped, bool is_displaced, Millisecond
     if (has_rival() && !std::exchange(is_logged, true)) {
       runtime::log_error("hub.stands_by",
                          {{"why", "hub '" + other +
-                                      "' serves at this broker; stop one of them, or "
-                                      "give each a broker of its own"}});
+                                      "' is already using this broker; stop one of the hubs, or "
+                                      "give each its own broker"}});
     }
     ask();
     news_.wait_for(lock, kAskEvery, is_over);

@@ -109,7 +109,7 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   host_.run(std::move(handlers), stopped);
   pulse_.reset();
   if (other_hub_.empty()) return {};
-  return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' serves at this broker already"};
+  return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' is already using this broker"};
 }
 
 // Two that come at once (seat.hpp) both hear the broker's order: the first one stays.

@@ -23,7 +23,7 @@ Result<std::string> read_key(const fs::path& file) {
   if (!key.ok()) return key.error().about("store_key_file");
   if (key->size() != store::kKeyBytes) {
     return invalid("store_key_file: " + file.string() + " has " + std::to_string(key->size()) +
-                   " bytes, and a key " + std::to_string(store::kKeyBytes));
+                   " bytes, but a key must have " + std::to_string(store::kKeyBytes));
   }
   std::error_code error;
   const auto mode = fs::status(file, error).permissions();

@@ -151,7 +151,7 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
     return std::nullopt;
   }
   if (would_take < takes_now * kWorthwhile) return std::nullopt;
-  return fmt::format("by {}, another plan is predicted to take {:.0f} % of what this one takes",
+  return fmt::format("for {}, another plan is predicted to take {:.0f} % of this plan's time",
                      partition::to_string(plan.objective), 100 * would_take / takes_now);
 }
 

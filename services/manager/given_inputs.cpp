@@ -24,7 +24,7 @@ Result<cnn::Shape> shape_from(const json& list) {
   for (const json& extent : list) {
     shape.push_back(extent.get<std::int64_t>());
     if (shape.back() < 1) {
-      return Error{ErrorKind::invalid, fmt::format("{} is no extent", shape.back())};
+      return Error{ErrorKind::invalid, fmt::format("{} is not a valid dimension", shape.back())};
     }
   }
   return shape;

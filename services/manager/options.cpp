@@ -43,8 +43,8 @@ Status complete(Options& options) {
   HYPS_CHECK(service::check_id(options.parent_id));
   if (options.parent.host == options.broker.host && options.parent.port == options.broker.port) {
     return Error{ErrorKind::invalid,
-                 "parent_host and parent_port are this cluster's own broker; they have to be that "
-                 "of the larger cluster"};
+                 "parent_host and parent_port are this cluster's own broker; set them to the "
+                 "parent cluster's broker"};
   }
   return {};
 }

@@ -123,11 +123,10 @@ void ComputeThread::prefetch_after(Serial serial) {
 
 Status ComputeThread::load_anew(Serial serial, const Error& why) {
   Partition& partition = partitions_.at(serial);
-  runtime::log_error(
-      "weights.changed",
-      {{"partition", partition.load.partition.partition.text},
-       {"why", why.message + ": the disk may be worn; they are made again, and nothing was said of "
-                             "what they gave"}});
+  runtime::log_error("weights.changed",
+                     {{"partition", partition.load.partition.partition.text},
+                      {"why", why.message + ": the disk may be worn; the weights are rebuilt, and "
+                                            "results computed with them were discarded"}});
   partition.runner.reset();
   mapped_.clear();  // it is not to be had from other tiles; those will notice for themselves
   auto runner = open_cached(partition.load, cache_, *engine_, mapped_);

@@ -124,7 +124,7 @@ void Core::on(const Measured& event) {
 
 template <typename Other>
 void Core::on_message(const Other&) {
-  on(Malformed{"a message that no hub sends to a worker"});
+  on(Malformed{"unexpected message type for a worker"});
 }
 
 void Core::on_message(const protocol::Assign& assign) {

@@ -54,9 +54,9 @@ Status complete(Options& options) {
   HYPS_CHECK(service::check_id(options.id));
   for (const std::string& source : split(options.sources, ',')) {
     if (is_valid_name(source)) continue;
-    return Error{ErrorKind::invalid,
-                 "sources: '" + source +
-                     "' is no source: 1 to 64 of A-Z a-z 0-9 . _ -, several with commas between"};
+    return Error{ErrorKind::invalid, "sources: '" + source +
+                                         "' is not a valid source: use 1 to 64 of A-Z a-z 0-9 . _ "
+                                         "-, and separate sources with commas"};
   }
   if (options.memory == 0) options.memory = memory_limit_bytes() / 4 * 3;
   if (options.memory < kLeastMemory) {
@@ -67,7 +67,7 @@ Status complete(Options& options) {
   if (options.buffers == 0) options.buffers = options.memory / 4;
   if (options.buffers > options.memory / 2) {
     return Error{ErrorKind::invalid, "buffers: " + format_bytes(options.buffers) +
-                                         " are more than half of the memory of " +
+                                         " is more than half of the memory budget of " +
                                          format_bytes(options.memory)};
   }
   if (options.cache_dir.empty()) options.cache_dir = service::cache_folder(options.id);

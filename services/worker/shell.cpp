@@ -209,7 +209,7 @@ void Shell::perform(const Fetch& effect) {
 void Shell::perform(const Keep& effect) {
   if (cache_.keep(effect.files)) return;
   runtime::log_warn("cache.full", {{"limit_bytes", std::to_string(options_.cache_bytes)},
-                                   {"why", "the assigned bundles alone are larger"}});
+                                   {"why", "the assigned bundles alone exceed cache_bytes"}});
 }
 
 void Shell::perform(const Load& effect) { compute_->add(effect); }

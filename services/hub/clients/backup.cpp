@@ -23,13 +23,12 @@ bool leads_down(std::string_view name) {
 Status check(const State& s, const protocol::Backup& backup) {
   if (s.backup.running) {
     return Error{ErrorKind::overloaded,
-                 "the backup " + s.backup.name + " is being written; ask again when it is done"};
+                 "the backup " + s.backup.name + " is being written; try again when it is done"};
   }
   if (!leads_down(backup.name)) {
-    return Error{ErrorKind::invalid,
-                 "'" + backup.name +
-                     "' cannot be a backup's name: it is a folder below the hub's backup_folder, "
-                     "such as monday or 2026/monday"};
+    return Error{ErrorKind::invalid, "'" + backup.name +
+                                         "' is not a valid backup name: use a folder below the "
+                                         "hub's backup_folder, such as monday or 2026/monday"};
   }
   return {};
 }

@@ -27,7 +27,7 @@ Status read_number(const json& query, const char* key, std::size_t low, std::siz
   if (value == query.end()) return {};
   if (!value->is_number_unsigned() || value->get<std::size_t>() < low ||
       value->get<std::size_t>() > high) {
-    return not_understood(fmt::format("'{}' is a number from {} to {}", key, low, high));
+    return not_understood(fmt::format("'{}' must be a number from {} to {}", key, low, high));
   }
   *target = value->get<std::size_t>();
   return {};
@@ -37,10 +37,10 @@ Status read_number(const json& query, const char* key, std::size_t low, std::siz
 
 Result<ParsedQuestion> parse_question(const Blob& text) {
   if (text.size() > kMaxQueryBytes) {
-    return not_understood(fmt::format("a query has {} bytes at most", kMaxQueryBytes));
+    return not_understood(fmt::format("a query may have {} bytes at most", kMaxQueryBytes));
   }
   const json query = parse_json_or_discard(text.text());
-  if (!query.is_object()) return not_understood("a query is a JSON object");
+  if (!query.is_object()) return not_understood("a query must be a JSON object");
   ParsedQuestion parsed;
   Question& question = parsed.question;
   const std::map<std::string, std::string*> texts{
@@ -48,8 +48,8 @@ Result<ParsedQuestion> parse_question(const Blob& text) {
   for (const auto& [key, value] : query.items()) {
     if (key == "most" || key == "piece_bytes") continue;
     const auto known = texts.find(key);
-    if (known == texts.end()) return not_understood("'" + key + "' is no key of a query");
-    if (!value.is_string()) return not_understood("'" + key + "' is a string");
+    if (known == texts.end()) return not_understood("'" + key + "' is not a valid query key");
+    if (!value.is_string()) return not_understood("'" + key + "' must be a string");
     *known->second = value.get<std::string>();
   }
   HYPS_CHECK(read_number(query, "most", 1, kMaxJobsListed, &question.most));

@@ -33,15 +33,14 @@ std::string to_base64(std::string_view bytes) {
 
 Status check_allowed(const State& s) {
   if (s.config.show_pictures) return {};
-  return Error{
-      ErrorKind::unsupported,
-      "this cluster shows no pictures; its operator may allow it: show_pictures of the hub"};
+  return Error{ErrorKind::unsupported,
+               "thumbnails are disabled; set show_pictures on the hub to enable them"};
 }
 
 void make_small(State& s, const Replier& reply, const json& answer, const Result<Blob>& picture) {
   if (!picture.ok()) return reply(picture.error());
   if (s.wants_picture) {
-    return reply(Error{ErrorKind::overloaded, "another picture is being made smaller; ask again"});
+    return reply(Error{ErrorKind::overloaded, "another thumbnail is being created; try again"});
   }
   json shown = json::object();
   for (const char* key : {"job", "model", "source", "latency_ms", "picture", "top", "detections"}) {
@@ -77,7 +76,7 @@ void answer_of_picture(State& s, const Question& question, const Replier& reply)
   if (finished == s.finished.end() || finished->second.summary.state != JobState::done ||
       !finished->second.has_feature_maps) {
     return reply(Error{ErrorKind::not_found,
-                       "no picture of job '" + question.name + "' is kept (keep_feature_maps)"});
+                       "no image of job '" + question.name + "' is kept (keep_feature_maps)"});
   }
   s.read(job_key(id), [&s, id, reply](const Result<Blob>& record) {
     const Result<Job> job = record.ok() ? decode_job(*record) : Result<Job>(record.error());

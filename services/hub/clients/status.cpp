@@ -33,7 +33,7 @@ std::string problem_of(const State& s) {
 
 std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   const bool loads = model.state == "waiting" && model.problem.empty();
-  std::string problem = loads ? "its workers load it" : model.problem;
+  std::string problem = loads ? "workers are loading the model" : model.problem;
   for (const std::string& more :
        {damage_of(s, model), spot_check_problem(s, model.name), queue_problem(s, model.name)}) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;

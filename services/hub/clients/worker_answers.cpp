@@ -25,7 +25,7 @@ json reputation_json(const State& s, const WorkerId& worker) {
 std::string problem_of(const State& s, const Worker& worker) {
   constexpr Milliseconds kTold{60'000};
   if (!worker.twin_heard || s.now.steady - *worker.twin_heard > kTold) return worker.problem;
-  return "two processes have this name and throw each other out: give each an id of its own" +
+  return "two processes have this name and keep disconnecting each other: give each a unique id" +
          (worker.problem.empty() ? "" : "; " + worker.problem);
 }
 

@@ -44,7 +44,7 @@ void read_on(State& s, const std::shared_ptr<Reading>& reading) {
   const auto file = s.files.find(reading->file);
   if (file == s.files.end() || !file->second->record.verified ||
       reading->end > file->second->record.bytes) {
-    return reading->then(Error{ErrorKind::not_found, "the file is not stored whole"});
+    return reading->then(Error{ErrorKind::not_found, "the stored file is incomplete"});
   }
   s.read(file_part_key(reading->file, reading->next / kPartBytes * kPartBytes),
          [&s, reading](const Result<Blob>& part) { on_read(s, reading, part); });

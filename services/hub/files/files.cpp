@@ -27,11 +27,12 @@ Status check_part(const State& s, const protocol::PartPut& put) {
   }
   if (put.offset % kPartBytes != 0 || put.offset >= put.bytes ||
       put.data.size() != part_size(put.bytes, put.offset)) {
-    return Error{ErrorKind::invalid, "this is no part of such a file"};
+    return Error{ErrorKind::invalid, "the part's offset or size does not match the file"};
   }
   const auto needed = s.config.disk_reserve_bytes + static_cast<std::int64_t>(put.data.size());
   if (s.disk_free && *s.disk_free < needed) {
-    return Error{ErrorKind::overloaded, "disk full: the hub keeps its reserve; free some space"};
+    return Error{ErrorKind::overloaded,
+                 "disk full: the hub has reached its disk reserve; free some space"};
   }
   return {};
 }
@@ -101,9 +102,9 @@ void on_part_written(State& s, const Peer& peer, const protocol::PartPut& put,
     file.parts.insert(put.offset);
     if (put.offset == file.hashed && !file.reading) {
       if (!hash_part(s, put.file, file, put.data)) {
-        return refuse(
-            s, peer, put.file, put.offset,
-            {ErrorKind::corrupt, "the parts do not give the file's digest; send it again"});
+        return refuse(s, peer, put.file, put.offset,
+                      {ErrorKind::corrupt,
+                       "the uploaded parts do not match the file's digest; send it again"});
       }
     }
     hash_stored_parts(s, put.file, file);
@@ -174,7 +175,8 @@ void on_part_get(State& s, const Peer& peer, const protocol::PartGet& get) {
       get.offset >= at->second->record.bytes || get.offset % kPartBytes != 0) {
     if (allowed) note_lack(s, peer, get.file);
     return refuse(s, peer, get.file, get.offset,
-                  {ErrorKind::not_found, "the hub has no such part for you"});
+                  {ErrorKind::not_found,
+                   "the requested file part is missing or not available to this client"});
   }
   at->second->used = s.now.steady;
   s.effects.emplace_back(SendPart{peer, get.file, get.offset});

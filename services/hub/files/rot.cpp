@@ -106,10 +106,10 @@ std::string damage_of(const State& s, const protocol::ModelRecord& model) {
   if (own != nullptr) {
     return fmt::format(
         "its stored file {} is damaged: run `hyps deploy` again with the same files{}", own->name,
-        bundle == nullptr ? "; jobs go on meanwhile" : "; jobs may wait until then");
+        bundle == nullptr ? "; jobs continue meanwhile" : "; jobs may wait until then");
   }
   if (bundle == nullptr) return {};
-  return fmt::format("the stored bundle of {} is damaged; a manager makes it again",
+  return fmt::format("the stored bundle of {} is damaged; a manager will rebuild it",
                      bundle->partition.text);
 }
 

@@ -38,7 +38,7 @@ void on_read(State& s, const Digest& file, std::uint64_t offset, const Result<Bl
   scrub.offset += protocol::kPartBytes;
   if (scrub.offset < s.files.at(file)->record.bytes) return;
   scrub.offset = 0;
-  if (scrub.digester.result() != file) lose_file(s, file, "its bytes do not give its digest");
+  if (scrub.digester.result() != file) lose_file(s, file, "the content does not match its digest");
 }
 
 }  // namespace

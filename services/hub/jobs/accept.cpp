@@ -78,8 +78,8 @@ std::string fault_of(const State& s, const UserInput& input) {
   const bool has_own_topic =
       !input.response_topic.empty() && input.response_topic != bus::output_topic(input.model);
   if (has_own_topic && !is_answer_topic(s.config, input.response_topic)) {
-    return "this response topic cannot be answered on; use one outside hyps/ and the "
-           "Home Assistant prefix";
+    return "this response topic cannot be used; use one outside hyps/ and the Home Assistant "
+           "prefix";
   }
   if (input.correlation.size() > kMaxCorrelationBytes) {
     return fmt::format("correlation data is limited to {} bytes", kMaxCorrelationBytes);
@@ -92,7 +92,7 @@ std::string fault_of(const State& s, const UserInput& input) {
            "called status";
   }
   if (!input.keep.empty() && input.keep != "all" && input.keep != kNewest) {
-    return "keep is 'all' or 'newest'";
+    return "keep must be 'all' or 'newest'";
   }
   if (!input.durability.empty() && input.durability != "full" && input.durability != "none") {
     return "durability must be 'full' or 'none'";
@@ -120,7 +120,7 @@ void answer_again(State& s, const UserInput& input, const Finished& job) {
   s.read(job_key(job.summary.id), [&s, input = std::move(asked)](const Result<Blob>& record) {
     const Result<Job> stored = record.ok() ? decode_job(*record) : Result<Job>(record.error());
     if (!stored.ok()) {
-      return refuse(s, input, "the stored answer cannot be read: " + stored.error().message);
+      return refuse(s, input, "the stored result cannot be read: " + stored.error().message);
     }
     publish_answer(s, stored->summary.id, stored->summary.model, stored->answer,
                    asker_of(s, input));
@@ -262,8 +262,8 @@ void on_user_input(State& s, const UserInput& input) {
   const std::int64_t pace = s.config.user_jobs_per_second;
   if (pace > 0 && !s.allowance.take(input.user, pace, s.now.steady)) {
     return refuse(s, input,
-                  fmt::format("{} sent more than {} pictures a second",
-                              input.user.empty() ? "who has no name" : input.user, pace));
+                  fmt::format("{} sent more than {} images per second",
+                              input.user.empty() ? "anonymous clients" : input.user, pace));
   }
   accept(s, input, {}, {});
 }

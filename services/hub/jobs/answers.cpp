@@ -47,7 +47,7 @@ std::string failed_answer(const JobSummary& job, const char* state, const std::s
 
 Status check_report(const Blob& report) {
   if (parse_json_or_discard(report.text()).is_object()) return {};
-  return Error{ErrorKind::invalid, "the report is no JSON object"};
+  return Error{ErrorKind::invalid, "the result is not a JSON object"};
 }
 
 void write_answer(State& s, Job& job, const Blob& report) {

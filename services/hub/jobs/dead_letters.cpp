@@ -76,7 +76,7 @@ Status check(State& s, const protocol::Replay& replay) {
                      " is not kept any more (the hub's keep_failed_jobs, keep_feature_maps)"};
   }
   if (!is_valid_name(replay.as.text)) {
-    return Error{ErrorKind::invalid, "'" + replay.as.text + "' cannot be a job's name"};
+    return Error{ErrorKind::invalid, "'" + replay.as.text + "' is not a valid job name"};
   }
   return {};
 }

@@ -232,7 +232,7 @@ void bind_plan(Job& job, const PlanState& plan) {
 void fail_job(State& s, Job& job, const std::string& message) {
   if (job.summary.state == JobState::closing) return;
   drop_tasks(s, job);
-  job.summary.error = message.empty() ? "failed for a reason not given" : message;
+  job.summary.error = message.empty() ? "failed for an unknown reason" : message;
   close(s, job);
   const char* outcome = to_string(outcome_of(job.summary));
   job.answer = failed_answer(job.summary, outcome, job.summary.error);

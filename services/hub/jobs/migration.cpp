@@ -80,10 +80,10 @@ void migrate_jobs(State& s) {
     if (current == nullptr || next == nullptr) continue;
     if (model->state != "ready" && !can_run(s, *next)) continue;
     if (current->plan.model_digest == next->plan.model_digest) {
-      migrate(s, job, *next, "goes on with plan ", is_of_any_plan);
+      migrate(s, job, *next, "continues with plan ", is_of_any_plan);
     } else if (current->stands_since && s.now.steady - *current->stands_since > kGivenUp) {
       migrate(s, job, *next,
-              "the network it began with has no workers any more; begins anew with plan ",
+              "the job's original model version has no workers left; restarts with plan ",
               is_image);
     }
   }

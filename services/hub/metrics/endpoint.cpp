@@ -33,9 +33,10 @@ void Endpoint::open(Milliseconds now) {
     runtime::log_info("metrics.served",
                       {{"at", fmt::format("http://{}:{}/metrics", address_, port_)}});
   } else if (!std::exchange(is_told_, true)) {
-    runtime::log_warn("metrics.not_served",
-                      {{"why", server.error().message},
-                       {"then", "tried again until it is free; metrics_port names another"}});
+    runtime::log_warn(
+        "metrics.not_served",
+        {{"why", server.error().message},
+         {"then", "retrying until the port is free; set metrics_port to use another"}});
   }
 }
 
@@ -43,7 +44,7 @@ http::Reply Endpoint::ask(const std::string& path) const {
   const auto reply = std::make_shared<BoundedQueue<http::Reply>>(1);
   post_([this, path, reply] { reply->try_push(answer_(path)); });
   return reply->pop_until(std::chrono::steady_clock::now() + kPatience)
-      .value_or(http::Reply{503, "the hub does not answer: it is busy, or ends\n"});
+      .value_or(http::Reply{503, "the hub is not responding: it is busy or shutting down\n"});
 }
 
 }  // namespace hyps::hub

@@ -48,52 +48,56 @@ struct Hub {
 };
 
 constexpr Measure<Hub> kOfHub[] = {
-    {"hyps_hub_start_time_seconds", kGauge, "When the hub started, in seconds since 1970",
+    {"hyps_hub_start_time_seconds", kGauge,
+     "Start time of the hub, in seconds since the Unix epoch",
      [](const Hub& h) { return seconds(h.state.tally.started_unix_ms); }},
-    {"hyps_hub_accepting", kGauge, "1: it takes jobs; 0: its disk or queue is full",
+    {"hyps_hub_accepting", kGauge, "1 if the hub accepts jobs, 0 if its disk or queue is full",
      [](const Hub& h) { return number(problem_of(h.state).empty()); }},
-    {"hyps_hub_events_waiting", kGauge, "Messages that have arrived and wait for the hub's thread",
+    {"hyps_hub_events_waiting", kGauge, "Received messages that the hub has not processed yet",
      [](const Hub& h) { return number(h.load.waiting); }},
-    {"hyps_bus_received_bytes_total", kCounter, "What the broker has brought, but for heartbeats",
+    {"hyps_bus_received_bytes_total", kCounter,
+     "Bytes received from the broker, excluding heartbeats",
      [](const Hub& h) { return number(h.load.received_bytes); }},
-    {"hyps_bus_sent_bytes_total", kCounter, "What the hub has given to the broker",
+    {"hyps_bus_sent_bytes_total", kCounter, "Bytes sent to the broker",
      [](const Hub& h) { return number(h.load.sent_bytes); }},
-    {"hyps_bus_dropped_messages_total", kCounter, "Messages that nobody could or should have sent",
+    {"hyps_bus_dropped_messages_total", kCounter, "Messages dropped as malformed or unauthorized",
      [](const Hub& h) { return number(h.state.dropped_frames); }},
-    {"hyps_results_stale_total", kCounter, "Results that nobody waited for any more",
+    {"hyps_results_stale_total", kCounter,
+     "Task results that arrived when they were no longer needed",
      [](const Hub& h) { return number(h.state.stale_results); }},
-    {"hyps_jobs_refused_total", kCounter, "Inputs that never became jobs",
+    {"hyps_jobs_refused_total", kCounter, "Inputs that the hub refused",
      [](const Hub& h) { return number(h.state.tally.refused); }},
     {"hyps_checkpoints_total", kCounter, "Feature maps that were stored",
      [](const Hub& h) { return number(h.state.tally.checkpoints); }},
-    {"hyps_checkpoint_bytes_total", kCounter, "Bytes of these",
+    {"hyps_checkpoint_bytes_total", kCounter, "Bytes of feature maps that were stored",
      [](const Hub& h) { return number(h.state.tally.checkpoint_bytes); }},
-    {"hyps_store_kept_bytes", kGauge, "Feature maps of finished jobs that are kept",
+    {"hyps_store_kept_bytes", kGauge, "Bytes of feature maps kept for finished jobs",
      [](const Hub& h) { return number(h.state.feature_map_bytes); }},
-    {"hyps_store_disk_free_bytes", kGauge, "What the disk below the store has left",
+    {"hyps_store_disk_free_bytes", kGauge, "Free space on the store's disk",
      [](const Hub& h) { return number(h.state.disk_free.value_or(0)); }},
-    {"hyps_store_disk_size_bytes", kGauge, "What that disk holds in all",
+    {"hyps_store_disk_size_bytes", kGauge, "Total size of the store's disk",
      [](const Hub& h) { return number(h.state.disk_total); }},
     {"hyps_store_written_bytes_total", kCounter,
      "Bytes that the hub has written to disk, including compactions",
      [](const Hub& h) { return number(h.state.disk_usage.written()); }},
-    {"hyps_store_writes_retried", kGauge, "Writes that have failed and are tried again",
+    {"hyps_store_writes_retried", kGauge, "Failed writes that are being retried",
      [](const Hub& h) { return number(h.state.retries.size()); }},
-    {"hyps_managers", kGauge, "Managers that are there",
+    {"hyps_managers", kGauge, "Managers online",
      [](const Hub& h) { return number(h.state.managers.size()); }},
-    {"hyps_voters", kGauge, "Voters that are there",
+    {"hyps_voters", kGauge, "Voters online",
      [](const Hub& h) { return number(h.state.voters.size()); }},
-    {"hyps_votes_open", kGauge, "Partitions whose replicas have not all been judged",
+    {"hyps_votes_open", kGauge, "Tasks whose replicas have not all been compared yet",
      [](const Hub& h) { return number(h.state.ballots.size()); }},
     {"hyps_votes_agreed_total", kCounter, "Votes in which a quorum agreed",
      [](const Hub& h) { return number(h.state.tally.agreed); }},
-    {"hyps_votes_split_total", kCounter, "Votes without a quorum: computed again",
+    {"hyps_votes_split_total", kCounter,
+     "Votes without a quorum, after which the task is recomputed",
      [](const Hub& h) { return number(h.state.tally.split); }},
-    {"hyps_spot_checks_right_total", kCounter, "Jobs of known answer that were answered right",
+    {"hyps_spot_checks_right_total", kCounter, "Spot checks that returned the expected result",
      [](const Hub& h) { return number(h.state.tally.right); }},
-    {"hyps_spot_checks_wrong_total", kCounter, "Jobs of known answer that were answered wrong",
+    {"hyps_spot_checks_wrong_total", kCounter, "Spot checks that returned a wrong result",
      [](const Hub& h) { return number(h.state.tally.wrong); }},
-    {"hyps_suspects", kGauge, "Partitions of jobs that workers were lost with, not computed yet",
+    {"hyps_suspects", kGauge, "Unfinished tasks that may be crashing their workers (poison tasks)",
      [](const Hub& h) { return number(h.state.suspects.size()); }},
 };
 
@@ -109,29 +113,30 @@ struct Model {
 constexpr Measure<Model> kOfModels[] = {
     {"hyps_jobs_accepted_total", kCounter, "Jobs that were accepted",
      [](const Model& m) { return number(m.tally.accepted); }},
-    {"hyps_jobs_answered_total", kCounter, "Jobs that were answered",
+    {"hyps_jobs_answered_total", kCounter, "Jobs that finished with a result",
      [](const Model& m) { return number(m.tally.answered); }},
     {"hyps_jobs_failed_total", kCounter, "Jobs that failed, or were cancelled",
      [](const Model& m) { return number(m.tally.failed); }},
-    {"hyps_jobs_superseded_total", kCounter, "Jobs whose source had sent a newer picture",
+    {"hyps_jobs_superseded_total", kCounter,
+     "Jobs superseded by a newer image from the same source",
      [](const Model& m) { return number(m.tally.superseded); }},
-    {"hyps_jobs_waiting", kGauge, "Jobs that have not begun",
+    {"hyps_jobs_waiting", kGauge, "Jobs that have not started",
      [](const Model& m) { return number(m.jobs.waiting); }},
-    {"hyps_jobs_running", kGauge, "Jobs that are computed",
+    {"hyps_jobs_running", kGauge, "Jobs that are running",
      [](const Model& m) { return number(m.jobs.running); }},
-    {"hyps_partitions_computed_total", kCounter, "Partitions whose outputs were stored",
+    {"hyps_partitions_computed_total", kCounter, "Tasks whose outputs were stored",
      [](const Model& m) { return number(m.tally.computed); }},
     {"hyps_partitions_recovered_total", kCounter,
-     "Partitions taken back from workers that were gone, late or wrong",
+     "Tasks revoked from offline, slow or faulty workers",
      [](const Model& m) { return number(m.tally.recovered); }},
-    {"hyps_model_partitions", kGauge, "Partitions of its plan",
+    {"hyps_model_partitions", kGauge, "Partitions in the model's plan",
      [](const Model& m) {
        const auto plan = m.state.plans.find(m.record.plan);
        return number(plan == m.state.plans.end() ? 0 : plan->second.declared().size());
      }},
-    {"hyps_model_ready", kGauge, "1: it answers",
+    {"hyps_model_ready", kGauge, "1 if the model is ready to run jobs",
      [](const Model& m) { return number(m.record.state == "ready"); }},
-    {"hyps_model_troubled", kGauge, "1: `hyps get models` tells a problem",
+    {"hyps_model_troubled", kGauge, "1 if `hyps get models` reports a problem",
      [](const Model& m) {
        return number(!problem_of(m.state, last_deployed(m.state, m.record)).empty());
      }},
@@ -160,30 +165,33 @@ struct Known {
 };
 
 constexpr Measure<Known> kOfWorkers[] = {
-    {"hyps_worker_online", kGauge, "1: it is there",
+    {"hyps_worker_online", kGauge, "1 if the worker is online",
      [](const Known& k) { return number(k.worker.online); }},
-    {"hyps_worker_memory_limit_bytes", kGauge, "All that it may hold",
+    {"hyps_worker_memory_limit_bytes", kGauge, "Memory budget of the worker",
      [](const Known& k) { return number(k.worker.info.memory_bytes); }},
-    {"hyps_worker_memory_used_bytes", kGauge, "What its loaded partitions take",
+    {"hyps_worker_memory_used_bytes", kGauge, "Memory used by the worker's loaded partitions",
      [](const Known& k) { return number(k.worker.resident_bytes); }},
-    {"hyps_worker_pace_flops", kGauge, "Operations a second that it can do; 0: not known",
+    {"hyps_worker_pace_flops", kGauge, "Compute speed in FLOP/s, or 0 if unknown",
      [](const Known& k) {
        const protocol::Pace pace = k.worker.pace.value_or(protocol::Pace());
        return pace.gflops * 1e9 * pace.cores;
      }},
-    {"hyps_worker_link_bytes_per_second", kGauge, "What its link was seen to bring; 0: not known",
+    {"hyps_worker_link_bytes_per_second", kGauge,
+     "Measured receive rate of the worker's link, or 0 if unknown",
      [](const Known& k) { return number(k.worker.arriving_rate); }},
-    {"hyps_worker_tasks", kGauge, "Partitions of jobs that it has been given",
+    {"hyps_worker_tasks", kGauge, "Tasks currently assigned to the worker",
      [](const Known& k) { return number(k.worker.credits.size()); }},
-    {"hyps_worker_tasks_done_total", kCounter, "Those whose outputs were stored",
+    {"hyps_worker_tasks_done_total", kCounter,
+     "Tasks that the worker completed and whose outputs were stored",
      [](const Known& k) { return number(k.worker.done); }},
-    {"hyps_worker_compute_seconds_total", kCounter, "How long it computed these",
+    {"hyps_worker_compute_seconds_total", kCounter, "Compute time of the worker's completed tasks",
      [](const Known& k) { return number(k.worker.compute_us) / 1e6; }},
-    {"hyps_worker_agreements_total", kCounter, "Its results that agreed with a quorum's",
+    {"hyps_worker_agreements_total", kCounter, "Results of the worker that agreed with a quorum",
      [](const Known& k) { return number(k.reputation.agreements); }},
-    {"hyps_worker_lies_total", kCounter, "Its results that were proved wrong",
+    {"hyps_worker_lies_total", kCounter, "Results of the worker that were proved wrong",
      [](const Known& k) { return number(k.reputation.lies); }},
-    {"hyps_worker_quarantined", kGauge, "1: its results do not count",
+    {"hyps_worker_quarantined", kGauge,
+     "1 if the worker is quarantined and its results are ignored",
      [](const Known& k) { return number(k.reputation.quarantined); }},
 };
 
@@ -208,7 +216,7 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
 std::string metrics_text(const State& s, const bus::Load& load) {
   std::vector<MetricFamily> families;
   families.push_back({"hyps_build_info",
-                      "1; the label says the hub's release",
+                      "Always 1; the label holds the hub's version",
                       kGauge,
                       {sample(kGauge, 1, {{"version", HYPS_VERSION}})}});
   add<Hub>(families, kOfHub, "", {{"", Hub{s, load}}});
@@ -217,7 +225,7 @@ std::string metrics_text(const State& s, const bus::Load& load) {
   auto jobs = count_jobs(s);
   std::vector<std::pair<std::string, Model>> models;
   MetricFamily latency{"hyps_job_latency_seconds",
-                       "From a job's acceptance to its answer",
+                       "Time from a job's acceptance to its result",
                        MetricType::Histogram,
                        {}};
   for (const auto& [name, record] : s.models) {
@@ -242,8 +250,8 @@ std::string metrics_text(const State& s, const bus::Load& load) {
 http::Reply reply_to(const State& s, const bus::Load& load, const std::string& path) {
   if (path == "/metrics") return {200, metrics_text(s, load), "text/plain; version=0.0.4"};
   if (path == "/healthz") return {200, "ok\n"};
-  if (path != "/readyz") return {404, "there are /metrics, /healthz and /readyz\n"};
-  const std::string problem = s.connected ? problem_of(s) : "there is no broker";
+  if (path != "/readyz") return {404, "not found; use /metrics, /healthz or /readyz\n"};
+  const std::string problem = s.connected ? problem_of(s) : "not connected to the broker";
   return problem.empty() ? http::Reply{200, "ok\n"} : http::Reply{503, problem + "\n"};
 }
 

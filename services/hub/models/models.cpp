@@ -22,13 +22,14 @@ namespace {
 
 Status check_deploy(const State& s, const protocol::Deploy& deploy) {
   if (!is_valid_name(deploy.model.text) || bus::is_reserved(deploy.model)) {
-    return Error{ErrorKind::invalid, "'" + deploy.model.text +
-                                         "' cannot be a model's name: 1 to 64 of A-Z a-z 0-9 . _ -"
-                                         ", and none of hyps' own words"};
+    return Error{
+        ErrorKind::invalid,
+        "'" + deploy.model.text +
+            "' cannot be a model's name: use 1 to 64 of A-Z a-z 0-9 . _ -, and no reserved word"};
   }
   if (!s.models.contains(deploy.model) &&
       static_cast<std::int64_t>(s.models.size()) >= s.config.max_models) {
-    return Error{ErrorKind::overloaded, "there are max_models models; remove one first"};
+    return Error{ErrorKind::overloaded, "the max_models limit is reached; remove a model first"};
   }
   const bool has_model = std::any_of(deploy.files.begin(), deploy.files.end(),
                                      [](const auto& file) { return file.name == "model.onnx"; });
@@ -81,7 +82,8 @@ Status check_files(const State& s, const std::vector<protocol::FileRef>& files) 
   std::set<std::string> names;
   for (const auto& file : files) {
     if (!is_valid_name(file.name) || !names.insert(file.name).second) {
-      return Error{ErrorKind::invalid, "'" + file.name + "' is no name for a file, or given twice"};
+      return Error{ErrorKind::invalid,
+                   "'" + file.name + "' is not a valid file name, or is given twice"};
     }
   }
   if (files.size() > kMaxFiles) {
@@ -89,7 +91,7 @@ Status check_files(const State& s, const std::vector<protocol::FileRef>& files) 
   }
   if (const auto* missing = missing_file(s, files)) {
     return Error{ErrorKind::not_found,
-                 "the file " + missing->name + " is not stored whole; upload it first"};
+                 "the file " + missing->name + " is missing or incomplete; upload it first"};
   }
   return {};
 }

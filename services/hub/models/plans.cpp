@@ -38,7 +38,7 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   record.bundles = set.bundles;
   HYPS_TRY(PlanState plan, make_plan_state(record));
   if (!place_planned(s, set.model, set.model_files, plan.id)) {
-    return Error{ErrorKind::invalid, "the plan is for other files than the model's; plan again"};
+    return Error{ErrorKind::invalid, "the plan was made for different model files; plan again"};
   }
   HYPS_CHECK(check_bundles(s, plan));
   if (const auto known = s.plans.find(plan.id); known != s.plans.end()) {
@@ -168,7 +168,7 @@ Status check_routes(const State& s, const PlanState& plan, const protocol::SetRo
     }
     if (!is_valid_name(route.worker.text)) {
       return Error{ErrorKind::invalid,
-                   "a route to '" + route.worker.text + "', which is no worker"};
+                   "a route to '" + route.worker.text + "', which is not a valid worker name"};
     }
     const auto worker = s.workers.find(route.worker);
     const auto& partition = plan.plan.partitions[*index_of(plan, route.partition)];

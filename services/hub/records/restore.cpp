@@ -18,10 +18,10 @@ using store::Store;
 Status check_format(const Store& store) {
   const auto format = store.get(kFormat);
   if (!format.ok()) return {};  // 1
-  return Error{ErrorKind::unsupported,
-               "the store is of a newer release (its format is " + std::string(format->text()) +
-                   ", this program reads 1): start that release again, or this one with a "
-                   "backup from before it as data_folder"};
+  return Error{ErrorKind::unsupported, "the store was written by a newer release (its format is " +
+                                           std::string(format->text()) +
+                                           ", this program reads 1): start that release again, or "
+                                           "set data_folder to a backup from before the upgrade"};
 }
 
 // Calls `take` with every record below the prefix; what it cannot read is listed and left alone.
@@ -81,7 +81,7 @@ Status read_models(const Store& store, Restored& out) {
   HYPS_CHECK(
       each_record(store, kLastAnswers, out, [&](const std::string& line, const Blob& answer) {
         if (!parse_json_or_discard(answer.text()).is_object()) {
-          return Status(Error{ErrorKind::corrupt, "no JSON object"});
+          return Status(Error{ErrorKind::corrupt, "not a JSON object"});
         }
         const std::size_t slash = line.find('/');
         out.last_answers[{ModelName(line.substr(0, slash)), line.substr(slash + 1)}] =

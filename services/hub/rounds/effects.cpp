@@ -20,7 +20,7 @@ Result<Blob> read_verified(const VolatileRecords& memory, const store::Store& st
                            const JobId& job, const protocol::TensorRef& tensor) {
   HYPS_TRY(Blob data, memory.get(feature_map_key(job, tensor.tensor), store));
   if (data.size() == tensor.bytes && digest_of(data.bytes()) == tensor.digest) return data;
-  return Error{ErrorKind::corrupt, "the stored " + tensor.tensor + " is not what was stored"};
+  return Error{ErrorKind::corrupt, "the stored " + tensor.tensor + " does not match its digest"};
 }
 
 InputNotSent not_sent(const SendCheckpoint& send, const Error& error) {

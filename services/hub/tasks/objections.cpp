@@ -19,7 +19,7 @@ const char* to_string(Objection objection) {
     case Objection::offline:
       return "is offline";
     case Objection::unassigned:
-      return "has not been told its work yet";
+      return "has not received its assignment yet";
     case Objection::zone:
       return "is outside the safe zone";
     case Objection::release:
@@ -27,21 +27,21 @@ const char* to_string(Objection objection) {
     case Objection::memory:
       return "has too little memory for it";
     case Objection::lacks_files:
-      return "lacks a file of it that is damaged in the store";
+      return "needs a file that is damaged in the store";
     case Objection::quarantined:
       return "is in quarantine";
     case Objection::owes_votes:
-      return "owes too many votes";
+      return "has too many pending votes";
     case Objection::would_see:
-      return "has still to vote on what it would be shown";
+      return "must first vote on this task's input";
     case Objection::suspect:
-      return "shall compute nothing beside a task that workers were lost with";
+      return "is held back to isolate a possible poison task";
     case Objection::busy:
-      return "has as much to do as it can hold";
+      return "is at full capacity";
     case Objection::none:
       break;
   }
-  return "could have it";
+  return "is available";
 }
 
 Objection objection_to_partition(State& s, const PlanState& plan,
@@ -90,11 +90,11 @@ void add_hindrances(State& s, const PlanState& plan, const Job& job, std::size_t
   const auto& partition = plan.plan.partitions[index];
   const std::string& name = partition.name.text;
   if (job.tasks[index].not_before > s.now.steady) {
-    found.push_back(fmt::format("{}: it has failed, and is tried again soon", name));
+    found.push_back(fmt::format("{}: the task failed and will be retried soon", name));
   }
   const auto routes = plan.routes.find(partition.name);
   if (routes == plan.routes.end() || routes->second.empty()) {
-    found.push_back(fmt::format("{}: no worker has it", name));
+    found.push_back(fmt::format("{}: no worker is assigned", name));
     return;
   }
   const As as = partition.replication.votes() ? As::replica : As::alone;
@@ -103,7 +103,7 @@ void add_hindrances(State& s, const PlanState& plan, const Job& job, std::size_t
     found.push_back(fmt::format("{}: {} {}", name, route.worker.text, to_string(objection)));
   }
   if (as == As::replica) {
-    found.push_back(fmt::format("{}: {} of them must agree", name, partition.replication.quorum));
+    found.push_back(fmt::format("{}: {} replicas must agree", name, partition.replication.quorum));
   }
 }
 
@@ -114,7 +114,7 @@ std::vector<std::string> hindrances(State& s, const Job& job) {
   if (job.summary.state == JobState::waiting) {
     const protocol::ModelRecord* model = s.find_model(job.summary.model);
     const bool has_plan = model != nullptr && s.find_plan(model->plan) != nullptr;
-    return {has_plan ? "jobs of the model that came before it" : "a plan for its model"};
+    return {has_plan ? "earlier jobs of the same model" : "a plan for its model"};
   }
   std::vector<std::string> found;
   if (job.summary.state != JobState::running || plan == nullptr) return found;

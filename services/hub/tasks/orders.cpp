@@ -22,7 +22,7 @@ Attempt give(State& s, Job& job, std::size_t index, const protocol::Route& route
 
   started.worker = route.worker.text;
   if (!taken_from.text.empty())
-    started.detail = "taken from " + taken_from.text + ", where it waited";
+    started.detail = "taken from " + taken_from.text + ", where it was queued";
   for (const PartitionName& stage : protocol::stages_of(partition.name)) {
     started.partition = stage.text;
     note_and_tell(s, job, started);

@@ -113,7 +113,7 @@ void come_back(State& s, const TaskPlace& at, const WorkerId& worker, const std:
   note_and_tell(s, job, std::move(recovered));
   if (task.attempts >= s.config.max_attempts || task.losses > s.config.max_losses) {
     fail_job(s, job,
-             fmt::format("{} did not succeed in {} tries; the last time: {}", partition.name.text,
+             fmt::format("{} did not succeed in {} tries; last error: {}", partition.name.text,
                          task.attempts + task.losses, why));
   }
 }
@@ -215,7 +215,7 @@ void take_back_consumers(State& s, Job& job, const PlanState& plan, const std::s
     if (!reads(partition, tensor)) continue;
     const Task& task = job.tasks[i];
     if (task.state == Task::State::dispatched || task.state == Task::State::voting) {
-      give_up(s, {&job, i}, "its input " + tensor + " is computed again", TakeBack::moved);
+      give_up(s, {&job, i}, "its input " + tensor + " is being recomputed", TakeBack::moved);
     }
     if (task.state == Task::State::idle) close_ballot(s, key_of(job, partition));
   }
@@ -316,7 +316,7 @@ void expire_tasks(State& s) {
           take_back(s, {&job, i}, worker, "its outputs did not arrive in time", TakeBack::moved);
         } else if (s.now.steady - given.given > task_timeout) {
           note_failure(s, worker, key_of(job, s.find_plan(job.summary.plan)->plan.partitions[i]));
-          take_back(s, {&job, i}, worker, "it was not done in time", TakeBack::failed);
+          take_back(s, {&job, i}, worker, "the task timed out", TakeBack::failed);
         }
       }
     }

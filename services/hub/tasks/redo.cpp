@@ -57,7 +57,7 @@ namespace {
 
 void redo_all_of(State& s, Job& job, const WorkerId& worker) {
   const auto& partitions = s.find_plan(job.summary.plan)->plan.partitions;
-  const std::string why = worker.text + ", which made it, has lied";
+  const std::string why = worker.text + ", which computed it, returned a wrong result";
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     if (job.summary.state != JobState::running) return;
     Task& task = job.tasks[i];

@@ -289,12 +289,12 @@ void on_task_done(State& s, const WorkerId& worker, const protocol::TaskDone& do
     return drop_stale(s, worker, done.task);
   }
   if (contradicts_vote(s, worker, done)) {
-    const std::string why = "the outputs are not those it announced before";
+    const std::string why = "the outputs differ from those that the worker announced";
     accuse(s, done.task, worker, why);
     return fail_task(s, *at, why);
   }
   if (!are_the_outputs(at->partition, done.outputs)) {
-    return fail_task(s, *at, "the worker reported outputs that are not the plan's");
+    return fail_task(s, *at, "the worker reported outputs that do not match the plan");
   }
   if (at->given.report(done, s.now.steady)) {
     judge_early_outputs(s, *at);

@@ -72,7 +72,7 @@ void suspect(State& s, const Given& given, const WorkerId& worker) {
   lost.insert(worker);
   if (static_cast<std::int64_t>(lost.size()) < s.config.max_workers_lost) return;
   fail_job(s, job,
-           fmt::format("{}: {} different workers were lost while they had it: {}",
+           fmt::format("{}: {} different workers were lost while running it: {}",
                        partition.name.text, lost.size(), names_of(lost)));
 }
 

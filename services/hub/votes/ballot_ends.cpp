@@ -229,7 +229,7 @@ void resend_copy(State& s, const protocol::TaskKey& key, const WorkerId& worker)
   const auto& partition = s.find_plan(key.plan)->plan.partitions[at->index];
   if (!inputs_stored(*at->job, partition)) return;  // lost, and being made again
   if (inputs_of(*at->job, partition) != ballot.inputs) {
-    lose_copy(s, key, worker, "what it computes with was made again");
+    lose_copy(s, key, worker, "the task's inputs were recomputed");
     return tell_to_forget(s, key, worker);
   }
   copy->lease.sent = s.now.steady;

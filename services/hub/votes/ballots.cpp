@@ -217,12 +217,12 @@ void on_agreed(State& s, Ballot& ballot, const protocol::Verdict& verdict) {
   if (!at) return settle_ballot(s, verdict.task);
   if (at->job->tasks[at->index].state == Task::State::voting) {
     if (!take_from_next_member(s, *at, ballot)) {
-      end_vote(s, *at, "none of those that agreed is there any more", TakeBack::lost);
+      end_vote(s, *at, "all workers that agreed are gone", TakeBack::lost);
     }
   } else if (!agrees(verdict, ballot.forwarded) && at->job->summary.state == JobState::running) {
     redo_from(s, *at,
               verdict.task.partition.text + " of " + ballot.forwarded.text +
-                  " was forwarded, and those that agree have another result",
+                  " was forwarded, but the quorum agreed on a different result",
               TakeBack::moved);
   }
   settle_ballot(s, verdict.task);

@@ -39,7 +39,8 @@ void forgo_votes_on_inputs(State& s, const JobId& job, const PlanState& plan,
   each_owed(s, job, plan, partition, worker,
             [&](const protocol::TaskKey& key) { owed.push_back(key); });
   for (const auto& key : owed) {
-    lose_copy(s, key, worker, "it is shown the result, and its vote is worth nothing any more");
+    lose_copy(s, key, worker,
+              "the worker receives the result as an input, so its vote no longer counts");
     s.send_worker(worker, protocol::Forget{key});
   }
 }

@@ -114,13 +114,13 @@ void finish(State& s, const AuditPtr& audit) {
   // What was made again need not be what the next partition was given: it proves nothing.
   for (std::size_t i = 0; i < made.size() && !job->remade; ++i) {
     const bool proven = std::count(findings.liars.begin(), findings.liars.end(), i) > 0;
-    if (proven) accuse_maker(s, *job, *plan, i, "did not make the known of the known", note);
+    if (proven) accuse_maker(s, *job, *plan, i, "returned a wrong output for a known input", note);
     if (!contradicts_itself(s, *job, *plan, i)) continue;
-    accuse_maker(s, *job, *plan, i, "made something else of the same before", note);
+    accuse_maker(s, *job, *plan, i, "returned a different output for the same input earlier", note);
   }
   if (findings.suspect && note.liars.empty()) {
     const auto maker = job->made_by.find(*findings.suspect);
-    note.detail = fmt::format("nobody is proven to lie; it goes wrong first at {} of {}",
+    note.detail = fmt::format("no worker is proven faulty; the first mismatch is at {} of {}",
                               plan->plan.partitions[*findings.suspect].name.text,
                               maker == job->made_by.end() ? "?" : maker->second.worker.text);
   }
@@ -131,7 +131,7 @@ void finish(State& s, const AuditPtr& audit) {
     note.outcome = SpotCheckNote::Outcome::unfinished;
     note.detail = "not finished: " + job->summary.error;
   }
-  if (note.detail.empty()) note.detail = "nobody is proven to lie: something was made twice";
+  if (note.detail.empty()) note.detail = "no worker is proven faulty: a task was computed twice";
   const std::vector<WorkerId> liars = note.liars;
   conclude(s, audit->job, std::move(note));
 }

@@ -85,7 +85,7 @@ void end_spot_check(State& s, const JobId& id) {
       return audit(s, id, known);
     }
   }
-  conclude_unfinished(s, id, "what is known of its image is not there any more");
+  conclude_unfinished(s, id, "the expected result for this image is no longer available");
 }
 
 void forget_spot_check(State& s, const JobId& id) {

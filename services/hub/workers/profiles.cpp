@@ -11,8 +11,9 @@ namespace hyps::hub {
 
 void on_keep_profile(State& s, const Peer& peer, const protocol::KeepProfile& keep) {
   if (!is_valid_name(keep.worker.text) || !nlohmann::json::accept(keep.profile)) {
-    return refuse(s, peer, keep.request,
-                  {ErrorKind::invalid, "this is no profile of a worker: a name and JSON"});
+    return refuse(
+        s, peer, keep.request,
+        {ErrorKind::invalid, "invalid worker profile: a worker name and JSON are required"});
   }
   store::Batch batch;
   batch.puts.emplace_back(profile_key(keep.worker), Blob::copy_of(std::string_view(keep.profile)));

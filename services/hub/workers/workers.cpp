@@ -74,7 +74,7 @@ void greet(State& s, Worker& worker) {
 }
 
 void begin_incarnation(State& s, Worker& worker, std::uint64_t incarnation) {
-  lose_tasks(s, worker.info.id, "the worker was started anew");
+  lose_tasks(s, worker.info.id, "the worker restarted");
   const bool is_twin = incarnation == worker.replaced;
   worker.replaced = std::exchange(worker.info.incarnation, incarnation);
   if (is_twin) {
@@ -295,7 +295,7 @@ void lose_silent_workers(State& s) {
     const bool is_anyone_else_heard = heard > (is_heard(worker) ? 1 : 0);
     if (is_anyone_else_heard ? worker.detector.is_silent(s.now.steady, options)
                              : worker.detector.is_silent_for(s.now.steady, options.longest)) {
-      set_offline(s, worker, "the worker is silent");
+      set_offline(s, worker, "the worker stopped sending heartbeats");
     }
   }
 }

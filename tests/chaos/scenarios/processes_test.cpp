@@ -86,7 +86,8 @@ TEST_F(Processes, ASecondHubStandsByAndSaysWhy) {
   cluster_.add_hub("other");
   cluster_.start("other");
   const auto stands_by = [&] {
-    return cluster_.log("other").find("hub 'hub' serves at this broker") != std::string::npos;
+    return cluster_.log("other").find("hub 'hub' is already using this broker") !=
+           std::string::npos;
   };
   for (int tries = 0; tries < 300 && !stands_by(); ++tries) client_.listen(100);
   EXPECT_TRUE(stands_by()) << cluster_.log("other");

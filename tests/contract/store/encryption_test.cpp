@@ -152,7 +152,7 @@ TEST(Encryption, WithoutItsKeyAStoreIsRefusedAndUntouched) {
   }
   EXPECT_THAT(refusal(db, with("")).message, HasSubstr("is encrypted"));
   EXPECT_THAT(refusal(db, with(key_of('b'))).message, HasSubstr("another key"));
-  EXPECT_THAT(refusal(db, with("short")).message, HasSubstr("32 bytes, and this one 5"));
+  EXPECT_THAT(refusal(db, with("short")).message, HasSubstr("32 bytes, but this one has 5"));
   EXPECT_EQ(files_of(db), before);
   EXPECT_FALSE(fs::exists(folder.path() / "db.damaged"));
   expect_filled(*must_open(db, with(key_of('a'))));
@@ -260,7 +260,7 @@ TEST(Encryption, ADiskWithoutRoomForItIsToldAndTheStoreStays) {
   ASSERT_TRUE(write_file(disk / "ballast", ballast));
   const Error error = refusal(disk / "db", with(key_of('a')));
   EXPECT_EQ(error.kind, ErrorKind::overloaded) << error.message;
-  EXPECT_THAT(error.message, HasSubstr("MB on its disk, which has"));
+  EXPECT_THAT(error.message, HasSubstr("MB of disk space, but only"));
   EXPECT_FALSE(is_encrypted(disk / "db"));
   fs::remove(disk / "ballast");
   expect_filled(*must_open(disk / "db", with(key_of('a'))));

@@ -34,7 +34,7 @@ TEST_F(GuardedCluster, RefusesAUserWhoSendsTooManyPictures) {
   words.insert(words.end(), many.begin(), many.end());
   const Outcome alice = hyps("alice", words);
   EXPECT_EQ(alice.code, 1);
-  EXPECT_THAT(alice.output, HasSubstr("alice sent more than 1 pictures a second"));
+  EXPECT_THAT(alice.output, HasSubstr("alice sent more than 1 images per second"));
   EXPECT_EQ(hyps("operator", {"infer", star_}).code, 0) << "others go on";
 }
 

@@ -58,8 +58,8 @@ TEST_F(SealedCluster, TakesNothingThatIsSaidAgainOrChangedAndGoesOn) {
   ear_->say("hyps/w/worker-1/out", Blob::copy_of(std::string_view("HYPS, and no seal")));
   expect_answer();
   for (const char* name : {"hub", "worker-1"}) {
-    EXPECT_THAT(text_of(log(name)), HasSubstr("came before")) << name;
-    EXPECT_THAT(text_of(log(name)), HasSubstr("has not sealed")) << name;
+    EXPECT_THAT(text_of(log(name)), HasSubstr("replayed packet")) << name;
+    EXPECT_THAT(text_of(log(name)), HasSubstr("failed authentication")) << name;
   }
 }
 

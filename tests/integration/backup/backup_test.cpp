@@ -90,7 +90,7 @@ TEST_F(Backup, RefusesWhatExistsAndWhatLeadsElsewhere) {
   std::ofstream(backups() / "full" / "file") << "mine";
   const Outcome full = cluster_.hyps({"backup", "full"});
   EXPECT_EQ(full.code, 4) << full.errors;
-  EXPECT_NE(full.errors.find("is there already"), std::string::npos) << full.errors;
+  EXPECT_NE(full.errors.find("already exists"), std::string::npos) << full.errors;
   for (const char* name : {"../outside", "/tmp/outside", ".."}) {
     const Outcome outside = cluster_.hyps({"backup", name});
     EXPECT_EQ(outside.code, 4) << name;

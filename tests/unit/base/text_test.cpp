@@ -33,7 +33,7 @@ TEST(PlainText, IsNoneOfWhatIsNoText) {
   for (const std::string_view bytes :
        {"\x89PNG\r\n\x1a\n\0\0\0\rIHDR"sv, "\xff\xfe\0"sv, "\xff\xfe\0\xdc"sv, "a\0\0\0b\0\0\0"sv,
         "K\xe4se \x81"sv, "\xff\xfe\x3d\xd8"sv}) {
-    EXPECT_EQ(text_of(bytes).rfind("refused: it is no text", 0), 0U) << bytes;
+    EXPECT_EQ(text_of(bytes).rfind("refused: the text is not UTF-8", 0), 0U) << bytes;
   }
 }
 

@@ -65,14 +65,14 @@ TEST_F(Backups, LeadNowhereButBelowTheirFolder) {
   for (const char* name : {"", ".", "..", "../x", "x/../../y", "/etc", "x//y", "x/", "x/.", "a b",
                            ".hidden", "-rf", "x\\y", "x\ny"}) {
     ask(1, name);
-    EXPECT_NE(told().find("cannot be a backup's name"), std::string::npos) << name;
+    EXPECT_NE(told().find("is not a valid backup name"), std::string::npos) << name;
   }
   ask(1, std::string(300, 'x'));
-  EXPECT_NE(told().find("cannot be"), std::string::npos);
+  EXPECT_NE(told().find("is not a valid"), std::string::npos);
   std::string deep = "x";
   for (int i = 0; i < 500; ++i) deep += "/x";
   ask(1, deep);
-  EXPECT_NE(told().find("cannot be"), std::string::npos);
+  EXPECT_NE(told().find("is not a valid"), std::string::npos);
   EXPECT_TRUE(w_.backups.empty());
 }
 

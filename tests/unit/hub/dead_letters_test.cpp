@@ -288,7 +288,7 @@ TEST_F(DeadLetters, ThatCannotBeReplayedAreRefused) {
   w_.settle();
   EXPECT_NE(replay("bad", "other").dump().find("already"), std::string::npos);
   EXPECT_NE(replay("bad", "bad").dump().find("already"), std::string::npos);
-  EXPECT_NE(replay("bad", "../x").dump().find("cannot be a job's name"), std::string::npos);
+  EXPECT_NE(replay("bad", "../x").dump().find("is not a valid job name"), std::string::npos);
   mute(true);
   w_.infer("running");
   EXPECT_NE(replay("running", "x").dump().find("not finished"), std::string::npos);

@@ -128,7 +128,7 @@ TEST_F(HubWithAPace, EachUserMaySendSoManyPicturesASecond) {
   EXPECT_EQ(taken_of("alice", 30), 20U) << "of ten seconds";
   EXPECT_EQ(taken_of("bob", 5), 5U);
   EXPECT_EQ(taken_of("", 30), 20U);
-  EXPECT_THAT(refusal("my/answers"), testing::HasSubstr("more than 2 pictures a second"));
+  EXPECT_THAT(refusal("my/answers"), testing::HasSubstr("more than 2 images per second"));
 }
 
 TEST(Allowance, GrowsWithTheTimeAndNotWithMadeUpNames) {

@@ -39,7 +39,7 @@ TEST_F(HubLiveness, SilentWorkerIsGivenUp) {
   for (int i = 0; i < 60; ++i) w.advance(100);
   EXPECT_FALSE(w.state().workers.at(WorkerId("w1")).online);
   EXPECT_EQ(w.events("job1", "recovered").size(), 1U);
-  EXPECT_EQ(w.events("job1", "recovered")[0]["detail"], "the worker is silent");
+  EXPECT_EQ(w.events("job1", "recovered")[0]["detail"], "the worker stopped sending heartbeats");
   w.beat();
   w.settle();
   ASSERT_EQ(w.answers("job1").size(), 1U);

@@ -157,7 +157,7 @@ TEST_F(Metrics, ProbesAreToldWhetherItLivesAndTakesJobs) {
   EXPECT_EQ(reply("/healthz").status, 200);
   w.step(DiskFree{1LL << 40, 1LL << 40});
   w.step(BusDisconnected{});
-  EXPECT_EQ(reply("/readyz").text, "there is no broker\n");
+  EXPECT_EQ(reply("/readyz").text, "not connected to the broker\n");
 }
 
 }  // namespace

@@ -129,7 +129,7 @@ TEST_F(Cameras, AreToldWhatIsWrong) {
   photo("b", "front door");
   photo("c", "status");
   for (const char* job : {"a", "b", "c"}) EXPECT_EQ(state_of(job), "refused") << job;
-  EXPECT_EQ(w_.answers("a")[0]["error"], "keep is 'all' or 'newest'");
+  EXPECT_EQ(w_.answers("a")[0]["error"], "keep must be 'all' or 'newest'");
   EXPECT_TRUE(w_.state().unfinished.empty());
 }
 

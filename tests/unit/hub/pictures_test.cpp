@@ -52,7 +52,7 @@ TEST_F(HubPictures, OneIsMadeSmallAtATimeAndComesWithWhatWasFound) {
   w.request(protocol::Query{7, "picture", "job3"});
   ASSERT_EQ(w.shrinking.size(), 1U);
   EXPECT_EQ(w.shrinking[0].text(), "picture job3");
-  EXPECT_THAT(w.query("picture", "job2").dump(), HasSubstr("ask again"));
+  EXPECT_THAT(w.query("picture", "job2").dump(), HasSubstr("try again"));
   for (const auto& [jpeg, base64] : {std::pair("jpeg", "anBlZw=="), std::pair("jpe", "anBl"),
                                      std::pair("jp", "anA="), std::pair("\xff\xfe\xfd", "//79")}) {
     w.step(PictureShrunk{std::string(jpeg)});
@@ -62,7 +62,7 @@ TEST_F(HubPictures, OneIsMadeSmallAtATimeAndComesWithWhatWasFound) {
   }
   w.step(PictureShrunk{Error{ErrorKind::invalid, "no image"}});
   EXPECT_THAT(std::get<protocol::Refused>(w.to_client.back()).message, HasSubstr("no image"));
-  EXPECT_THAT(w.query("picture", "ghost").dump(), HasSubstr("no picture of job 'ghost'"));
+  EXPECT_THAT(w.query("picture", "ghost").dump(), HasSubstr("no image of job 'ghost'"));
 }
 
 class HubWithoutPictures : public HubPictures {
@@ -72,8 +72,8 @@ class HubWithoutPictures : public HubPictures {
 
 TEST_F(HubWithoutPictures, ShowsNone) {
   EXPECT_FALSE(Config().show_pictures);
-  EXPECT_THAT(w.query("pictures").dump(), HasSubstr("shows no pictures"));
-  EXPECT_THAT(w.query("picture", "job1").dump(), HasSubstr("shows no pictures"));
+  EXPECT_THAT(w.query("pictures").dump(), HasSubstr("thumbnails are disabled"));
+  EXPECT_THAT(w.query("picture", "job1").dump(), HasSubstr("thumbnails are disabled"));
   EXPECT_TRUE(w.shrinking.empty());
 }
 

@@ -198,7 +198,8 @@ TEST(HubSpotChecks, WhatALiarHasMadeOfUnfinishedJobsIsMadeAgain) {
     ASSERT_EQ(answers.size(), 1U);
     bool redone = false;
     for (const json& event : w.events(job, "recovered")) {
-      redone = redone || event["detail"].get<std::string>().find("has lied") != std::string::npos;
+      redone = redone || event["detail"].get<std::string>().find("returned a wrong result") !=
+                             std::string::npos;
     }
     again += redone ? 1 : 0;
     if (redone) {

@@ -130,7 +130,7 @@ TEST_F(Stealing, WhatWaitsIsTakenByWhoeverIsIdleFirst) {
   EXPECT_EQ(w.answers("third")[0]["recoveries"], 0) << "nobody has failed";
   bool is_told = false;
   for (const auto& event : w.events("third", "started")) {
-    is_told = is_told || event.value("detail", "") == "taken from " + one + ", where it waited";
+    is_told = is_told || event.value("detail", "") == "taken from " + one + ", where it was queued";
   }
   EXPECT_TRUE(is_told);
   EXPECT_TRUE(w.answers("first").empty());

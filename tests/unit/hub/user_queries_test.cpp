@@ -57,12 +57,12 @@ TEST_F(HubUserQueries, WhatCannotBeAnsweredSaysWhy) {
   const auto error = [&](const std::string& text) { return reply(text).value("error", ""); };
   EXPECT_EQ(reply(R"({"what": "job", "name": "ghost"})"),
             (json{{"error", "no job is called 'ghost'"}, {"kind", "not found"}}));
-  EXPECT_THAT(error("workers"), HasSubstr("a query is a JSON object"));
-  EXPECT_THAT(error(""), HasSubstr("a query is a JSON object"));
-  EXPECT_THAT(error(std::string(4000, '[')), HasSubstr("a query is a JSON object"));
+  EXPECT_THAT(error("workers"), HasSubstr("a query must be a JSON object"));
+  EXPECT_THAT(error(""), HasSubstr("a query must be a JSON object"));
+  EXPECT_THAT(error(std::string(4000, '[')), HasSubstr("a query must be a JSON object"));
   EXPECT_THAT(error("{}"), HasSubstr("ask for workers"));
-  EXPECT_THAT(error(R"({"what": 1})"), HasSubstr("'what' is a string"));
-  EXPECT_THAT(error(R"({"waht": "jobs"})"), HasSubstr("'waht' is no key"));
+  EXPECT_THAT(error(R"({"what": 1})"), HasSubstr("'what' must be a string"));
+  EXPECT_THAT(error(R"({"waht": "jobs"})"), HasSubstr("'waht' is not a valid query key"));
   EXPECT_THAT(error(R"({"what": "jobs", "most": 0})"), HasSubstr("from 1 to 200"));
   EXPECT_THAT(error(R"({"what": "jobs", "most": -1})"), HasSubstr("from 1 to 200"));
   EXPECT_THAT(error(R"({"what": "jobs", "piece_bytes": 1})"), HasSubstr("from 256 to"));

@@ -22,7 +22,7 @@ TEST(Chart, ShowsEachWorkerAndPartition) {
   EXPECT_THAT(svg, HasSubstr("measured: 500 ms"));
   EXPECT_THAT(svg, HasSubstr(">v01</text>"));
   EXPECT_THAT(svg, Not(HasSubstr(">short</text>"))) << "it has no room for its name";
-  EXPECT_THAT(svg, HasSubstr("short: 0.0 ms on its way, 1.0 ms computing"));
+  EXPECT_THAT(svg, HasSubstr("short: 0.0 ms receiving inputs, 1.0 ms computing"));
 }
 
 TEST(Chart, OfNothingIsAPictureToo) {

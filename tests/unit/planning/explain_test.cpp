@@ -36,7 +36,7 @@ Explained explained(const std::string& name, int count, std::int64_t memory) {
 TEST(Explain, SaysWhatMemoryAndTimeHaveCut) {
   const Explained yolo = explained("yolov2", 6, std::int64_t{1} << 30);
   EXPECT_THAT(reasons_of_cuts(yolo.plan, yolo.devices),
-              Contains(HasSubstr("bands of rows, at the same time")));
+              Contains(HasSubstr("bands of rows, computed in parallel")));
   const Explained vgg = explained("vgg16", 4, std::int64_t{256} << 20);
   const auto reasons = reasons_of_cuts(vgg.plan, vgg.devices);
   EXPECT_THAT(reasons, Contains(HasSubstr("slices: one device has too little memory")));

@@ -43,7 +43,7 @@ TEST_F(Sealing, RefusesWhatWasChangedOrCameBeforeOrIsForAnotherTopic) {
   }
   EXPECT_FALSE(hub_.take(kWorker, "hyps/w/w1/beat", packet).message);
   EXPECT_TRUE(tell_hub(packet).message) << "and goes on";
-  EXPECT_THAT(tell_hub(packet).problem, HasSubstr("came before"));
+  EXPECT_THAT(tell_hub(packet).problem, HasSubstr("replayed packet"));
   EXPECT_TRUE(tell_hub(peer_.seal(Lane::bulk, kOut, text("map"))).message) << "lanes apart";
 }
 
@@ -78,7 +78,7 @@ TEST_F(Sealing, TrustsNobodyWithAnothersCertificate) {
     PeerSide liar(credentials(certified_.of(other.name, other.kind)), true);
     const auto met = meet(liar, hub_);
     EXPECT_FALSE(met.is_open);
-    EXPECT_THAT(met.problem, HasSubstr("not of worker w1"));
+    EXPECT_THAT(met.problem, HasSubstr("not to worker w1"));
   }
   Certified foreign;
   PeerSide stranger(credentials(foreign.of("w1", "worker")), true);
@@ -88,7 +88,7 @@ TEST_F(Sealing, TrustsNobodyWithAnothersCertificate) {
 TEST_F(Sealing, TakesNeitherAWorkerNorTheBrokerForTheHub) {
   PeerSide strict(workers_, true);
   HubSide worker(credentials(certified_.of("w2", "worker")), false);
-  EXPECT_THAT(meet(strict, worker).problem, HasSubstr("no hub's"));
+  EXPECT_THAT(meet(strict, worker).problem, HasSubstr("expected a hub's"));
   HubSide broker(credentials(certified_.of("broker", certs::kBroker)), false);
   const auto met = meet(strict, broker);
   EXPECT_FALSE(met.is_open);
