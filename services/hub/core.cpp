@@ -190,6 +190,15 @@ struct Handle {
   void operator()(const Synced& e) const { on_synced(s, e); }
   void operator()(const RecordRead& e) const { on_record_read(s, e); }
   void operator()(const InputNotSent& e) const { on_input_not_sent(s, e); }
+  void operator()(const PartsRead& e) const {
+    for (const auto& [peer, file, offset, data] : e.parts) {
+      if (data.ok()) {
+        s.send(peer, protocol::Part{file, offset, *data});
+      } else {
+        on_part_not_sent(s, {peer, file, offset, data.error()});
+      }
+    }
+  }
   void operator()(const PartNotSent& e) const { on_part_not_sent(s, e); }
   void operator()(const AnswerNotSent& e) const { on_answer_sent(s, e.job, false); }
   void operator()(const AnswerSent& e) const { on_answer_sent(s, e.job, true); }

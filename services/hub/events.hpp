@@ -58,6 +58,7 @@ struct Persisted {  // the answer to Persist
   Status status;
   bool is_buffered = false;  // The disk is slow, and the write still waits in memory.
   std::size_t bytes = 0;     // Of the values that go to the disk.
+  bool is_volatile = false;  // It did not involve the disk.
 };
 struct Synced {  // the answer to Sync, when it comes
   Status status;
@@ -78,6 +79,15 @@ struct PartNotSent {  // SendPart could not be done
   Digest file;
   std::uint64_t offset = 0;
   Error error;  // corrupt or not_found: the stored bytes are gone
+};
+struct PartsRead {  // For SendPart, in a later round.
+  struct Part {
+    Peer peer;
+    Digest file;
+    std::uint64_t offset = 0;
+    Result<Blob> data = Blob();
+  };
+  std::vector<Part> parts;
 };
 struct AnswerNotSent {  // the bus was full
   JobId job;
@@ -105,8 +115,8 @@ struct Tick {};
 struct Event : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing,
                             TensorArrived, InputSent, TensorLost, RelayEnded, UserInput, UserQuery,
                             ForeignMessage, PeerStatus, Persisted, Synced, RecordRead, InputNotSent,
-                            PartNotSent, AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk,
-                            FrameDropped, DiskFree, SpaceReclaimed, Tick> {
+                            PartsRead, PartNotSent, AnswerNotSent, AnswerSent, BackupWritten,
+                            PictureShrunk, FrameDropped, DiskFree, SpaceReclaimed, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;

@@ -230,7 +230,7 @@ void note_write(State& s, const Status& status) {
 void on_persisted(State& s, const Persisted& event) {
   auto node = s.writes.extract(event.token);
   if (node.empty()) return;
-  note_write(s, event.status);
+  if (!event.is_volatile) note_write(s, event.status);
   s.disk_usage.add_unsynced(event.bytes);
   node.mapped()(event);
 }

@@ -14,6 +14,7 @@ constexpr Milliseconds kHello{10'000};
 constexpr Milliseconds kRetry{10'000};
 constexpr const char* kFailed = "failed";
 constexpr int kMaxSends = 5;
+constexpr int kCalmsBeforeRetry = 32;
 constexpr const char* kNobody = "no worker is online";
 
 std::vector<planning::Device> devices_of(const protocol::Snapshot& snapshot,
@@ -191,7 +192,7 @@ void Core::on(const PrepareFailed& event) {
   if (!preparing_ || preparing_->work != event.work) return;
   if (preparing_->improves) {
     if (event.cause == PrepareFailed::Cause::passing) {
-      considered_[preparing_->model].retry_at = now_.steady + 32 * config_.calm;
+      considered_[preparing_->model].retry_at = now_.steady + kCalmsBeforeRetry * config_.calm;
     }
     log(Log::Level::info, "model.kept",
         {{"model", preparing_->model.text}, {"why", event.message}});
@@ -379,6 +380,7 @@ void Core::tell_improvements() {
     const std::string& plan = std::get<protocol::SetPlan>(*outcome.message).plan_json;
     const ModelRecord* model = nullptr;
     bool is_over = outcome.sends > kMaxSends;
+    if (is_over) considered_[at->first].retry_at = now_.steady + kCalmsBeforeRetry * config_.calm;
     for (const ModelRecord& record : snapshot_->models) {
       if (record.name != at->first) continue;
       is_over = is_over || record.plan_json == plan || basis_of(record) != outcome.basis;

@@ -96,8 +96,9 @@ class Core {
   // The first that no route has had.
   [[nodiscard]] Epoch epoch_after(const Routing& routing) const;
   void place(const protocol::ModelRecord& model, const partition::Plan& plan);
-  // What the other models hold on each worker.
-  [[nodiscard]] Held held_by_others(const protocol::ModelRecord& model, bool only_essential);
+  // What the other models hold on each worker, in routes of at least this priority.
+  enum class Priority { essential, helper, copy };
+  [[nodiscard]] Held held_by_others(const protocol::ModelRecord& model, Priority lowest);
   // What the hub has, or will have once our last message is there.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);

@@ -76,14 +76,17 @@ Epoch Core::epoch_after(const Routing& routing) const {
   return last + 1;
 }
 
-Held Core::held_by_others(const ModelRecord& model, bool only_essential) {
+Held Core::held_by_others(const ModelRecord& model, Priority lowest) {
   Held held;
   for (const ModelRecord& other : snapshot_->models) {
     if (other.name == model.name || other.plan.empty()) continue;
     const partition::Plan* plan = plan_of(other);
     if (plan == nullptr) continue;
     const auto routes = current_routing(other).routes;
-    add_held(*plan, only_essential ? essential_routes(*plan, routes) : routes, devices_, held);
+    const auto helpers =
+        lowest == Priority::helper ? late_of(other) : std::multiset<PartitionName>();
+    add_held(*plan, lowest == Priority::copy ? routes : essential_routes(*plan, routes, helpers),
+             devices_, held);
   }
   return held;
 }
@@ -92,11 +95,11 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan) {
   const Routing current = current_routing(model);
   const auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), devices_with(model.name));
-  const Held essential = held_by_others(model, true);
+  const Held essential = held_by_others(model, Priority::essential);
   Routing wanted = route(plan, current.routes, devices, essential, max_epoch_ + 1);
-  add_helpers(plan, late_of(model), current.routes, devices, essential, epoch_after(wanted),
-              wanted);
-  const Held held = held_by_others(model, false);
+  add_helpers(plan, late_of(model), current.routes, devices,
+              held_by_others(model, Priority::helper), epoch_after(wanted), wanted);
+  const Held held = held_by_others(model, Priority::copy);
   const bool is_for_stream = plan.objective == partition::Objective::throughput ||
                              (partition::is_fusable(plan) && objective_of(model) == "throughput");
   if (is_for_stream &&

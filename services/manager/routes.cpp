@@ -270,11 +270,12 @@ void complete_fused(const Plan& plan, const std::vector<Route>& old,
   }
 }
 
-std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes) {
-  std::set<PartitionName> seen;
+std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
+                                    const std::multiset<PartitionName>& helpers) {
+  std::map<PartitionName, std::size_t> seen;
   std::erase_if(routes, [&](const Route& route) {
     const Partition* part = plan.find(route.partition);
-    return !seen.insert(route.partition).second && part != nullptr &&
+    return seen[route.partition]++ > helpers.count(route.partition) && part != nullptr &&
            part->replication.replicas == 1;
   });
   return routes;

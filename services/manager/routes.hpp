@@ -48,9 +48,11 @@ void add_copies(const partition::Plan& plan, const std::vector<protocol::Route>&
 void complete_fused(const partition::Plan& plan, const std::vector<protocol::Route>& old,
                     const std::vector<planning::Device>& devices, Epoch new_epoch,
                     Routing& routing);
-// The routes that the plan cannot do without. Copies and helpers yield to other models.
+// The routes that the plan cannot do without. Copies and helpers yield to other models, apart from
+// the given `helpers`.
 std::vector<protocol::Route> essential_routes(const partition::Plan& plan,
-                                              std::vector<protocol::Route> routes);
+                                              std::vector<protocol::Route> routes,
+                                              const std::multiset<PartitionName>& helpers);
 
 // This worker gets all that is no slice, tile or replica too, as far as it has room.
 void add_whole_layers(const partition::Plan& plan, const WorkerId& worker,

@@ -27,6 +27,14 @@ std::int64_t count_unfinished(const State& s, const ModelName& model, const std:
          });
 }
 
+// A model with a short queue may exceed the limit, so that another's backlog cannot lock it out.
+bool has_volatile_space(const State& s, const ModelName& model) {
+  const std::int64_t limit = s.config.max_volatile_bytes;
+  return s.volatile_queued_bytes < limit ||
+         (s.volatile_queued_bytes < 2 * limit &&
+          2 * count_unfinished(s, model) < std::ssize(s.unfinished));
+}
+
 std::string disk_problem(const State& s) {
   return fmt::format("disk full: {} left, {} are kept in reserve", format_bytes(*s.disk_free),
                      format_bytes(s.config.disk_reserve_bytes));
@@ -44,7 +52,7 @@ std::string queue_problem(const State& s, const ModelName& model) {
 std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
                            bool is_durable) {
   if (is_durable && s.is_disk_full) return disk_problem(s);
-  if (!is_durable && s.volatile_queued_bytes >= s.config.max_volatile_bytes) {
+  if (!is_durable && !has_volatile_space(s, model)) {
     return fmt::format(
         "the queue is full: images with durability none occupy {} of memory; send fewer, or raise "
         "max_volatile_bytes",

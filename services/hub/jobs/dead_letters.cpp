@@ -38,6 +38,11 @@ std::set<std::string> intermediates_of(const PlanState& plan, const Job& job) {
 
 void delete_unkept(const Job& job, store::Batch& batch) {
   if (is_internal(job.summary)) return;  // they may show who has lied
+  if (outcome_of(job.summary) == JobState::superseded && !job.tasks.empty()) {
+    // A checkpoint may be written already, but not yet counted as stored.
+    batch.delete_prefixes = {feature_maps_of(job.summary.id), feature_map_refs_of(job.summary.id)};
+    return;
+  }
   for (const auto& [tensor, ref] : job.stored) {
     if (is_kept(job, tensor)) continue;
     batch.deletes.push_back(feature_map_key(job.summary.id, tensor));

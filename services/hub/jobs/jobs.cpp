@@ -273,7 +273,7 @@ void drop_marks(const State& s, const JobId& id, store::Batch& batch) {
 // Of outputs that report joined: in which bands they are stored (clients/outputs.cpp).
 void add_outputs_in_bands(const State& s, const Job& job, store::Batch& batch) {
   const auto plan = s.plans.find(job.summary.plan);
-  if (plan == s.plans.end() || job.answer.empty()) return;
+  if (plan == s.plans.end() || !job.summary.error.empty()) return;
   std::map<std::string, std::string> names;  // by output
   for (const cnn::Value& input : plan->second.declared().back().inputs) {
     if (const auto band = partition::band_of(input)) names[band->whole] += input.name + "\n";

@@ -31,7 +31,7 @@ void leave_line(State& s, const JobSummary& job) {
 }
 
 std::int64_t most_of_source(const PlanState& plan) {
-  if (plan.plan.objective != partition::Objective::throughput) return 1;
+  if (plan.plan.objective != partition::Objective::throughput && !plan.fused) return 1;
   std::set<WorkerId> workers;
   std::set<WorkerId> with_copies;
   for (const auto& [partition, routes] : plan.routes) {

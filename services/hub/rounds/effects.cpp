@@ -160,14 +160,16 @@ struct Act {
     hub.values_.erase(values);
   }
 
+  // A peer repeats its request until it has the part.
   void operator()(const SendPart& e) const {
-    hub.write_all();
-    auto part = hub.ports_.store->get(file_part_key(e.file, e.offset));
-    if (part.ok()) {
-      Send answer{e.to, protocol::Part{e.file, e.offset, std::move(part).value()}};
-      return (*this)(answer);
+    constexpr std::size_t kMaxWantedParts = 4096;
+    auto& wanted = hub.wanted_parts_;
+    const auto is_same = [&](const PartsRead::Part& part) {
+      return part.offset == e.offset && part.file == e.file && part.peer == e.to;
+    };
+    if (wanted.size() < kMaxWantedParts && std::ranges::none_of(wanted, is_same)) {
+      wanted.push_back({e.to, e.file, e.offset});
     }
-    hub.failures_.emplace_back(PartNotSent{e.to, e.file, e.offset, part.error()});
   }
 
   void operator()(Publish& e) const { hub.outgoing_.add(std::move(e)); }

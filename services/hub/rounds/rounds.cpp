@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "services/hub/records/keys.hpp"
+
 namespace hyps::hub {
 
 namespace {
@@ -105,6 +107,22 @@ void Rounds::end() {
     perform(core_.settle(ports_.now()));
     outgoing_.leave([this](const JobId& job) { failures_.emplace_back(AnswerNotSent{job}); });
   } while (!writes_.empty() || !answers_.empty() || !failures_.empty());
+  read_parts();
+}
+
+// Model files are rarely cached, so reading them would make this thread wait for the disk.
+void Rounds::read_parts() {
+  constexpr std::ptrdiff_t kPartsPerRead = 16;
+  if (is_reading_parts_ || wanted_parts_.empty()) return;
+  is_reading_parts_ = true;
+  const auto last = wanted_parts_.begin() + std::min(kPartsPerRead, std::ssize(wanted_parts_));
+  PartsRead wanted{{wanted_parts_.begin(), last}};
+  wanted_parts_.erase(wanted_parts_.begin(), last);
+  ports_.aside("parts", [store = ports_.store, wanted = std::move(wanted)]() -> Event {
+    PartsRead read = wanted;
+    for (auto& part : read.parts) part.data = store->get(file_part_key(part.file, part.offset));
+    return read;
+  });
 }
 
 void Rounds::answer_all() {
@@ -123,6 +141,7 @@ void Rounds::answer_all() {
 }
 
 void Rounds::step(const Event& event) {
+  if (std::holds_alternative<PartsRead>(event)) is_reading_parts_ = false;
   if (const auto* ended = std::get_if<RelayEnded>(&event)) relays_.forget(ended->id);
   if (ports_.witness != nullptr) ports_.witness->before(event);
   std::vector<Effect> effects = core_.step(event, ports_.now());
@@ -139,7 +158,8 @@ void Rounds::write_all() {
   const Status together = needs_disk ? ports_.store->write(batches) : Status();
   for (std::size_t i = 0; i < batches.size(); ++i) {
     Persisted done{writes_[i].token, {}};
-    if (!batches[i].empty()) {
+    done.is_volatile = batches[i].empty();
+    if (!done.is_volatile) {
       const bool again = !together.ok() && batches.size() > 1;
       done.status = again ? ports_.store->write(batches[i]) : together;
       done.is_buffered = ports_.store->has_backlog();

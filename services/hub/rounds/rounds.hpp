@@ -85,6 +85,7 @@ class Rounds {
   void step(const Event& event);
   void perform(std::vector<Effect> effects);
   void write_all();
+  void read_parts();
   [[nodiscard]] DiskFree disk() const;
   [[nodiscard]] bool is_safe(const WorkerId& worker) const;
   void log(Log::Level level, std::string event, runtime::Fields fields = {}) const;
@@ -102,6 +103,8 @@ class Rounds {
   std::map<protocol::TaskKey, std::shared_ptr<std::atomic<bool>>> values_;
   std::uint64_t next_stream_;
   int ticks_ = 0;
+  std::deque<PartsRead::Part> wanted_parts_;
+  bool is_reading_parts_ = false;
   // Of the round going on.
   std::vector<Persist> writes_;  // put off, to be done as one
   std::size_t write_bytes_ = 0;  // in them

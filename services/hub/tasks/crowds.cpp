@@ -110,6 +110,16 @@ void note_crowds(State& s) {
       if (waits(s, *plan, {&job, i})) note_crowd(s, *plan, plan->plan.partitions[i]);
     }
   }
+  // Fused camera frames wait before they start, so they have no task yet.
+  for (const auto& [line, frame] : s.newest) {
+    const auto* model = s.find_model(line.first);
+    const PlanState* plan = model == nullptr ? nullptr : s.find_plan(model->plan);
+    if (s.config.help_after_ms > 0 && plan != nullptr &&
+        should_fuse(s, *plan, *s.unfinished.at(frame)) &&
+        may_have_more(plan->plan, plan->plan.partitions.back())) {
+      note_crowd(s, *plan, plan->plan.partitions.back());
+    }
+  }
   const auto over = std::erase_if(s.crowds, [&](const auto& entry) {
     const auto& [which, crowd] = entry;
     return s.find_plan(which.first) == nullptr || s.now.steady > crowd.until;

@@ -13,19 +13,18 @@ bool should_fuse(State& s, const PlanState& plan, const Job& job) {
   const auto& network = plan.plan.partitions[1];
   const auto routes = plan.routes.find(network.name);
   if (routes == plan.routes.end()) return false;
-  // Fusion must not idle a worker that holds the network, such as one of an earlier release.
-  bool has_worker = false;
+  // Fusion idles the workers that cannot take part, such as those of an earlier release.
+  int capable = 0;
+  int others = 0;
   for (const protocol::Route& route : routes->second) {
     if (objection_to_partition(s, plan, network, route.worker, As::alone) != Objection::none) {
       continue;
     }
-    if (route_to(plan, fused.name, route.worker) == nullptr ||
-        !may_run(s.workers.at(route.worker), fused)) {
-      return false;
-    }
-    has_worker = true;
+    const bool can_fuse = route_to(plan, fused.name, route.worker) != nullptr &&
+                          may_run(s.workers.at(route.worker), fused);
+    ++(can_fuse ? capable : others);
   }
-  return has_worker;
+  return capable > others;
 }
 
 void choose_fusion(State& s, const PlanState& plan, Job& job) {

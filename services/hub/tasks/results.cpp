@@ -253,6 +253,7 @@ void store_outputs(State& s, const Place& at) {
   const auto write = [&s, key, shared, report] { write_outputs(s, key, shared, report); };
   if (!report) return write();
   if (worker != nullptr) worker->credits.park(key);
+  s.suspects.erase(key);
   commit_in_order(s, at.job, write);
 }
 

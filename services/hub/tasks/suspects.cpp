@@ -84,7 +84,7 @@ void absolve(State& s, const WorkerId& worker) {
 }
 
 bool may_be_given(State& s, const Worker& worker, const protocol::TaskKey& key) {
-  if (is_suspect(s, key)) return worker.credits.empty();
+  if (is_suspect(s, key)) return worker.credits.size() == worker.credits.parked();
   if (s.suspects.empty()) return true;
   const auto& given = worker.credits.all();
   const bool has_one = std::any_of(given.begin(), given.end(),

@@ -38,7 +38,9 @@ void begin_job(State& s, const ModelName& model, const KnownImage& known, const 
   JobSummary check;
   check.model = model;
   check.known_image = known.number;
-  check.is_durable = s.models.at(model).options.durable;
+  // Unfused, one check would write as much as dozens of fused jobs.
+  const PlanState* plan = s.find_plan(s.models.at(model).plan);
+  check.is_durable = s.models.at(model).options.durable && (plan == nullptr || !plan->fused);
   s.spot_checks.running[model] = add_internal_job(
       s, std::move(check), image, [&s](const JobId& id) { forget_spot_check(s, id); });
 }

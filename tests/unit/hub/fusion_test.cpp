@@ -91,5 +91,14 @@ TEST_F(Fusion, AnUnusedWorkerIsExplained) {
               testing::ContainsRegex("2 workers unused: outside the safe zone.*join HUB --safe"));
 }
 
+TEST_F(Fusion, OneWorkerOfAnEarlierReleaseDoesNotEndIt) {
+  w.kill_worker("w1");
+  w.start_worker("w1");
+  pass(200);
+  send("job");
+  w.settle();
+  EXPECT_EQ(w.computed("job", "ingest+v01+report"), 1);
+}
+
 }  // namespace
 }  // namespace hyps::hub

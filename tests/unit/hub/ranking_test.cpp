@@ -125,5 +125,14 @@ TEST(Demand, CheckpointsThatWouldWearOutACardStartAStream) {
   }
 }
 
+TEST_F(Ranking, WaitingFramesAskForAnIdleWorker) {
+  w.add_worker("w4", true);
+  w.workers.at("w4").fuses = true;
+  for (const Event& event : w.workers.at("w4").hello()) w.step(event);
+  film(5);
+  EXPECT_THAT(std::get<protocol::Snapshot>(w.to_manager.back()).late,
+              testing::Contains(protocol::LatePartition{w.plan.id(), PartitionName("v01")}));
+}
+
 }  // namespace
 }  // namespace hyps::hub
