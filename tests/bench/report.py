@@ -84,6 +84,8 @@ def machine_lines(facts):
 
 
 def run_line(facts):
+    if facts["load_before"] is None:
+        return f"{facts['date']}, commit {facts['commit']}, load not recorded."
     return (f"{facts['date']}, commit {facts['commit']}, load {facts['load_before']:.1f} before and "
             f"{facts['load_after']:.1f} after.")
 
