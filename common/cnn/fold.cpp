@@ -137,9 +137,25 @@ bool spend(Budget& budget, const Operator& op, const NodeContext& context) {
   return true;
 }
 
+// Kernels do no arithmetic on empty tensors, so such a result becomes an empty weight. Nodes that
+// only move empty tensors remain, because the digests of existing plans include them.
+bool fold_empty(Graph& graph, const Operator& op, const Node& node) {
+  if (node.outputs.size() != 1 || !has_known_shapes(graph, node)) return false;
+  NodeContext context = context_of(graph, node);
+  const auto is_empty = [](const Value& value) { return value.bytes() == 0; };
+  if (std::ranges::none_of(context.inputs, is_empty)) return false;
+  if (!fault_of_constants(context).empty() || op.infer(context)) return false;
+  context.may_be_empty = true;
+  const Values outputs = op.infer(context);
+  if (!outputs || !is_empty(outputs->front())) return false;
+  graph.weights[node.outputs[0]] = {outputs->front().type, outputs->front().shape, {}};
+  return true;
+}
+
 // True if the node became weights.
 Result<bool> evaluate(Graph& graph, const Node& node, Budget& budget) {
   const Operator* op = operator_of(graph, node);
+  if (op != nullptr && fold_empty(graph, *op, node)) return true;
   if (op == nullptr || !is_constant(graph, *op, node)) return false;
   NodeContext context = context_of(graph, node);
   if (const std::string fault = fault_of_constants(context); !fault.empty()) {

@@ -99,6 +99,10 @@ Result<std::unique_ptr<Executable>> compile_measured(Engine& engine, const cnn::
       if (const auto weight = graph.weights.find(name); weight != graph.weights.end()) {
         second.weights.insert(*weight);
       } else if (const auto& value = graph.value(name); !value.measured) {
+        if (value.bytes() == 0) {
+          second.weights[name] = {value.type, value.shape, {}};
+          continue;
+        }
         second.inputs.push_back(value);
         if (passed.insert(name).second) first.outputs.push_back(value);
       }

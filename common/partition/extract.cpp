@@ -4,6 +4,7 @@
 #include <cstring>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/widened.hpp"
@@ -99,6 +100,7 @@ class Extraction {
       for (auto i = range.begin; i < range.end; ++i) HYPS_CHECK(add_whole_node(i));
       add_cuts();
     }
+    add_empty_inputs();
     HYPS_CHECK(infer());
     return std::move(part_);
   }
@@ -335,6 +337,20 @@ class Extraction {
           name, cut_tensor(found->second, static_cast<std::size_t>(part.axis), part.range));
     }
     part_.nodes.push_back(std::move(slice.node));
+  }
+
+  // An empty tensor from an earlier partition becomes a constant.
+  void add_empty_inputs() {
+    std::set<std::string> produced;
+    for (const cnn::Node& node : part_.nodes) {
+      for (const std::string& name : node.inputs) {
+        const auto found = graph_.values.find(name);
+        if (found == graph_.values.end() || produced.contains(name)) continue;
+        const cnn::Value& value = found->second;
+        if (value.bytes() == 0) part_.weights[name] = {value.type, value.shape, {}};
+      }
+      produced.insert(node.outputs.begin(), node.outputs.end());
+    }
   }
 
   // Shapes are worked out anew, and must be those of the plan.

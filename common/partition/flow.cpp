@@ -159,6 +159,10 @@ Edges edges_of(const Flow& flow, cnn::Range nodes, int joined) {
       if (leaves(id)) edges.outputs.push_back(id);
     }
   }
+  // Empty tensors are not sent between layers: extract() gives their readers a constant.
+  const auto is_empty = [&](int id) { return flow.tracked(id).bytes == 0; };
+  std::erase_if(edges.inputs, is_empty);
+  std::erase_if(edges.outputs, [&](int id) { return is_empty(id) && !flow.tracked(id).output; });
   return edges;
 }
 

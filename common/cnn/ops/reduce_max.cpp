@@ -7,8 +7,8 @@
 namespace hyps::cnn::ops {
 
 Operator reduce_max() {
-  return reduction({.type = "ReduceMax"}, -std::numeric_limits<double>::infinity(),
-                   [](double so_far, double x) { return std::max(so_far, x); });
+  return number_reduction({.type = "ReduceMax"}, -std::numeric_limits<double>::infinity(),
+                          [](auto so_far, auto x) { return std::max(so_far, x); });
 }
 
 }  // namespace hyps::cnn::ops

@@ -7,8 +7,8 @@
 namespace hyps::cnn::ops {
 
 Operator reduce_min() {
-  return reduction({.type = "ReduceMin"}, std::numeric_limits<double>::infinity(),
-                   [](double so_far, double x) { return std::min(so_far, x); });
+  return number_reduction({.type = "ReduceMin"}, std::numeric_limits<double>::infinity(),
+                          [](auto so_far, auto x) { return std::min(so_far, x); });
 }
 
 }  // namespace hyps::cnn::ops

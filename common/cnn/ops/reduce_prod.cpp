@@ -4,7 +4,8 @@
 namespace hyps::cnn::ops {
 
 Operator reduce_prod() {
-  return reduction({.type = "ReduceProd"}, 1, [](double so_far, double x) { return so_far * x; });
+  return number_reduction({.type = "ReduceProd"}, 1,
+                          [](auto so_far, auto x) { return so_far * x; });
 }
 
 }  // namespace hyps::cnn::ops

@@ -86,6 +86,7 @@ void ReferenceStep::run(const Addresses& addresses, Pool& /*pool*/, Weights& /*w
         results[index].data.size() != static_cast<std::size_t>(value.bytes())) {
       throw std::logic_error("result of another size than inferred: '" + value.name + "'");
     }
+    if (value.bytes() == 0) continue;
     std::memcpy(addresses[buffer], results[index].data.data(), results[index].data.size());
   }
 }

@@ -461,6 +461,10 @@ std::map<std::string, Fit> all_fits() {
   for (const char* op : {"Sum", "Mean"}) fits[op] = broadcast_operand;
   for (const char* op : {"And", "Or", "Xor"}) fits[op] = logic(2);
   fits["Not"] = logic(1);
+  fits["LSTM"] = [](Random& random, Case& test) {
+    test.inputs = {random_tensor(random, {random.between(1, 4), 2, 3}),
+                   random_tensor(random, {1, 8, 3}), random_tensor(random, {1, 8, 2})};
+  };
   fits["Mod"] = fit_mod;
   for (const char* op : {"ReduceMean", "ReduceMax", "ReduceMin", "ReduceProd", "ReduceL1",
                          "ReduceL2", "ReduceSumSquare", "ReduceLogSum", "ReduceLogSumExp"}) {

@@ -105,6 +105,15 @@ Operator reduction(const Operator& op) {
                   named_axes);
 }
 
+Values infer_reduced_numbers(const NodeContext& context) {
+  HYPS_CHECK(check_number(context));
+  if (!context.may_be_empty || context.inputs[0].type != DType::f32) {
+    HYPS_CHECK(check_filled(context));
+  }
+  HYPS_TRY(const auto reduced, marked_reduced(context));
+  return one_moved(context, reduced_shape(context, reduced));
+}
+
 std::vector<bool> extreme_axis(const NodeContext& context) {
   std::vector<bool> axes(context.shape(0).size(), false);
   axes[axis_of(context, 0).value()] = true;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/cnn/ops/support/check.hpp"
+#include "common/cnn/ops/support/elements.hpp"
 #include "common/cnn/ops/support/rows.hpp"
 
 namespace hyps::cnn::ops {
@@ -18,14 +19,16 @@ Operator reducing(const Operator& op, ReducedAxes axes);
 Shape reduced_shape(const NodeContext& context, const std::vector<bool>& reduced);
 
 // step(at, x), for each element x in row-major order, `at` being its place in the output.
-template <typename Step>
+template <typename Element = float, typename Step>
 void walk_reduced(const Tensor& x, const std::vector<bool>& reduced, const Step& step) {
   Shape kept = x.shape;
   for (std::size_t axis = 0; axis < kept.size(); ++axis) {
     if (reduced[axis]) kept[axis] = 1;
   }
   std::size_t i = 0;
-  BroadcastRows({kept}, x.shape).for_each([&](const auto& at) { step(at(0), x.f32()[i++]); });
+  BroadcastRows({kept}, x.shape).for_each([&](const auto& at) {
+    step(at(0), x.values<Element>()[i++]);
+  });
 }
 
 // ---- Numbers over any axes: Reduce…
@@ -56,6 +59,33 @@ Operator reduction(Operator op, double start, const Add& add, const Finish& resu
     return std::vector{Tensor::floats(shape, std::move(y))};
   };
   return reduction(op);
+}
+
+Values infer_reduced_numbers(const NodeContext& context);
+
+// A reduction that also accepts integers, which exporters use on shapes, and empty float32 tensors,
+// which reduce to `identity`. `add` takes two values of type Wide.
+template <typename Add>
+Operator number_reduction(Operator op, double identity, const Add& add) {
+  op.outputs = infer_reduced_numbers;
+  op = reduction(op, identity, [add](double so_far, double x) { return add(so_far, x); });
+  op.reference = [add, floats = op.reference](
+                     const NodeContext& context,
+                     const Operands& inputs) -> Result<std::vector<Tensor>> {
+    const Value& output = context.outputs[0];
+    if (output.type == DType::f32) return floats(context, inputs);
+    return std::vector{with_element(output.type, [&](auto element) {
+      using Element = decltype(element);
+      std::vector<Element> y(static_cast<std::size_t>(element_count(output.shape)));
+      std::vector<bool> started(y.size());
+      walk_reduced<Element>(*inputs[0], named_axes(context), [&](std::size_t at, Element x) {
+        y[at] = started[at] ? static_cast<Element>(add(Wide<Element>(y[at]), Wide<Element>(x))) : x;
+        started[at] = true;
+      });
+      return Tensor{output.type, output.shape, Blob::of(std::move(y))};
+    })};
+  };
+  return op;
 }
 
 // ---- Where along one axis the extreme is: ArgMax, ArgMin
