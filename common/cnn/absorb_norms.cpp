@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/cnn/operator.hpp"
+#include "common/cnn/weight_scales.hpp"
 
 namespace hyps::cnn {
 
@@ -47,7 +48,8 @@ class Absorber {
     const bool constant =
         graph_.is_weight(node.inputs[1]) && (!has_bias || graph_.is_weight(node.inputs[2]));
     const bool alone = readers_[node.outputs[0]] == 1 && readers_[node.inputs[1]] == 1;
-    if (constant && alone) hosts_[node.outputs[0]] = index;
+    const bool quantised = find_scales(graph_, node.inputs[1]) != nullptr;
+    if (constant && alone && !quantised) hosts_[node.outputs[0]] = index;
   }
 
   void scale_weights(const Node& convolution, const AffineKernel& norm) {

@@ -8,6 +8,7 @@
 #include "common/cnn/graph.hpp"
 #include "common/cnn/limits.hpp"
 #include "common/cnn/operator.hpp"
+#include "common/cnn/weight_scales.hpp"
 
 namespace hyps::cnn {
 
@@ -74,6 +75,9 @@ void drop_unneeded(Graph& graph) {
   }
   std::reverse(kept.begin(), kept.end());
   graph.nodes = std::move(kept);
+  for (const auto& [name, tensor] : graph.weights) {
+    if (needed.contains(name)) needed.insert(scales_name(name));
+  }
   std::erase_if(graph.weights, [&](const auto& entry) { return !needed.contains(entry.first); });
   drop_stale_values(graph);
 }

@@ -7,6 +7,7 @@
 #include "common/base/half.hpp"
 #include "common/cnn/absorb_norms.hpp"
 #include "common/cnn/operator.hpp"
+#include "common/cnn/weight_scales.hpp"
 
 namespace hyps::cnn {
 
@@ -54,6 +55,7 @@ Result<std::set<std::string>> prepare_rounding(Graph& graph) {
   auto names = names_of_factors(graph);
   std::erase_if(names, [&](const std::string& name) {
     const Tensor& tensor = graph.weights.at(name);
+    if (find_scales(graph, name) != nullptr) return true;  // 8 bits are fewer.
     return tensor.data.size() < kMinHalvesBytes || !survives_rounding(tensor);
   });
   return names;

@@ -11,9 +11,9 @@ using ::onnx::AttributeProto;
 Error refused(const AttributeProto& proto) {
   const std::string kind = AttributeProto::AttributeType_Name(proto.type());
   if (proto.type() == AttributeProto::GRAPH || proto.type() == AttributeProto::GRAPHS) {
-    return {
-        ErrorKind::unsupported,
-        fmt::format("attribute '{}' is a subgraph; control flow is not supported", proto.name())};
+    return {ErrorKind::unsupported, fmt::format("attribute '{}' is a subgraph; only the branches "
+                                                "of If and the body of Loop are supported",
+                                                proto.name())};
   }
   if (proto.type() == AttributeProto::UNDEFINED) {
     return {ErrorKind::invalid, fmt::format("attribute '{}' has no type", proto.name())};

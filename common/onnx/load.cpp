@@ -53,9 +53,10 @@ Result<cnn::Graph> load_model(const std::filesystem::path& file, GivenInputs giv
   HYPS_TRY(::onnx::ModelProto model, read_model(file));
   if (shape_of) ask_for_shapes(model.graph(), shape_of, given);
   ExternalFiles files(file.parent_path(), halves);
-  HYPS_TRY(cnn::Graph graph, read_graph(*model.mutable_graph(), opset_of(model), files, given));
+  HYPS_TRY(SourceGraph source, read_graph(*model.mutable_graph(), opset_of(model), files, given));
+  HYPS_CHECK(check_and_sort(source.graph));
+  HYPS_TRY(cnn::Graph graph, lower(std::move(source)));
   if (graph.name.empty()) graph.name = file.stem().string();
-  HYPS_CHECK(check_and_sort(graph));
   if (!is_folded(graph)) make_floats_of(graph, {});
   // Reshape and its like need their constants before shapes can be inferred.
   HYPS_CHECK(cnn::fold_constants(graph));
@@ -71,15 +72,21 @@ Status collect(const ::onnx::TensorProto& tensor, std::set<std::string>& names) 
   return {};
 }
 
+Status collect(const ::onnx::GraphProto& graph, std::set<std::string>& names) {
+  for (const auto& weight : graph.initializer()) HYPS_CHECK(collect(weight, names));
+  for (const auto& node : graph.node()) {
+    for (const auto& attribute : node.attribute()) {
+      if (attribute.has_t()) HYPS_CHECK(collect(attribute.t(), names));
+      if (attribute.has_g()) HYPS_CHECK(collect(attribute.g(), names));
+    }
+  }
+  return {};
+}
+
 Result<std::vector<std::string>> list_external_files(const std::filesystem::path& file) {
   HYPS_TRY(const ::onnx::ModelProto model, read_model(file));
   std::set<std::string> names;
-  for (const auto& weight : model.graph().initializer()) HYPS_CHECK(collect(weight, names));
-  for (const auto& node : model.graph().node()) {
-    for (const auto& attribute : node.attribute()) {
-      if (attribute.has_t()) HYPS_CHECK(collect(attribute.t(), names));
-    }
-  }
+  HYPS_CHECK(collect(model.graph(), names));
   return std::vector<std::string>(names.begin(), names.end());
 }
 

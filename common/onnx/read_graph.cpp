@@ -6,6 +6,7 @@
 
 #include "common/onnx/attributes.hpp"
 #include "common/onnx/fused.hpp"
+#include "common/onnx/names.hpp"
 #include "common/onnx/read_inputs.hpp"
 #include "common/onnx/support.hpp"
 #include "common/onnx/tensor_proto.hpp"
@@ -14,11 +15,49 @@ namespace hyps::onnx {
 
 namespace {
 
-Status read_weights(::onnx::GraphProto& proto, ExternalFiles& files, cnn::Graph& graph) {
+bool is_int8(const ::onnx::TensorProto& tensor) {
+  return tensor.data_type() == ::onnx::TensorProto::INT8;
+}
+
+// Only weights can be int8, so Constant nodes of that type become weights.
+void hoist_int8_constants(::onnx::GraphProto& proto) {
+  google::protobuf::RepeatedPtrField<::onnx::NodeProto> nodes;
+  nodes.Swap(proto.mutable_node());
+  for (auto& node : nodes) {
+    if (node.op_type() == "Constant" && node.output_size() == 1 && node.attribute_size() == 1 &&
+        is_int8(node.attribute(0).t())) {
+      auto& weight = *proto.add_initializer();
+      weight.Swap(node.mutable_attribute(0)->mutable_t());
+      weight.set_name(node.output(0));
+    } else {
+      proto.add_node()->Swap(&node);
+    }
+  }
+}
+
+Status reinterpret_as_uint8(::onnx::TensorProto& weight) {
+  weight.set_data_type(::onnx::TensorProto::UINT8);
+  for (std::int32_t& value : *weight.mutable_int32_data()) {
+    if (value < INT8_MIN || value > INT8_MAX) {
+      return invalid(
+          fmt::format("weight '{}': {} is outside the range of int8", weight.name(), value));
+    }
+    value &= UINT8_MAX;
+  }
+  return {};
+}
+
+Status read_weights(::onnx::GraphProto& proto, ExternalFiles& files, SourceGraph& source) {
+  cnn::Graph& graph = source.graph;
+  hoist_int8_constants(proto);
   for (auto& weight : *proto.mutable_initializer()) {
     if (weight.name().empty()) return invalid("a weight has no name");
     if (graph.is_weight(weight.name())) {
       return invalid(fmt::format("the weight '{}' is defined twice", weight.name()));
+    }
+    if (is_int8(weight)) {
+      HYPS_CHECK(reinterpret_as_uint8(weight));
+      source.int8_weights.insert(weight.name());
     }
     auto tensor = is_external(weight) ? files.tensor(weight) : take_inline_tensor(weight);
     if (!tensor) return tensor.error().about(fmt::format("weight '{}'", weight.name()));
@@ -62,8 +101,42 @@ class NodeNames {
   std::set<std::string> used_;
 };
 
-Status read_attributes(::onnx::NodeProto& proto, ExternalFiles& files, cnn::Node& node) {
+Status read_nodes(::onnx::GraphProto& proto, ExternalFiles& files, SourceGraph& source);
+
+Status read_subgraph(::onnx::GraphProto& proto, int opset, ExternalFiles& files,
+                     SourceGraph& source) {
+  source.graph.opset = opset;
+  HYPS_CHECK(check_names(proto));
+  take_apart(proto, opset);
+  HYPS_CHECK(check_operators(proto, opset));
+  HYPS_CHECK(read_weights(proto, files, source));
+  for (const auto& input : proto.input()) source.graph.inputs.push_back({input.name(), {}, {}});
+  for (const auto& output : proto.output()) {
+    if (output.name().empty()) return invalid("an output has no name");
+    source.graph.outputs.push_back({output.name(), {}, {}});
+  }
+  return read_nodes(proto, files, source);
+}
+
+// Some exporters spell out the default activations of an LSTM.
+bool lists_default_activations(const ::onnx::AttributeProto& attribute) {
+  for (int i = 0; i < attribute.strings_size(); ++i) {
+    if (attribute.strings(i) != (i % 3 == 0 ? "Sigmoid" : "Tanh")) return false;
+  }
+  return attribute.name() == "activations" && attribute.type() == ::onnx::AttributeProto::STRINGS;
+}
+
+Status read_attributes(::onnx::NodeProto& proto, ExternalFiles& files, cnn::Node& node,
+                       SourceGraph& source) {
   for (auto& attribute : *proto.mutable_attribute()) {
+    if (node.op == "LSTM" && lists_default_activations(attribute)) continue;
+    if (attribute.has_g() && (node.op == "If" || node.op == "Loop")) {
+      SourceGraph& child = source.subgraphs.emplace_back();
+      child.node = node.name;
+      child.attribute = attribute.name();
+      HYPS_CHECK(read_subgraph(*attribute.mutable_g(), source.graph.opset, files, child));
+      continue;
+    }
     const auto [entry, is_new] = node.attributes.try_emplace(attribute.name());
     if (!is_new) return invalid(fmt::format("attribute '{}' is given twice", attribute.name()));
     HYPS_CHECK(read_attribute(attribute, files, entry->second));
@@ -71,7 +144,8 @@ Status read_attributes(::onnx::NodeProto& proto, ExternalFiles& files, cnn::Node
   return {};
 }
 
-Status read_nodes(::onnx::GraphProto& proto, ExternalFiles& files, cnn::Graph& graph) {
+Status read_nodes(::onnx::GraphProto& proto, ExternalFiles& files, SourceGraph& source) {
+  cnn::Graph& graph = source.graph;
   NodeNames names(proto);
   graph.nodes.reserve(static_cast<std::size_t>(proto.node_size()));
   for (int i = 0; i < proto.node_size(); ++i) {
@@ -81,7 +155,7 @@ Status read_nodes(::onnx::GraphProto& proto, ExternalFiles& files, cnn::Graph& g
     node.name = names.unique(from, i);
     node.inputs.assign(from.input().begin(), from.input().end());
     node.outputs.assign(from.output().begin(), from.output().end());
-    if (const Status read = read_attributes(from, files, node); !read) {
+    if (const Status read = read_attributes(from, files, node, source); !read) {
       return read.error().about(fmt::format("{} '{}'", node.op, node.name));
     }
     graph.nodes.push_back(std::move(node));
@@ -91,18 +165,19 @@ Status read_nodes(::onnx::GraphProto& proto, ExternalFiles& files, cnn::Graph& g
 
 }  // namespace
 
-Result<cnn::Graph> read_graph(::onnx::GraphProto& proto, int opset, ExternalFiles& files,
-                              const GivenInputs& given) {
-  cnn::Graph graph;
+Result<SourceGraph> read_graph(::onnx::GraphProto& proto, int opset, ExternalFiles& files,
+                               const GivenInputs& given) {
+  SourceGraph source;
+  cnn::Graph& graph = source.graph;
   graph.name = proto.name();
   graph.opset = opset;
   take_apart(proto, opset);
   HYPS_CHECK(check_operators(proto, opset));
-  HYPS_CHECK(read_weights(proto, files, graph));
+  HYPS_CHECK(read_weights(proto, files, source));
   HYPS_CHECK(read_inputs(proto, given, graph));
-  HYPS_CHECK(read_nodes(proto, files, graph));
+  HYPS_CHECK(read_nodes(proto, files, source));
   HYPS_CHECK(read_outputs(proto, graph));
-  return graph;
+  return source;
 }
 
 }  // namespace hyps::onnx

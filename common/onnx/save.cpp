@@ -7,8 +7,10 @@
 #include "common/base/half.hpp"
 #include "common/base/widened.hpp"
 #include "common/cnn/round_weights.hpp"
+#include "common/cnn/weight_scales.hpp"
 #include "common/onnx/attributes.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/onnx/quantised_weights.hpp"
 #include "common/onnx/tensor_proto.hpp"
 #include "common/onnx/weights_file.hpp"
 
@@ -111,23 +113,50 @@ class HalfWeights {
   int count_ = 0;
 };
 
+Status write_initializer(const std::string& name, const cnn::Tensor& tensor, Weights& weights,
+                         ::onnx::GraphProto& proto) {
+  auto& initializer = *proto.add_initializer();
+  if (tensor.data.size() < inline_limit_bytes) {
+    make_floats(tensor.data.bytes());  // It may be a small slice of a lazily converted tensor.
+    fill_inline(tensor, name, initializer);
+    return {};
+  }
+  fill_form(tensor, name, initializer);
+  return weights.write(tensor.data, initializer);
+}
+
+// Writes the 8-bit values, and a DequantizeLinear node that gives the weight its name.
+Status write_quantised(const cnn::Graph& graph, const std::string& name,
+                       const QuantisedWeight& weight, Weights& weights, ::onnx::GraphProto& proto) {
+  cnn::Node node{"DequantizeLinear", "", {}, {name}, {}};
+  if (weight.axis) node.attributes["axis"] = *weight.axis;
+  for (const cnn::Tensor* operand : {&weight.levels, &weight.scales, &weight.zero_points}) {
+    std::string input = "quantised_" + std::to_string(proto.initializer_size());
+    while (graph.is_weight(input) || graph.values.contains(input)) input += '_';
+    HYPS_CHECK(write_initializer(input, *operand, weights, proto));
+    node.inputs.push_back(input);
+  }
+  write_node(node, *proto.add_node());
+  return {};
+}
+
 Status write_weights(const cnn::Graph& graph, Precision precision,
                      const std::set<std::string>& rounded, Weights& weights,
                      ::onnx::GraphProto& proto) {
   HalfWeights half_weights(graph);
   for (const auto& [name, tensor] : graph.weights) {
+    if (cnn::is_scales_name(name)) continue;
+    const cnn::Tensor* scales = cnn::find_scales(graph, name);
+    if (const auto quantised =
+            scales == nullptr ? std::nullopt : quantise_weight(tensor, *scales)) {
+      HYPS_CHECK(write_quantised(graph, name, *quantised, weights, proto));
+      continue;
+    }
     if (rounded.contains(name) || (precision == Precision::half && fits_fp16(tensor))) {
       HYPS_CHECK(half_weights.write(name, tensor, weights, proto));
       continue;
     }
-    auto& initializer = *proto.add_initializer();
-    if (tensor.data.size() < inline_limit_bytes) {
-      make_floats(tensor.data.bytes());  // It may be a small slice of a lazily converted tensor.
-      fill_inline(tensor, name, initializer);
-      continue;
-    }
-    fill_form(tensor, name, initializer);
-    HYPS_CHECK(weights.write(tensor.data, initializer));
+    HYPS_CHECK(write_initializer(name, tensor, weights, proto));
   }
   return weights.finish();
 }

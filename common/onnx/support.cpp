@@ -7,6 +7,7 @@
 #include <string>
 
 #include "common/cnn/operator.hpp"
+#include "common/onnx/lower.hpp"
 #include "common/onnx/model_file.hpp"
 
 namespace hyps::onnx {
@@ -18,11 +19,13 @@ std::string supported_operators() {
   for (const cnn::Operator& op : cnn::all_operators()) {
     list += (list.empty() ? "" : ", ") + std::string(op.type);
   }
-  return list;
+  return list + ", Attention, CastLike, If, Loop, sequences and 8-bit quantisation";
 }
 
 // Why the node's operator is not supported; empty if it is.
 std::string missing(const ::onnx::NodeProto& node, int opset) {
+  if (is_lowered(is_default_domain(node.domain()) ? "" : node.domain(), node.op_type(), opset))
+    return {};
   if (!is_default_domain(node.domain())) {
     return fmt::format("{} of domain '{}'", node.op_type(), node.domain());
   }
@@ -33,12 +36,6 @@ std::string missing(const ::onnx::NodeProto& node, int opset) {
                        op->opset_max);
   }
   return {};
-}
-
-// As ONNX and its extensions name the operators that compute in integers for floats.
-bool is_quantised(const std::string& op) {
-  return op.starts_with("QLinear") || op.find("uantizeLinear") != std::string::npos ||
-         op.ends_with("Integer");
 }
 
 // ONNX Runtime's optimiser writes operators of its own.
@@ -57,12 +54,6 @@ std::string label(const ::onnx::NodeProto& node) {
 Status check_operators(const ::onnx::GraphProto& graph, int opset) {
   std::map<std::string, std::string> first_node;  // by what is missing
   for (const auto& node : graph.node()) {
-    if (is_quantised(node.op_type())) {
-      return Error{ErrorKind::unsupported,
-                   fmt::format("the model is quantised ({} in node '{}'), and hyps computes in "
-                               "float32: export it without quantisation",
-                               node.op_type(), label(node))};
-    }
     const std::string what = missing(node, opset);
     if (!what.empty()) first_node.emplace(what, label(node));
   }
@@ -76,6 +67,12 @@ Status check_operators(const ::onnx::GraphProto& graph, int opset) {
   }
   const std::size_t rest = first_node.size() - std::min(first_node.size(), most_listed);
   if (rest > 0) list += fmt::format(" and {} more", rest);
+  if (std::ranges::any_of(first_node,
+                          [](const auto& entry) { return entry.first.starts_with("QLinear"); })) {
+    return Error{
+        ErrorKind::unsupported,
+        fmt::format("not supported: operator {}; quantise the model in the QDQ format", list)};
+  }
   return Error{ErrorKind::unsupported,
                fmt::format("not supported: operator {}; {}", list,
                            is_optimised(graph) ? "ONNX Runtime's optimiser wrote this file: "

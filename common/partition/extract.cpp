@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/widened.hpp"
+#include "common/cnn/weight_scales.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
 #include "common/partition/partition.hpp"
@@ -101,6 +102,7 @@ class Extraction {
       add_cuts();
     }
     add_empty_inputs();
+    add_weight_scales();
     HYPS_CHECK(infer());
     return std::move(part_);
   }
@@ -335,8 +337,21 @@ class Extraction {
       if (part_.weights.contains(name)) continue;
       part_.weights.emplace(
           name, cut_tensor(found->second, static_cast<std::size_t>(part.axis), part.range));
+      if (const Tensor* scales = cnn::find_scales(graph_, found->first)) {
+        const auto axis = static_cast<std::size_t>(part.axis);
+        part_.weights[cnn::scales_name(name)] =
+            scales->shape[axis] == 1 ? *scales : cut_tensor(*scales, axis, part.range);
+      }
     }
     part_.nodes.push_back(std::move(slice.node));
+  }
+
+  // Lets the bundle store quantised weights in 8 bits.
+  void add_weight_scales() {
+    for (const auto& [name, weight] : part_.weights) {
+      const Tensor* scales = cnn::find_scales(graph_, name);
+      if (scales != nullptr) part_.weights.emplace(cnn::scales_name(name), *scales);
+    }
   }
 
   // An empty tensor from an earlier partition becomes a constant.

@@ -9,10 +9,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <fstream>
 
 #include "common/base/file.hpp"
 #include "common/cnn/operator.hpp"
+#include "common/onnx/lower.hpp"
 #include "common/onnx/onnx.hpp"
 #include "tests/support/paths/paths.hpp"
 
@@ -24,11 +26,16 @@ namespace fs = std::filesystem;
 using ::onnx::ModelProto;
 using ::onnx::TensorProto;
 
-constexpr const char* data_folder = "/usr/share/libonnx-testdata/data";
 constexpr std::array<const char*, 4> suites{"node", "pytorch-converted", "pytorch-operator",
                                             "simple"};
 constexpr int min_opset = 7;
 constexpr int max_opset = 23;
+
+// HYPS_ONNX_CASES selects the cases of a newer ONNX: onnx/backend/test/data in its Python package.
+fs::path data_folder() {
+  const char* folder = std::getenv("HYPS_ONNX_CASES");  // NOLINT(concurrency-mt-unsafe)
+  return folder != nullptr ? folder : "/usr/share/libonnx-testdata/data";
+}
 
 ModelProto read_model(const fs::path& folder) {
   ModelProto model;
@@ -126,7 +133,7 @@ Result<cnn::Graph> load_model(ModelProto model) {
 std::vector<Case> all_cases() {
   std::vector<Case> cases;
   for (const char* suite : suites) {
-    const fs::path folder = fs::path(data_folder) / suite;
+    const fs::path folder = data_folder() / suite;
     if (!fs::exists(folder)) continue;
     for (const auto& entry : fs::directory_iterator(folder)) {
       if (!fs::exists(entry.path() / "model.onnx")) continue;
@@ -142,6 +149,10 @@ Eligibility eligibility(const Case& test_case) {
   const ModelProto model = read_model(test_case.folder);
   for (const auto& node : model.graph().node()) {
     if (!node.domain().empty()) return Eligibility::other_domain;
+    for (const auto& attribute : node.attribute()) {
+      if (attribute.name() == "block_size") return Eligibility::other_type;  // of quantisation
+    }
+    if (onnx::is_lowered("", node.op_type(), opset_of(model))) continue;
     if (cnn::find_operator(node.op_type()) == nullptr) return Eligibility::other_operator;
   }
   if (!has_usable_opset(model)) return Eligibility::other_opset;
@@ -151,6 +162,15 @@ Eligibility eligibility(const Case& test_case) {
   const auto& nodes = model.graph().node();
   if (std::any_of(nodes.begin(), nodes.end(), is_training)) return Eligibility::training;
   return Eligibility::eligible;
+}
+
+bool is_quantised(const Case& test_case) {
+  const ModelProto model = read_model(test_case.folder);
+  const auto& nodes = model.graph().node();
+  return std::any_of(nodes.begin(), nodes.end(), [](const auto& node) {
+    const std::string& op = node.op_type();
+    return op.ends_with("QuantizeLinear") || op.starts_with("QLinear") || op.ends_with("Integer");
+  });
 }
 
 std::vector<DataSet> data_sets(const Case& test_case) {
@@ -190,6 +210,8 @@ std::map<std::string, std::string> cannot_pass() {
   for (std::string line; std::getline(file, line);) {
     const auto colon = line.find(": ");
     if (line.empty() || line.front() == '#' || colon == std::string::npos) continue;
+    const bool is_newer = fs::exists(data_folder() / "node/test_mish");  // since opset 18
+    if (is_newer && line.find(": In Debian 12: ") == colon) continue;
     list.emplace(line.substr(0, colon), line.substr(colon + 2));
   }
   return list;

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "common/cnn/measured.hpp"
+#include "common/cnn/ops/support/elements.hpp"
 
 namespace hyps::conformance {
 
@@ -18,6 +19,12 @@ bool is_close(float got, float want, Tolerance tolerance) {
 }
 
 std::string difference(const cnn::Tensor& got, const cnn::Tensor& want, Tolerance tolerance) {
+  if (tolerance.unrounded && want.type != got.type && got.type == cnn::DType::f32) {
+    std::vector<float> levels(static_cast<std::size_t>(cnn::element_count(want.shape)));
+    for (std::size_t i = 0; i < levels.size(); ++i)
+      levels[i] = cnn::ops::element_as<float>(want, i);
+    return difference(got, cnn::Tensor::floats(want.shape, levels), {tolerance.relative, 0.5});
+  }
   if (got.type != want.type || got.shape != want.shape) {
     return fmt::format("{} {} instead of {} {}", cnn::to_string(got.type),
                        cnn::to_string(got.shape), cnn::to_string(want.type),
@@ -75,6 +82,7 @@ std::string failure_of_set(const Case& test_case, const DataSet& data, const Run
 
 std::string failure(const Case& test_case, const Runner& run, Tolerance tolerance) {
   const std::vector<DataSet> sets = data_sets(test_case);
+  tolerance.unrounded = is_quantised(test_case);
   if (sets.empty()) return "it has no test data";
   for (const DataSet& data : sets) {
     std::string found = failure_of_set(test_case, data, run, tolerance);

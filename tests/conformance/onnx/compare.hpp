@@ -14,6 +14,7 @@ using Runner = std::function<Result<std::vector<cnn::Tensor>>(const cnn::Graph&,
 struct Tolerance {
   double relative = 0;
   double absolute = 0;
+  bool unrounded = false;  // Integers are expected as float32 values that round to them.
 };
 
 // Where the case fails and how; empty if it passes.

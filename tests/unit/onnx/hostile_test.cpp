@@ -109,25 +109,24 @@ const std::vector<Damage>& damages() {
        ErrorKind::unsupported, "Add of domain 'com.example'"},
       {"UnknownOperator", [](ModelProto& m) { node(m, 1).set_op_type("Einsum"); },
        ErrorKind::unsupported, "operator Einsum (node '-> y'); supported are: Abs"},
-      {"Quantised", [](ModelProto& m) { node(m, 1).set_op_type("DequantizeLinear"); },
-       ErrorKind::unsupported,
-       "the model is quantised (DequantizeLinear in node '-> y'), and hyps computes in float32"},
+      {"QuantisedWithoutScale", [](ModelProto& m) { node(m, 1).set_op_type("DequantizeLinear"); },
+       ErrorKind::invalid, "input 1 is missing"},
       {"QuantisedByAnExtension",
        [](ModelProto& m) {
          node(m, 0).set_op_type("QLinearConv");
          node(m, 0).set_domain("com.microsoft");
        },
-       ErrorKind::unsupported, "the model is quantised (QLinearConv"},
+       ErrorKind::unsupported, "quantise the model in the QDQ format"},
       {"Functions", [](ModelProto& m) { m.add_functions()->set_name("f"); }, ErrorKind::unsupported,
        "functions are not supported"},
       {"SparseWeights", [](ModelProto& m) { m.mutable_graph()->add_sparse_initializer(); },
        ErrorKind::unsupported, "sparse initializers"},
       {"Subgraph",
        [](ModelProto& m) {
-         node(m, 0).set_op_type("If");
-         attribute(m, "then_branch", ::onnx::AttributeProto::GRAPH);
+         node(m, 0).set_op_type("Scan");
+         attribute(m, "body", ::onnx::AttributeProto::GRAPH);
        },
-       ErrorKind::unsupported, "operator If"},
+       ErrorKind::unsupported, "operator Scan"},
       {"FunctionAttribute",
        [](ModelProto& m) {
          attribute(m, "axis", ::onnx::AttributeProto::INT).set_ref_attr_name("a");
