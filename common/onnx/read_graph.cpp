@@ -131,6 +131,10 @@ Status read_attributes(::onnx::NodeProto& proto, ExternalFiles& files, cnn::Node
   for (auto& attribute : *proto.mutable_attribute()) {
     if (node.op == "LSTM" && lists_default_activations(attribute)) continue;
     if (attribute.has_g() && (node.op == "If" || node.op == "Loop")) {
+      constexpr std::size_t kMaxSubgraphs = 4096;
+      if (source.subgraphs.size() == kMaxSubgraphs) {
+        return invalid(fmt::format("a graph may have at most {} subgraphs", kMaxSubgraphs));
+      }
       SourceGraph& child = source.subgraphs.emplace_back();
       child.node = node.name;
       child.attribute = attribute.name();
