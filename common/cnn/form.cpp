@@ -22,7 +22,7 @@ Status check_counts(const Node& node, const Form& form) {
   if (node.outputs.size() <= form.outputs) return {};
   return error_in(node, ErrorKind::unsupported,
                   "output " + std::to_string(form.outputs) + " ('" + node.outputs[form.outputs] +
-                      "') is not supported; remove what reads it");
+                      "') is not supported; remove the nodes that read it");
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ Status define_inputs(Graph& graph) {
 Status check_inputs_exist(const Graph& graph, const NodeContext& context) {
   for (const std::string& name : context.node.inputs) {
     if (!name.empty() && !graph.is_weight(name) && !graph.values.contains(name)) {
-      return context.error("its input '" + name + "' is computed by no node before it");
+      return context.error("its input '" + name + "' is not produced by an earlier node");
     }
   }
   return {};
@@ -102,7 +102,7 @@ Status infer_shapes(Graph& graph) {
   for (Value& output : graph.outputs) {
     const auto found = graph.values.find(output.name);
     if (found == graph.values.end()) {
-      return invalid("graph output '" + output.name + "' is computed by no node");
+      return invalid("graph output '" + output.name + "' is not produced by any node");
     }
     output = found->second;
     if (output.measured) HYPS_CHECK(measured.check_output(output));

@@ -127,8 +127,9 @@ Values MeasuredShapes::suppose(const Operator& op, NodeContext context, bool not
 Values MeasuredShapes::infer(const Operator& op, const NodeContext& context) {
   HYPS_TRY(std::vector<Value> outputs, suppose(op, context, false, most_));
   if (const auto none = suppose(op, context, true, nothing_); !none) {
-    return Error{none.error().kind,
-                 none.error().message + " (where nothing is found, which has to work as well)"};
+    return Error{
+        none.error().kind,
+        none.error().message + " (when nothing is detected, which the model must also handle)"};
   }
   for (Value& output : outputs) output.measured = true;
   return outputs;
@@ -137,12 +138,12 @@ Values MeasuredShapes::infer(const Operator& op, const NodeContext& context) {
 Status MeasuredShapes::check_output(const Value& output) const {
   const auto refused = [&](const std::string& why) {
     return Error{ErrorKind::unsupported,
-                 "output '" + output.name + "' is as long as data says: " + why};
+                 "output '" + output.name + "' has a data-dependent shape: " + why};
   };
   const Shape& least = nothing_.values.at(output.name).shape;
   if (output.shape == least) return {};
   if (output.shape.size() != least.size() || differing_axes(output.shape, least) > 1) {
-    return refused("that may be one of its axes only, " + to_string(output.shape) + " has more");
+    return refused("only one axis may vary, but " + to_string(output.shape) + " has more");
   }
   if (size_of(output.type) < sizeof(std::uint32_t)) {
     return refused(std::string("it must not be ") + to_string(output.type) + "; cast it to int32");
@@ -174,7 +175,7 @@ Result<Tensor> filled_up(const Tensor& tensor, const Value& value) {
     if (tensor.shape[axis] < extent) return resized(tensor, axis, extent, filling_along(axis));
   }
   return Error{ErrorKind::unsupported, "output '" + value.name + "' is " + to_string(tensor.shape) +
-                                           ", which is no part of " + to_string(value.shape)};
+                                           ", which does not fit into " + to_string(value.shape)};
 }
 
 Tensor without_filling(const Tensor& tensor) {

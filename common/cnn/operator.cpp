@@ -84,7 +84,7 @@ NodeContext context_of(const Graph& graph, const Node& node) {
 Values Operator::infer(const NodeContext& context) const {
   if (!refused_output.empty() && context.node.outputs.size() > 1) {
     return context.unsupported("its " + std::string(refused_output) +
-                               " output is not supported; remove what reads it");
+                               " output is not supported; remove the nodes that read it");
   }
   auto form = forms.begin();
   while (std::next(form) != forms.end() && std::next(form)->since <= context.opset) ++form;

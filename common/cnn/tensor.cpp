@@ -72,7 +72,7 @@ Result<Shape> parse_shape(const std::string& text) {
     if (*stop != 'x') break;
     at = stop + 1;
   }
-  return Error{ErrorKind::invalid, "'" + text + "' is no shape; write one as 1x3x224x224"};
+  return Error{ErrorKind::invalid, "'" + text + "' is not a shape; write it as 1x3x224x224"};
 }
 
 Tensor Tensor::floats(Shape shape, std::vector<float> values) {

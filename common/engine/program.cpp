@@ -13,9 +13,10 @@ Result<Program> lower(const cnn::Graph& graph) {
     const auto& node = graph.nodes[i];
     const auto* op = cnn::acting_operator(graph, node);
     if (op == nullptr) {
-      return Error{ErrorKind::unsupported,
-                   fmt::format("{} '{}': no such operator is known; export the model without it",
-                               node.op, node.name)};
+      return Error{
+          ErrorKind::unsupported,
+          fmt::format("{} '{}': the operator is not supported; export the model without it",
+                      node.op, node.name)};
     }
     auto kernel = op->kernel(cnn::context_of(graph, node));
     program.push_back({{i, std::move(kernel), node.inputs, node.outputs}, {}, {}, {}});

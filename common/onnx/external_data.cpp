@@ -22,7 +22,7 @@ Result<std::size_t> parse_size(const std::string& key, const std::string& text) 
   const char* end = text.data() + text.size();
   const auto [stop, code] = std::from_chars(text.data(), end, value);
   if (code != std::errc{} || stop != end) {
-    return Error{ErrorKind::invalid, fmt::format("external data: {} is no number of bytes", key)};
+    return Error{ErrorKind::invalid, fmt::format("external data: {} is not a byte count", key)};
   }
   return value;
 }
@@ -62,7 +62,7 @@ Result<fs::path> resolve(const fs::path& model_folder, const std::string& locati
   }
   if (!is_inside(path, folder)) return leaves_folder(location);
   if (!fs::is_regular_file(path, code)) {
-    return Error{ErrorKind::invalid, fmt::format("external data '{}' is no file", location)};
+    return Error{ErrorKind::invalid, fmt::format("external data '{}' is not a file", location)};
   }
   return path;
 }

@@ -21,9 +21,9 @@ Result<::onnx::ModelProto> parse(const Blob& bytes) {
   }
   ::onnx::ModelProto model;
   if (!model.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return invalid("no ONNX file, or a truncated one");
+    return invalid("not an ONNX file, or truncated");
   }
-  if (!model.has_graph()) return invalid("no ONNX model: it has no graph");
+  if (!model.has_graph()) return invalid("not an ONNX model: it has no graph");
   return model;
 }
 

@@ -15,7 +15,7 @@ Status check(const char* what, const std::string& text) {
   }
   if (!is_readable_text(text)) {
     return Error{ErrorKind::invalid,
-                 fmt::format("a {} is no readable text (UTF-8 without control characters)", what)};
+                 fmt::format("a {} is not readable text (UTF-8 without control characters)", what)};
   }
   return {};
 }

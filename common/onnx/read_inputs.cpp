@@ -96,7 +96,7 @@ Status check_wanted(const Input& input, const cnn::Shape& wanted) {
 
 // `wanted`: nullptr if nobody has said.
 Result<cnn::Value> read_input(const Input& input, const cnn::Shape* wanted) {
-  if (!input.type().has_tensor_type()) return Error{ErrorKind::unsupported, "it is no tensor"};
+  if (!input.type().has_tensor_type()) return Error{ErrorKind::unsupported, "it is not a tensor"};
   cnn::Value value;
   value.name = input.name();
   HYPS_TRY(value.type, dtype_of(input.type().tensor_type().elem_type()));

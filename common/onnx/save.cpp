@@ -165,7 +165,7 @@ Status check_weights_name(const std::string& name) {
   if (!name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos) {
     return {};
   }
-  return Error{ErrorKind::invalid, "'" + name + "' is no name for a weights file"};
+  return Error{ErrorKind::invalid, "'" + name + "' is not a valid name for a weights file"};
 }
 
 Status save_model(const cnn::Graph& graph, const std::filesystem::path& file,

@@ -76,7 +76,7 @@ Status check_operators(const ::onnx::GraphProto& graph, int opset) {
   return Error{ErrorKind::unsupported,
                fmt::format("not supported: operator {}; {}", list,
                            is_optimised(graph) ? "ONNX Runtime's optimiser wrote this file: "
-                                                 "take the one it was made from, or have it "
+                                                 "use the original file, or have it "
                                                  "written with the level 'extended' at most"
                                                : "supported are: " + supported_operators())};
 }

@@ -164,7 +164,7 @@ Status check_shape(const cnn::Shape& shape) {
   for (const std::int64_t extent : shape) {
     if (extent < 0 || extent > max_elements ||
         elements > max_elements / std::max<std::int64_t>(extent, 1)) {
-      return Error{ErrorKind::invalid, fmt::format("shape {} is negative somewhere, or has more "
+      return Error{ErrorKind::invalid, fmt::format("shape {} has a negative dimension or has more "
                                                    "than the {} elements allowed",
                                                    fmt::join(shape, "x"), max_elements)};
     }

@@ -10,10 +10,10 @@ Result<cnn::Tensor> parse_tensor(const Blob& bytes) {
   ::onnx::TensorProto proto;
   if (bytes.empty() || bytes.size() > std::numeric_limits<int>::max() ||
       !proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Error{ErrorKind::invalid, "no ONNX tensor, or a truncated one"};
+    return Error{ErrorKind::invalid, "not an ONNX tensor, or truncated"};
   }
   if (is_external(proto)) {
-    return Error{ErrorKind::invalid, "a tensor by itself cannot have external data"};
+    return Error{ErrorKind::invalid, "a standalone tensor cannot have external data"};
   }
   return take_inline_tensor(proto);
 }

@@ -28,8 +28,8 @@ Result<Producers> find_producers(const cnn::Graph& graph) {
   for (std::size_t i = 0; i < graph.nodes.size(); ++i) {
     for (const std::string& output : graph.nodes[i].outputs) {
       if (output.empty() || producers.emplace(output, i).second) continue;
-      return invalid(fmt::format("{}: its output '{}' is defined elsewhere already",
-                                 label(graph.nodes[i]), output));
+      return invalid(
+          fmt::format("{}: its output '{}' is already defined", label(graph.nodes[i]), output));
     }
   }
   return producers;
@@ -49,7 +49,7 @@ Result<Edges> find_edges(const cnn::Graph& graph, const Producers& producers) {
       const auto producer = producers.find(input);
       if (producer == producers.end()) {
         return invalid(
-            fmt::format("{}: its input '{}' is defined nowhere", label(graph.nodes[i]), input));
+            fmt::format("{}: its input '{}' is not defined", label(graph.nodes[i]), input));
       }
       if (producer->second == no_node) continue;
       edges.readers[producer->second].push_back(i);
@@ -80,8 +80,8 @@ std::vector<std::size_t> sorted(Edges& edges) {
 Error cycle(const cnn::Graph& graph, const Edges& edges) {
   std::size_t node = 0;
   while (edges.waiting_for[node] == 0) ++node;
-  return invalid(fmt::format("{}: it needs, through other nodes, its own output (a cycle)",
-                             label(graph.nodes[node])));
+  return invalid(
+      fmt::format("{}: it depends on its own output (a cycle)", label(graph.nodes[node])));
 }
 
 }  // namespace
@@ -90,7 +90,7 @@ Status check_and_sort(cnn::Graph& graph) {
   HYPS_TRY(const Producers producers, find_producers(graph));
   for (const cnn::Value& output : graph.outputs) {
     if (producers.contains(output.name)) continue;
-    return invalid(fmt::format("the output '{}' is computed by no node", output.name));
+    return invalid(fmt::format("the output '{}' is not produced by any node", output.name));
   }
   HYPS_TRY(Edges edges, find_edges(graph, producers));
   const std::vector<std::size_t> order = sorted(edges);

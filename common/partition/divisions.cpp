@@ -189,7 +189,7 @@ Status check_names(const std::vector<Layer>& layers, const Request& request) {
     HYPS_CHECK(check_layer(layers, "slices of", name));
     if (count < 1) {
       return Error{ErrorKind::invalid,
-                   fmt::format("slices of '{}': {} is no number of slices", name, count)};
+                   fmt::format("slices of '{}': {} is not a valid number of slices", name, count)};
     }
   }
   return {};

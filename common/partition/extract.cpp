@@ -72,7 +72,7 @@ class Extraction {
     const bool may_read = partition_.kind == Kind::tile && graph_.inputs.size() == 1 &&
                           partition_.inputs[0].name == kImageTensor;
     auto rows = may_read ? rows_read(graph_, partition_) : std::nullopt;
-    if (!rows) return foreign(partition_, "it has no use for the picture");
+    if (!rows) return foreign(partition_, "it cannot read the image");
     part_.inputs[0] = *rows;
     const std::string& whole = graph_.inputs[0].name;
     const auto band = band_of(*rows);

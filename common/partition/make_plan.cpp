@@ -37,11 +37,11 @@ Status check_graph(const cnn::Graph& graph, const Flow& flow) {
 
 Status check_request(const Request& request) {
   if (!is_valid_name(request.model_name)) {
-    return invalid(
-        fmt::format("'{}' is no model name: use 1 to 64 of A-Z a-z 0-9 . _ -", request.model_name));
+    return invalid(fmt::format("'{}' is not a valid model name: use 1 to 64 of A-Z a-z 0-9 . _ -",
+                               request.model_name));
   }
   if (request.min_partitions > kMaxMinimum) {
-    return invalid(fmt::format("{} V-partitions at least is too many; the most is {}",
+    return invalid(fmt::format("{} V-partitions at least is too many; the limit is {}",
                                request.min_partitions, kMaxMinimum));
   }
   return {};
@@ -253,8 +253,8 @@ Result<Plan> make_plan(const cnn::Graph& graph, const Request& request) {
   const std::vector<Layer>& layers = study->layers;
   flow.note_grids(grids_in(graph, layers, request));
   if (layers.size() > kMaxLayers) {
-    return Error{ErrorKind::unsupported,
-                 fmt::format("the model has {} layers; the most is {}", layers.size(), kMaxLayers)};
+    return Error{ErrorKind::unsupported, fmt::format("the model has {} layers; the limit is {}",
+                                                     layers.size(), kMaxLayers)};
   }
   auto divisions = choose_divisions(graph, flow, layers, request);
   const bool tiled_unasked = divisions.ok() && request.tiles.empty() && has_tiles(*divisions);

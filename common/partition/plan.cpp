@@ -45,8 +45,8 @@ Result<Objective> objective_named(const std::string& name) {
   const auto& names = objective_names();
   const auto found = std::find(names.begin(), names.end(), name);
   if (found != names.end()) return static_cast<Objective>(found - names.begin());
-  return Error{ErrorKind::invalid,
-               fmt::format("'{}' is no objective; there are {}", name, fmt::join(names, ", "))};
+  return Error{ErrorKind::invalid, fmt::format("'{}' is not an objective; choose from {}", name,
+                                               fmt::join(names, ", "))};
 }
 
 PlanId Plan::id() const {

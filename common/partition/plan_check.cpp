@@ -29,7 +29,8 @@ Status check_numbers(const Partition& partition) {
   for (const std::int64_t number : {p.cost.parameters, p.cost.weight_bytes, p.cost.flops,
                                     p.activation_bytes, p.nodes.begin, p.nodes.size()}) {
     if (number < 0 || number > cnn::kCountCeiling) {
-      return about(p, fmt::format("{} is no amount of nodes, bytes, parameters or flops", number));
+      return about(
+          p, fmt::format("{} is not a valid count of nodes, bytes, parameters or flops", number));
     }
   }
   return {};
@@ -43,7 +44,7 @@ Status check_parts_of_cell(const Partition& p) {
     const bool lies_in = part && part->whole == whole && part->columns.size() > 0 &&
                          cnn::hull({p.slice}, {part->rows}) == cnn::Region{p.slice};
     if (!lies_in || p.kind != Kind::tile || p.slice_axis != kBandAxis) {
-      return about(p, fmt::format("output '{}' is no part of its cell", output.name));
+      return about(p, fmt::format("output '{}' is not part of its cell", output.name));
     }
   }
   return {};
@@ -57,8 +58,8 @@ Status check_bands(const Partition& p) {
     const auto band = band_of(output);
     const bool follows = band && band->rows.begin == row && (whole.empty() || band->whole == whole);
     if (!follows || p.kind != Kind::tile || p.slice_axis != kBandAxis) {
-      return about(p,
-                   fmt::format("output '{}' is no band that follows the one before", output.name));
+      return about(
+          p, fmt::format("output '{}' is not a band adjacent to the previous one", output.name));
     }
     whole = band->whole;
     row = band->rows.end;
@@ -85,7 +86,8 @@ Status check_slice(const Partition& p) {
   const auto& shape = p.outputs[0].shape;
   const auto axis = static_cast<std::size_t>(p.slice_axis);
   if (p.slice_axis < 0 || axis >= shape.size() || shape[axis] != p.slice.size()) {
-    return about(p, fmt::format("tensor '{}' has not the extent of the slice", p.outputs[0].name));
+    return about(
+        p, fmt::format("tensor '{}' does not have the extent of the slice", p.outputs[0].name));
   }
   return {};
 }
@@ -99,8 +101,8 @@ Status check_replication(const Partition& p) {
 
 Status check_partition(const Partition& p) {
   if (!is_valid_name(p.name.text)) {
-    return invalid(
-        fmt::format("'{}' is no partition name: use 1 to 64 of A-Z a-z 0-9 . _ -", p.name.text));
+    return invalid(fmt::format(
+        "'{}' is not a valid partition name: use 1 to 64 of A-Z a-z 0-9 . _ -", p.name.text));
   }
   if (p.inputs.empty() || p.outputs.empty()) {
     return about(p, "it needs at least one input and one output");
@@ -112,7 +114,7 @@ Status check_partition(const Partition& p) {
     if (!is_printable(layer)) return about(p, "a layer's name is not printable UTF-8");
   }
   if (!p.worker.empty() && !is_valid_name(p.worker.text)) {
-    return about(p, "its worker's name is none: use 1 to 64 of A-Z a-z 0-9 . _ -");
+    return about(p, "its worker name is invalid: use 1 to 64 of A-Z a-z 0-9 . _ -");
   }
   HYPS_CHECK(check_numbers(p));
   HYPS_CHECK(check_replication(p));
@@ -127,17 +129,20 @@ bool same(const cnn::Value& a, const cnn::Value& b) {
 class EdgeCheck {
  public:
   Status add(const Partition& partition) {
-    if (!names_.insert(partition.name.text).second) return about(partition, "its name comes twice");
+    if (!names_.insert(partition.name.text).second)
+      return about(partition, "its name appears twice");
     std::set<std::string> taken;
     for (const auto& input : partition.inputs) {
       if (!taken.insert(input.name).second) {
-        return about(partition, fmt::format("input '{}' comes twice", input.name));
+        return about(partition, fmt::format("input '{}' appears twice", input.name));
       }
       HYPS_CHECK(check_input(partition, input));
     }
     for (const auto& output : partition.outputs) {
       if (!made_.emplace(output.name, output).second) {
-        return about(partition, fmt::format("tensor '{}' is produced before already", output.name));
+        return about(
+            partition,
+            fmt::format("tensor '{}' is already produced by an earlier partition", output.name));
       }
     }
     return {};
@@ -242,10 +247,11 @@ Status check_ends(const Plan& plan) {
 }  // namespace
 
 Status check(const Plan& plan) {
-  if (!is_valid_name(plan.model)) return invalid(fmt::format("'{}' is no model name", plan.model));
+  if (!is_valid_name(plan.model))
+    return invalid(fmt::format("'{}' is not a valid model name", plan.model));
   if (plan.partitions.size() > kMaxPartitions) {
     return Error{ErrorKind::unsupported,
-                 fmt::format("the plan has {} partitions; the most is {}: use a larger threshold",
+                 fmt::format("the plan has {} partitions; the limit is {}: use a larger threshold",
                              plan.partitions.size(), kMaxPartitions)};
   }
   EdgeCheck edges;

@@ -67,12 +67,12 @@ Json to_json(const Partition& partition) {
 class Reader {
  public:
   Reader(const Json& json, std::string where) : json_(json), where_(std::move(where)) {
-    if (!json.is_object()) fail("is no JSON object");
+    if (!json.is_object()) fail("is not a JSON object");
   }
 
   std::string text(const char* key) {
     const Json* found = find(key);
-    if (found != nullptr && !found->is_string()) fail(key, "is no string");
+    if (found != nullptr && !found->is_string()) fail(key, "is not a string");
     return ok() ? found->get<std::string>() : std::string();
   }
   bool boolean(const char* key) {
@@ -99,7 +99,7 @@ class Reader {
   std::vector<std::string> texts(const char* key) {
     std::vector<std::string> list;
     for (const Json* element : elements(key)) {
-      if (!element->is_string()) fail(key, "has an element that is no string");
+      if (!element->is_string()) fail(key, "has an element that is not a string");
       if (ok()) list.push_back(element->get<std::string>());
     }
     return list;
@@ -107,13 +107,13 @@ class Reader {
   cnn::Range range(const char* key) {
     const std::vector<std::int64_t> ends = integers(key);
     if (ok() && (ends.size() != 2 || ends[0] < 0 || ends[1] < ends[0])) {
-      fail(key, "is no range [begin, end]");
+      fail(key, "is not a range [begin, end]");
     }
     return ok() ? cnn::Range{ends[0], ends[1]} : cnn::Range{};
   }
   std::vector<const Json*> elements(const char* key) {
     const Json* found = find(key);
-    if (found != nullptr && !found->is_array()) fail(key, "is no list");
+    if (found != nullptr && !found->is_array()) fail(key, "is not a list");
     std::vector<const Json*> list;
     if (!ok()) return list;
     for (const auto& element : *found) list.push_back(&element);
@@ -131,7 +131,7 @@ class Reader {
     if (ok()) {
       for (const auto& [key, value] : json_.items()) {
         const bool known = std::find(read_.begin(), read_.end(), key) != read_.end();
-        if (!known) fail(key.substr(0, 64), "is no known key");
+        if (!known) fail(key.substr(0, 64), "is not a known key");
       }
     }
     if (ok()) return {};
@@ -157,7 +157,7 @@ class Reader {
     const bool too_large =
         value.is_number_unsigned() &&
         value.get<std::uint64_t>() > std::uint64_t{std::numeric_limits<std::int64_t>::max()};
-    if (!whole || too_large) fail(key, "is no 64-bit integer");
+    if (!whole || too_large) fail(key, "is not a 64-bit integer");
     return ok() ? value.get<std::int64_t>() : 0;
   }
 
@@ -183,7 +183,7 @@ Result<cnn::Value> read_value(const Json& json, const std::string& where) {
   value.name = reader.text("name");
   const auto type = one_of<DType>(reader.text("type"), cnn::to_string,
                                   {DType::f32, DType::i64, DType::i32, DType::u8, DType::boolean});
-  if (!type) reader.fail("type", "is no tensor type");
+  if (!type) reader.fail("type", "is not a tensor type");
   value.type = type.value_or(DType::f32);
   value.shape = reader.integers("shape");
   HYPS_CHECK(reader.finish());
@@ -293,7 +293,7 @@ bool is_too_deep(const std::string& text) {
 
 Result<Json> parse(const std::string& text) {
   if (text.size() > kMaxPlanJsonBytes) {
-    return Error{ErrorKind::invalid, fmt::format("the plan is {} bytes of JSON; the most is {}",
+    return Error{ErrorKind::invalid, fmt::format("the plan is {} bytes of JSON; the limit is {}",
                                                  text.size(), kMaxPlanJsonBytes)};
   }
   if (is_too_deep(text)) {
@@ -302,7 +302,7 @@ Result<Json> parse(const std::string& text) {
   try {
     return Json::parse(text);
   } catch (const Json::exception& problem) {
-    return Error{ErrorKind::invalid, std::string("the plan is no JSON: ") + problem.what()};
+    return Error{ErrorKind::invalid, std::string("the plan is not valid JSON: ") + problem.what()};
   }
 }
 

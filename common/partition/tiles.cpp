@@ -153,8 +153,8 @@ Result<std::vector<TileGroup>> requested_groups(const cnn::Graph& graph, const F
     const std::string name = fmt::format("layers '{}' to '{}'", asked.first, asked.last);
     if (first > last) return invalid(name + " cannot be tiled: the second comes before the first");
     if (asked.count < 2 || asked.count > kMaxSlices) {
-      return invalid(fmt::format("{}: {} is no number of tiles; possible are 2 to {}", name,
-                                 asked.count, kMaxSlices));
+      return invalid(fmt::format("{}: {} is not a valid number of tiles; possible are 2 to {}",
+                                 name, asked.count, kMaxSlices));
     }
     if (!may_be_tiled(graph, flow, nodes_of(layers, first, last))) {
       return invalid(name +
@@ -170,8 +170,8 @@ Result<std::vector<TileGroup>> requested_groups(const cnn::Graph& graph, const F
           fmt::format("{}: {} tiles for {} speeds", name, asked.count, asked.speeds.size()));
     }
     if (asked.columns < 1 || asked.count % asked.columns != 0) {
-      return invalid(
-          fmt::format("{}: {} tiles are no grid of {} columns", name, asked.count, asked.columns));
+      return invalid(fmt::format("{}: {} tiles do not form a grid of {} columns", name, asked.count,
+                                 asked.columns));
     }
     groups.push_back({first, last, asked.count, asked.speeds, asked.columns});
   }

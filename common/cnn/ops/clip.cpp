@@ -25,7 +25,7 @@ Bounds bounds_of(const NodeContext& context, const Operands& operands) {
 Values infer_clip(const NodeContext& context) {
   for (std::size_t i = 1; i < context.inputs.size(); ++i) {
     if (context.has_input(i) && element_count(context.shape(i)) != 1) {
-      return context.error("its bound '" + context.inputs[i].name + "' is no scalar but " +
+      return context.error("its bound '" + context.inputs[i].name + "' must be a scalar but is " +
                            to_string(context.shape(i)));
     }
   }

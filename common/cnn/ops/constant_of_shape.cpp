@@ -19,7 +19,8 @@ Values infer_filled(const NodeContext& context) {
     return context.error("its value: " + fault);
   }
   if (element_count(value.shape) != 1) {
-    return context.error("its value of shape " + to_string(value.shape) + " is not one number");
+    return context.error("its value of shape " + to_string(value.shape) +
+                         " must be a single number");
   }
   HYPS_TRY(Shape shape, constant_integers(context, 0, "the shape"));
   return one_output(context, value.type, std::move(shape));

@@ -24,7 +24,7 @@ Result<Number> setting(const NodeContext& context, std::size_t input, const char
     HYPS_TRY(const auto list, constant_integers(context, input, what));
     if (list.size() == 1) return list[0];
   }
-  return context.error(std::string(what) + " is not one number");
+  return context.error(std::string(what) + " must be a single number");
 }
 
 struct Settings {

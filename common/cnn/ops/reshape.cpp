@@ -17,7 +17,7 @@ Result<Shape> keep_extents(const NodeContext& context, Shape target) {
       return context.error("extent " + std::to_string(target[i]) + " is negative");
     if (target[i] != 0 || zero_is_zero) continue;
     if (i >= input.size()) {
-      return context.error("extent 0 at axis " + std::to_string(i) + " has none to keep in " +
+      return context.error("extent 0 at axis " + std::to_string(i) + " has no counterpart in " +
                            to_string(input));
     }
     target[i] = input[i];
@@ -35,7 +35,7 @@ Status fill_remainder(const NodeContext& context, Shape& target) {
   const std::int64_t others = element_count(target);
   const std::int64_t elements = element_count(context.shape(0));
   if (others == 0 || elements % others != 0) {
-    return context.error("extent -1 has no answer: " + std::to_string(elements) +
+    return context.error("extent -1 cannot be inferred: " + std::to_string(elements) +
                          " elements do not divide by " + std::to_string(others));
   }
   *wildcard = elements / others;

@@ -74,7 +74,7 @@ Result<std::vector<Number>> spread(const NodeContext& context, const std::vector
   if (!context.node.attributes.contains("axes")) return list;
   const auto axes = context.integers("axes");
   HYPS_CHECK(marked_axes(context, axes, all.size()));
-  if (list.size() != axes.size()) return context.error("it names other axes than it has numbers");
+  if (list.size() != axes.size()) return context.error("the numbers of axes and values differ");
   for (std::size_t i = 0; i < axes.size(); ++i) {
     all[normal_axis(context, axes[i], all.size()).value()] = list[i];
   }

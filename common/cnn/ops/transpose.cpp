@@ -22,7 +22,7 @@ Status check_permutation(const NodeContext& context, const Shape& permutation) {
     if (valid) seen[index] = true;
   }
   if (valid) return {};
-  return context.error("perm is no permutation of the axes of " + to_string(context.shape(0)));
+  return context.error("perm is not a permutation of the axes of " + to_string(context.shape(0)));
 }
 
 Values infer_transposition(const NodeContext& context) {

@@ -46,7 +46,8 @@ std::size_t Constants::take(std::uint64_t kind, std::size_t bytes) {
       count_ < constants.size() &&
       ((constants[count_].kind == kind && constants[count_].packed_bytes() == bytes) ||
        take_shared(constants[count_], kind, bytes));
-  if (!same) throw PackingFailed({ErrorKind::corrupt, "the packed weights are packed otherwise"});
+  if (!same)
+    throw PackingFailed({ErrorKind::corrupt, "the packed weights have a different layout"});
   return count_++;
 }
 
@@ -133,7 +134,7 @@ std::vector<PackedFile::Constant> Constants::finish() {
   if (shared_writer_ != nullptr) shared_->ready = finished(*shared_writer_);
   if (writer_ != nullptr) ready_ = finished(*writer_);
   if (count_ != ready_->constants().size()) {
-    throw PackingFailed({ErrorKind::corrupt, "the packed weights are more than this graph has"});
+    throw PackingFailed({ErrorKind::corrupt, "the packed file has more weights than this graph"});
   }
   auto all = ready_->constants();
   for (const auto& [here, there] : shared_ones_) all[here] = shared_->ready->constants()[there];

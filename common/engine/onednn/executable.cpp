@@ -331,9 +331,8 @@ Error translated(const std::exception& error, const std::string& what, const std
   const bool memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr ||
                       (from_dnnl != nullptr && from_dnnl->status == dnnl_out_of_memory);
   if (memory) {
-    return {
-        ErrorKind::overloaded,
-        fmt::format("not enough memory to {} '{}'; give it less or smaller layers", what, graph)};
+    return {ErrorKind::overloaded,
+            fmt::format("not enough memory to {} '{}'; use smaller partitions", what, graph)};
   }
   return {ErrorKind::invalid, fmt::format("could not {} '{}': {}", what, graph, error.what())};
 }

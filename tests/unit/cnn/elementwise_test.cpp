@@ -82,7 +82,7 @@ TEST(Clip, UpperBoundWinsWhereBoundsCross) {
 }
 
 TEST(Clip, RefusesABoundThatIsNoScalar) {
-  EXPECT_THAT(error_of({"Clip", {}, {row({1, 2}), row({1, 2})}}), HasSubstr("is no scalar"));
+  EXPECT_THAT(error_of({"Clip", {}, {row({1, 2}), row({1, 2})}}), HasSubstr("must be a scalar"));
 }
 
 TEST(Binary, BroadcastsAsNumpyDoes) {

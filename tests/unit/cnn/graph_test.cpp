@@ -94,13 +94,14 @@ TEST(InferShapes, NamesAnUnknownOperatorAndAllKnownOnes) {
 
 TEST(InferShapes, RefusesGraphsThatHoldTogetherNowhere) {
   EXPECT_THAT(infer_error(graph_with({{"Relu", "r", {"z"}, {"y"}, {}}})),
-              HasSubstr("Relu 'r': its input 'z' is computed by no node before it"));
+              HasSubstr("Relu 'r': its input 'z' is not produced by an earlier node"));
   EXPECT_THAT(
       infer_error(graph_with({{"Relu", "a", {"x"}, {"y"}, {}}, {"Relu", "b", {"x"}, {"y"}, {}}})),
       HasSubstr("Relu 'b': value 'y' is defined twice"));
   EXPECT_THAT(infer_error(graph_with({{"Relu", "r", {"x"}, {"x"}, {}}})),
               HasSubstr("value 'x' is defined twice"));
-  EXPECT_THAT(infer_error(graph_with({})), HasSubstr("graph output 'y' is computed by no node"));
+  EXPECT_THAT(infer_error(graph_with({})),
+              HasSubstr("graph output 'y' is not produced by any node"));
   EXPECT_THAT(infer_error(graph_with({{"Relu", "r", {}, {"y"}, {}}})), HasSubstr("is missing"));
   EXPECT_THAT(infer_error(graph_with({{"Relu", "r", {""}, {"y"}, {}}})), HasSubstr("is missing"));
   EXPECT_THAT(infer_error(graph_with({{"Relu", "r", {"x"}, {}, {}}})), HasSubstr("has no output"));

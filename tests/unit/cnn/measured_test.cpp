@@ -100,13 +100,13 @@ TEST(Measured, RefusesWhatCannotWork) {
   const Node places{"NonZero", "z", {"x"}, {"places"}, {}};
   const Node cast{"Cast", "c", {"places"}, {"numbers"}, {{"to", std::int64_t{1}}}};
   EXPECT_THAT(refusal({places, cast, {"Softmax", "s", {"numbers"}, {"y"}, {}}}),
-              HasSubstr("Softmax 's': its output of shape 2x0 has no elements (where nothing"));
+              HasSubstr("Softmax 's': its output of shape 2x0 has no elements (when nothing"));
   EXPECT_THAT(refusal({places, {"Cast", "c", {"places"}, {"y"}, {{"to", std::int64_t{9}}}}}),
-              HasSubstr("output 'y' is as long as data says: it must not be bool"));
+              HasSubstr("output 'y' has a data-dependent shape: it must not be bool"));
   EXPECT_THAT(refusal({places,
                        {"Transpose", "t", {"places"}, {"rows"}, {}},
                        {"MatMul", "m", {"numbers", "turned"}, {"y"}, {}}}),
-              HasSubstr("its input 'numbers' is computed by no node before it"));
+              HasSubstr("its input 'numbers' is not produced by an earlier node"));
 }
 
 }  // namespace

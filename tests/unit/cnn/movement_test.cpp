@@ -88,8 +88,8 @@ TEST(Reshape, RefusesImpossibleTargets) {
   EXPECT_THAT(reshape_error({2, 3}, {-1, -1}), HasSubstr("more than one extent is -1"));
   EXPECT_THAT(reshape_error({2, 3}, {-2, 3}), HasSubstr("extent -2 is negative"));
   EXPECT_THAT(reshape_error({2, 3}, {4, -1}), HasSubstr("6 elements do not divide by 4"));
-  EXPECT_THAT(reshape_error({2, 3}, {2, 3, 0}), HasSubstr("has none to keep"));
-  EXPECT_THAT(reshape_error({2, 3}, {0, -1}, true), HasSubstr("extent -1 has no answer"));
+  EXPECT_THAT(reshape_error({2, 3}, {2, 3, 0}), HasSubstr("has no counterpart"));
+  EXPECT_THAT(reshape_error({2, 3}, {0, -1}, true), HasSubstr("extent -1 cannot be inferred"));
   EXPECT_THAT(reshape_error({2, 3}, {0, 3}, true), HasSubstr("does not reshape to 0x3"));
   const std::int64_t huge = std::int64_t{1} << 62U;
   EXPECT_THAT(reshape_error({2, 3}, {huge, huge, huge}), HasSubstr("does not reshape"));
@@ -122,7 +122,7 @@ TEST(Transpose, ReordersAxes) {
 TEST(Transpose, RefusesWhatIsNoPermutation) {
   for (const Ints& perm : {Ints{0, 0}, Ints{0}, Ints{0, 2}, Ints{-1, 0}, Ints{0, 1, 2}}) {
     EXPECT_THAT(error_of({"Transpose", {{"perm", perm}}, {iota({2, 3})}}),
-                HasSubstr("perm is no permutation"));
+                HasSubstr("perm is not a permutation"));
   }
 }
 

@@ -71,5 +71,14 @@ TEST(LpPool, IsTheNormOfEachWindow) {
   EXPECT_THAT(error_of(test), HasSubstr("p is 0"));
 }
 
+TEST(Reduce, IsExactForIntegers) {
+  const std::int64_t large = (std::int64_t{1} << 60U) + 1;
+  const Tensor x = ints({large, -2});
+  EXPECT_EQ(integers_of(run({"ReduceSum", {}, {x}})), Ints{large - 2});
+  EXPECT_EQ(integers_of(run({"ReduceProd", {}, {x}})), Ints{-2 * large});
+  EXPECT_EQ(integers_of(run({"ReduceMax", {}, {x}})), Ints{large});
+  EXPECT_EQ(integers_of(run({"ReduceMin", {}, {x}})), Ints{-2});
+}
+
 }  // namespace
 }  // namespace hyps::cnn::testing

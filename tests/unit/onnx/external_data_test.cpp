@@ -106,7 +106,7 @@ TEST_F(ExternalData, MayBeALinkWithinTheFolder) {
 TEST_F(ExternalData, MustExistAndBeAFile) {
   EXPECT_THAT(load_with("none.bin", "", ""), FailsWith(ErrorKind::not_found, "'none.bin'"));
   fs::create_directory(folder_.path() / "sub");
-  EXPECT_THAT(load_with("sub", "", ""), FailsWith(ErrorKind::invalid, "'sub' is no file"));
+  EXPECT_THAT(load_with("sub", "", ""), FailsWith(ErrorKind::invalid, "'sub' is not a file"));
   EXPECT_THAT(load_with(".", "", ""), FailsWith(ErrorKind::invalid, "model's folder"));
   EXPECT_THAT(load_with("", "", ""), FailsWith(ErrorKind::invalid, "location is missing"));
 }
@@ -124,7 +124,8 @@ TEST_F(ExternalData, MustLieWithinItsFile) {
 
 TEST_F(ExternalData, NumbersMustBeNumbers) {
   for (const char* text : {"-1", "4x", "0x4", " 4", "99999999999999999999999"}) {
-    EXPECT_THAT(load_with("w.bin", text, ""), FailsWith(ErrorKind::invalid, "offset is no number"))
+    EXPECT_THAT(load_with("w.bin", text, ""),
+                FailsWith(ErrorKind::invalid, "offset is not a byte count"))
         << text;
   }
 }

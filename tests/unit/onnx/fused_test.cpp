@@ -100,7 +100,7 @@ TEST_F(Optimised, QuickGeluIsMadeOfSigmoid) {
 }
 
 TEST_F(Optimised, WhatIsMalformedOrUnknownIsRefusedWithAWayOut) {
-  const std::string way_out = "take the one it was made from";
+  const std::string way_out = "use the original file";
   auto& node = start("FusedConv", {"w"});
   add_attribute(node, "activation", ::onnx::AttributeProto::INT).set_i(1);
   set_raw(add_weight(model_, "w", {1, 1, 1, 1}), {1});

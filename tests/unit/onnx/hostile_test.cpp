@@ -140,25 +140,25 @@ const std::vector<Damage>& damages() {
       {"TooFewInputs", [](ModelProto& m) { node(m, 0).mutable_input()->RemoveLast(); },
        ErrorKind::invalid, "Add 'Add_0': input 1 is missing"},
       {"UndefinedInput", [](ModelProto& m) { node(m, 1).set_input(0, "ghost"); },
-       ErrorKind::invalid, "its input 'ghost' is defined nowhere"},
+       ErrorKind::invalid, "its input 'ghost' is not defined"},
       {"Cycle", [](ModelProto& m) { node(m, 0).set_input(0, "y"); }, ErrorKind::invalid,
        "(a cycle)"},
       {"SelfCycle", [](ModelProto& m) { node(m, 1).set_input(0, "y"); }, ErrorKind::invalid,
-       "Relu 'Relu_1': it needs, through other nodes, its own output"},
+       "Relu 'Relu_1': it depends on its own output"},
       {"NoOutputs", [](ModelProto& m) { m.mutable_graph()->clear_output(); }, ErrorKind::invalid,
        "has no output"},
       {"OutputComputedByNobody",
        [](ModelProto& m) { m.mutable_graph()->mutable_output(0)->set_name("ghost"); },
-       ErrorKind::invalid, "the output 'ghost' is computed by no node"},
+       ErrorKind::invalid, "the output 'ghost' is not produced by any node"},
       {"OutputTwice",
        [](ModelProto& m) {
          add_value(*m.mutable_graph()->mutable_output(), "y", {1, 4});
        },
        ErrorKind::invalid, "'y' is listed twice"},
       {"ValueTwice", [](ModelProto& m) { add_node(m, "Relu", {"x"}, "y"); }, ErrorKind::invalid,
-       "its output 'y' is defined elsewhere"},
+       "its output 'y' is already defined"},
       {"ValueNamedLikeAWeight", [](ModelProto& m) { node(m, 0).set_output(0, "w"); },
-       ErrorKind::invalid, "its output 'w' is defined elsewhere"},
+       ErrorKind::invalid, "its output 'w' is already defined"},
       {"InputTwice",
        [](ModelProto& m) {
          add_value(*m.mutable_graph()->mutable_input(), "x", {1, 4});
@@ -197,7 +197,7 @@ const std::vector<Damage>& damages() {
        },
        ErrorKind::invalid, "elements allowed"},
       {"NegativeWeightDimension", [](ModelProto& m) { weight(m).set_dims(0, -4); },
-       ErrorKind::invalid, "negative somewhere"},
+       ErrorKind::invalid, "has a negative dimension"},
       {"HugeRank",
        [](ModelProto& m) {
          for (int i = 0; i < 1000; ++i) weight(m).add_dims(1);
@@ -218,7 +218,7 @@ const std::vector<Damage>& damages() {
        [](ModelProto& m) {
          m.mutable_graph()->mutable_input(0)->mutable_type()->mutable_sequence_type();
        },
-       ErrorKind::unsupported, "input 'x': it is no tensor"},
+       ErrorKind::unsupported, "input 'x': it is not a tensor"},
       {"InputOfUnsupportedType",
        [](ModelProto& m) {
          m.mutable_graph()->mutable_input(0)->mutable_type()->mutable_tensor_type()->set_elem_type(
@@ -232,9 +232,9 @@ const std::vector<Damage>& damages() {
       {"ShapesThatDoNotFit", [](ModelProto& m) { input_shape(m).mutable_dim(1)->set_dim_value(5); },
        ErrorKind::invalid, "Add 'Add_0'"},
       {"NameWithControlCharacters", [](ModelProto& m) { node(m, 0).set_name("a\nb"); },
-       ErrorKind::invalid, "node name is no readable text"},
+       ErrorKind::invalid, "node name is not readable text"},
       {"NameThatIsNoUtf8", [](ModelProto& m) { node(m, 1).set_output(0, "\xff\xfe"); },
-       ErrorKind::invalid, "value name is no readable text"},
+       ErrorKind::invalid, "value name is not readable text"},
       {"EndlessName",
        [](ModelProto& m) { m.mutable_graph()->set_name(std::string(1 << 20U, 'a')); },
        ErrorKind::invalid, "more than the 1024 allowed"},

@@ -119,9 +119,9 @@ TEST(TensorProtoTest, SmallTensorsAreAligned) {
 }
 
 TEST(TensorProtoTest, RefusesWhatIsNoTensor) {
-  EXPECT_THAT(parse_tensor(Blob{}), FailsWith(ErrorKind::invalid, "no ONNX tensor"));
+  EXPECT_THAT(parse_tensor(Blob{}), FailsWith(ErrorKind::invalid, "not an ONNX tensor"));
   EXPECT_THAT(parse_tensor(Blob::copy_of("\xff\xd8\xff\xe0 a JPEG")),
-              FailsWith(ErrorKind::invalid, "no ONNX tensor"));
+              FailsWith(ErrorKind::invalid, "not an ONNX tensor"));
 }
 
 TEST(TensorProtoTest, RefusesExternalDataAndUnsupportedTypes) {

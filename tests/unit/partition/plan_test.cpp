@@ -88,7 +88,7 @@ TEST(PlanJson, a_worker_is_kept_and_none_goes_without_saying) {
   ASSERT_TRUE(again.ok()) << again.error().message;
   EXPECT_EQ(again->partitions[1].worker, WorkerId("w2"));
   EXPECT_TRUE(contains(error_after([](Json& j) { j["partitions"][1]["worker"] = "no name"; }),
-                       "its worker's name"));
+                       "its worker name is invalid"));
 }
 
 TEST(PlanJson, the_objective_is_kept_and_latency_goes_without_saying) {
@@ -140,9 +140,9 @@ TEST(PlanJson, every_value_of_a_wrong_type_is_refused) {
 }
 
 TEST(PlanJson, unknown_keys_are_refused_by_name) {
-  EXPECT_TRUE(contains(error_after([](Json& j) { j["modle"] = 1; }), "'modle' is no known key"));
+  EXPECT_TRUE(contains(error_after([](Json& j) { j["modle"] = 1; }), "'modle' is not a known key"));
   EXPECT_TRUE(contains(error_after([](Json& j) { j["partitions"][1]["safe_zon"] = true; }),
-                       "'safe_zon' is no known key"));
+                       "'safe_zon' is not a known key"));
 }
 
 TEST(PlanJson, a_later_version_is_unsupported) {
@@ -199,7 +199,7 @@ TEST(PlanCheck, edges_must_lead_from_one_earlier_producer_with_the_same_shape) {
                "produced by no"));
   EXPECT_TRUE(contains(
       error_after([](Json& j) { j["partitions"][2]["outputs"] = j["partitions"][1]["outputs"]; }),
-      "before already"));
+      "already produced"));
 }
 
 TEST(PlanCheck, a_hand_made_plan_cannot_show_the_image_or_the_answer_to_an_unsafe_worker) {

@@ -210,8 +210,8 @@ TEST(Tiles, what_cannot_be_is_refused_by_name) {
   expect(tiles_request("a", "nowhere", 2), "tiles of 'nowhere': there is no such layer");
   expect(tiles_request("a", "poo", 2), "there is no such layer; there are 'pool'");
   expect(tiles_request("pool", "a", 2), "the second comes before the first");
-  expect(tiles_request("a", "pool", 1), "1 is no number of tiles");
-  expect(tiles_request("a", "pool", 2000), "2000 is no number of tiles");
+  expect(tiles_request("a", "pool", 1), "1 is not a valid number of tiles");
+  expect(tiles_request("a", "pool", 2000), "2000 is not a valid number of tiles");
   expect(tiles_request("a", "fc", 2), "layers 'a' to 'fc' cannot be tiled");
   expect(tiles_request("a", "pool", 9), "has 8 rows");
   Request both = tiles_request("a", "pool", 2);
