@@ -4,9 +4,11 @@
 #include <cstring>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/widened.hpp"
+#include "common/cnn/weight_scales.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
 #include "common/partition/partition.hpp"
@@ -70,7 +72,7 @@ class Extraction {
     const bool may_read = partition_.kind == Kind::tile && graph_.inputs.size() == 1 &&
                           partition_.inputs[0].name == kImageTensor;
     auto rows = may_read ? rows_read(graph_, partition_) : std::nullopt;
-    if (!rows) return foreign(partition_, "it has no use for the picture");
+    if (!rows) return foreign(partition_, "it cannot read the image");
     part_.inputs[0] = *rows;
     const std::string& whole = graph_.inputs[0].name;
     const auto band = band_of(*rows);
@@ -99,6 +101,8 @@ class Extraction {
       for (auto i = range.begin; i < range.end; ++i) HYPS_CHECK(add_whole_node(i));
       add_cuts();
     }
+    add_empty_inputs();
+    add_weight_scales();
     HYPS_CHECK(infer());
     return std::move(part_);
   }
@@ -333,8 +337,35 @@ class Extraction {
       if (part_.weights.contains(name)) continue;
       part_.weights.emplace(
           name, cut_tensor(found->second, static_cast<std::size_t>(part.axis), part.range));
+      if (const Tensor* scales = cnn::find_scales(graph_, found->first)) {
+        const auto axis = static_cast<std::size_t>(part.axis);
+        part_.weights[cnn::scales_name(name)] =
+            scales->shape[axis] == 1 ? *scales : cut_tensor(*scales, axis, part.range);
+      }
     }
     part_.nodes.push_back(std::move(slice.node));
+  }
+
+  // Lets the bundle store quantised weights in 8 bits.
+  void add_weight_scales() {
+    for (const auto& [name, weight] : part_.weights) {
+      const Tensor* scales = cnn::find_scales(graph_, name);
+      if (scales != nullptr) part_.weights.emplace(cnn::scales_name(name), *scales);
+    }
+  }
+
+  // An empty tensor from an earlier partition becomes a constant.
+  void add_empty_inputs() {
+    std::set<std::string> produced;
+    for (const cnn::Node& node : part_.nodes) {
+      for (const std::string& name : node.inputs) {
+        const auto found = graph_.values.find(name);
+        if (found == graph_.values.end() || produced.contains(name)) continue;
+        const cnn::Value& value = found->second;
+        if (value.bytes() == 0) part_.weights[name] = {value.type, value.shape, {}};
+      }
+      produced.insert(node.outputs.begin(), node.outputs.end());
+    }
   }
 
   // Shapes are worked out anew, and must be those of the plan.

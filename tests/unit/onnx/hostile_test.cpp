@@ -109,25 +109,24 @@ const std::vector<Damage>& damages() {
        ErrorKind::unsupported, "Add of domain 'com.example'"},
       {"UnknownOperator", [](ModelProto& m) { node(m, 1).set_op_type("Einsum"); },
        ErrorKind::unsupported, "operator Einsum (node '-> y'); supported are: Abs"},
-      {"Quantised", [](ModelProto& m) { node(m, 1).set_op_type("DequantizeLinear"); },
-       ErrorKind::unsupported,
-       "the model is quantised (DequantizeLinear in node '-> y'), and hyps computes in float32"},
+      {"QuantisedWithoutScale", [](ModelProto& m) { node(m, 1).set_op_type("DequantizeLinear"); },
+       ErrorKind::invalid, "input 1 is missing"},
       {"QuantisedByAnExtension",
        [](ModelProto& m) {
          node(m, 0).set_op_type("QLinearConv");
          node(m, 0).set_domain("com.microsoft");
        },
-       ErrorKind::unsupported, "the model is quantised (QLinearConv"},
+       ErrorKind::unsupported, "quantise the model in the QDQ format"},
       {"Functions", [](ModelProto& m) { m.add_functions()->set_name("f"); }, ErrorKind::unsupported,
        "functions are not supported"},
       {"SparseWeights", [](ModelProto& m) { m.mutable_graph()->add_sparse_initializer(); },
        ErrorKind::unsupported, "sparse initializers"},
       {"Subgraph",
        [](ModelProto& m) {
-         node(m, 0).set_op_type("If");
-         attribute(m, "then_branch", ::onnx::AttributeProto::GRAPH);
+         node(m, 0).set_op_type("Scan");
+         attribute(m, "body", ::onnx::AttributeProto::GRAPH);
        },
-       ErrorKind::unsupported, "operator If"},
+       ErrorKind::unsupported, "operator Scan"},
       {"FunctionAttribute",
        [](ModelProto& m) {
          attribute(m, "axis", ::onnx::AttributeProto::INT).set_ref_attr_name("a");
@@ -141,25 +140,25 @@ const std::vector<Damage>& damages() {
       {"TooFewInputs", [](ModelProto& m) { node(m, 0).mutable_input()->RemoveLast(); },
        ErrorKind::invalid, "Add 'Add_0': input 1 is missing"},
       {"UndefinedInput", [](ModelProto& m) { node(m, 1).set_input(0, "ghost"); },
-       ErrorKind::invalid, "its input 'ghost' is defined nowhere"},
+       ErrorKind::invalid, "its input 'ghost' is not defined"},
       {"Cycle", [](ModelProto& m) { node(m, 0).set_input(0, "y"); }, ErrorKind::invalid,
        "(a cycle)"},
       {"SelfCycle", [](ModelProto& m) { node(m, 1).set_input(0, "y"); }, ErrorKind::invalid,
-       "Relu 'Relu_1': it needs, through other nodes, its own output"},
+       "Relu 'Relu_1': it depends on its own output"},
       {"NoOutputs", [](ModelProto& m) { m.mutable_graph()->clear_output(); }, ErrorKind::invalid,
        "has no output"},
       {"OutputComputedByNobody",
        [](ModelProto& m) { m.mutable_graph()->mutable_output(0)->set_name("ghost"); },
-       ErrorKind::invalid, "the output 'ghost' is computed by no node"},
+       ErrorKind::invalid, "the output 'ghost' is not produced by any node"},
       {"OutputTwice",
        [](ModelProto& m) {
          add_value(*m.mutable_graph()->mutable_output(), "y", {1, 4});
        },
        ErrorKind::invalid, "'y' is listed twice"},
       {"ValueTwice", [](ModelProto& m) { add_node(m, "Relu", {"x"}, "y"); }, ErrorKind::invalid,
-       "its output 'y' is defined elsewhere"},
+       "its output 'y' is already defined"},
       {"ValueNamedLikeAWeight", [](ModelProto& m) { node(m, 0).set_output(0, "w"); },
-       ErrorKind::invalid, "its output 'w' is defined elsewhere"},
+       ErrorKind::invalid, "its output 'w' is already defined"},
       {"InputTwice",
        [](ModelProto& m) {
          add_value(*m.mutable_graph()->mutable_input(), "x", {1, 4});
@@ -198,7 +197,7 @@ const std::vector<Damage>& damages() {
        },
        ErrorKind::invalid, "elements allowed"},
       {"NegativeWeightDimension", [](ModelProto& m) { weight(m).set_dims(0, -4); },
-       ErrorKind::invalid, "negative somewhere"},
+       ErrorKind::invalid, "has a negative dimension"},
       {"HugeRank",
        [](ModelProto& m) {
          for (int i = 0; i < 1000; ++i) weight(m).add_dims(1);
@@ -219,7 +218,7 @@ const std::vector<Damage>& damages() {
        [](ModelProto& m) {
          m.mutable_graph()->mutable_input(0)->mutable_type()->mutable_sequence_type();
        },
-       ErrorKind::unsupported, "input 'x': it is no tensor"},
+       ErrorKind::unsupported, "input 'x': it is not a tensor"},
       {"InputOfUnsupportedType",
        [](ModelProto& m) {
          m.mutable_graph()->mutable_input(0)->mutable_type()->mutable_tensor_type()->set_elem_type(
@@ -233,9 +232,9 @@ const std::vector<Damage>& damages() {
       {"ShapesThatDoNotFit", [](ModelProto& m) { input_shape(m).mutable_dim(1)->set_dim_value(5); },
        ErrorKind::invalid, "Add 'Add_0'"},
       {"NameWithControlCharacters", [](ModelProto& m) { node(m, 0).set_name("a\nb"); },
-       ErrorKind::invalid, "node name is no readable text"},
+       ErrorKind::invalid, "node name is not readable text"},
       {"NameThatIsNoUtf8", [](ModelProto& m) { node(m, 1).set_output(0, "\xff\xfe"); },
-       ErrorKind::invalid, "value name is no readable text"},
+       ErrorKind::invalid, "value name is not readable text"},
       {"EndlessName",
        [](ModelProto& m) { m.mutable_graph()->set_name(std::string(1 << 20U, 'a')); },
        ErrorKind::invalid, "more than the 1024 allowed"},
