@@ -62,9 +62,10 @@ Side side_of(std::int64_t source, std::int64_t resized, std::int64_t target,
 
 Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
   const cnn::Shape& shape = input.shape;
-  if (shape.size() != 4 || shape[0] != 1 || input.type != cnn::DType::f32) {
+  const bool takes_bytes = input.type == cnn::DType::u8;
+  if (shape.size() != 4 || shape[0] != 1 || (input.type != cnn::DType::f32 && !takes_bytes)) {
     return misfit(
-        fmt::format("the model's input '{}' is {} {}; an image gives float32 1xCxHxW or "
+        fmt::format("the model's input '{}' is {} {}; an image gives float32 or uint8 1xCxHxW or "
                     "1xHxWxC",
                     input.name, cnn::to_string(input.type), cnn::to_string(shape)));
   }
@@ -82,6 +83,15 @@ Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
       return misfit(
           fmt::format("mean and deviation need 1 or {} numbers, not {}", given, list->size()));
     }
+  }
+  const auto all_are = [](const std::vector<float>& values, float wanted) {
+    return std::count(values.begin(), values.end(), wanted) == std::ssize(values);
+  };
+  if (takes_bytes &&
+      !(settings.scale == 1 && all_are(settings.mean, 0) && all_are(settings.deviation, 1))) {
+    return misfit(
+        "a uint8 input takes pixels unchanged; remove the keys scale, mean and deviation, and "
+        "deploy the model again");
   }
   return target;
 }

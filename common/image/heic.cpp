@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include "common/image/decoders.hpp"
 
@@ -27,20 +28,30 @@ Status check(const heif_error& error) {
   return broken("HEIC", error.message);
 }
 
+std::uint8_t sample_of(const std::uint8_t* row, std::size_t x, int bits) {
+  if (bits == 8) return row[x];
+  std::uint16_t wide = 0;
+  std::memcpy(&wide, row + x * sizeof wide, sizeof wide);
+  return static_cast<std::uint8_t>(wide >> (bits - 8));
+}
+
 // libheif's planes of one colour each as rows.
 Status give_rows(const heif_image* image, const Size& size, const TakeRow& take) {
   constexpr std::array kChannels{heif_channel_R, heif_channel_G, heif_channel_B};
   std::array<const std::uint8_t*, 3> planes{};
   std::array<int, 3> strides{};
+  // Some versions of libheif ignore convert_hdr_to_8bit for planar RGB.
+  const int bits = heif_image_get_bits_per_pixel_range(image, heif_channel_R);
   for (std::size_t c = 0; c < kChannels.size(); ++c) {
     planes.at(c) = heif_image_get_plane_readonly(image, kChannels.at(c), &strides.at(c));
-    if (planes.at(c) == nullptr || heif_image_get_bits_per_pixel(image, kChannels.at(c)) != 8) {
+    if (planes.at(c) == nullptr || bits < 8 || bits > 16 ||
+        heif_image_get_bits_per_pixel(image, kChannels.at(c)) != (bits == 8 ? 8 : 16)) {
       return broken("HEIC", "its colours are coded in a rare way; send a JPEG");
     }
   }
   std::vector<std::uint8_t> rgb(static_cast<std::size_t>(3 * size.width));
   for (std::int64_t y = 0; y < size.height; ++y) {
-    for (std::size_t i = 0; i < rgb.size(); ++i) rgb[i] = planes[i % 3][i / 3];
+    for (std::size_t i = 0; i < rgb.size(); ++i) rgb[i] = sample_of(planes[i % 3], i / 3, bits);
     take(rgb.data());
     for (std::size_t c = 0; c < planes.size(); ++c) planes.at(c) += strides.at(c);
   }

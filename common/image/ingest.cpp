@@ -6,6 +6,7 @@
 #include "common/cnn/limits.hpp"
 #include "common/cnn/npy.hpp"
 #include "common/image/image.hpp"
+#include "common/image/payload.hpp"
 #include "common/npz/npz.hpp"
 
 namespace hyps::image {
@@ -106,9 +107,9 @@ Result<Ingested> ingest(const Blob& payload, const Preprocess& settings, const V
     HYPS_TRY(auto tensors, from_archive(payload, inputs));
     return Ingested{std::move(tensors), placement_of_tensor(inputs, settings)};
   }
-  if (looks_like_image(payload)) {
+  if (const Blob file = without_base64(payload); looks_like_image(file)) {
     HYPS_CHECK(check_single("an image", inputs));
-    HYPS_TRY(Prepared prepared, preprocess(payload, settings, inputs[0], most_bytes));
+    HYPS_TRY(Prepared prepared, preprocess(file, settings, inputs[0], most_bytes));
     return Ingested{{std::move(prepared.tensor)}, prepared.placement};
   }
   HYPS_TRY(cnn::Tensor tensor, parse_tensor(payload, parse_tensor_proto));

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <functional>
 #include <system_error>
+#include <utility>
 // clang-format off: jpeglib.h needs size_t and FILE from the lines above, jerror.h needs jpeglib.h
 #include <jerror.h>
 #include <jpeglib.h>
@@ -27,6 +28,7 @@ struct Decompressor : BlockFile {
   jpeg_progress_mgr progress{};
   std::jmp_buf jump{};
   char message[JMSG_LENGTH_MAX] = "";
+  const JOCTET* last_skip = nullptr;  // Where libjpeg last reported skipped bytes.
 
   Decompressor() = default;
   ~Decompressor() { jpeg_destroy_decompress(&info); }
@@ -49,14 +51,32 @@ bool is_harmless(int warning) {
          warning == JWRN_ADOBE_XFORM || warning == JWRN_TOO_MUCH_DATA;
 }
 
+// Counts the zero bytes that directly precede `end` or a restart marker.
+std::size_t restart_padding(const JOCTET* begin, const JOCTET* end) {
+  std::size_t padding = 0;
+  std::size_t zeros = 0;
+  for (const JOCTET* at = begin; at < end; ++at) {
+    if (*at == 0) {
+      ++zeros;
+      continue;
+    }
+    if (*at == 0xFF && at + 1 < end && (*++at & 0xF8) == JPEG_RST0) padding += zeros;
+    zeros = 0;
+  }
+  return padding + zeros;
+}
+
 // What libjpeg has just skipped, before a marker. Padding is one byte over and over; anything else
 // is of the picture, which was decoded of too few: it is damaged in its middle.
 bool skipped_picture(j_common_ptr info) {
   if (info->err->msg_code != JWRN_EXTRANEOUS_DATA || info->is_decompressor == FALSE) return false;
   const auto skipped = static_cast<std::size_t>(info->err->msg_parm.i[0]);
   const auto* decompress = reinterpret_cast<j_decompress_ptr>(info);
-  if (skipped <= kMostStrayBytes || decompress->output_scanline == 0) return false;
   const JOCTET* end = decompress->src->next_input_byte;
+  const JOCTET* begin = std::exchange(decompressor_of(info)->last_skip, end);
+  // libjpeg adds up what it has skipped in all restart intervals since its last report.
+  const std::size_t padding = decompress->restart_interval > 0 ? restart_padding(begin, end) : 0;
+  if (skipped <= kMostStrayBytes + padding || decompress->output_scanline == 0) return false;
   return std::adjacent_find(end - skipped, end, std::not_equal_to<>()) != end;
 }
 
@@ -88,6 +108,7 @@ bool read_header(Decompressor& jpeg, const Blob& bytes) {
   jpeg.progress.progress_monitor = limit_scans;
   jpeg.info.client_data = static_cast<BlockFile*>(&jpeg);
   const auto* data = reinterpret_cast<const unsigned char*>(bytes.data());
+  jpeg.last_skip = data;
   const auto size = static_cast<unsigned long>(bytes.size());
   return guarded(jpeg, [data, size, &jpeg](jpeg_decompress_struct& info) {
     jpeg_create_decompress(&info);  // clears the struct, but for err and client_data

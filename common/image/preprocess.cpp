@@ -132,12 +132,16 @@ class Preparation {
   }
 
   // REQUIRES: all rows were added.
-  cnn::Tensor take(const cnn::Shape& shape) {
+  cnn::Tensor take(cnn::DType type, const cnn::Shape& shape) {
     Pixels pixels = turned(resizer_.take(), turn_);
     if (settings_.resize == Preprocess::Resize::letterbox) {
       pixels = padded(pixels, fit_, target_, settings_);
     }
-    return cnn::Tensor::floats(shape, normalised(pixels, settings_));
+    std::vector<float> values = normalised(pixels, settings_);
+    if (type == cnn::DType::f32) return cnn::Tensor::floats(shape, std::move(values));
+    std::transform(values.begin(), values.end(), pixels.data.begin(),
+                   [](float value) { return static_cast<std::uint8_t>(value); });
+    return {type, shape, Blob::copy_of(std::as_bytes(std::span(pixels.data)))};
   }
 
  private:
@@ -174,7 +178,7 @@ Result<cnn::Tensor> preprocess(const Image& image, const Preprocess& settings,
   for (std::int64_t y = 0; y < image.height; ++y) {
     preparation.add(image.rgb.data() + y * stride);
   }
-  return preparation.take(input.shape);
+  return preparation.take(input.type, input.shape);
 }
 
 Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,
@@ -187,7 +191,8 @@ Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const 
                          [&](const std::uint8_t* row) { preparation.add(row); }));
   cnn::Shape shape = input.shape;
   for (std::size_t i = 0; i < part.size(); ++i) shape[2 + i] = part[i].size();
-  return Prepared{preparation.take(shape), placed(decoder->size, orientation, settings, input)};
+  return Prepared{preparation.take(input.type, shape),
+                  placed(decoder->size, orientation, settings, input)};
 }
 
 Result<Placement> placement_in(const Blob& file, const Preprocess& settings,

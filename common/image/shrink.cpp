@@ -4,11 +4,14 @@
 
 #include "common/image/decoders.hpp"
 #include "common/image/exif.hpp"
+#include "common/image/payload.hpp"
 #include "common/image/resize.hpp"
 
 namespace hyps::image {
 
-Result<std::string> shrink(const Blob& file, std::int64_t longest_side, std::int64_t most_bytes) {
+Result<std::string> shrink(const Blob& payload, std::int64_t longest_side,
+                           std::int64_t most_bytes) {
+  const Blob file = without_base64(payload);
   HYPS_TRY(const auto decoder, open(file));
   const auto [width, height] = decoder->size;
   const std::int64_t longest = std::max(width, height);

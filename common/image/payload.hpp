@@ -1,0 +1,17 @@
+// Image files as cameras and scripts send them: as text, or several in a row.
+#pragma once
+
+#include <vector>
+
+#include "common/base/blob.hpp"
+
+namespace hyps::image {
+
+// The image file within base64 text or a `data:` URL. Any other payload is returned unchanged.
+Blob without_base64(const Blob& payload);
+
+// Splits concatenated JPEGs. A photo's thumbnails and auxiliary images (MPF) stay with it. Any
+// other payload is returned as the only element.
+std::vector<Blob> split_jpegs(const Blob& payload);
+
+}  // namespace hyps::image
