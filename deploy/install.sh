@@ -55,13 +55,14 @@ build=(
   libdnnl-dev libxnnpack-dev libpthreadpool-dev
   libonnx-dev libprotobuf-dev protobuf-compiler
   libjpeg62-turbo-dev libpng-dev libwebp-dev libheif-dev libzip-dev
+  libstb-dev fonts-dejavu-core
   libspdlog-dev libfmt-dev libyaml-cpp-dev libxxhash-dev libzstd-dev
   libcereal-dev nlohmann-json3-dev libcli11-dev libeigen3-dev
   prometheus-cpp-dev libcivetweb-dev
   libgtest-dev libgmock-dev
 )
 test=(
-  libonnx-testdata python3-onnx python3-numpy python3-kubernetes systemd systemd-container
+  libonnx-testdata python3-onnx python3-numpy python3-pil python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
   procps iproute2 iptables clang-format chromium
   python3-paho-mqtt mypy flake8 man-db prometheus

@@ -14,7 +14,24 @@ struct Candidate {
   double y1 = 0;
   double x2 = 0;
   double y2 = 0;
+  std::vector<double> extra = {};  // Keypoints, mask weights or an angle, depending on the task.
 };
+
+inline constexpr double kMaxClassId = 1e6;
+inline constexpr std::int64_t kUsualQueries = 300;  // Rows of RT-DETR and of final YOLO outputs.
+inline constexpr double kScoreSlack = 0.01;  // Quantisation moves a score slightly past 0 or 1.
+
+// Negative scores pass too, so that detect() can report them.
+inline bool is_candidate(const Detector& detector, double score) {
+  return score >= detector.score || (detector.validates && score < -kScoreSlack);
+}
+
+// The number of values in Candidate::extra. They are the last columns of a row.
+std::int64_t extra_columns(const Detector& detector, const std::vector<cnn::Value>& outputs);
+// The index of the float32 output with this name, or -1.
+int output_named(const std::vector<cnn::Value>& outputs, const std::string& name);
+// Numbers of any type, as classes come.
+double value_at(const cnn::Tensor& tensor, std::int64_t i);
 
 struct Outputs {
   const std::vector<cnn::Value>& values;
@@ -29,6 +46,13 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs);   // yol
 Candidates read_grids(const Detector& detector, const Outputs& outputs);  // yolov2, yolov3
 Candidates read_ssd(const Detector& detector, const Outputs& outputs);    // ssd
 Candidates read_finished(const Detector& detector, const Outputs& outputs);  // finished
+Candidates read_queries(const Detector& detector, const Outputs& outputs);   // rtdetr, detr
+Candidates read_yunet(const Detector& detector, const Outputs& outputs);
+
+// Fast NMS: a box also yields to a better one that is itself suppressed. REQUIRES: best first.
+std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou);
+Candidate enclosing(const Candidate& box);
+OrientedBox oriented_on_image(const Candidate& box, const image::Placement& at);
 
 Candidate around(int id, double score, double x, double y, double width, double height);
 // A box as the detector's keys `box` and `unit` say.
@@ -67,5 +91,6 @@ struct Parts {
   int classes = -1;
 };
 Parts parts_of(const std::vector<cnn::Value>& outputs);
+Parts query_parts(const std::vector<cnn::Value>& outputs);
 
 }  // namespace hyps::answer

@@ -1,4 +1,6 @@
 // From candidates to detections: the classes wanted, suppression, and the picture as it was sent.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 #include <set>
@@ -26,6 +28,12 @@ Candidates candidates_of(const Detector& detector, const Outputs& outputs) {
       return read_rows(detector, outputs);
     case Layout::ssd:
       return read_ssd(detector, outputs);
+    case Layout::rtdetr:
+    case Layout::detr:
+      return outputs.values.size() == 1 ? read_rows(detector, outputs)
+                                        : read_queries(detector, outputs);
+    case Layout::yunet:
+      return read_yunet(detector, outputs);
     case Layout::finished:
       break;
   }
@@ -34,7 +42,8 @@ Candidates candidates_of(const Detector& detector, const Outputs& outputs) {
 
 bool is_box(const Candidate& box) {
   return std::isfinite(box.x1) && std::isfinite(box.y1) && std::isfinite(box.x2) &&
-         std::isfinite(box.y2) && box.x1 < box.x2 && box.y1 < box.y2;
+         std::isfinite(box.y2) && box.x1 < box.x2 && box.y1 < box.y2 &&
+         std::all_of(box.extra.begin(), box.extra.end(), [](double x) { return std::isfinite(x); });
 }
 
 double area(const Candidate& box) { return (box.x2 - box.x1) * (box.y2 - box.y1); }
@@ -69,6 +78,48 @@ Detection on_picture(const Candidate& box, const image::Placement& at) {
   return {box.id, box.score, x(box.x1), y(box.y1), x(box.x2), y(box.y2)};
 }
 
+// Fails if the values contradict the layout.
+Status validate(const Detector& detector, std::vector<Candidate>& found) {
+  for (Candidate& box : found) {
+    if (box.score < 0 || box.score > 1 + kScoreSlack) {
+      return invalid(
+          fmt::format("a score of {:.3g} is outside 0 to 1, so detector '{}' is probably reading "
+                      "keypoints, class numbers or logits as scores; set 'task' and 'keypoints', "
+                      "'columns' or 'detector' in the model's YAML file",
+                      box.score, to_string(detector.layout)));
+    }
+    box.score = std::min(box.score, 1.0);
+  }
+  const auto is_tiny = [](const Candidate& box) {
+    return box.x2 > 0 && std::max({-box.x1, -box.y1, box.x2, box.y2}) < 1.5;
+  };
+  if (detector.fractions || found.empty() || !std::all_of(found.begin(), found.end(), is_tiny))
+    return {};
+  return invalid(
+      "every box lies in the first pixel; set 'unit: fractions' and check 'box' in the model's "
+      "YAML file");
+}
+
+Detection detection_of(const Candidate& box, const Detector& detector,
+                       const std::vector<cnn::Tensor>& tensors, const image::Placement& at) {
+  Detection detection = on_picture(detector.task == Task::obb ? enclosing(box) : box, at);
+  if (detector.task == Task::obb) {
+    detection.oriented = oriented_on_image(box, at);
+  } else if (detector.task == Task::segment) {
+    detection.mask = instance_mask(tensors[1], box.extra, {box.x1, box.y1, box.x2, box.y2}, at);
+  } else if (detector.task == Task::pose) {
+    const double x = detector.fractions ? at.input_width : 1;
+    const double y = detector.fractions ? at.input_height : 1;
+    const int values = detector.keypoints.values;
+    for (auto point = box.extra.begin(); point != box.extra.end(); point += values) {
+      const Detection placed = on_picture({.x1 = point[0] * x, .y1 = point[1] * y}, at);
+      detection.keypoints.push_back({placed.x1, placed.y1});
+      if (values == 3) detection.keypoints.back().push_back(point[2]);
+    }
+  }
+  return detection;
+}
+
 }  // namespace
 
 Candidate around(int id, double score, double x, double y, double width, double height) {
@@ -84,6 +135,7 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   if (!classes) return classes.error();
   HYPS_TRY(auto found, candidates_of(detector, {outputs, tensors, placement.input_width,
                                                 placement.input_height}));
+  if (detector.validates) HYPS_CHECK(validate(detector, found));
   const std::set<int> wanted = ids_of(detector.classes, labels);
   std::erase_if(found, [&](const Candidate& box) {
     return !is_box(box) || (!detector.classes.empty() && !wanted.contains(box.id));
@@ -93,8 +145,9 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   if (found.size() > kMostCandidates) found.resize(kMostCandidates);
   const double iou = detector.layout == Layout::finished ? 1 : detector.iou;
   std::vector<Detection> detections;
-  for (const Candidate& box : suppressed(found, iou)) {
-    detections.push_back(on_picture(box, placement));
+  found = detector.task == Task::obb ? suppress_oriented(found, iou) : suppressed(found, iou);
+  for (const Candidate& box : found) {
+    detections.push_back(detection_of(box, detector, tensors, placement));
     const Detection& last = detections.back();
     // It lies beside the picture, on its padding.
     if (last.x1 >= last.x2 || last.y1 >= last.y2) detections.pop_back();

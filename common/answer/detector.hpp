@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "common/answer/masks.hpp"
+#include "common/answer/task.hpp"
 #include "common/base/result.hpp"
 #include "common/cnn/graph.hpp"
 #include "common/image/image.hpp"
@@ -18,7 +20,7 @@ struct Anchor {
 };
 
 struct Detector {
-  enum class Layout { yolov2, yolov3, yolov5, yolov8, yolox, ssd, finished };
+  enum class Layout { yolov2, yolov3, yolov5, yolov8, yolox, ssd, finished, rtdetr, detr, yunet };
   enum class Box { corners, centre, rows_first };
   Layout layout = Layout::yolov8;
   float score = 0.3F;           // boxes below it are none
@@ -27,6 +29,11 @@ struct Detector {
   std::vector<std::string> classes;  // wanted, by name or number; empty: all
   Box box = Box::centre;             // ssd, finished: how a box's four numbers are meant
   bool fractions = false;            //   and whether they are fractions of the input's sides
+  Task task = Task::detect;
+  KeypointShape keypoints = {};
+  std::vector<std::string> columns = {};  // The order within a finished row; empty for the default.
+  // Implausible outputs are errors. False for models that were deployed before release 0.3.0.
+  bool validates = false;
 };
 
 const char* to_string(Detector::Layout layout);
@@ -39,8 +46,18 @@ Detector usual_detector(Detector::Layout layout, const std::vector<cnn::Value>& 
 struct Said {
   std::optional<Detector> detector;
   bool none = false;
+  bool names_layout = false;
+  std::optional<Task> task = {};  // Only for a model without a detector.
 };
-Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Value>& outputs);
+// What the model file implies. The YAML's keys override it.
+struct Implied {
+  std::optional<Detector> detector;
+  std::optional<Task> task;
+  KeypointShape keypoints;
+};
+Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Value>& outputs,
+                            const Implied& implied = {});
+Result<std::optional<Task>> parse_task(const std::string& yaml);
 std::string to_yaml(const Detector& detector);
 
 // A detector whose layout the shapes and names of inputs and outputs make clear.
@@ -54,6 +71,14 @@ image::Preprocess usual_preprocess(const Detector& detector, const image::Prepro
 Result<std::optional<std::int64_t>> classes_of(const Detector& detector,
                                                const std::vector<cnn::Value>& outputs);
 
+struct OrientedBox {
+  double x = 0;  // The centre.
+  double y = 0;
+  double width = 0;
+  double height = 0;
+  double radians = 0;  // Clockwise.
+};
+
 struct Detection {
   int id = 0;  // of the class
   double score = 0;
@@ -61,6 +86,9 @@ struct Detection {
   double y1 = 0;
   double x2 = 0;
   double y2 = 0;
+  std::vector<std::vector<double>> keypoints = {};
+  std::optional<Mask> mask = {};
+  std::optional<OrientedBox> oriented = {};
 };
 inline constexpr std::size_t kMostDetections = 100;
 

@@ -37,6 +37,23 @@ std::vector<std::string> parse_labels(const std::string& text) {
   return labels;
 }
 
+std::vector<std::string> numbered_labels(const std::vector<std::string>& lines) {
+  std::vector<std::string> labels;
+  for (const std::string& line : lines) {
+    const std::size_t first = line.find_first_not_of(" \t");
+    if (first == std::string::npos) continue;
+    int id = -1;
+    const char* end = std::from_chars(line.data() + first, line.data() + line.size(), id).ptr;
+    const auto after = static_cast<std::size_t>(end - line.data());
+    const std::size_t name = line.find_first_not_of(" \t:,", after);
+    const bool ascends = id >= std::ssize(labels) && id < (labels.empty() ? 2 : kMaxLabels);
+    if (!ascends || name == after || name == std::string::npos) return {};
+    labels.resize(static_cast<std::size_t>(id));
+    labels.push_back(line.substr(name));
+  }
+  return labels;
+}
+
 Status check_labels(const std::vector<std::string>& labels, std::int64_t classes) {
   const auto names = static_cast<std::int64_t>(labels.size());
   if (names == 0 || names == classes || classes < 0) return {};

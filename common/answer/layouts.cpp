@@ -28,12 +28,13 @@ bool are_floats(const Values& outputs) {
 }
 
 Classes classes_of_rows(Layout layout, const Values& outputs) {
-  const std::int64_t before = layout == Layout::yolov8 ? 4 : 5;
+  const std::int64_t before = layout == Layout::yolov8 || layout == Layout::rtdetr ? 4 : 5;
   const Rows rows = outputs.empty() ? Rows() : rows_of(layout, outputs[0].shape);
   if (outputs.size() != 1 || !are_floats(outputs) || rows.columns <= before) {
     return no_such(layout,
-                   layout == Layout::yolov8 ? "float32 1 x (4 + classes) x boxes"
-                                            : "float32 1 x boxes x (5 + classes)",
+                   layout == Layout::yolov8
+                       ? "float32 1 x (4 + classes) x boxes"
+                       : fmt::format("float32 1 x boxes x ({} + classes)", before),
                    outputs);
   }
   return {rows.columns - before};
@@ -94,7 +95,71 @@ Classes classes_of_finished(const Values& outputs) {
                  outputs);
 }
 
+Classes classes_of_queries(Layout layout, const Values& outputs) {
+  if (layout == Layout::rtdetr && outputs.size() == 1) return classes_of_rows(layout, outputs);
+  const int logits = query_parts(outputs).scores;
+  const std::int64_t columns = logits < 0 ? 0 : outputs[static_cast<std::size_t>(logits)].shape[2];
+  const std::int64_t classes = layout == Layout::detr ? columns - 1 : columns;
+  if (classes > 0) return {classes};
+  return no_such(layout, "'logits' (1 x queries x classes) and 'pred_boxes' (1 x queries x 4)",
+                 outputs);
+}
+
+Classes classes_of_yunet(const Detector& detector, const Values& outputs) {
+  const bool has_landmarks = detector.task == Task::pose && detector.keypoints.count == 5 &&
+                             detector.keypoints.values == 2;
+  if (!has_landmarks && detector.task != Task::detect) {
+    return invalid("detector 'yunet' has five landmarks; remove the keys task and keypoints");
+  }
+  if (output_named(outputs, "kps_8") >= 0) return {std::int64_t{1}};
+  return no_such(Layout::yunet, "cls, obj, bbox and kps for strides 8, 16 and 32", outputs);
+}
+
+// Rows that have extra values, or whose columns the YAML lists.
+Classes classes_of_extended_rows(const Detector& detector, const Values& outputs) {
+  const Layout layout = detector.layout;
+  if (layout != Layout::finished && (layout != Layout::yolov8 || !detector.columns.empty())) {
+    return invalid(
+        "the tasks pose, segment and obb need the detector yolov8 or finished, and the key columns "
+        "needs finished");
+  }
+  if (detector.task == Task::pose && !detector.keypoints.is_valid()) {
+    return invalid("the task pose needs the shape of its keypoints, as in 'keypoints: [17, 3]'");
+  }
+  const std::int64_t extra = extra_columns(detector, outputs);
+  const bool has_masks = detector.task == Task::segment;
+  if (!are_floats(outputs) || (has_masks ? extra == 0 : outputs.size() != 1)) {
+    return no_such(layout, has_masks ? "float32 boxes and mask prototypes" : "one float32 output",
+                   outputs);
+  }
+  const std::int64_t columns = rows_of(layout, outputs[0].shape).columns;
+  if (layout == Layout::yolov8) {
+    if (columns > 4 + extra) return {columns - 4 - extra};
+    return no_such(layout, fmt::format("1 x (4 + classes + {}) x boxes", extra), outputs);
+  }
+  const std::int64_t wanted =
+      extra + (detector.columns.empty() ? 6 : std::ssize(detector.columns) + 3);
+  if (columns == wanted) return std::optional<std::int64_t>();
+  return no_such(layout, fmt::format("boxes x {}", wanted), outputs);
+}
+
 }  // namespace
+
+std::int64_t extra_columns(const Detector& detector, const Values& outputs) {
+  if (detector.task == Task::obb) return 1;
+  if (detector.task == Task::pose)
+    return std::int64_t{detector.keypoints.count} * detector.keypoints.values;
+  if (detector.task != Task::segment || outputs.size() != 2) return 0;
+  const cnn::Shape& shape = outputs[1].shape;
+  return shape.size() == 4 && shape[0] == 1 && cnn::element_count(shape) > 0 ? shape[1] : 0;
+}
+
+int output_named(const Values& outputs, const std::string& name) {
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    if (outputs[i].name == name && outputs[i].type == cnn::DType::f32) return static_cast<int>(i);
+  }
+  return -1;
+}
 
 const char* to_string(Layout layout) {
   switch (layout) {
@@ -110,6 +175,12 @@ const char* to_string(Layout layout) {
       return "yolox";
     case Layout::ssd:
       return "ssd";
+    case Layout::rtdetr:
+      return "rtdetr";
+    case Layout::detr:
+      return "detr";
+    case Layout::yunet:
+      return "yunet";
     case Layout::finished:
       break;
   }
@@ -117,6 +188,10 @@ const char* to_string(Layout layout) {
 }
 
 Classes classes_of(const Detector& detector, const Values& outputs) {
+  if (detector.layout != Layout::yunet &&
+      (detector.task != Task::detect || !detector.columns.empty())) {
+    return classes_of_extended_rows(detector, outputs);
+  }
   switch (detector.layout) {
     case Layout::yolov2:
     case Layout::yolov3:
@@ -127,6 +202,11 @@ Classes classes_of(const Detector& detector, const Values& outputs) {
       return classes_of_rows(detector.layout, outputs);
     case Layout::ssd:
       return classes_of_ssd(outputs);
+    case Layout::rtdetr:
+    case Layout::detr:
+      return classes_of_queries(detector.layout, outputs);
+    case Layout::yunet:
+      return classes_of_yunet(detector, outputs);
     case Layout::finished:
       break;
   }

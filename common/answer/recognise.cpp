@@ -44,9 +44,15 @@ std::optional<Layout> layout_of_rows(const cnn::Shape& input, const cnn::Value& 
   }
   if (output.type != cnn::DType::f32 || shape.size() != 3 || shape[0] != 1) return std::nullopt;
   const bool channels_last = input[1] != 3 && input[3] == 3;
-  const std::int64_t cells = cells_of(input[channels_last ? 2 : 3], input[channels_last ? 1 : 2]);
+  const std::int64_t width = input[channels_last ? 2 : 3];
+  const std::int64_t height = input[channels_last ? 1 : 2];
+  const std::int64_t cells = cells_of(width, height);
   if (cells == 0) return std::nullopt;
-  if (shape[2] == cells && shape[1] > 4 && shape[1] < cells) return Layout::yolov8;
+  // P2 and P6 heads add a grid of stride 4 or 64.
+  const std::int64_t added = shape[2] - cells;
+  const bool is_on_grids =
+      added == 0 || added == (width / 4) * (height / 4) || added == (width / 64) * (height / 64);
+  if (is_on_grids && shape[1] > 4 && shape[1] < cells) return Layout::yolov8;
   if (shape[1] == cells && shape[2] > 5 && shape[2] < cells) return Layout::yolox;
   if (shape[1] == 3 * cells && shape[2] > 5) return Layout::yolov5;
   const bool finished = shape[2] == 6 && (shape[1] == 100 || shape[1] == 300);
@@ -77,6 +83,11 @@ std::optional<Layout> layout_of(const cnn::Shape& input, const Values& outputs) 
       return value.name == name || value.name == std::string(name) + ":0";
     });
   };
+  if (is_named("cls_8") && is_named("obj_8") && is_named("kps_8")) return Layout::yunet;
+  const int logits = query_parts(outputs).scores;
+  if (logits >= 0 && outputs[static_cast<std::size_t>(logits)].shape[1] == kUsualQueries) {
+    return Layout::rtdetr;
+  }
   const bool finished =
       (is_named("detection_boxes") && is_named("detection_scores")) ||
       (is_named("boxes") && is_named("scores") && (is_named("labels") || is_named("classes")));
@@ -101,6 +112,14 @@ Detector usual_detector(Layout layout, const Values& outputs) {
   } else if (layout == Layout::ssd) {
     detector.box = Detector::Box::corners;
     detector.fractions = true;
+  } else if (layout == Layout::rtdetr || layout == Layout::detr) {
+    detector.fractions = true;
+    detector.iou = 1;
+  } else if (layout == Layout::yunet) {
+    detector.task = Task::pose;
+    detector.keypoints = {5, 2};
+    detector.score = 0.6F;
+    detector.iou = 0.3F;
   } else if (layout == Layout::finished) {
     const bool tensorflow = std::any_of(outputs.begin(), outputs.end(), [](const auto& output) {
       return output.name.starts_with("detection_boxes");
@@ -128,11 +147,15 @@ image::Preprocess usual_preprocess(const Detector& detector, const image::Prepro
   usual.center_crop = false;
   usual.size = 0;
   usual.resize = Resize::letterbox;
-  if (detector.layout == Layout::yolox) {
+  if (detector.layout == Layout::yolox || detector.layout == Layout::yunet) {
     usual.bgr = !usual.gray;
     usual.scale = 1;
     usual.in_corner = true;
     usual.rounding = image::Preprocess::Rounding::down;
+  } else if (detector.layout == Layout::detr) {
+    usual.resize = Resize::stretch;
+    usual.mean = of_inputs.mean;
+    usual.deviation = of_inputs.deviation;
   } else if (detector.layout == Layout::ssd) {
     usual.resize = Resize::stretch;
     usual.scale = 1;

@@ -109,30 +109,94 @@ Json top_json(const cnn::Tensor& scores, const std::vector<std::string>& labels,
 // To the digits that say something: scores to 1/10000, corners to a tenth of a pixel.
 double rounded(double value, double steps) { return std::round(value * steps) / steps; }
 
-Json detections_json(const std::vector<Detection>& detections,
-                     const std::vector<std::string>& labels) {
-  constexpr double kPerPixel = 10;
-  constexpr double kPerScore = 10000;
+constexpr double kPerPixel = 10;
+constexpr double kPerScore = 10000;
+
+Json pixels_json(std::initializer_list<double> values) {
   Json list = Json::array();
-  for (const Detection& one : detections) {
-    const auto id = static_cast<std::size_t>(one.id);
-    list.push_back(
-        {{"label", id < labels.size() ? labels[id] : ""},
-         {"id", one.id},
-         {"score", rounded(one.score, kPerScore)},
-         {"box", Json::array({rounded(one.x1, kPerPixel), rounded(one.y1, kPerPixel),
-                              rounded(one.x2, kPerPixel), rounded(one.y2, kPerPixel)})}});
+  for (const double value : values) list.push_back(rounded(value, kPerPixel));
+  return list;
+}
+
+Json mask_json(const Mask& mask) {
+  const auto& [x1, y1, x2, y2] = mask.box;
+  return {{"box", pixels_json({x1, y1, x2, y2})},
+          {"width", mask.width},
+          {"height", mask.height},
+          {"runs", mask.runs}};
+}
+
+void add_details(const Detection& detection, Json& json) {
+  for (const std::vector<double>& point : detection.keypoints) {
+    json["keypoints"].push_back(pixels_json({point[0], point[1]}));
+    if (point.size() == 3) json["keypoints"].back().push_back(rounded(point[2], kPerScore));
+  }
+  if (detection.mask) json["mask"] = mask_json(*detection.mask);
+  if (const auto& box = detection.oriented) {
+    json["centre"] = pixels_json({box->x, box->y});
+    json["size"] = pixels_json({box->width, box->height});
+    json["radians"] = rounded(box->radians, kPerScore);
+  }
+}
+
+Json segments_json(const std::vector<Segment>& segments, const std::vector<std::string>& labels) {
+  Json list = Json::array();
+  for (const Segment& segment : segments) {
+    const auto id = static_cast<std::size_t>(segment.id);
+    list.push_back({{"label", id < labels.size() ? labels[id] : ""},
+                    {"id", id},
+                    {"area", rounded(segment.area, kPerScore)},
+                    {"mask", mask_json(segment.mask)}});
   }
   return list;
 }
 
+Json detections_json(const std::vector<Detection>& detections,
+                     const std::vector<std::string>& labels) {
+  Json list = Json::array();
+  for (const Detection& one : detections) {
+    const auto id = static_cast<std::size_t>(one.id);
+    list.push_back({{"label", id < labels.size() ? labels[id] : ""},
+                    {"id", one.id},
+                    {"score", rounded(one.score, kPerScore)},
+                    {"box", pixels_json({one.x1, one.y1, one.x2, one.y2})}});
+    add_details(one, list.back());
+  }
+  return list;
+}
+
+Status check_without_detector(const Reader& reader, const std::vector<cnn::Value>& outputs) {
+  const Task task = task_of(reader, outputs);
+  if (task == Task::tensors) return {};
+  if (task == Task::classify) {
+    if (!classifies(outputs) || (reader.task && outputs[0].shape[0] != 1)) {
+      return invalid("the task classify needs a single float32 output of 1 x classes");
+    }
+    return check_labels(reader.labels, outputs[0].shape[1]);
+  }
+  if (has_boxes(task)) {
+    return invalid("the layout of the boxes is unknown or ambiguous; set the key detector");
+  }
+  if (outputs.empty() || !is_class_map(outputs[0])) {
+    return invalid(
+        "the task semantic needs a first output with two or more class scores, or an integer "
+        "class, for each pixel");
+  }
+  const cnn::Shape& shape = outputs[0].shape;
+  if (outputs[0].type != cnn::DType::f32 || std::ssize(reader.labels) == shape[3]) return {};
+  return check_labels(reader.labels, shape[1]);
+}
+
 }  // namespace
+
+Task task_of(const Reader& reader, const std::vector<cnn::Value>& outputs) {
+  if (reader.detector) return reader.detector->task;
+  return reader.task.value_or(classifies(outputs) ? Task::classify : Task::tensors);
+}
 
 Status check(const Reader& reader, const std::vector<cnn::Value>& outputs) {
   const std::vector<std::string>& labels = reader.labels;
-  if (!reader.detector) {
-    return classifies(outputs) ? check_labels(labels, outputs[0].shape[1]) : Status();
-  }
+  if (!reader.detector) return check_without_detector(reader, outputs);
   const auto classes = classes_of(*reader.detector, outputs);
   if (!classes) return classes.error();
   if (*classes) HYPS_CHECK(check_labels(labels, **classes));
@@ -159,13 +223,18 @@ Result<std::string> report(const std::vector<cnn::Value>& declared,
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     answer["outputs"].push_back(output_json(outputs[i], tensors[i], told));
   }
+  if (reader.detector || reader.task == Task::semantic) {
+    answer["picture"] = {{"width", static_cast<int>(placement.width)},
+                         {"height", static_cast<int>(placement.height)}};
+  }
   if (reader.detector) {
     HYPS_TRY(const auto detections,
              detect(*reader.detector, outputs, tensors, reader.labels, placement));
-    answer["picture"] = {{"width", static_cast<int>(placement.width)},
-                         {"height", static_cast<int>(placement.height)}};
     answer["detections"] = detections_json(detections, reader.labels);
-  } else if (classifies(outputs)) {
+  } else if (reader.task == Task::semantic && !tensors.empty()) {
+    HYPS_TRY(const auto segments, segments_of(tensors[0], placement));
+    answer["segments"] = segments_json(segments, reader.labels);
+  } else if (reader.task != Task::tensors && classifies(outputs)) {
     answer["top"] = top_json(tensors[0], reader.labels, top);
   }
   // A label in a foreign encoding loses its letters, not the answer.

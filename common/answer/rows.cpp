@@ -34,6 +34,13 @@ std::vector<Cell> cells_of(const Outputs& outputs, std::int64_t rows) {
   return cells;
 }
 
+// YOLOX's centres are offsets of about one cell. Centres in pixels average half the input's width.
+bool are_decoded(const Outputs& outputs, const Rows& rows, const float* values) {
+  double sum = 0;
+  for (std::int64_t r = 0; r < rows.count; ++r) sum += values[r * rows.row_step];
+  return sum > static_cast<double>(rows.count) * outputs.width / 4;
+}
+
 }  // namespace
 
 Rows rows_of(Detector::Layout layout, const cnn::Shape& shape) {
@@ -50,12 +57,18 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs) {
   const Rows rows = rows_of(detector.layout, outputs.values[0].shape);
   const float* values = outputs.tensors[0].f32().data();
   const bool on_grid = detector.layout == Detector::Layout::yolox;
-  const bool has_objectness = detector.layout != Detector::Layout::yolov8;
+  const bool has_objectness = on_grid || detector.layout == Detector::Layout::yolov5;
+  const std::int64_t end_of_classes = rows.columns - extra_columns(detector, outputs.values);
   const std::vector<Cell> cells = on_grid ? cells_of(outputs, rows.count) : std::vector<Cell>();
   if (on_grid && cells.empty() && rows.count > 0) {
     return invalid(
         "the detector's boxes are not those of a YOLOX of this input; see the key "
         "detector of the YAML beside the model");
+  }
+  if (on_grid && detector.validates && are_decoded(outputs, rows, values)) {
+    return invalid(
+        "the boxes are in pixels, not relative to YOLOX's grid; set 'detector: yolov5' and the "
+        "preprocessing keys in the model's YAML file");
   }
   std::vector<Candidate> found;
   for (std::int64_t r = 0; r < rows.count; ++r) {
@@ -64,14 +77,14 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs) {
       return static_cast<double>(row[column * rows.column_step]);
     };
     const double objectness = has_objectness ? at(4) : 1;
-    if (!(objectness >= detector.score)) continue;  // nor what is no number
+    if (!is_candidate(detector, objectness)) continue;  // nor what is no number
     const std::int64_t first = has_objectness ? 5 : 4;
     std::int64_t best = first;
-    for (std::int64_t c = first + 1; c < rows.columns; ++c) {
+    for (std::int64_t c = first + 1; c < end_of_classes; ++c) {
       if (at(c) > at(best)) best = c;
     }
     const double score = objectness * at(best);
-    if (!(score >= detector.score)) continue;
+    if (!is_candidate(detector, score)) continue;
     const int id = static_cast<int>(best - first);
     if (on_grid) {
       const Cell& cell = cells[static_cast<std::size_t>(r)];
@@ -83,6 +96,8 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs) {
       const double y = detector.fractions ? outputs.height : 1;
       found.push_back(around(id, score, at(0) * x, at(1) * y, at(2) * x, at(3) * y));
     }
+    for (std::int64_t c = end_of_classes; c < rows.columns; ++c)
+      found.back().extra.push_back(at(c));
   }
   return found;
 }

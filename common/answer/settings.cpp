@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/answer/detector.hpp"
+#include "common/answer/answer.hpp"
 #include "common/image/yaml.hpp"
 
 namespace hyps::answer {
@@ -16,12 +16,15 @@ using image::wrong;
 using Layout = Detector::Layout;
 using Box = Detector::Box;
 
-constexpr std::array kLayouts{Layout::yolov2, Layout::yolov3, Layout::yolov5,  Layout::yolov8,
-                              Layout::yolox,  Layout::ssd,    Layout::finished};
+constexpr std::array kLayouts{Layout::yolov2, Layout::yolov3, Layout::yolov5,   Layout::yolov8,
+                              Layout::yolox,  Layout::ssd,    Layout::finished, Layout::rtdetr,
+                              Layout::detr,   Layout::yunet};
 constexpr std::array kBoxes{std::pair{"corners", Box::corners}, std::pair{"centre", Box::centre},
                             std::pair{"rows_first", Box::rows_first}};
 constexpr std::size_t kMostAnchors = 64;
 constexpr const char* kNone = "none";
+// This is a comment because managers of release 0.2.0 refuse keys that they do not know.
+constexpr const char* kValidates = "# hyps: validate outputs\n";
 
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
@@ -62,7 +65,40 @@ Status read_classes(const YAML::Node& node, std::vector<std::string>& classes) {
   return {};
 }
 
+Status read_keypoints(const YAML::Node& node, KeypointShape& shape) {
+  shape = {};
+  if (node.IsSequence() && node.size() == 2) shape = {node[0].as<int>(0), node[1].as<int>(0)};
+  if (shape.is_valid()) return {};
+  return wrong("keypoints", node, "a count up to 1000 and 2 or 3 values for each, as in [17, 3]");
+}
+
+Status read_columns(const YAML::Node& node, std::vector<std::string>& columns) {
+  const Error bad = wrong("columns", node, "a list with box, score and class once each");
+  if (!node.IsSequence()) return bad;
+  for (const auto& element : node) {
+    HYPS_TRY(columns.emplace_back(),
+             choice("columns", element, {"batch", "box", "score", "class"}));
+  }
+  for (const char* name : {"box", "score", "class"}) {
+    if (std::count(columns.begin(), columns.end(), name) != 1) return bad;
+  }
+  return {};
+}
+
+Result<std::optional<Task>> read_task(const YAML::Node& root) {
+  if (root.IsNull() || !root["task"].IsDefined()) return std::optional<Task>();
+  HYPS_TRY(const auto word, choice("task", root["task"], {kTaskNames.begin(), kTaskNames.end()}));
+  return task_named(word);
+}
+
 Status read_rest(const YAML::Node& root, Detector& detector) {
+  if (const auto node = root["keypoints"]; node.IsDefined()) {
+    if (detector.task != Task::pose) return invalid("the key keypoints needs 'task: pose'");
+    HYPS_CHECK(read_keypoints(node, detector.keypoints));
+  }
+  if (const auto node = root["columns"]; node.IsDefined()) {
+    HYPS_CHECK(read_columns(node, detector.columns));
+  }
   if (const auto node = root["score"]; node.IsDefined()) {
     HYPS_CHECK(read_share("score", node, detector.score));
   }
@@ -88,28 +124,49 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
   return {};
 }
 
-Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs) {
-  Said said;
-  if (root.IsNull()) return said;
-  const YAML::Node layout = root["detector"];
-  if (!layout.IsDefined()) {
-    for (const char* key : image::kAnswerKeys) {
-      if (const auto node = root[key]; node.IsDefined()) {
-        return invalid(fmt::format("preprocess line {}: {} means nothing without the key detector",
-                                   node.Mark().line + 1, key));
-      }
-    }
-    return said;
-  }
+Status read_layout(const YAML::Node& node, const std::vector<cnn::Value>& outputs, Said& said) {
   std::vector<std::string> names{kNone};
   for (const Layout each : kLayouts) names.emplace_back(to_string(each));
-  HYPS_TRY(const auto word, choice("detector", layout, names));
+  HYPS_TRY(const auto word, choice("detector", node, names));
   said.none = word == kNone;
+  if (said.detector && word == to_string(said.detector->layout)) return {};
+  said.detector.reset();
   for (const Layout each : kLayouts) {
     if (word == to_string(each)) said.detector = usual_detector(each, outputs);
   }
-  if (!said.detector) return said;
-  HYPS_CHECK(read_rest(root, *said.detector));
+  return {};
+}
+
+Status check_no_detector_keys(const YAML::Node& root) {
+  for (const std::string key : image::kAnswerKeys) {
+    if (const auto node = root[key]; node.IsDefined() && key != "task") {
+      return invalid(fmt::format("preprocess line {}: {} means nothing without the key detector",
+                                 node.Mark().line + 1, key));
+    }
+  }
+  return {};
+}
+
+Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs,
+                  const Implied& implied) {
+  Said said{.detector = implied.detector, .names_layout = root["detector"].IsDefined()};
+  if (said.names_layout) HYPS_CHECK(read_layout(root["detector"], outputs, said));
+  HYPS_TRY(const auto stated, read_task(root));
+  if (!said.detector) {
+    if (!said.none) HYPS_CHECK(check_no_detector_keys(root));
+    said.task = stated;
+    return said;
+  }
+  if (stated && !has_boxes(*stated)) {
+    return wrong("task", root["task"], "detect, pose, segment or obb for a detector");
+  }
+  Detector& detector = *said.detector;
+  if (const auto task = stated ? stated : implied.task; task && has_boxes(*task)) {
+    detector.task = *task;
+  }
+  if (implied.keypoints.is_valid()) detector.keypoints = implied.keypoints;
+  if (detector.task == Task::obb) detector.box = Box::centre;
+  HYPS_CHECK(read_rest(root, detector));
   return said;
 }
 
@@ -125,9 +182,28 @@ std::string quoted(const std::string& text) {
 
 }  // namespace
 
-Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Value>& outputs) {
-  return image::parse_yaml(yaml,
-                           [&outputs](const YAML::Node& root) { return read(root, outputs); });
+Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Value>& outputs,
+                            const Implied& implied) {
+  auto said =
+      image::parse_yaml(yaml, [&](const YAML::Node& root) { return read(root, outputs, implied); });
+  if (said && said->detector) said->detector->validates = yaml.ends_with(kValidates);
+  return said;
+}
+
+Result<std::optional<Task>> parse_task(const std::string& yaml) {
+  return image::parse_yaml(yaml, read_task);
+}
+
+bool is_known_to_0_2_0(const Reader& reader) {
+  if (!reader.detector) return !reader.task;
+  const Detector& detector = *reader.detector;
+  return detector.layout <= Layout::finished && detector.task == Task::detect &&
+         detector.columns.empty();
+}
+
+std::string to_yaml(const Reader& reader) {
+  if (reader.detector) return to_yaml(*reader.detector);
+  return reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "";
 }
 
 std::string to_yaml(const Detector& detector) {
@@ -148,7 +224,18 @@ std::string to_yaml(const Detector& detector) {
   for (const auto& [name, box] : kBoxes) {
     if (box == detector.box) text += fmt::format("box: {}\n", name);
   }
-  return text + fmt::format("unit: {}\n", detector.fractions ? "fractions" : "pixels");
+  text += fmt::format("unit: {}\n", detector.fractions ? "fractions" : "pixels");
+  if (detector.task != usual_detector(detector.layout, {}).task) {
+    text += fmt::format("task: {}\n", to_string(detector.task));
+  }
+  if (detector.task == Task::pose && detector.keypoints.is_valid()) {
+    text +=
+        fmt::format("keypoints: [{}, {}]\n", detector.keypoints.count, detector.keypoints.values);
+  }
+  if (!detector.columns.empty()) {
+    text += fmt::format("columns: [{}]\n", fmt::join(detector.columns, ", "));
+  }
+  return detector.validates ? text + kValidates : text;
 }
 
 }  // namespace hyps::answer

@@ -73,10 +73,12 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manif
   answer::Reader reader;
   HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
   reader.labels = answer::parse_labels(labels);
-  HYPS_TRY(const std::string yaml, read_text(dir / "detector.yaml"));
+  const char* name = std::filesystem::exists(dir / "task.yaml") ? "task.yaml" : "detector.yaml";
+  HYPS_TRY(const std::string yaml, read_text(dir / name));
   HYPS_TRY(answer::Said said,
            answer::parse_detector(yaml, partition::joined_bands(manifest.inputs)));
   reader.detector = std::move(said.detector);
+  reader.task = said.task;
   return reader;
 }
 

@@ -21,15 +21,19 @@ using partition::Partition;
 Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) {
   auto said = answer::parse_detector(extras.preprocess, graph.outputs);
   if (!said) return said.error().about("preprocess.yaml");
-  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector)};
-  if (reader.detector) HYPS_CHECK(answer::check(reader, graph.outputs));
+  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task};
+  if (reader.detector || reader.task) HYPS_CHECK(answer::check(reader, graph.outputs));
   return reader;
 }
 
 Status write_report(const cnn::Graph& graph, const Extras& extras,
                     const std::filesystem::path& dir) {
   HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
-  if (reader.detector) {
+  if (!answer::is_known_to_0_2_0(reader)) {
+    // Workers of 0.2.0 ignore unknown keys in detector.yaml, but refuse an unknown layout.
+    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.3.0 on this worker\n"));
+    HYPS_CHECK(write_file(dir / "task.yaml", answer::to_yaml(reader)));
+  } else if (reader.detector) {
     HYPS_CHECK(write_file(dir / "detector.yaml", answer::to_yaml(*reader.detector)));
   }
   // The hub stores no empty files.
@@ -78,7 +82,7 @@ Result<bool> wants_picture(const cnn::Graph& graph, const Extras& extras) {
   const auto settings =
       image::parse_preprocess(extras.preprocess, image::usual_preprocess(graph.inputs));
   if (!settings) return settings.error().about("preprocess.yaml");
-  return reader.detector || !image::is_known_to_0_1_0(*settings);
+  return reader.detector || reader.task || !image::is_known_to_0_1_0(*settings);
 }
 
 Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,

@@ -4,7 +4,7 @@
 #include <array>
 #include <cmath>
 
-#include "common/drawing/letters.hpp"
+#include "common/drawing/font.hpp"
 
 namespace hyps::drawing {
 namespace {
@@ -35,76 +35,142 @@ struct Rectangle {
   int y2 = 0;
 };
 
-void fill(image::Image& picture, const Rectangle& area, const Colour& colour) {
-  const int last_x = std::min(area.x2, picture.width);
-  const int last_y = std::min(area.y2, picture.height);
-  for (int y = std::max(area.y1, 0); y < last_y; ++y) {
-    for (int x = std::max(area.x1, 0); x < last_x; ++x) {
-      const auto at = (static_cast<std::size_t>(y) * static_cast<std::size_t>(picture.width) +
-                       static_cast<std::size_t>(x)) *
-                      3;
-      std::copy(colour.begin(), colour.end(),
-                picture.rgb.begin() + static_cast<std::ptrdiff_t>(at));
-    }
-  }
+constexpr int kOpaque = 255;
+
+// The limbs between COCO's 17 body keypoints.
+constexpr std::size_t kBodyKeypoints = 17;
+constexpr std::pair<std::size_t, std::size_t> kLimbs[] = {
+    {0, 1},  {0, 2},  {1, 3},  {2, 4},   {5, 6},   {5, 7},   {7, 9},   {6, 8},
+    {8, 10}, {5, 11}, {6, 12}, {11, 12}, {11, 13}, {13, 15}, {12, 14}, {14, 16}};
+
+const Colour& colour_of(const Mark& mark) {
+  return kColours.at(static_cast<std::size_t>(mark.colour) % kColours.size());
 }
 
-void frame(image::Image& picture, const Rectangle& box, int line, const Colour& colour) {
-  fill(picture, {box.x1, box.y1, box.x2, box.y1 + line}, colour);
-  fill(picture, {box.x1, box.y2 - line, box.x2, box.y2}, colour);
-  fill(picture, {box.x1, box.y1, box.x1 + line, box.y2}, colour);
-  fill(picture, {box.x2 - line, box.y1, box.x2, box.y2}, colour);
+int pixel(double value) {
+  constexpr double kFar = 2 * image::kMaxSide;
+  return static_cast<int>(std::lround(std::fmax(-kFar, std::fmin(value, kFar))));
 }
 
-// One letter for each character of UTF-8.
-std::string letters_of(const std::string& text) {
-  constexpr int kContinues = 0x80;
-  std::string letters;
-  for (const char c : text) {
-    if ((static_cast<unsigned char>(c) & 0xC0) != kContinues) letters += c;
-  }
-  return letters;
-}
-
-// A box of text whose lower left corner is at x, y, or as near as it fits.
-void write(image::Image& picture, const std::string& text, int x, int y, int dot,
-           const Colour& paper) {
-  const std::string letters = letters_of(text);
-  const int step = (kLetterWidth + 1) * dot;
-  const int width = static_cast<int>(letters.size()) * step + dot;
-  const int height = (kLetterHeight + 1) * dot;
-  const int left = std::max(0, std::min(x, picture.width - width));
-  const int top = std::max(0, y - height);
-  fill(picture, {left, top, left + width, top + height}, paper);
-  const Colour ink = readable_on(paper);
-  for (std::size_t i = 0; i < letters.size(); ++i) {
-    for (int row = 0; row < kLetterHeight; ++row) {
-      for (int column = 0; column < kLetterWidth; ++column) {
-        if (!is_ink(letters[i], column, row)) continue;
-        const int at_x = left + dot + static_cast<int>(i) * step + column * dot;
-        const int at_y = top + dot + row * dot;
-        fill(picture, {at_x, at_y, at_x + dot, at_y + dot}, ink);
+void fill(image::Image& picture, const Rectangle& area, const Colour& colour, int alpha = kOpaque) {
+  for (int y = std::max(area.y1, 0); y < std::min(area.y2, picture.height); ++y) {
+    for (int x = std::max(area.x1, 0); x < std::min(area.x2, picture.width); ++x) {
+      std::uint8_t* rgb = picture.rgb.data() + 3 * (std::ptrdiff_t{y} * picture.width + x);
+      for (std::size_t c = 0; c < colour.size(); ++c) {
+        rgb[c] = static_cast<std::uint8_t>(rgb[c] + (colour[c] - rgb[c]) * alpha / kOpaque);
       }
     }
   }
 }
 
-int pixel(double value, int most) {
-  return static_cast<int>(std::lround(std::clamp(value, 0.0, static_cast<double>(most))));
+void dot(image::Image& picture, const Point& at, int size, const Colour& colour) {
+  const int x = pixel(at.x) - size / 2;
+  const int y = pixel(at.y) - size / 2;
+  fill(picture, {x, y, x + size, y + size}, colour);
+}
+
+void line(image::Image& picture, const Point& a, const Point& b, int width, const Colour& colour) {
+  const int steps = 1 + pixel(std::hypot(b.x - a.x, b.y - a.y));
+  for (int i = 0; i <= steps; ++i) {
+    dot(picture, {a.x + (b.x - a.x) * i / steps, a.y + (b.y - a.y) * i / steps}, width, colour);
+  }
+}
+
+// Tints the mask, and returns the middle of its widest stripe.
+Point tint(image::Image& picture, const answer::Mask& mask, const Colour& colour) {
+  if (std::min(mask.width, mask.height) < 1 || mask.height > image::kMaxSide) return {};
+  const auto x = [&](std::int64_t column) {
+    return pixel(std::lerp(mask.box[0], mask.box[2], static_cast<double>(column) / mask.width));
+  };
+  const auto y = [&](std::int64_t row) {
+    return pixel(std::lerp(mask.box[1], mask.box[3], static_cast<double>(row) / mask.height));
+  };
+  Rectangle widest;
+  std::int64_t at = 0;
+  for (std::size_t i = 0; i < mask.runs.size(); ++i) {
+    const auto end =
+        std::min(at + std::max(mask.runs[i], 0), std::int64_t{mask.width} * mask.height);
+    while (i % 2 == 1 && at < end) {
+      const std::int64_t row = at / mask.width;
+      const std::int64_t column = at % mask.width;
+      const std::int64_t length = std::min(end - at, mask.width - column);
+      const Rectangle stripe{x(column), y(row), x(column + length), y(row + 1)};
+      fill(picture, stripe, colour, kOpaque / 2);
+      if (stripe.x2 - stripe.x1 > widest.x2 - widest.x1) widest = stripe;
+      at += length;
+    }
+    at = end;
+  }
+  return {(widest.x1 + widest.x2) / 2.0, (widest.y1 + widest.y2) / 2.0};
+}
+
+void draw_lines(image::Image& picture, const Mark& mark, int width) {
+  const Colour& colour = colour_of(mark);
+  for (std::size_t i = 0; i < mark.outline.size(); ++i) {
+    line(picture, mark.outline[i], mark.outline[(i + 1) % mark.outline.size()], width, colour);
+  }
+  const auto& points = mark.keypoints;
+  if (points.size() == kBodyKeypoints) {
+    for (const auto& [a, b] : kLimbs) {
+      if (points[a] && points[b]) line(picture, *points[a], *points[b], width, colour);
+    }
+  }
+  for (const auto& point : points) {
+    if (!point) continue;
+    dot(picture, *point, 3 * width, colour);
+    dot(picture, *point, width, readable_on(colour));
+  }
+}
+
+std::optional<Rectangle> free_place(const image::Image& picture, const TextImage& text,
+                                    const Point& anchor, const std::vector<Rectangle>& taken) {
+  const int left = std::clamp(pixel(anchor.x), 0, picture.width - text.width);
+  for (const int lines : {-1, 0, 1, -2, 2, 3}) {
+    const int top =
+        std::max(0, std::min(pixel(anchor.y) + lines * text.height, picture.height - text.height));
+    const Rectangle place{left, top, left + text.width, top + text.height};
+    const auto overlaps = [&place](const Rectangle& other) {
+      return place.x1 < other.x2 && other.x1 < place.x2 && place.y1 < other.y2 &&
+             other.y1 < place.y2;
+    };
+    if (std::none_of(taken.begin(), taken.end(), overlaps)) return place;
+  }
+  return std::nullopt;
+}
+
+void write(image::Image& picture, const TextImage& text, const Rectangle& place,
+           const Colour& paper) {
+  fill(picture, place, paper);
+  const Colour ink = readable_on(paper);
+  auto alpha = text.coverage.begin();
+  for (int y = place.y1; y < place.y2; ++y) {
+    for (int x = place.x1; x < place.x2; ++x) fill(picture, {x, y, x + 1, y + 1}, ink, *alpha++);
+  }
 }
 
 }  // namespace
 
-void draw(image::Image& picture, const Mark& mark) {
-  constexpr int kDotsAcross = 300;  // of a picture: fifty letters
-  const int dot =
-      std::max(1, (std::max(picture.width, picture.height) + kDotsAcross / 2) / kDotsAcross);
-  const Colour& colour =
-      kColours.at(static_cast<std::size_t>(std::abs(mark.colour)) % kColours.size());
-  const Rectangle box{pixel(mark.x1, picture.width), pixel(mark.y1, picture.height),
-                      pixel(mark.x2, picture.width), pixel(mark.y2, picture.height)};
-  if (box.x1 < box.x2 && box.y1 < box.y2) frame(picture, box, std::max(2, dot), colour);
-  if (!mark.text.empty()) write(picture, mark.text, box.x1, box.y1, dot, colour);
+void draw(image::Image& picture, const std::vector<Mark>& marks) {
+  const int text_height = std::clamp(std::max(picture.width, picture.height) / 36, 13, 256);
+  std::vector<Point> anchors;
+  for (const Mark& mark : marks) {
+    const Point on_mask = tint(picture, mark.mask, colour_of(mark));
+    const auto highest = std::min_element(mark.outline.begin(), mark.outline.end(),
+                                          [](const Point& a, const Point& b) { return a.y < b.y; });
+    anchors.push_back(mark.outline.empty() ? on_mask : *highest);
+  }
+  for (auto mark = marks.rbegin(); mark != marks.rend(); ++mark) {
+    draw_lines(picture, *mark, std::max(2, text_height / 8));
+  }
+  std::vector<Rectangle> taken;
+  for (std::size_t i = 0; i < marks.size(); ++i) {
+    if (marks[i].text.empty()) continue;
+    const TextImage text = render_text(marks[i].text, text_height, picture.width);
+    if (const auto place = free_place(picture, text, anchors[i], taken)) {
+      write(picture, text, *place, colour_of(marks[i]));
+      taken.push_back(*place);
+    }
+  }
 }
 
 }  // namespace hyps::drawing

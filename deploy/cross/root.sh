@@ -29,7 +29,7 @@ if [[ $target != "$here" ]]; then
   [[ $target == arm64 ]] || fail "only for arm64 can be compiled elsewhere; this machine is $here"
   architectures=$here,$target compiler=g++-aarch64-linux-gnu:native
 fi
-headers=$(deploy/install.sh list build | grep -e '-dev$' | paste -sd,)
+headers=$(deploy/install.sh list build | grep -e '-dev$' -e '^fonts-' | paste -sd,)
 tools='protobuf-compiler, cmake:native, ninja-build:native, ccache:native, dpkg-dev:native, file:native'
 
 # Debian's links to /lib lead out of a root that is looked at from outside.

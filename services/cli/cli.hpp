@@ -41,6 +41,7 @@ std::string problem_of_bytes(const std::string& text);
 // verb_<name>.cpp each
 void add_plan(Cli& cli);
 void add_partition(Cli& cli);
+void add_inspect(Cli& cli);
 void add_run(Cli& cli);
 void add_verify(Cli& cli);
 void add_bench(Cli& cli);

@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
 #include <filesystem>
 
 #include "common/base/file.hpp"
 #include "common/drawing/drawing.hpp"
 #include "common/image/image.hpp"
+#include "common/image/payload.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/outputs.hpp"
 
@@ -16,19 +18,58 @@ namespace {
 
 using nlohmann::json;
 
-drawing::Mark mark_of(const json& detection) {
+std::vector<drawing::Point> outline_of(const json& found) {
+  if (!found.contains("radians")) {
+    const auto [x1, y1, x2, y2] = found.at("box").get<std::array<double, 4>>();
+    return {{x1, y1}, {x2, y1}, {x2, y2}, {x1, y2}};
+  }
+  const auto [x, y] = found.at("centre").get<std::array<double, 2>>();
+  const auto [width, height] = found.at("size").get<std::array<double, 2>>();
+  const double cos = std::cos(found.at("radians").get<double>());
+  const double sin = std::sin(found.at("radians").get<double>());
+  std::vector<drawing::Point> corners;
+  for (const auto& [u, v] : {std::pair{-0.5, -0.5}, {0.5, -0.5}, {0.5, 0.5}, {-0.5, 0.5}}) {
+    corners.push_back(
+        {x + u * width * cos - v * height * sin, y + u * width * sin + v * height * cos});
+  }
+  return corners;
+}
+
+drawing::Mark mark_of(const json& found) {
+  constexpr double kVisible = 0.5;
   drawing::Mark mark;
-  mark.text = fmt::format("{} {:.2f}", findings_of({{"detections", {detection}}}, 1)[0].what,
-                          detection.at("score").get<double>());
-  mark.colour = detection.value("id", 0);
-  const auto box = detection.value("box", std::vector<double>(4));
-  if (box.size() == 4) {
-    mark.x1 = box[0];
-    mark.y1 = box[1];
-    mark.x2 = box[2];
-    mark.y2 = box[3];
+  mark.text = findings_of({{"detections", {found}}}, 1)[0].what;
+  mark.colour = found.value("id", 0);
+  if (found.contains("box")) {
+    mark.text += fmt::format(" {:.2f}", found.at("score").get<double>());
+    mark.outline = outline_of(found);
+  }
+  for (const json& point : found.value("keypoints", json::array())) {
+    auto& keypoint = mark.keypoints.emplace_back();
+    if (point.size() == 2 || point.at(2) >= kVisible) {
+      keypoint = drawing::Point{point.at(0).get<double>(), point.at(1).get<double>()};
+    }
+  }
+  if (const auto mask = found.find("mask"); mask != found.end()) {
+    mask->at("box").get_to(mark.mask.box);
+    mask->at("width").get_to(mark.mask.width);
+    mask->at("height").get_to(mark.mask.height);
+    mask->at("runs").get_to(mark.mask.runs);
   }
   return mark;
+}
+
+Result<std::vector<drawing::Mark>> marks_of(const json& answer) {
+  std::vector<drawing::Mark> marks;
+  try {
+    for (const char* key : {"detections", "segments"}) {
+      for (const json& found : answer.value(key, json::array())) marks.push_back(mark_of(found));
+    }
+    if (answer.contains("top")) marks.push_back({.text = in_one_line(findings_of(answer, 1))});
+  } catch (const json::exception& problem) {
+    return Error{ErrorKind::corrupt, std::string("the result cannot be drawn: ") + problem.what()};
+  }
+  return marks;
 }
 
 }  // namespace
@@ -40,15 +81,8 @@ Result<std::string> drawn(const Blob& picture, const json& answer) {
   if (size.value("width", image.width) != image.width) {
     HYPS_TRY(image, image::decode(picture));
   }
-  if (answer.contains("detections")) {
-    const json& detections = answer.at("detections");
-    // The best one last, so that it lies on top.
-    for (auto at = detections.rbegin(); at != detections.rend(); ++at) {
-      drawing::draw(image, mark_of(*at));
-    }
-  } else if (answer.contains("top")) {
-    drawing::draw(image, {.text = in_one_line(findings_of(answer, 1))});
-  }
+  HYPS_TRY(const auto marks, marks_of(answer));
+  drawing::draw(image, marks);
   return image::to_jpeg(image);
 }
 
@@ -57,7 +91,7 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
   std::vector<std::string> stems;
   stems.reserve(pictures.size());
   for (const std::string& picture : pictures) {
-    stems.push_back(std::filesystem::path(picture).stem().string());
+    stems.push_back(picture == "-" ? "stdin" : std::filesystem::path(picture).stem().string());
   }
   std::vector<std::string> names = file_names(stems);
   for (std::string& name : names) {
@@ -67,7 +101,7 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
 }
 
 Status write_drawn(const Blob& picture, const json& answer, const std::string& file) {
-  HYPS_TRY(const std::string jpeg, drawn(picture, answer));
+  HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), answer));
   std::error_code error;
   const auto folder = std::filesystem::path(file).parent_path();
   if (!folder.empty()) std::filesystem::create_directories(folder, error);

@@ -18,7 +18,7 @@ std::string name_of(const json& entry) {
 }
 
 std::string score_of(const json& entry) {
-  const auto& score = entry.at("score");
+  const auto& score = entry.at(entry.contains("area") ? "area" : "score");
   return score.is_number() ? fmt::format("{:.4f}", score.get<double>()) : "nan";
 }
 
@@ -31,10 +31,13 @@ std::string box_of(const json& entry) {
 }  // namespace
 
 std::vector<Finding> findings_of(const json& answer, int top) {
-  const bool detects = answer.contains("detections");
+  const std::string key = answer.contains("detections") ? "detections"
+                          : answer.contains("segments") ? "segments"
+                                                        : "top";
+  const bool detects = key != "top";
   const int most = top > 0 ? top : detects ? 10 : 1;
   std::vector<Finding> findings;
-  for (const auto& entry : answer.value(detects ? "detections" : "top", json::array())) {
+  for (const auto& entry : answer.value(key, json::array())) {
     if (std::cmp_equal(findings.size(), most)) break;
     findings.push_back({name_of(entry), score_of(entry), box_of(entry)});
   }

@@ -8,7 +8,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
-             {"plan", "partition", "run", "verify", "bench", "profile", "make-model"});
+             {"inspect", "plan", "partition", "run", "verify", "bench", "profile", "make-model"});
   hyps.group("Shell support", {"completion", "manual"});
 
   hyps.example("up", "hyps up --workers 3");
@@ -31,6 +31,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("init", "sudo hyps init");
   hyps.example("join", "sudo hyps join hub.local --safe");
   hyps.example("leave", "sudo hyps leave");
+  hyps.example("inspect", "hyps inspect model.onnx");
   hyps.example("plan", "hyps plan model.onnx --workers 4 --memory 256M");
   hyps.example("partition", "hyps partition model.onnx --memory 100M -o parts");
   hyps.example("run", "hyps run model.onnx --input photo.jpg");

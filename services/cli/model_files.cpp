@@ -1,6 +1,7 @@
 #include "services/cli/model_files.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <charconv>
 #include <cstdio>
@@ -13,6 +14,8 @@
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/cnn/round_weights.hpp"
+#include "common/image/payload.hpp"
+#include "common/onnx/metadata.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/planning/planning.hpp"
 #include "services/cli/cli.hpp"
@@ -90,29 +93,72 @@ Result<std::vector<partition::Request::Tiles>> parse_tiles(const std::string& te
   return tiles;
 }
 
-// Open extents are those of the payload, if `as_sent`.
-Result<cnn::Graph> load_graph(const Model& model, bool as_sent, const std::string& yaml) {
-  if (!as_sent || model.payload.empty()) return onnx::load(model.file, model.given);
-  HYPS_TRY(const Blob payload, read_file(model.payload, kMaxInputBytes));
-  return onnx::load(model.file, model.given,
-                    [&](const cnn::Value& open) { return shape_sent(payload, yaml, open); });
+// Open extents are those of the payload, if `as_sent`, or else those in the metadata.
+Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
+  Blob payload;
+  if (as_sent && !model.payload.empty()) {
+    HYPS_TRY(payload, read_file(model.payload, kMaxInputBytes));
+  }
+  const onnx::GivenInputs given = model.given;
+  return onnx::load(model.file, given, [&](const cnn::Value& open) {
+    auto shape = payload.empty() ? std::nullopt
+                                 : shape_sent(image::without_base64(payload), model.yaml, open);
+    if (shape) return shape;
+    shape = answer::input_shape(model.metadata, open.shape);
+    if (shape) model.given.shapes[open.name] = *shape;  // The manager reads no metadata.
+    return shape;
+  });
 }
 
-// How pictures and outputs are read: as the YAML says, else as is usual for the detector it names
-// or, without any YAML, the model seems to be; else as for ImageNet.
+// Prefers the labels file to the metadata. `labels_text` becomes one plain name per line, which
+// workers of every release read alike.
+void choose_labels(Model& model) {
+  const auto fit = [&model](const std::vector<std::string>& names) {
+    answer::Reader reader = model.reader;
+    reader.labels = names;
+    if (reader.detector) reader.detector->classes.clear();
+    return answer::check(reader, model.graph.outputs).ok();
+  };
+  const auto& detector = model.reader.detector;
+  std::vector<std::string> names;
+  if (!model.labels_text.empty()) {
+    const auto lines = answer::parse_labels(model.labels_text);
+    names = answer::numbered_labels(lines);
+    // In "1 euro", "2 euros" the numbers are part of the names.
+    if (!names.empty() && names[0].empty() && !fit(names)) names.clear();
+  } else if (detector && detector->layout == answer::Detector::Layout::yunet) {
+    names = {"face"};
+    model.labels_source = "yunet defaults";
+  } else if (fit(model.metadata.names)) {
+    names = model.metadata.names;
+    model.labels_source = names.empty() ? "" : "metadata";
+  } else {
+    model.warnings.emplace_back(
+        "the names in the metadata do not match the outputs and are ignored; add a labels file");
+    model.labels_source.clear();
+  }
+  if (!names.empty()) model.labels_text = fmt::format("{}\n", fmt::join(names, "\n"));
+  model.reader.labels = answer::parse_labels(model.labels_text);
+}
+
 Status read_reading(const std::string& yaml, Model& model) {
-  const cnn::Graph& graph = model.graph;
-  HYPS_TRY(answer::Said said, answer::parse_detector(yaml, graph.outputs));
-  image::Preprocess usual = image::usual_preprocess(graph.inputs);
-  model.reader.detector = std::move(said.detector);
-  const bool is_named = model.reader.detector.has_value();
-  if (!is_named && !said.none) {
-    model.reader.detector = answer::recognise(graph.inputs, graph.outputs);
-    model.recognised = model.reader.detector.has_value();
+  HYPS_TRY(const answer::Resolved resolved,
+           answer::resolve(model.graph, model.metadata, yaml,
+                           answer::parse_labels(model.labels_text).size()));
+  model.reader = resolved.reader;
+  if (model.reader.detector) {
+    HYPS_CHECK(answer::classes_of(*model.reader.detector, model.graph.outputs));
   }
-  if (model.reader.detector && (is_named || !model.has_yaml)) {
-    usual = answer::usual_preprocess(*model.reader.detector, usual);
+  model.family = resolved.family;
+  model.recognised = resolved.inferred && (model.reader.detector || model.reader.task);
+  for (const std::string& key : model.metadata.unreadable) {
+    model.warnings.push_back(
+        fmt::format("'{}' in the model's metadata is not understood and is ignored", key));
   }
+  if (!resolved.ambiguity.empty()) {
+    model.warnings.push_back(model.yaml_name + ": " + resolved.ambiguity);
+  }
+  image::Preprocess usual = resolved.defaults;
   HYPS_TRY(const image::Preprocess as_stored, image::parse_preprocess(yaml, usual));
   usual.upright = true;
   HYPS_TRY(model.preprocess, image::parse_preprocess(yaml, usual));
@@ -138,8 +184,7 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
 
 void ModelFiles::add_options(const Arguments& verb) {
   verb.option("--labels", &labels, "File with one class name per line [MODEL.labels.txt]");
-  verb.option("--preprocess", &preprocess,
-              "YAML file with preprocessing settings [MODEL.yaml, or ImageNet preprocessing]");
+  verb.option("--preprocess", &preprocess, "YAML file with preprocessing settings [MODEL.yaml]");
 }
 
 void ModelFiles::add_input(const Arguments& verb, const std::string& what) {
@@ -178,41 +223,40 @@ Result<Model> load_model(const ModelFiles& files) {
                  labels_file.string() + " has no names; write it again, or remove it"};
   }
   const std::filesystem::path beside = stem.string() + ".yaml";
-  HYPS_TRY(const std::string yaml, text_of(files.preprocess, beside));
-  model.yaml_name = beside.filename().string();
-  model.has_yaml = !is_blank(yaml);
-  HYPS_TRY(model.graph, load_graph(model, files.as_sent, yaml));
+  HYPS_TRY(model.yaml, text_of(files.preprocess, beside));
+  model.yaml_name = files.preprocess.empty() ? beside.filename().string() : files.preprocess;
+  model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
+  HYPS_TRY(model.graph, load_graph(model, files.as_sent));
   model.half_weights = files.weights == "half";
   if (model.half_weights) HYPS_CHECK(cnn::round_weights(model.graph));
   if (!model.given.empty()) {
     model.given.shape.clear();
     for (const cnn::Value& input : model.graph.inputs) model.given.shapes[input.name] = input.shape;
   }
-  if (const Status read = read_reading(yaml, model); !read.ok()) {
+  if (const Status read = read_reading(model.yaml, model); !read.ok()) {
     return read.error().about(files.preprocess.empty() ? beside.string() : files.preprocess);
   }
-  model.reader.labels = answer::parse_labels(model.labels_text);
+  model.labels_source = labels_file.filename().string();
+  choose_labels(model);
   const Status labels = answer::check(model.reader, model.graph.outputs);
   if (!labels.ok()) return labels.error().about(labels_file.string());
   return model;
 }
 
 void tell_assumed(const Model& model) {
-  const char* layout = model.recognised ? answer::to_string(model.reader.detector->layout) : "";
-  if (!model.has_yaml && model.recognised) {
-    fmt::print(stderr, "no {}: taken for a detector ({}), and pictures read as is usual for one\n",
-               model.yaml_name, layout);
-  } else if (!model.has_yaml) {
-    fmt::print(stderr, "no {}: pictures are read as is usual for ImageNet\n", model.yaml_name);
-  } else if (model.recognised) {
-    fmt::print(stderr, "taken for a detector ({}); 'detector: none' in {} has it give numbers\n",
-               layout, model.yaml_name);
+  if (model.recognised && model.reader.detector) {
+    fmt::print(stderr, "recognised a detector ({}, task {}); `hyps inspect` shows its settings\n",
+               answer::to_string(model.reader.detector->layout),
+               answer::to_string(model.reader.detector->task));
+  } else if (is_blank(model.yaml)) {
+    fmt::print(stderr, "no {}: using the default preprocessing for {}\n", model.yaml_name,
+               model.family);
   }
+  for (const std::string& warning : model.warnings) fmt::print(stderr, "{}\n", warning);
 }
 
 std::string reading_of(const Model& model) {
-  const auto& detector = model.reader.detector;
-  return image::to_yaml(model.preprocess) + (detector ? answer::to_yaml(*detector) : "");
+  return image::to_yaml(model.preprocess) + answer::to_yaml(model.reader);
 }
 
 Status check_no_payload(const Model& model) {
@@ -324,7 +368,7 @@ Result<partition::Plan> plan_with(const Model& model, const CutOptions& options)
 
 Result<image::Ingested> load_inputs(const std::string& path, const Model& model) {
   HYPS_TRY(const Blob payload, read_file(path, kMaxInputBytes));
-  if (image::looks_like_image(payload)) tell_assumed(model);
+  if (image::looks_like_image(image::without_base64(payload))) tell_assumed(model);
   auto made = image::ingest(payload, model.preprocess, model.graph.inputs, &onnx::parse_tensor);
   if (!made) return made.error().about(path);
   return made;

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/answer/answer.hpp"
+#include "common/answer/resolve.hpp"
 #include "common/arguments/arguments.hpp"
 #include "common/base/result.hpp"
 #include "common/cnn/graph.hpp"
@@ -41,10 +41,14 @@ struct Model {
   std::string payload;        // path of what to run on; empty: none was given
   std::string labels_text;
   image::Preprocess preprocess;
-  answer::Reader reader;    // its labels, and how a detector's outputs are read
-  std::string yaml_name;    // the file beside the model that says how pictures and outputs are read
-  bool has_yaml = false;    // else what is usual is assumed
-  bool recognised = false;  // as a detector, by the shapes of its outputs
+  answer::Reader reader;  // its labels, and how a detector's outputs are read
+  std::string yaml_name;  // the file beside the model that says how pictures and outputs are read
+  std::string yaml;       // Its text.
+  answer::Metadata metadata;
+  std::string family;  // Whose defaults apply to the keys that the YAML leaves out.
+  std::string labels_source;
+  std::vector<std::string> warnings;
+  bool recognised = false;     // The task or detector comes from the model file, not from the YAML.
   bool turns_unasked = false;  // photos upright: the YAML does not say `orientation`
 };
 Result<Model> load_model(const ModelFiles& files);

@@ -12,6 +12,7 @@
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/image/image.hpp"
+#include "common/image/payload.hpp"
 
 namespace hyps::cli {
 
@@ -21,6 +22,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxBytes = 16U << 20U;
 constexpr const char* kStandardInput = "-";
+constexpr const char* kFramePrefix = "stdin#";
 
 bool is_meant(const fs::path& file) {
   const std::string ending = lower_case(file.extension().string());
@@ -55,6 +57,28 @@ Result<std::vector<std::string>> pictures_in(const fs::path& folder) {
   return pictures;
 }
 
+Result<std::vector<Blob>> read_frames() {
+  std::string bytes;
+  std::array<char, 64U << 10U> part{};
+  while (std::cin.read(part.data(), part.size()) || std::cin.gcount() > 0) {
+    bytes.append(part.data(), static_cast<std::size_t>(std::cin.gcount()));
+    if (bytes.size() > kMaxBytes) {
+      return invalid(fmt::format("standard input has more than {} bytes", kMaxBytes));
+    }
+  }
+  return image::split_jpegs(image::without_base64(Blob::of(std::move(bytes))));
+}
+
+// Standard input can be read only once.
+const Result<std::vector<Blob>>& standard_input() {
+  static const auto frames = read_frames();
+  return frames;
+}
+
+std::string frame_name(std::size_t index, std::size_t count) {
+  return count == 1 ? kStandardInput : kFramePrefix + std::to_string(index + 1);
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths) {
@@ -64,7 +88,10 @@ Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& pat
     if (fs::is_directory(path, unknown)) {
       HYPS_TRY(const auto pictures, pictures_in(path));
       all.insert(all.end(), pictures.begin(), pictures.end());
-    } else if (path == kStandardInput || fs::exists(path, unknown)) {
+    } else if (path == kStandardInput) {
+      const std::size_t count = standard_input() ? standard_input()->size() : 1;
+      for (std::size_t i = 0; i < count; ++i) all.push_back(frame_name(i, count));
+    } else if (fs::exists(path, unknown)) {
       all.push_back(path);
     } else {
       return Error{ErrorKind::not_found, "there is no file '" + path + "'"};
@@ -74,16 +101,16 @@ Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& pat
 }
 
 Result<Blob> read_picture(const std::string& path) {
-  if (path != kStandardInput) return read_file(path, kMaxBytes);
-  std::string bytes;
-  std::array<char, 64U << 10U> part{};
-  while (std::cin.read(part.data(), part.size()) || std::cin.gcount() > 0) {
-    bytes.append(part.data(), static_cast<std::size_t>(std::cin.gcount()));
-    if (bytes.size() > kMaxBytes) {
-      return invalid(fmt::format("standard input has more than {} bytes", kMaxBytes));
+  if (path == kStandardInput || (path.starts_with(kFramePrefix) && !fs::exists(path))) {
+    const auto& frames = standard_input();
+    if (!frames) return frames.error();
+    for (std::size_t i = 0; i < frames->size(); ++i) {
+      if (path == frame_name(i, frames->size())) return (*frames)[i];
     }
+    return invalid("standard input holds several images; send one");
   }
-  return Blob::of(std::move(bytes));
+  HYPS_TRY(const Blob file, read_file(path, kMaxBytes));
+  return image::without_base64(file);
 }
 
 }  // namespace hyps::cli

@@ -10,7 +10,8 @@
 namespace hyps::cli {
 
 // Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is
-// there is left out, and told. "-" stands for standard input. Errors: not_found.
+// there is left out, and told. "-" stands for standard input; several JPEGs there become
+// "stdin#1", "stdin#2" and so on. Errors: not_found.
 Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths);
 
 Result<Blob> read_picture(const std::string& path);

@@ -59,12 +59,12 @@ nlohmann::json no_answer(const std::string& job, int timeout_s, const std::strin
   return answer;
 }
 
-// Those that were answered; what was sent may be a tensor, and standard input is read already.
+// Those that were answered; what was sent may be a tensor.
 Status draw_all(const std::vector<std::string>& images, const nlohmann::json& answers,
                 const std::string& folder) {
   const auto names = drawn_names(images, folder);
   for (std::size_t i = 0; i < images.size(); ++i) {
-    if (answers[i].value("state", "") != "done" || images[i] == "-") continue;
+    if (answers[i].value("state", "") != "done") continue;
     HYPS_TRY(const Blob picture, read_picture(images[i]));
     if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, answers[i], names[i]));
   }

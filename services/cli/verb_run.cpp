@@ -110,10 +110,11 @@ void print_classes(const json& classes, int top) {
 }
 
 void print_detections(const json& answer) {
-  Table table({"score", "label", "box"});
+  Table table({answer.contains("segments") ? "area" : "score", "label", "box"});
   for (const Finding& found : findings_of(answer, std::numeric_limits<int>::max())) {
     table.add({found.score, found.what, found.box});
   }
+  if (answer.contains("segments")) table.drop_if_empty("box");
   fmt::print("{}", table.text());
 }
 
@@ -139,7 +140,7 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
                   const json& answer) {
   if (cli.json()) {
     fmt::print("{}\n", text);
-  } else if (answer.contains("detections")) {
+  } else if (answer.contains("detections") || answer.contains("segments")) {
     print_detections(answer);
   } else if (answer.contains("top")) {
     print_classes(answer.at("top"), options.top);

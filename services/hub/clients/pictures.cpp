@@ -44,7 +44,8 @@ void make_small(State& s, const Replier& reply, const json& answer, const Result
     return reply(Error{ErrorKind::overloaded, "another picture is being made smaller; ask again"});
   }
   json shown = json::object();
-  for (const char* key : {"job", "model", "source", "latency_ms", "picture", "top", "detections"}) {
+  for (const char* key :
+       {"job", "model", "source", "latency_ms", "picture", "top", "detections", "segments"}) {
     if (const auto value = answer.find(key); value != answer.end()) shown[key] = *value;
   }
   s.shrink(*picture, [reply, shown = std::move(shown)](const Result<std::string>& jpeg) {

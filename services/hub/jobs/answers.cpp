@@ -20,6 +20,10 @@ std::string best_of(const json& answer) {
     if (entries == answer.end() || !entries->is_array()) continue;
     best[key] = *entries;
     while (best[key].size() > most) best[key].erase(best[key].size() - 1);
+    for (json& entry : best[key]) {
+      if (!entry.is_object()) continue;
+      for (const char* large : {"mask", "keypoints"}) entry.erase(large);
+    }
   }
   return best.is_null() ? "" : dump(best);
 }

@@ -103,7 +103,7 @@ TEST_F(Files, AnEmptyFileSaysNothingAndThatIsTold) {
   EXPECT_THAT(names.errors, HasSubstr("empty has no names; write it again, or remove it"));
   const Outcome settings = hyps({"run", shapes_, "--input", star_, "--preprocess", at("empty")});
   EXPECT_EQ(settings.code, 0) << "every key may be left out";
-  EXPECT_THAT(settings.errors, HasSubstr("pictures are read as is usual for ImageNet"));
+  EXPECT_THAT(settings.errors, HasSubstr("using the default preprocessing for ImageNet"));
 }
 
 TEST_F(Files, AReservedNameIsRefusedWithTheRule) {

@@ -64,7 +64,7 @@ TEST_F(Boxes, AreFoundOnThePictureAsItWasSent) {
       cluster_.hyps({"run", at("dogs.onnx"), "--input", at("wide.ppm"), "-o", "json"});
   ASSERT_EQ(local.code, 0) << local.errors;
   expect_the_dog(parse_json(local.output));
-  EXPECT_THAT(local.errors, HasSubstr("taken for a detector (yolov8)"));
+  EXPECT_THAT(local.errors, HasSubstr("recognised a detector (yolov8, task detect)"));
   ASSERT_EQ(cluster_.hyps({"partition", at("dogs.onnx"), "-o", at("parts")}).code, 0);
   const Outcome cut = cluster_.hyps({"run", at("parts"), "--input", at("wide.ppm"), "-o", "json"});
   ASSERT_EQ(cut.code, 0) << cut.errors;

@@ -1,0 +1,29 @@
+// The metadata that Ultralytics' exporter writes. Its Python literals are parsed, never evaluated.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/answer/task.hpp"
+#include "common/cnn/graph.hpp"
+
+namespace hyps::answer {
+
+struct Metadata {
+  std::optional<Task> task;
+  std::vector<std::string> names;
+  cnn::Shape image_size;  // Height and width, or empty.
+  KeypointShape keypoints;
+  bool has_final_boxes = false;  // The model has built-in NMS or needs none.
+  bool is_detr = false;
+  std::vector<std::string> unreadable;  // Keys whose values were ignored.
+};
+
+Metadata parse_metadata(const std::map<std::string, std::string>& properties);
+
+// The shape of an NCHW input whose open (negative) extents `imgsz` determines.
+std::optional<cnn::Shape> input_shape(const Metadata& metadata, const cnn::Shape& open);
+
+}  // namespace hyps::answer
