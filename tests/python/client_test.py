@@ -1,5 +1,6 @@
 """The Python client with real brokers and a cluster of `hyps up`; run.sh starts it."""
 
+import importlib
 import os
 import re
 import signal
@@ -72,6 +73,23 @@ class WithACluster(unittest.TestCase):
         found = re.search(rf"{name} (\d+)", self.log)
         assert found
         os.kill(int(found[1]), signal.SIGKILL)
+
+    def test_arrays_and_pil_images(self) -> None:
+        numpy, pil = map(importlib.import_module, ("numpy", "PIL.Image"))
+
+        def outputs(image: object) -> object:
+            return self.cluster.infer(image, "shapes")["outputs"]
+
+        with pil.open(PICTURES / "star.jpg") as star:
+            pixels = numpy.array(star)
+            turned = star.rotate(90, expand=True)
+            turned.getexif()[0x112] = 6
+            for same in (star, turned, pixels, numpy.asfortranarray(star.convert("RGBA"))):
+                self.assertEqual(outputs(same), outputs(PICTURES / "star.jpg"))
+            self.assertEqual(outputs(numpy.array(star.convert("L"))), outputs(star.convert("L")))
+        for bad, text in ((None, "cannot send"), (pixels.T, "channels"), (pixels / 255, "tensor")):
+            with self.assertRaisesRegex(hyps.HypsError, text):
+                outputs(bad)
 
     def test_a_picture_is_answered(self) -> None:
         star = PICTURES / "star.jpg"
