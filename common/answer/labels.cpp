@@ -62,7 +62,7 @@ Status check_labels(const std::vector<std::string>& labels, std::int64_t classes
   constexpr std::int64_t kImageNet = 1000;
   const char* advice = "";
   if (names == kImageNet + 1 && classes == kImageNet) {
-    advice = "; the first line is of networks with a class for the background: remove it";
+    advice = "; this model has no background class, so remove the first line";
   } else if (names + 1 == classes) {
     advice = "; if class 0 is the background, add a line for it at the top";
   }

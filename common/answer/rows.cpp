@@ -62,8 +62,8 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs) {
   const std::vector<Cell> cells = on_grid ? cells_of(outputs, rows.count) : std::vector<Cell>();
   if (on_grid && cells.empty() && rows.count > 0) {
     return invalid(
-        "the detector's boxes are not those of a YOLOX of this input; see the key "
-        "detector of the YAML beside the model");
+        "the detector's boxes do not match YOLOX's grids for this input; check the key detector in "
+        "the model's YAML file");
   }
   if (on_grid && detector.validates && are_decoded(outputs, rows, values)) {
     return invalid(

@@ -140,8 +140,8 @@ Status read_layout(const YAML::Node& node, const std::vector<cnn::Value>& output
 Status check_no_detector_keys(const YAML::Node& root) {
   for (const std::string key : image::kAnswerKeys) {
     if (const auto node = root[key]; node.IsDefined() && key != "task") {
-      return invalid(fmt::format("preprocess line {}: {} means nothing without the key detector",
-                                 node.Mark().line + 1, key));
+      return invalid(
+          fmt::format("preprocess line {}: {} needs the key detector", node.Mark().line + 1, key));
     }
   }
   return {};

@@ -94,7 +94,7 @@ Result<Manifest> read_manifest(const std::filesystem::path& file) {
     if (!manifest) return manifest.error().about(file.string());
     return manifest;
   } catch (const nlohmann::json::exception& problem) {
-    return Error{ErrorKind::invalid, file.string() + " is no manifest: " + problem.what()};
+    return Error{ErrorKind::invalid, file.string() + " is not a manifest: " + problem.what()};
   }
 }
 

@@ -87,7 +87,7 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
   HYPS_TRY(bundle.manifest, read_manifest(dir / "manifest.json"));
   if (bundle.manifest.kind != kind) {
     return Error{ErrorKind::corrupt,
-                 "its manifest says '" + bundle.manifest.kind + "', expected was '" + kind + "'"};
+                 "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
   }
   if (kind == "ingest") {
     HYPS_TRY(bundle.content, read_settings(dir));
@@ -99,7 +99,8 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
       HYPS_TRY(bundle.reading, read_settings(dir));
     }
   } else {
-    return Error{ErrorKind::unsupported, "partitions of kind '" + kind + "' are not known here"};
+    return Error{ErrorKind::unsupported,
+                 "partitions of kind '" + kind + "' are not supported by this release"};
   }
   return bundle;
 }

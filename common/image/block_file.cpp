@@ -48,8 +48,8 @@ Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
   const auto refused = [&](const std::string& why) {
     return Error{
         ErrorKind::io,
-        fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, more "
-                    "than there is memory for, and no temporary file in {} can take them: "
+        fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, which "
+                    "exceeds the available memory, and a temporary file in {} failed: "
                     "{}; make room there, or name another folder in TMPDIR",
                     static_cast<double>(bytes) / kMega, folder, why)};
   };
@@ -57,7 +57,7 @@ Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
   const std::filesystem::space_info space = std::filesystem::space(folder, error);
   if (error) return refused(error.message());
   if (space.available < static_cast<std::uint64_t>(bytes) + kLeftFree) {
-    return refused(fmt::format("{:.1f} MB are free, and {:.1f} MB of them stay so",
+    return refused(fmt::format("{:.1f} MB are free, and {:.1f} MB must stay free",
                                static_cast<double>(space.available) / kMega,
                                static_cast<double>(kLeftFree) / kMega));
   }

@@ -15,7 +15,7 @@ OpenDecoder open_any(const Blob& bytes) {
   if (bytes.empty()) return Error{ErrorKind::invalid, "the image is empty: no bytes"};
   return Error{
       ErrorKind::invalid,
-      fmt::format("these {} bytes are no image: JPEG, PNG, WebP, HEIC and PPM (P6) are understood",
+      fmt::format("these {} bytes are not an image; send a JPEG, PNG, WebP, HEIC or PPM (P6) file",
                   bytes.size())};
 }
 
@@ -60,8 +60,8 @@ Status read_within(const Memory& memory, Decoder& decoder, const TakeRow& take) 
     constexpr double kMega = 1e6;
     return Error{
         ErrorKind::invalid,
-        fmt::format("the image has {}x{} pixels and needs {:.1f} MB to be decoded, and there are "
-                    "{:.1f} MB for it; send it as a JPEG, or smaller, or give the safe zone more "
+        fmt::format("the image has {}x{} pixels and needs {:.1f} MB to be decoded, but only {:.1f} "
+                    "MB are available; send it as a JPEG, or smaller, or give the safe zone more "
                     "memory",
                     decoder.size.width, decoder.size.height, static_cast<double>(needed) / kMega,
                     static_cast<double>(memory.most) / kMega)};

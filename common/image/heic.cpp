@@ -46,7 +46,7 @@ Status give_rows(const heif_image* image, const Size& size, const TakeRow& take)
     planes.at(c) = heif_image_get_plane_readonly(image, kChannels.at(c), &strides.at(c));
     if (planes.at(c) == nullptr || bits < 8 || bits > 16 ||
         heif_image_get_bits_per_pixel(image, kChannels.at(c)) != (bits == 8 ? 8 : 16)) {
-      return broken("HEIC", "its colours are coded in a rare way; send a JPEG");
+      return broken("HEIC", "its colour format is not supported; send a JPEG");
     }
   }
   std::vector<std::uint8_t> rgb(static_cast<std::size_t>(3 * size.width));
@@ -79,7 +79,7 @@ class HeicDecoder final : public Decoder {
     const Planes planes(decoded);
     if (heif_image_get_primary_width(decoded) != size.width ||
         heif_image_get_primary_height(decoded) != size.height) {
-      return broken("HEIC", "it has another size than it says");
+      return broken("HEIC", "its size differs from its header");
     }
     return give_rows(decoded, size, take);
   }

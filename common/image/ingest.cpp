@@ -29,10 +29,10 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
   if (payload.text().starts_with("\x93NUMPY")) return cnn::parse_npy(payload);
   auto tensor = parse_tensor_proto(payload);
   if (tensor.ok()) return tensor;
-  return invalid(fmt::format(
-      "the input of {} bytes is no image (JPEG, PNG, WebP, PPM), no .npy or .npz file and no "
-      "ONNX TensorProto ({})",
-      payload.size(), tensor.error().message));
+  return invalid(
+      fmt::format("the input of {} bytes is not an image (JPEG, PNG, WebP, HEIC, PPM; binary or "
+                  "base64), a .npy or .npz file or an ONNX TensorProto ({})",
+                  payload.size(), tensor.error().message));
 }
 
 Status check_fits(const cnn::Tensor& tensor, const cnn::Value& input) {
@@ -68,10 +68,9 @@ Result<std::vector<cnn::Tensor>> from_archive(const Blob& payload, const Values&
     tensors.push_back(found.mapped());
   }
   if (arrays->empty()) return tensors;
-  return invalid(
-      fmt::format("the archive sent has an array '{}', which is no input of the model; "
-                  "those are {}",
-                  arrays->begin()->first, list_of(inputs)));
+  return invalid(fmt::format(
+      "the archive sent has an array '{}', which is not an input of the model; its inputs are {}",
+      arrays->begin()->first, list_of(inputs)));
 }
 
 // One picture or tensor is one input.
@@ -79,7 +78,7 @@ Status check_single(const char* what, const Values& inputs) {
   if (inputs.size() == 1) return {};
   return invalid(fmt::format(
       "the model has {} inputs, {}, and {} is only one of them: send an .npz archive with an array "
-      "of each name (numpy.savez), or fix what is the same in every job when the model is deployed "
+      "of each name (numpy.savez), or make the other inputs constant at deployment "
       "(hyps deploy --input NAME=FILE.npy)",
       inputs.size(), list_of(inputs), what));
 }

@@ -61,7 +61,7 @@ Result<std::string> to_jpeg(const Image& image) {
   jpeg.errors.error_exit = fail_to_write;
   jpeg.info.client_data = &jpeg;
   if (!compress(jpeg, image.rgb.data(), image.width, image.height, kQuality)) {
-    return Error{ErrorKind::invalid, std::string("the picture cannot be written: ") + jpeg.message};
+    return Error{ErrorKind::invalid, std::string("the image cannot be written: ") + jpeg.message};
   }
   return std::string(reinterpret_cast<const char*>(jpeg.bytes), jpeg.size);
 }

@@ -91,7 +91,7 @@ OpenDecoder open_webp(const Blob& bytes) {
     return broken("WebP", "its header is damaged or ends early");
   }
   if (bytes.size() < kHeadBytes + said_bytes(bytes)) return broken("WebP", "it ends early");
-  if (features.has_animation != 0) return broken("WebP", "it is an animation; send one picture");
+  if (features.has_animation != 0) return broken("WebP", "it is an animation; send a still image");
   return OpenDecoder(std::make_unique<WebpDecoder>(bytes, features));
 }
 

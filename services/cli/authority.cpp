@@ -66,10 +66,9 @@ Status check_holder(const std::string& name) {
   const bool is_level = std::find(levels.begin(), levels.end(), name) != levels.end();
   // Clients of people are called hyps-… (settings.cpp).
   if (is_valid_name(name) && !is_level && !name.starts_with("hyps-")) return {};
-  return Error{ErrorKind::invalid,
-               "nobody can be called '" + name +
-                   "': 1 to 64 of A-Z a-z 0-9 . _ -, not beginning with hyps-, and no level of a "
-                   "topic: in, out, beat, status"};
+  return Error{ErrorKind::invalid, "invalid name '" + name +
+                                       "': use 1 to 64 of A-Z a-z 0-9 . _ -, and avoid the prefix "
+                                       "hyps- and the topic levels in, out, beat and status"};
 }
 
 Result<std::string> issue_certificate(const fs::path& folder, certs::Identity identity, int days) {

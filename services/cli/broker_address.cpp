@@ -43,7 +43,7 @@ Result<BrokerAddress> find_broker(const std::string& given) {
     }
   }
   if (address.host.empty()) {
-    return Error{ErrorKind::invalid, "'" + text + "' is no broker address; write HOST:PORT"};
+    return Error{ErrorKind::invalid, "'" + text + "' is not a broker address; write HOST:PORT"};
   }
   return address;
 }

@@ -57,14 +57,15 @@ Status Experiment::learn(Milliseconds time) {
       pump(now_ms() + static_cast<double>(kSlice.count()));
     }
     if (!load_->first_error().empty()) {
-      return Error{ErrorKind::invalid, "the model does not take these images, undisturbed: " +
-                                           load_->first_error() + "; give it some with --image"};
+      return Error{ErrorKind::invalid, "the model rejects these images even without a fault: " +
+                                           load_->first_error() + "; choose others with --image"};
     }
     if (!load_->has_learned()) {
-      return Error{ErrorKind::disconnected,
-                   fmt::format("the cluster gives no answers, undisturbed, within {:.0f} s; see "
-                               "`hyps get models`",
-                               kLearnPatienceMs / 1000)};
+      return Error{
+          ErrorKind::disconnected,
+          fmt::format("the cluster returned no result within {:.0f} s, even without a fault; see "
+                      "`hyps get models`",
+                      kLearnPatienceMs / 1000)};
     }
   }
   learned_from_ms_ = now_ms();
@@ -100,7 +101,7 @@ Status Experiment::end(bool revive) {
     timeline_.note(at_ms, fault.node + " resumed");
   } else if (fault.what == "slow") {
     HYPS_CHECK(nodes_->unslow(fault.node));
-    timeline_.note(at_ms, fault.node + " has its processor back");
+    timeline_.note(at_ms, fault.node + " runs at full speed again");
   } else if (revive && is_worker(fault.node)) {
     HYPS_CHECK(nodes_->heal());
     timeline_.note(at_ms, fault.node + " started again");

@@ -68,7 +68,9 @@ Status Children::spawn(Child& child) {
   const std::string cannot = "cannot execute " + child.command[0] + "\n";
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
-  if (pid < 0) return Error{ErrorKind::io, "cannot start " + child.name + ": no more processes"};
+  if (pid < 0)
+    return Error{ErrorKind::io,
+                 "cannot start " + child.name + ": the system refused to create a process"};
   if (pid == 0) {
     // A group of its own: Ctrl-C is for the parent, who ends the children in order.
     ::setpgid(0, 0);

@@ -107,7 +107,7 @@ void Client::handle(bus::Message message) {
 
 Error Client::may_not() const {
   return {ErrorKind::unsupported,
-          fmt::format("{}: {}", user_.empty() ? "an order to the hub" : user_ + " may not do this",
+          fmt::format("{}: {}", user_.empty() ? "a command to the hub" : user_ + " may not do this",
                       forbidden_.empty()
                           ? dropped_reason_
                           : "the broker refuses it for this role; see docs/security.md")};
@@ -137,7 +137,9 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
     if (!reply) return reply.error();
     auto json = parse_json_or_discard(*reply);
     if (json.is_discarded()) {
-      return Error{ErrorKind::corrupt, "the hub's answer is no JSON; are versions mixed?"};
+      return Error{ErrorKind::corrupt,
+                   "the hub's reply is not JSON; check that the hub and this program have "
+                   "compatible versions"};
     }
     return json;
   }
@@ -197,9 +199,9 @@ Result<std::string> choose_model(Client& client, const std::string& given) {
   if (models.size() == 1) return models[0].value("name", "");
   std::string names;
   for (const auto& model : models) names += " " + model.value("name", "");
-  return Error{ErrorKind::invalid, models.empty()
-                                       ? "no model is deployed; see hyps deploy"
-                                       : "which model? use --model with one of:" + names};
+  return Error{ErrorKind::invalid,
+               models.empty() ? "no model is deployed; see hyps deploy"
+                              : "several models are deployed; use --model with one of:" + names};
 }
 
 }  // namespace hyps::cli

@@ -36,7 +36,7 @@ Result<std::string> own_certificate() {
   if (std::filesystem::exists(machines, error)) return machines;
   return Error{ErrorKind::not_found,
                fmt::format("this broker asks for a certificate, and there is none in {}; "
-                           "`hyps certs issue` on the first machine makes one",
+                           "create one with `hyps certs issue` on the hub's machine",
                            certificates_folder().string())};
 }
 
@@ -149,7 +149,7 @@ Error Client::no_broker() const {
       waiting_reason_.find("[135]") != std::string::npos) {
     return {ErrorKind::disconnected,
             fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
-                        "HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD say others",
+                        "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",
                         broker_.host, broker_.port)};
   }
   if (broker_.has_tls && bus::probe(broker_.host, broker_.port, kProbeMs).ok()) {

@@ -52,7 +52,8 @@ Result<std::vector<protocol::FileRef>> Client::upload(
       progress(bytes_done, uploader.bytes_total());
     }
     if (std::chrono::steady_clock::now() - last_progress > std::chrono::seconds(30)) {
-      return Error{ErrorKind::disconnected, "the hub takes no files (nothing for 30 s)"};
+      return Error{ErrorKind::disconnected,
+                   "the upload stalled for 30 s; check that the hub is running"};
     }
   }
   return references;
@@ -81,7 +82,8 @@ Result<Blob> Client::output(const std::string& job, const std::string& tensor, s
   }
   streams_.reset();
   if (arrivals_.empty()) {
-    return Error{ErrorKind::disconnected, "the hub sends no outputs"};
+    return Error{ErrorKind::disconnected,
+                 "the hub did not send the outputs; check that it is running"};
   }
   return arrivals_.back().data;
 }

@@ -114,7 +114,7 @@ void ClusterNote::update(const Pids& children) {
 
 Result<LocalCluster> find_local_cluster() {
   const Error none{ErrorKind::not_found,
-                   "no cluster of `hyps up` runs here; for containers say --project NAME"};
+                   "`hyps up` is not running here; for containers, pass --project NAME"};
   const auto file = read_file(nodes_file(), kMaxNoteBytes);
   if (!file) return none;
   LocalCluster cluster;

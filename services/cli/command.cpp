@@ -50,7 +50,9 @@ pid_t spawn(std::vector<std::string> command, const std::filesystem::path& folde
 Result<std::string> run_command(const std::vector<std::string>& command, Milliseconds timeout) {
   const TemporaryFolder folder("hyps-command");
   const pid_t pid = spawn(command, folder.path());
-  if (pid < 0) return Error{ErrorKind::io, "cannot start " + command[0] + ": no more processes"};
+  if (pid < 0)
+    return Error{ErrorKind::io,
+                 "cannot start " + command[0] + ": the system refused to create a process"};
   int status = 0;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (::waitpid(pid, &status, WNOHANG) == 0) {

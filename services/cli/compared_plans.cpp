@@ -82,7 +82,7 @@ Status compare_plans(const Model& model, const CutOptions& cut, bool as_json, Cl
                      const Blob& picture) {
   HYPS_TRY(const auto devices, devices_for(cut));
   if (devices.empty()) {
-    return Error{ErrorKind::invalid, "--compare predicts for devices: give --workers or --cluster"};
+    return Error{ErrorKind::invalid, "--compare needs devices: give --workers or --cluster"};
   }
   HYPS_TRY(const auto wishes, wishes_of(cut));
   json rows = json::array();
@@ -102,7 +102,7 @@ Status compare_plans(const Model& model, const CutOptions& cut, bool as_json, Cl
   fmt::print("{}", table_of(rows));
   const auto distance = planning::distance_of_runs(model.graph, devices, wishes);
   if (distance) {
-    fmt::print("\nNo other way to share out whole layers is more than {:.1f} % faster than runs.\n",
+    fmt::print("\nNo other assignment of whole layers is more than {:.1f} % faster than runs.\n",
                *distance * 100);
   }
   return {};

@@ -40,23 +40,26 @@ Status add(const std::string& text, Inputs& inputs) {
   std::error_code ignored;
   if (std::filesystem::is_regular_file(text, ignored)) {
     if (!inputs.payload.empty()) {
-      return invalid(fmt::format("--input {}: there is {} already; several inputs go into one .npz",
-                                 text, inputs.payload));
+      return invalid(
+          fmt::format("--input {}: {} is already given; put several inputs into one .npz", text,
+                      inputs.payload));
     }
     inputs.payload = text;
     return {};
   }
   if (const auto shape = cnn::parse_shape(text)) {
     if (!inputs.given.shape.empty()) {
-      return invalid(fmt::format("--input {}: of which input? Write NAME={}", text, text));
+      return invalid(
+          fmt::format("--input {}: several shapes need input names; write NAME={}", text, text));
     }
     inputs.given.shape = *shape;
     return {};
   }
   const std::size_t equals = text.find('=');
   if (equals != std::string::npos && equals > 0) return add_named(text, equals, inputs.given);
-  return Error{ErrorKind::not_found,
-               fmt::format("--input {}: it is no shape, as 1x3x224x224 is, and no file", text)};
+  return Error{
+      ErrorKind::not_found,
+      fmt::format("--input {}: this is neither a file nor a shape such as 1x3x224x224", text)};
 }
 
 }  // namespace

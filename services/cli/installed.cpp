@@ -116,8 +116,8 @@ Status wait_for(const Cli& cli, const std::string& worker) {
   }
   return Error{
       ErrorKind::disconnected,
-      fmt::format("{} is not in the cluster after {} s; why: {}", worker, kOnlinePatience.count(),
-                  has_systemd() ? "journalctl --unit 'hyps-*'" : kLogs)};
+      fmt::format("{} has not joined the cluster after {} s; see {}", worker,
+                  kOnlinePatience.count(), has_systemd() ? "journalctl --unit 'hyps-*'" : kLogs)};
 }
 
 // Who has called sudo goes on as before, without it.
@@ -150,13 +150,12 @@ void tell(const std::string& text) {
 Status check_installed() {
   if (!fs::exists(fs::path(kSettings) / "mosquitto.conf")) {
     return Error{ErrorKind::not_found,
-                 "this is for machines with the package of hyps, which deploy/package.sh makes; "
-                 "without it: hyps up"};
+                 "this command needs the hyps package, which deploy/package.sh builds; without it, "
+                 "use `hyps up`"};
   }
   if (::geteuid() == 0) return {};
   return Error{ErrorKind::io,
-               "this changes what the machine starts, which only root may do: "
-               "put sudo before it"};
+               "only root may change this machine's services; run the command with sudo"};
 }
 
 Result<std::string> own_worker_name(const std::string& given) {
@@ -169,9 +168,8 @@ Result<std::string> own_worker_name(const std::string& given) {
     name = worker_name(host.data(), serial);
   }
   if (is_valid_name(name)) return name;
-  return Error{ErrorKind::invalid, "'" + name +
-                                       "' is no name: 1 to 64 of A-Z a-z 0-9 . _ -; say "
-                                       "another with --name"};
+  return Error{ErrorKind::invalid,
+               "'" + name + "' is not a valid name; pass --name with 1 to 64 of A-Z a-z 0-9 . _ -"};
 }
 
 Result<int> own_broker_port() {
@@ -223,7 +221,7 @@ Result<std::string> install_identity(const fs::path& folder) {
   const std::string name = from.filename();
   if (error || !fs::exists(from / (name + ".crt"))) {
     return Error{ErrorKind::not_found,
-                 folder.string() + " is no folder that `hyps certs issue` made"};
+                 folder.string() + " is not a folder from `hyps certs issue`"};
   }
   const fs::path to = fs::path(kCertificates) / name;
   fs::create_directories(to, error);
@@ -282,7 +280,7 @@ Result<int> run_services(Cli& cli, const std::vector<Service>& services, const s
   HYPS_TRY(const auto children, start_children(services));
   HYPS_CHECK(wait_for(cli, worker));
   ClusterNote note(cli.broker, children->pids());
-  tell(welcome + "\nThere is no systemd here: the services end with this command, by Ctrl-C.\n");
+  tell(welcome + "\nThere is no systemd here: the services run until you press Ctrl-C.\n");
   supervise(*children, note);
   return kOk;
 }

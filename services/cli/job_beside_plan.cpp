@@ -18,12 +18,12 @@ namespace {
 
 Result<partition::Plan> plan_of_job(Client& client, const nlohmann::json& job) {
   if (job.value("plan", "").empty()) {
-    return Error{ErrorKind::not_found, "the job has not begun: there is nothing to draw"};
+    return Error{ErrorKind::not_found, "the job has not started, so there is nothing to draw"};
   }
   HYPS_TRY(const auto model, client.query("model", job.value("model", "")));
   HYPS_TRY(auto plan, partition::plan_from_json(model.at("plan_json").dump()));
   if (plan.id().text != job.value("plan", "")) {
-    return Error{ErrorKind::not_found, "the model has another plan by now than this job had"};
+    return Error{ErrorKind::not_found, "the model's plan has changed since this job ran"};
   }
   return plan;
 }
@@ -40,7 +40,7 @@ Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
     files.model = model_file;
     HYPS_TRY(const Model model, load_model(files));
     if (partition::digest_of(model.graph) != plan->model_digest) {
-      return invalid(model_file + " is not the model that this job was of");
+      return invalid(model_file + " is not the model that ran this job");
     }
     HYPS_CHECK(take_kept_profiles(client, model.graph, *devices));
     planning::take_map_parts(model.graph, *devices);

@@ -99,7 +99,7 @@ Table workers_table(const json& reply) {
 
 std::string model_problem(const json& model) {
   const bool replaces = !text(model, "replaces").empty();
-  return text(model, "problem") + (replaces ? "; the one before it answers" : "");
+  return text(model, "problem") + (replaces ? "; the previous version is serving" : "");
 }
 
 Table models_table(const json& reply) {
@@ -164,7 +164,8 @@ std::string status_text(const json& status) {
       number(status, "jobs_running"), number(status, "jobs_waiting"), number(status, "jobs_done"),
       number(status, "jobs_failed"));
   if (const auto superseded = number(status, "jobs_superseded"); superseded > 0) {
-    out += fmt::format("         {} superseded by the next picture of their source\n", superseded);
+    out +=
+        fmt::format("         {} superseded by a newer image from the same source\n", superseded);
   }
   for (const json& model : status.value("models", json::array())) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),

@@ -64,7 +64,8 @@ class LocalNodes : public Nodes {
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     }
-    return Error{ErrorKind::disconnected, "not all processes start; see the logs of `hyps up`"};
+    return Error{ErrorKind::disconnected,
+                 "some processes did not start; see the logs of `hyps up`"};
   }
 
  private:
@@ -77,8 +78,7 @@ class LocalNodes : public Nodes {
       return Error{ErrorKind::not_found, "no node '" + node + "'; there are" + names};
     }
     if (found->second > 0) return found->second;
-    return Error{ErrorKind::not_found,
-                 node + " is dead already; `hyps chaos heal` starts it again"};
+    return Error{ErrorKind::not_found, node + " is already dead; `hyps chaos heal` restarts it"};
   }
   static Status signal(const std::string& node, int number) {
     HYPS_TRY(const pid_t pid, find(node));

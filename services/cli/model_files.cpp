@@ -220,7 +220,7 @@ Result<Model> load_model(const ModelFiles& files) {
   HYPS_TRY(model.labels_text, text_of(files.labels, labels_file));
   if (is_blank(model.labels_text) && std::filesystem::exists(labels_file)) {
     return Error{ErrorKind::invalid,
-                 labels_file.string() + " has no names; write it again, or remove it"};
+                 labels_file.string() + " has no names; add one per line, or remove the file"};
   }
   const std::filesystem::path beside = stem.string() + ".yaml";
   HYPS_TRY(model.yaml, text_of(files.preprocess, beside));
@@ -262,7 +262,7 @@ std::string reading_of(const Model& model) {
 Status check_no_payload(const Model& model) {
   if (model.payload.empty()) return {};
   return Error{ErrorKind::invalid,
-               fmt::format("--input {} is no SHAPE, NAME=SHAPE or NAME=FILE.npy", model.payload)};
+               fmt::format("--input {} is not SHAPE, NAME=SHAPE or NAME=FILE.npy", model.payload)};
 }
 
 void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
@@ -343,8 +343,8 @@ Result<partition::Plan> plan_with(const Model& model, const CutOptions& options)
     return Error{ErrorKind::invalid,
                  by_hand ? "--strategy, --pin, --forbid, --tiers and --objective choose where to "
                            "cut: leave out --threshold, --cut-after, --slices and --tiles"
-                         : "--strategy, --pin, --forbid, --tiers and --objective cut for devices: "
-                           "say how many with --workers"};
+                         : "--strategy, --pin, --forbid, --tiers and --objective need devices: "
+                           "give their number with --workers"};
   }
   if (!devices.empty() && !by_hand) {
     return planning::plan_for(model.graph, model.name, devices, objective, strategy, wishes);

@@ -42,7 +42,7 @@ Result<fs::path> folder() {
     }
   }
   return Error{ErrorKind::not_found,
-               "there is no list of networks beside this program; HYPS_MODELS says where it is"};
+               "the list of pretrained models is missing; set HYPS_MODELS to its folder"};
 }
 
 std::string trimmed(const std::string& text) {

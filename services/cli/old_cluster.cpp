@@ -82,7 +82,7 @@ Status ask_no_more_than_known(Client& client, Model& model) {
              "{} still run{} hyps 0.1.0: photos are not turned upright{} until this model is "
              "deployed again\n",
              old, old.find(',') == std::string::npos ? "s" : "",
-             model.recognised ? ", and boxes stay numbers," : "");
+             model.recognised ? ", and detectors return only tensors," : "");
   model = as_of_0_1_0(std::move(model));
   return {};
 }

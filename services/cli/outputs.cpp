@@ -26,7 +26,8 @@ Result<cnn::DType> type_named(const std::string& name) {
   for (const DType type : {DType::f32, DType::i64, DType::i32, DType::u8, DType::boolean}) {
     if (name == cnn::to_string(type)) return type;
   }
-  return Error{ErrorKind::unsupported, "'" + name + "' is a type of a newer hub"};
+  return Error{ErrorKind::unsupported,
+               "'" + name + "' is an unknown tensor type; upgrade this program"};
 }
 
 // The answer's list of outputs.

@@ -47,11 +47,11 @@ Result<std::vector<std::string>> pictures_in(const fs::path& folder) {
   }
   if (error) return Error{ErrorKind::io, folder.string() + ": " + error.message()};
   if (pictures.empty()) {
-    return Error{ErrorKind::not_found, folder.string() + ": there is no picture in it"};
+    return Error{ErrorKind::not_found, folder.string() + ": the folder contains no images"};
   }
   if (others > 0) {
-    fmt::print(stderr, "{}: {} file{} no picture and left out\n", folder.string(), others,
-               others == 1 ? " is" : "s are");
+    fmt::print(stderr, "{}: {} file{} not in an image format and skipped\n", folder.string(),
+               others, others == 1 ? " is" : "s are");
   }
   std::sort(pictures.begin(), pictures.end());
   return pictures;

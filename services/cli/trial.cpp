@@ -26,11 +26,11 @@ Result<double> answer_latency_s(Client& client, const ModelName& model, const Bl
     const auto message = client.next_message(Milliseconds(1000));
     if (!message || message->correlation != job) continue;
     const auto answer = parse_json_or_discard(message->payload.text());
-    if (answer.is_discarded()) return Error{ErrorKind::corrupt, "the answer is no JSON"};
+    if (answer.is_discarded()) return Error{ErrorKind::corrupt, "the result is not JSON"};
     if (answer.value("state", "") == "done") return answer.value("latency_ms", 0.0) / 1000;
     return Error{ErrorKind::invalid, answer.value("error", "the job failed")};
   }
-  return Error{ErrorKind::disconnected, "no answer came in time"};
+  return Error{ErrorKind::disconnected, "timed out waiting for the result"};
 }
 
 Result<double> median_latency_s(Client& client, const ModelName& model, const Blob& picture) {

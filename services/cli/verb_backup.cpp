@@ -26,7 +26,7 @@ Result<int> run(const Cli& cli, const BackupOptions& options) {
   const std::string folder = reply.value("folder", "");
   fmt::print(
       "written on the hub's machine: {}\n"
-      "a hub that goes on from it:   hyps-hub --set data_folder={}\n",
+      "to start a hub from it:       hyps-hub --set data_folder={}\n",
       folder, folder);
   return kOk;
 }

@@ -38,7 +38,7 @@ void add_cancel(Cli& cli) {
   verb.option("--model", &options->model, "All jobs of this model");
   verb.check([options]() -> std::string {
     const bool says_which = !options->jobs.empty() || !options->model.empty();
-    return says_which ? "" : "say which: a job, or --model NAME";
+    return says_which ? "" : "name a job, or pass --model NAME";
   });
   cli.when_given(verb, [&cli, options] { return cancel(cli, *options); });
 }

@@ -71,7 +71,7 @@ Result<int> issue(const CertsOptions& options) {
 
 Result<int> revoke(const CertsOptions& options) {
   HYPS_CHECK(revoke_certificates(options.folder, options.name));
-  fmt::print("{} has no certificate that counts any more\n", options.name);
+  fmt::print("{} no longer has a valid certificate\n", options.name);
   tell_broker(options, "restart");
   return kOk;
 }

@@ -69,7 +69,7 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
   if (timeline.left_out() > 0) out += fmt::format("… and {} more\n", timeline.left_out());
   out += fmt::format("\npartitions  {} taken back", timeline.recovered());
   if (timeline.recovered() > 0) {
-    out += fmt::format(", computed after all within {:.1f} ms", timeline.longest_recovery_ms());
+    out += fmt::format(", recomputed within {:.1f} ms", timeline.longest_recovery_ms());
   }
   if (timeline.resumed() > 0) out += fmt::format("; {} jobs resumed", timeline.resumed());
   out += "\nmoved       " + std::string(s.moved.empty() ? "nothing" : "");
@@ -78,7 +78,7 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
   out += fmt::format("\nanswers     longest pause {:.1f} ms, before {:.1f} ms", s.pause_ms,
                      s.pause_before_ms);
   if (s.first_answer_ms >= 0) {
-    out += fmt::format("; a job asked afterwards was answered {:.1f} ms after the first fault",
+    out += fmt::format("; the first new job finished {:.1f} ms after the first fault",
                        s.first_answer_ms);
   }
   return out + fmt::format("\njobs        {} accepted, {} answered, {} failed, {} wrong{}\n",
@@ -95,8 +95,8 @@ Result<int> report(const Cli& cli, Experiment& experiment, bool has_jobs) {
     fmt::print(stderr, "interrupted; {} jobs were still open\n", unanswered);
   } else if (unanswered > 0) {
     return Error{ErrorKind::disconnected,
-                 fmt::format("{} jobs have no answer after {} s; is enough of the cluster alive? "
-                             "`hyps chaos heal` starts the dead again, and the jobs go on",
+                 fmt::format("{} jobs have no result after {} s; run `hyps chaos heal` to restart "
+                             "dead nodes so that the jobs continue",
                              unanswered, kPatience.count() / 1000)};
   }
   return summary.jobs.failed + summary.jobs.wrong > 0 ? kBadResult : kOk;

@@ -31,7 +31,7 @@ std::string reputation_text(const nlohmann::json& reputation) {
                      reputation.value("agreements", 0), reputation.value("agreements_in_a_row", 0),
                      reputation.value("lies", 0),
                      reputation.value("quarantined", false)
-                         ? "; in quarantine: its votes do not count before ten in a row agree"
+                         ? "; in quarantine: its votes do not count until ten in a row agree"
                          : "");
 }
 

@@ -45,7 +45,7 @@ Result<int> drain(const Cli& cli, const DrainOptions& options) {
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
     HYPS_TRY(const auto worker, client->query("worker", options.worker));
     if (worker.at("assigned").empty() && worker.value("tasks", 0) == 0) {
-      fmt::print("{} holds nothing: it may be stopped. Once it starts again it is used again\n",
+      fmt::print("{} holds nothing and can be stopped. It takes work again after a restart\n",
                  options.worker);
       return kOk;
     }

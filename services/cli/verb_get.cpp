@@ -25,13 +25,14 @@ struct GetOptions {
 // What is wrong with words that do not go together.
 std::string problem_of(const GetOptions& options) {
   if (options.failed && options.what != "jobs") {
-    return "--failed: it is for jobs: hyps get jobs --failed";
+    return "--failed applies only to jobs: hyps get jobs --failed";
   }
   const bool wants_output = options.what == "output";
-  if (options.draw && !wants_output) return "--draw: it is for output: hyps get output JOB --draw";
+  if (options.draw && !wants_output)
+    return "--draw applies only to output: hyps get output JOB --draw";
   if (wants_output != options.job.empty()) return "";
-  return wants_output ? "job: of which one? hyps get output JOB"
-                      : "job: it is for its output: hyps get output JOB";
+  return wants_output ? "a job ID is required: hyps get output JOB"
+                      : "only `hyps get output JOB` takes a name; for details, use `hyps describe`";
 }
 
 Result<int> run(const Cli& cli, const GetOptions& options) {

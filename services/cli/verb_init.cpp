@@ -23,7 +23,7 @@ std::string where_the_page_is(const std::string& host) {
   const Status is_free = runs_here("broker")
                              ? Status()
                              : check_port(*page, "0.0.0.0",
-                                          "to see the cluster in a browser say another in the last "
+                                          "to use the dashboard, set another port in the last "
                                           "'listener' of /etc/hyps/mosquitto.conf");
   if (!is_free) return is_free.error().message + "\n";
   return fmt::format("To look at it: http://{}:{}\n", host, *page);
@@ -31,10 +31,10 @@ std::string where_the_page_is(const std::string& host) {
 
 std::string who_may_connect(bool is_secure, const std::string& host) {
   if (!is_secure) {
-    return "The broker takes anyone's messages in this network: sudo hyps init --secure\n";
+    return "Anyone on this network can use the broker. To restrict it: sudo hyps init --secure\n";
   }
   return fmt::format(
-      "Who connects needs a certificate:\n"
+      "Every client needs a certificate:\n"
       "  sudo hyps certs issue NAME --as worker   then carry {0}/NAME there, and\n"
       "  sudo hyps join {1} --identity NAME --safe\n",
       kCertificates, host);
@@ -70,8 +70,8 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
   const std::string host = advertised_host();
   return run_services(
       cli, services, worker,
-      fmt::format("This machine is the first of a cluster; its worker is {}.\n"
-                  "On each further one, with hyps installed:\n"
+      fmt::format("This machine is now the cluster's hub; its worker is {}.\n"
+                  "On each other machine, with hyps installed:\n"
                   "  sudo hyps join {}:{} --safe\n"
                   "Leave out --safe for devices that must not see images and results.\n"
                   "Then, on any of them:\n"

@@ -27,15 +27,15 @@ Status check_cluster(const Cli& cli, const std::string& worker) {
   if (!workers.ok()) return is_refusal(workers.error()) ? Status() : workers.error();
   const bool is_this_one = runs_here("worker") && has_settings("worker", {{"id", worker}});
   if (is_this_one || !is_online(*workers, worker)) return {};
-  return Error{ErrorKind::invalid,
-               "another machine's worker is called " + worker + "; say another name with --name"};
+  return Error{ErrorKind::invalid, "another machine's worker is called " + worker +
+                                       "; choose another name with --name"};
 }
 
 Result<int> join(Cli& cli, const JoinOptions& options) {
   HYPS_CHECK(check_installed());
   if (runs_here("hub")) {
     return Error{ErrorKind::invalid,
-                 "this machine is the first of a cluster of its own; `sudo hyps leave` ends that"};
+                 "this machine is the hub of its own cluster; run `sudo hyps leave` first"};
   }
   std::string name = options.name;
   if (!options.identity.empty()) {

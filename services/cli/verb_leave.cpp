@@ -12,7 +12,8 @@ Result<int> leave() {
   HYPS_CHECK(check_installed());
   HYPS_CHECK(stop_services());
   fmt::print(
-      "Nothing of hyps runs here any more. Settings (/etc/hyps) and data (/var/lib/hyps) are "
+      "All hyps services on this machine are stopped. Settings (/etc/hyps) and data "
+      "(/var/lib/hyps) are "
       "kept;\n"
       "`sudo apt purge hyps` removes them.\n");
   return kOk;

@@ -33,12 +33,13 @@ struct LogsOptions {
 };
 
 std::string problem_of(const LogsOptions& options) {
-  if (!options.job.empty() && !options.node.empty()) return "--of: of a process, or of a job?";
+  if (!options.job.empty() && !options.node.empty())
+    return "pass either --of NODE or a job ID, not both";
   if (!options.trace.empty() && (options.job.empty() || options.follow)) {
-    return "--trace: of one job, as it is now: hyps logs JOB --trace FILE";
+    return "--trace needs one job and cannot follow it: hyps logs JOB --trace FILE";
   }
   if (!options.job.empty() || !options.node.empty() || options.follow) return "";
-  return "job: of which one? hyps logs JOB; --of NODE for a process, --follow for all that happens";
+  return "a job ID is required: hyps logs JOB; --of NODE for a process, --follow for all events";
 }
 
 // Whoever reads along wants each line now.

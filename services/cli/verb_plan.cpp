@@ -115,7 +115,7 @@ Status tell_guesses(const Model& model, const partition::Plan& plan) {
                guess.taken_by.front().text + (more > 0 ? fmt::format(" and {} more", more) : ""),
                fmt::format("{:.0f} %", guess.part * 100)});
   }
-  fmt::print("\nOutside the safe zone (`--cut-after` a later layer tells less):\n\n{}",
+  fmt::print("\nOutside the safe zone (`--cut-after` a later layer reveals less):\n\n{}",
              table.text());
   return {};
 }
@@ -198,7 +198,8 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   const auto placement = planning::place(plan, devices, {}, {});
   if (!devices.empty()) {
     for (const auto& unplaced : placement.unplaced) {
-      fmt::print(stderr, "hyps: {} has no place: {}\n", unplaced.partition.text, unplaced.reason);
+      fmt::print(stderr, "hyps: {} cannot be placed: {}\n", unplaced.partition.text,
+                 unplaced.reason);
     }
   }
   if (!options.svg.empty()) {

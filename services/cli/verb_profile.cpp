@@ -36,10 +36,9 @@ Status measure_all(profile::SampleFile& file, const profile::Device& device, int
   while (file.next_probe() < all) {
     progress.show(file.next_probe(), all);
     if (runtime::stop_requested().load()) {
-      return Error{
-          ErrorKind::overloaded,
-          fmt::format("stopped after {} of {} networks; the same command goes on from there",
-                      file.next_probe(), all)};
+      return Error{ErrorKind::overloaded,
+                   fmt::format("stopped after {} of {} networks; run the same command to resume",
+                               file.next_probe(), all)};
     }
     HYPS_TRY(const auto samples, profile::measure_probe(file.next_probe(), device));
     HYPS_CHECK(file.add(samples));
@@ -66,12 +65,13 @@ Status fetch_samples(Client& client, const std::string& worker, const fs::path& 
 Result<std::string> keep_in_cluster(const Cli& cli, const ProfileOptions& options,
                                     const std::string& profile, const fs::path& samples) {
   const auto client = cluster_for(cli, options);
-  if (client == nullptr) return std::string("; no cluster answers that could have it too");
+  if (client == nullptr)
+    return std::string("; it was not uploaded because no cluster is reachable");
   HYPS_TRY(const Blob text, read_file(samples, profile::kMostProfileBytes));
   const auto kept = client->request(
       protocol::KeepProfile{0, WorkerId(options.worker), profile, std::string(text.text())});
-  if (!kept) return "; the cluster has not taken it: " + kept.error().message;
-  return fmt::format(" and in the cluster, which plans for {} by it", options.worker);
+  if (!kept) return "; the upload to the cluster failed: " + kept.error().message;
+  return fmt::format(" and in the cluster, which uses it to plan for {}", options.worker);
 }
 
 Result<int> run(const Cli& cli, const ProfileOptions& options) {
@@ -114,7 +114,7 @@ void add_profile(Cli& cli) {
   verb.option("--worker", &options->worker,
               "The worker on this device; the profile is uploaded to its cluster")
       .check([](const std::string& name) {
-        return is_valid_name(name) ? std::string() : "'" + name + "' is no worker's name";
+        return is_valid_name(name) ? std::string() : "'" + name + "' is not a valid worker name";
       })
       .show_default();
   verb.option("--probes", &options->probes,

@@ -19,7 +19,7 @@ Result<int> replay(const Cli& cli, const std::string& job) {
     return kOk;
   }
   const std::string again = reply.value("job", "");
-  fmt::print("{} is asked again as {}; see hyps logs {}, or hyps/{}/output\n", job, again, again,
+  fmt::print("{} was resubmitted as {}; see hyps logs {}, or hyps/{}/output\n", job, again, again,
              reply.value("model", ""));
   return kOk;
 }

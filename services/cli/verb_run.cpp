@@ -64,9 +64,10 @@ Status write_outputs(const std::string& path, const FolderResult& result) {
 }
 
 Error nothing_to_run_on() {
-  return {ErrorKind::invalid,
-          "say what to run on: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
-          "or .npz"};
+  return {
+      ErrorKind::invalid,
+      "an input is required: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
+      "or .npz"};
 }
 
 Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
@@ -84,13 +85,13 @@ Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine
 Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engine) {
   HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
   if (!inputs.given.empty()) {
-    return Error{ErrorKind::invalid,
-                 "a folder of partitions has its inputs fixed already; say what it is about them "
-                 "to `hyps partition`"};
+    return Error{
+        ErrorKind::invalid,
+        "a folder of partitions has fixed inputs; pass shapes and constants to `hyps partition`"};
   }
   if (options.files.weights != "full") {
     return Error{ErrorKind::invalid,
-                 "a folder of partitions has its weights already; give `hyps partition` --weights"};
+                 "a folder of partitions has fixed weights; pass --weights to `hyps partition`"};
   }
   if (inputs.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));

@@ -87,8 +87,8 @@ fs::path page_folder() {
 // A port that was asked for, or a free one that is none of `taken`.
 Result<int> choose_port(int wanted, const char* option, const std::set<int>& taken) {
   if (wanted != 0) {
-    HYPS_CHECK(check_port(wanted, "127.0.0.1",
-                          fmt::format("leave {} out, and a free one is found", option)));
+    HYPS_CHECK(
+        check_port(wanted, "127.0.0.1", fmt::format("omit {} to use any free port", option)));
     return wanted;
   }
   while (true) {
@@ -166,7 +166,7 @@ std::string log_text(const Children& children, const UpOptions& options, const s
   if (fs::space(folder, error).available == 0 && !error) {
     text = "; the disk of " + folder.string() + " is full";
   }
-  if (!options.folder.empty()) text += "\nall of it: " + children.log_of(name).string();
+  if (!options.folder.empty()) text += "\nfull log: " + children.log_of(name).string();
   return text;
 }
 
@@ -196,9 +196,10 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
     }
     std::this_thread::sleep_for(Milliseconds(100));
   }
-  return Error{ErrorKind::disconnected,
-               fmt::format("hub and workers are not there after {} s{}", kStartPatience.count(),
-                           log_text(children, options, "hub", children.last_words_of("hub")))};
+  return Error{
+      ErrorKind::disconnected,
+      fmt::format("the hub and workers are not online after {} s{}", kStartPatience.count(),
+                  log_text(children, options, "hub", children.last_words_of("hub")))};
 }
 
 Result<int> run(Cli& cli, const UpOptions& options) {

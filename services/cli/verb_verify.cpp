@@ -45,7 +45,7 @@ Result<Tensors> rows_of(const cnn::Tensor& tensor, const cnn::Value& wanted,
   const auto row_bytes = static_cast<std::size_t>(wanted.bytes());
   if (tensor.type != wanted.type || tensor.data.empty() || tensor.data.size() % row_bytes != 0) {
     return Error{ErrorKind::invalid,
-                 fmt::format("{}: {} {} is no stack of '{}', {} {}", where,
+                 fmt::format("{}: {} {} is not a stack of '{}', {} {}", where,
                              cnn::to_string(tensor.type), cnn::to_string(tensor.shape), wanted.name,
                              cnn::to_string(wanted.type), cnn::to_string(wanted.shape))};
   }
@@ -74,9 +74,11 @@ Result<Tensors> load_tensors(const std::filesystem::path& path,
     return tensors;
   }
   if (wanted.size() != 1) {
-    return Error{ErrorKind::invalid, fmt::format("{} holds one tensor and {} are wanted: use an "
-                                                 ".npz with an array of each name",
-                                                 path.string(), wanted.size())};
+    return Error{
+        ErrorKind::invalid,
+        fmt::format(
+            "{} holds one tensor and {} are needed; use an .npz with one named array for each",
+            path.string(), wanted.size())};
   }
   auto tensor =
       bytes.text().starts_with("\x93NUMPY") ? cnn::parse_npy(bytes) : onnx::parse_tensor(bytes);
@@ -140,7 +142,7 @@ Status find_cases(const std::filesystem::path& folder, const Model& model,
   if (std::filesystem::exists(folder / "input_0.pb")) return add_folder(folder, model, cases);
   std::vector<std::filesystem::path> folders;
   if (!std::filesystem::is_directory(folder)) {
-    return Error{ErrorKind::invalid, folder.string() + " is no folder"};
+    return Error{ErrorKind::invalid, folder.string() + " is not a folder"};
   }
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     if (std::filesystem::exists(entry.path() / "input_0.pb")) folders.push_back(entry.path());
@@ -217,12 +219,13 @@ Result<int> run(const VerifyOptions& options) {
   } else if (!model.payload.empty()) {
     HYPS_CHECK(add_files(model, options.expected, cases));
   } else {
-    return Error{
-        ErrorKind::invalid,
-        "say what to compare with: TESTDIR, or --input FILE, and --expected if it is known"};
+    return Error{ErrorKind::invalid,
+                 "test data is required: pass TESTDIR, or --input FILE and optionally --expected"};
   }
   if (cases[0].expected.empty() && options.thresholds.empty() && !options.cut.given()) {
-    return Error{ErrorKind::invalid, "nothing to compare: without --expected, say how to cut"};
+    return Error{
+        ErrorKind::invalid,
+        "nothing to compare: pass --expected, or a partitioning option such as --threshold"};
   }
   const auto engine = engine::make_onednn_engine(options.threads);
   HYPS_TRY(auto ways, ways_of(model, options));

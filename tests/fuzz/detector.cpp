@@ -33,6 +33,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       {{"grid", DType::f32, {1, 16, 4, 4}}, {"finer", DType::f32, {1, 16, 8, 8}}},
       {{"boxes", DType::f32, {1, 9, 4}}, {"scores", DType::f32, {1, 9, 3}}},
       {{"boxes", DType::f32, {9, 4}}, {"scores", DType::f32, {9}}, {"labels", DType::i64, {9}}},
+      {{"rows", DType::f32, {1, 8, 84}}, {"prototypes", DType::f32, {1, 2, 16, 16}}},
+      {{"logits", DType::f32, {1, 9, 3}}, {"pred_boxes", DType::f32, {1, 9, 4}}},
       {{"finished", DType::f32, {1, 9, 6}}}};
   const std::string text = fuzz::text_of(data, size);
   for (const auto& outputs : models) {

@@ -205,7 +205,7 @@ expect 0 "second *online" on second hyps get workers
 say "the second leaves, and the first goes on alone, and then with certificates"
 kill $second
 wait $second || fail "join did not end well"
-expect 0 "Nothing of hyps runs here" on second hyps leave
+expect 0 "All hyps services on this machine are stopped" on second hyps leave
 expect 0 "star" on first hyps infer $models/images/star.jpg
 kill $first
 wait $first || fail "init did not end well"

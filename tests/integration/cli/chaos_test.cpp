@@ -57,7 +57,7 @@ TEST_F(Chaos, KillsAWorkerWhosePartitionsMoveAndStartsItAgain) {
   EXPECT_TRUE(says(report, "w2 is offline")) << report;
   const Outcome again = hyps({"chaos", "kill", "w2"});
   EXPECT_EQ(again.code, 3);
-  EXPECT_THAT(again.errors, HasSubstr("dead already"));
+  EXPECT_THAT(again.errors, HasSubstr("already dead"));
   const Outcome healed = hyps({"chaos", "heal"});
   EXPECT_EQ(healed.code, 0) << healed.errors;
   const json back = chaos({"kill", "w2", "--seconds", "0.3", "--watch", "1"});
@@ -68,7 +68,7 @@ TEST_F(Chaos, KillsAWorkerWhosePartitionsMoveAndStartsItAgain) {
 TEST_F(Chaos, PausesAndSlowsAndKillsWhatComesBackByItself) {
   EXPECT_TRUE(says(chaos({"pause", "hub", "--seconds", "0.5", "--watch", "0"}), "hub resumed"));
   EXPECT_TRUE(says(chaos({"slow", "w1", "--percent", "20", "--seconds", "0.5", "--watch", "0"}),
-                   "w1 has its processor back"));
+                   "w1 runs at full speed again"));
   const json report = chaos({"kill", "hub", "--watch", "2"});
   EXPECT_TRUE(says(report, "hub is online")) << report;
   for (const char* node : {"w1", "w2", "w3"}) EXPECT_NE(state_of(node), 'T') << node;
@@ -145,7 +145,7 @@ using NoCluster = Up;
 TEST_F(NoCluster, IsSaidClearly) {
   const Outcome outcome = hyps({"chaos", "kill", "w1"});
   EXPECT_EQ(outcome.code, 3);
-  EXPECT_THAT(outcome.errors, HasSubstr("no cluster of `hyps up` runs here"));
+  EXPECT_THAT(outcome.errors, HasSubstr("`hyps up` is not running here"));
   EXPECT_EQ(hyps({"chaos", "slow", "w1", "--percent", "0"}).code, 2);
   EXPECT_EQ(hyps({"chaos", "kill"}).code, 2);
   EXPECT_NE(hyps({"chaos", "heal", "--project", "there-is-none-of-that-name"}).code, 0);

@@ -100,7 +100,7 @@ TEST_F(Files, AnEmptyFileSaysNothingAndThatIsTold) {
   std::ofstream(at("empty")) << "\r\n";
   const Outcome names = hyps({"run", shapes_, "--input", star_, "--labels", at("empty")});
   EXPECT_EQ(names.code, 4);
-  EXPECT_THAT(names.errors, HasSubstr("empty has no names; write it again, or remove it"));
+  EXPECT_THAT(names.errors, HasSubstr("empty has no names; add one per line, or remove the file"));
   const Outcome settings = hyps({"run", shapes_, "--input", star_, "--preprocess", at("empty")});
   EXPECT_EQ(settings.code, 0) << "every key may be left out";
   EXPECT_THAT(settings.errors, HasSubstr("using the default preprocessing for ImageNet"));

@@ -24,7 +24,7 @@ TEST_F(PeoplesJobs, OfAFolderAreItsPicturesAndABadOneCostsItsOwnRow) {
   std::ofstream(folder / "notes.txt") << "no picture";
   const Outcome outcome = cluster_.hyps({"infer", folder.string(), "--top", "2", "-o", "json"});
   EXPECT_EQ(outcome.code, 1) << outcome.errors;
-  EXPECT_THAT(outcome.errors, HasSubstr("1 file is no picture"));
+  EXPECT_THAT(outcome.errors, HasSubstr("1 file is not in an image format"));
   const json answers = parse_json_or_discard(outcome.output);
   ASSERT_EQ(answers.size(), 2U) << outcome.output;
   EXPECT_EQ(answers[0].value("state", ""), "not sent");

@@ -82,7 +82,7 @@ TEST(Detector, ReadsRowsOnAGrid) {
   const auto wrong = detect(*recognised, made({1, 50, 8}, std::vector<float>(400)).values,
                             made({1, 50, 8}, std::vector<float>(400)).tensors, {}, kWhole);
   ASSERT_FALSE(wrong.ok());
-  EXPECT_THAT(wrong.error().message, HasSubstr("not those of a YOLOX of this input"));
+  EXPECT_THAT(wrong.error().message, HasSubstr("do not match YOLOX's grids for this input"));
 }
 
 // Two grids, 8 x 8 and 4 x 4, two anchors each; the box is the second anchor's of cell (2, 1) of
@@ -284,7 +284,7 @@ TEST(DetectorYaml, SaysWhatIsWrong) {
   EXPECT_THAT(problem("detector: yolo9000"), HasSubstr("line 1: detector must be none, yolov2"));
   EXPECT_THAT(problem("detector: yolox\nscore: 30"), HasSubstr("line 2: score must be a number"));
   EXPECT_THAT(problem("detector: yolov3\nanchors: [1, 2, 3]"), HasSubstr("pairs of width"));
-  EXPECT_THAT(problem("score: 0.3"), HasSubstr("means nothing without the key detector"));
+  EXPECT_THAT(problem("score: 0.3"), HasSubstr("needs the key detector"));
   EXPECT_TRUE(parse_detector("detector: none", {})->none);
   EXPECT_FALSE(parse_detector("size: 3", {})->detector.has_value());
 }

@@ -27,7 +27,7 @@ TEST(Labels, AreAsManyAsThereAreClasses) {
   EXPECT_EQ(problem(10, 10), "");
   EXPECT_EQ(problem(0, 10), "") << "none were given";
   EXPECT_EQ(problem(11, 10), "11 names for 10 classes");
-  EXPECT_THAT(problem(1001, 1000), HasSubstr("remove it"));
+  EXPECT_THAT(problem(1001, 1000), HasSubstr("remove the first line"));
   EXPECT_THAT(problem(1000, 1001), HasSubstr("background"));
   EXPECT_TRUE(check({{"a"}, {}}, {{"map", cnn::DType::f32, {1, 3, 8, 8}}}).ok());
 }

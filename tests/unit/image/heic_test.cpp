@@ -28,17 +28,23 @@ heif_error append(heif_context* /*context*/, const void* bytes, std::size_t size
 }
 
 // How it is to be turned stands in the file itself; `exif` is a block that it has, too.
-Blob heic_of(const Image& image, int orientation = 1, const std::string& exif = "") {
+Blob heic_of(const Image& image, int orientation = 1, const std::string& exif = "", int bits = 8) {
   heif_image* picture = nullptr;
-  check(heif_image_create(image.width, image.height, heif_colorspace_RGB,
-                          heif_chroma_interleaved_RGB, &picture));
+  check(heif_image_create(
+      image.width, image.height, heif_colorspace_RGB,
+      bits == 8 ? heif_chroma_interleaved_RGB : heif_chroma_interleaved_RRGGBB_BE, &picture));
   const std::unique_ptr<heif_image, decltype(&heif_image_release)> own_picture(picture,
                                                                                &heif_image_release);
-  check(heif_image_add_plane(picture, heif_channel_interleaved, image.width, image.height, 8));
+  check(heif_image_add_plane(picture, heif_channel_interleaved, image.width, image.height, bits));
   int stride = 0;
   std::uint8_t* row = heif_image_get_plane(picture, heif_channel_interleaved, &stride);
   for (int y = 0; y < image.height; ++y, row += stride) {
-    std::copy_n(image.rgb.data() + std::ptrdiff_t{3} * y * image.width, 3 * image.width, row);
+    std::uint8_t* next = row;
+    for (int i = 0; i < 3 * image.width; ++i) {
+      const int sample = image.rgb[3 * y * image.width + i] << (bits - 8);
+      if (bits > 8) *next++ = static_cast<std::uint8_t>(sample >> 8);
+      *next++ = static_cast<std::uint8_t>(sample);
+    }
   }
 
   const std::unique_ptr<heif_context, decltype(&heif_context_free)> context(heif_context_alloc(),
@@ -81,6 +87,11 @@ class Heic : public ::testing::Test {
 };
 
 constexpr int kLittle = 12;  // what compression changes
+
+TEST_F(Heic, DecodesTenBits) {
+  const Image original = smooth(64, 80);
+  EXPECT_LE(largest_difference(seen(heic_of(original, 1, "", 10)), original), kLittle);
+}
 
 TEST_F(Heic, GivesBackItsColours) {
   for (const auto& [width, height] : {std::pair{64, 80}, {101, 77}}) {

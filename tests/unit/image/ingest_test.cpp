@@ -66,8 +66,8 @@ TEST(Ingest, SaysWhatIsWrongWithThePayload) {
   };
   EXPECT_THAT(problem("", no_proto), HasSubstr("empty"));
   EXPECT_THAT(problem("hello", no_proto),
-              HasSubstr("5 bytes is no image (JPEG, PNG, WebP, PPM), no .npy "
-                        "or .npz file and no ONNX TensorProto (bad proto)"));
+              HasSubstr("5 bytes is not an image (JPEG, PNG, WebP, HEIC, PPM; binary or base64), a "
+                        ".npy or .npz file or an ONNX TensorProto (bad proto)"));
   EXPECT_THAT(problem("\xff\xd8\xff", no_proto), HasSubstr("JPEG"));
   const cnn::Tensor small = cnn::Tensor::floats({1, 3}, {1, 2, 3});
   EXPECT_THAT(
@@ -104,7 +104,7 @@ TEST(Ingest, SaysWhichInputIsMissingWrongOrTooMuch) {
               HasSubstr("no array 'size'; the model's inputs are 'data' (float32 1x3x8x8), 'size' "
                         "(int64 1x2)"));
   EXPECT_THAT(problem(archive_of({{"data", data}, {"size", size}, {"x", size}})),
-              HasSubstr("an array 'x', which is no input"));
+              HasSubstr("an array 'x', which is not an input"));
   EXPECT_THAT(problem(archive_of({{"data", data}, {"size", cnn::Tensor::floats({1, 2}, {1, 2})}})),
               HasSubstr("is float32 1x2; the model's input 'size' is int64 1x2"));
   const auto large = cnn::Tensor::floats({1, 3, 64, 64}, std::vector<float>(12288, 1));

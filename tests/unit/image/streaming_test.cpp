@@ -104,7 +104,7 @@ TEST(Streaming, SaysWhereNoTemporaryFileCanBeMade) {
   const auto refused = decode(photo, 64 * 48 * 3);
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().kind, ErrorKind::io) << "another machine may have one";
-  EXPECT_THAT(refused.error().message, HasSubstr("no temporary file in /nowhere"));
+  EXPECT_THAT(refused.error().message, HasSubstr("a temporary file in /nowhere"));
   EXPECT_THAT(refused.error().message, HasSubstr("TMPDIR"));
 }
 
