@@ -41,11 +41,24 @@ export interface Copy {
   state: 'loaded' | 'assigned' | 'unassigned';
 }
 
+export interface Mask {
+  box: [number, number, number, number];
+  width: number;
+  height: number;
+  runs: number[];
+}
+
 export interface Finding {
   label?: string;
   id: number;
-  score: number;
+  score?: number;
+  area?: number;  // A semantic segment has this instead of a score.
   box?: [number, number, number, number];
+  keypoints?: [number, number, number?][];
+  mask?: Mask;
+  centre?: [number, number];
+  size?: [number, number];
+  radians?: number;
 }
 
 export interface Job {
@@ -78,6 +91,7 @@ export interface Answer {
   state: string;
   error?: string;
   picture?: {width: number; height: number};
+  segments?: Finding[];
   top?: Finding[];
   detections?: Finding[];
 }

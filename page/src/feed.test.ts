@@ -29,7 +29,7 @@ const at = new Date(0);
 const texts = (before: Cluster, after: Cluster) => tell([], before, after, at).map(({text}) => text);
 
 test('services come and go', () => {
-  assert.equal(serviceNews('hub', 'hub', false).text, 'the hub is gone: jobs wait for it');
+  assert.equal(serviceNews('hub', 'hub', false).text, 'the hub is offline: jobs wait for it');
   assert.equal(serviceNews('voter', 'v2', true).text, 'the voter v2 is back');
 });
 
@@ -39,10 +39,10 @@ test('a loss is one sentence, which grows while its partitions move', () => {
   const gone = {workers: [worker('w1'), worker('w2', {online: false})]};
   const first = cluster(gone);
   let feed = tell([], cluster(), first, at);
-  assert.equal(feed[0]?.text, 'w2 is gone, 2 partitions without a worker, 3 jobs go on');
+  assert.equal(feed[0]?.text, 'w2 is offline, 2 partitions without a worker, 3 jobs continue');
   const moved = cluster({...gone, copies: [copy('a', 'w1'), copy('b', 'w1'), copy('c', 'w1')]});
   feed = tell(feed, first, moved, at);
-  assert.deepEqual(feed.map(({text}) => text), ['w2 is gone, 2 partitions moved to w1, 3 jobs go on']);
+  assert.deepEqual(feed.map(({text}) => text), ['w2 is offline, 2 partitions moved to w1, 3 jobs continue']);
   assert.deepEqual(texts(moved, cluster({copies: moved.copies})), ['w2 is back']);
 });
 
@@ -65,7 +65,7 @@ test('liars, drained workers, models and failed jobs are told', () => {
     'job j failed: no image',
     'm runs in 3 partitions',
     'w1 is being drained: its partitions move to others',
-    'w2 lied in a vote and is shut out',
+    'w2 returned an incorrect result and is quarantined',
     'w3 has joined',
   ]);
 });

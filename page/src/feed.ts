@@ -24,16 +24,16 @@ const MOVING_MS = 10_000;
 const key = ({model, partition}: Copy) => `${model}/${partition}`;
 const held = (copies: Copy[], worker: string) => copies.filter(copy => copy.worker === worker).map(key);
 
-// "w2 is gone, 2 partitions moved to w1, 3 jobs go on"
+// "w2 is offline, 2 partitions moved to w1, 3 jobs continue"
 export function loss(worker: string, had: string[], jobs: number, copies: Copy[]): string {
   const left = held(copies, worker).filter(name => had.includes(name));
   const moved = had.filter(name => !left.includes(name));
   const takers = [...new Set(copies.filter(copy => copy.worker && moved.includes(key(copy))).map(copy => copy.worker))];
   return [
-    `${worker} is gone`,
+    `${worker} is offline`,
     moved.length > 0 && takers.length > 0 && `${plural(moved.length, 'partition')} moved to ${list(takers.slice(0, 5))}`,
     left.length > 0 && `${plural(left.length, 'partition')} without a worker`,
-    jobs > 0 && `${plural(jobs, 'job')} ${jobs === 1 ? 'goes' : 'go'} on`,
+    jobs > 0 && `${plural(jobs, 'job')} ${jobs === 1 ? 'continues' : 'continue'}`,
   ].filter(Boolean).join(', ');
 }
 
@@ -51,8 +51,8 @@ function workersNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
     if (!old?.online && worker.online) entries.push({text: old ? `${id} is back` : `${id} has joined`});
     if (!old?.draining && worker.draining) entries.push({text: `${id} is being drained: its partitions move to others`});
     const suspect = worker.reputation.quarantined;
-    if (suspect && !old?.reputation.quarantined) entries.push({text: `${id} lied in a vote and is shut out`, bad: true});
-    if (!suspect && old?.reputation.quarantined) entries.push({text: `${id} has agreed often enough and is trusted again`});
+    if (suspect && !old?.reputation.quarantined) entries.push({text: `${id} returned an incorrect result and is quarantined`, bad: true});
+    if (!suspect && old?.reputation.quarantined) entries.push({text: `${id} has left quarantine`});
     if (worker.problem && worker.problem !== old?.problem) entries.push({text: `${id}: ${worker.problem}`, bad: true});
   }
   return entries;
@@ -96,16 +96,16 @@ function jobsNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
   const entries: Omit<Entry, 'at'>[] = [...errors].map(([error, jobs]) => (
     {text: `${jobs.length === 1 ? jobs[0] : `${jobs.length} jobs`} failed: ${error}`, bad: true}));
   const {accepting, problem} = after.status;
-  if (!accepting && before.status.accepting) entries.push({text: `no new jobs are taken: ${problem}`, bad: true});
-  if (accepting && !before.status.accepting) entries.push({text: 'new jobs are taken again'});
+  if (!accepting && before.status.accepting) entries.push({text: `new jobs are refused: ${problem}`, bad: true});
+  if (accepting && !before.status.accepting) entries.push({text: 'new jobs are accepted again'});
   return entries;
 }
 
 // Of a service without which jobs wait, or some of them. Workers have better sentences.
 export function serviceNews(service: string, id: string, online: boolean): Omit<Entry, 'at'> {
   const name = id === service ? `the ${service}` : `the ${service} ${id}`;
-  if (online) return {text: `${name} is back${service === 'hub' ? ': jobs go on from what is stored' : ''}`};
-  return {text: `${name} is gone${service === 'hub' ? ': jobs wait for it' : ''}`, bad: true};
+  if (online) return {text: `${name} is back${service === 'hub' ? ': jobs resume from their checkpoints' : ''}`};
+  return {text: `${name} is offline${service === 'hub' ? ': jobs wait for it' : ''}`, bad: true};
 }
 
 // Newest first.

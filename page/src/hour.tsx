@@ -29,9 +29,9 @@ export function Hour({minutes}: {minutes: Minute[]}) {
   const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
   return (
     <>
-      <p>{plural(done, 'picture')} answered{done > 0 && ` in ${duration(mean)} on average`}{failed > 0 && `, ${failed} failed`}</p>
+      <p>{plural(done, 'image')} processed{done > 0 && ` in ${duration(mean)} on average`}{failed > 0 && `, ${failed} failed`}</p>
       <div class="charts">
-        <Chart minutes={minutes} of={({done}) => done} unit={n => `${n} a minute`} title="answered" />
+        <Chart minutes={minutes} of={({done}) => done} unit={n => `${n} per minute`} title="throughput" />
         <Chart minutes={minutes} of={({mean_ms}) => mean_ms} unit={duration} title="latency" />
       </div>
     </>

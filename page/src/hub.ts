@@ -100,11 +100,11 @@ export class Hub {
         if (this.asked.delete(about)) reject(new Error(reason));
       };
       this.asked.set(about, {pieces: [], left: -1, resolve: reply => resolve(reply as Reply), reject});
-      setTimeout(() => end('the hub does not answer'), PATIENCE_MS);
+      setTimeout(() => end('the hub is not responding'), PATIENCE_MS);
       const query = JSON.stringify({what, ...more, piece_bytes: PIECE_BYTES});
       const properties = {responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) as never};
       this.client.publish('hyps/query', query, {qos: 1, properties}, error => {
-        if (error) end(`the broker does not let this user ask the hub: ${error.message}`);
+        if (error) end(`the broker does not let this user query the hub: ${error.message}`);
       });
     });
   }
@@ -119,7 +119,7 @@ export class Hub {
       userProperties: {'job-id': job, name, keep: 'all'},
     };
     this.client.publish(`hyps/${model}/input`, picture as never, {qos: 1, properties}, error => {
-      if (error) refused(`the broker does not let this user send pictures: ${error.message}`);
+      if (error) refused(`the broker does not let this user send images: ${error.message}`);
     });
     return job;
   }

@@ -1,11 +1,13 @@
 // Jobs: what is stored of them, what they were answered, and when what was computed.
-import type {Answer, Finding, Job, WholeJob} from './api';
+import type {Answer, Job, WholeJob} from './api';
 import type {Actions, State} from './main';
+import {Overlay} from './overlay';
 import {duration, finding, plural, time} from './words';
 
-export function outcome(job: Pick<Job, 'state' | 'error' | 'top' | 'detections'>): string {
+export function outcome(job: Pick<Job, 'state' | 'error' | 'top' | 'detections'> & Pick<Answer, 'segments'>): string {
   if (job.state === 'failed') return job.error;
-  if (job.detections) return job.detections.map(finding).join(', ') || 'nothing found';
+  const found = job.detections ?? job.segments;
+  if (found) return found.map(finding).join(', ') || 'nothing found';
   return job.top?.[0] ? finding(job.top[0]) : job.state;
 }
 
@@ -15,7 +17,7 @@ export const Jobs = ({state, actions}: {state: State; actions: Actions}) => (
   <ul class="jobs">
     {state.cluster?.jobs.slice(0, MOST_SHOWN).map(job => (
       <li key={job.job} class={job.state}>
-        <button onClick={() => actions.open(job.job)} title={`its timeline; accepted ${time(new Date(job.accepted_unix_ms))}`}>
+        <button onClick={() => actions.open(job.job)} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
           {job.name || job.source || job.job}
         </button>
         <progress value={job.stored} max={Math.max(1, job.partitions)}
@@ -43,7 +45,7 @@ export function spansOf({timeline}: WholeJob): Span[] {
     const open = spans.findLast(span => span.partition === partition && span.to === undefined && (!worker || span.worker === worker));
     if (event === 'started') spans.push({partition, worker, from: ms});
     if (event === 'stored' && open) open.to = ms;
-    if (event === 'recovered' && open) Object.assign(open, {to: ms, lost: detail || 'taken back'});
+    if (event === 'recovered' && open) Object.assign(open, {to: ms, lost: detail || 'reassigned'});
   }
   return spans;
 }
@@ -63,34 +65,17 @@ export function Timeline({job}: {job: WholeJob}) {
           </li>
         ))}
       </ol>
-      {job.waits_for.length > 0 && <p class="bad">waits for {job.waits_for.join('; ')}</p>}
+      {job.waits_for.length > 0 && <p class="bad">Waiting for {job.waits_for.join('; ')}</p>}
     </div>
   );
 }
 
-const BOXES = 20;
-
 // A picture with its boxes; the network's pixels are the answer's, whatever the size on the screen.
 export function Framed({src, answer, alt}: {src: string; answer?: Answer | null; alt: string}) {
-  const {width = 1, height = 1} = answer?.picture ?? {};
-  const boxes = answer?.picture ? (answer.detections ?? []).filter((found): found is Finding & {box: [number, number, number, number]} => !!found.box) : [];
   return (
     <span class="framed">
       <img src={src} alt={alt} onError={event => { event.currentTarget.hidden = true; }} onLoad={event => { event.currentTarget.hidden = false; }} />
-      {boxes.length > 0 && (
-        <svg viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
-          {boxes.slice(0, BOXES).map((found, i) => {
-            const [x1, y1, x2, y2] = found.box;
-            const size = height / 16;
-            return (
-              <g key={i}>
-                <rect x={x1} y={y1} width={x2 - x1} height={y2 - y1} />
-                <text x={x1 + size / 4} y={Math.max(size, y1 - size / 4)} font-size={size}>{found.label ?? `class ${found.id}`}</text>
-              </g>
-            );
-          })}
-        </svg>
-      )}
+      {answer && <Overlay answer={answer} />}
     </span>
   );
 }

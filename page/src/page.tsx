@@ -39,11 +39,11 @@ function Password({state, actions}: Props) {
   return (
     <form class="password" onSubmit={submit}>
       <h1>hyps</h1>
-      <p>This cluster's broker wants a name and a password.</p>
+      <p>Log in with your user name and password for the broker.</p>
       {state.problem && <p class="bad" role="alert">{state.problem}</p>}
       <label>Name <input name="name" autocomplete="username" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
-      <button>Look at the cluster</button>
+      <button>Log in</button>
     </form>
   );
 }
@@ -51,14 +51,14 @@ function Password({state, actions}: Props) {
 function Head({state}: {state: State}) {
   const {connection, cluster, problem} = state;
   const status = cluster?.status;
-  const trouble = connection === 'lost' ? 'The broker is gone; trying again.' : problem || status?.problem;
+  const trouble = connection === 'lost' ? 'The broker is unreachable; reconnecting.' : problem || status?.problem;
   return (
     <header class="head">
       <h1>hyps</h1>
       {status && (
         <p>
-          {plural(status.workers_online, 'worker')}{status.workers_offline > 0 && ` (${status.workers_offline} gone)`},{' '}
-          {plural(status.jobs_running + status.jobs_waiting, 'job')} under way, {status.jobs_done} done
+          {plural(status.workers_online, 'worker')}{status.workers_offline > 0 && ` (${status.workers_offline} offline)`},{' '}
+          {plural(status.jobs_running + status.jobs_waiting, 'job')} in progress, {status.jobs_done} done
           {status.jobs_failed > 0 && `, ${status.jobs_failed} failed`}
           {status.disk_written_bytes_per_day !== undefined && `, ${(status.disk_written_bytes_per_day / 1e9).toFixed(1)} GB written per day`}
         </p>
@@ -79,15 +79,15 @@ function Drop({state, actions, model}: Props & {model: string}) {
          onDragLeave={() => setOver(false)}
          onDrop={event => { event.preventDefault(); setOver(false); take(event.dataTransfer?.files); }}>
       <label class="button">
-        Choose a picture for {model}, or drop it here
+        Choose an image for {model}, or drop it here
         <input type="file" accept="image/*" onChange={event => { take(event.currentTarget.files); event.currentTarget.value = ''; }} />
       </label>
       {sent && (
         <div class="sent">
-          <Framed src={sent.url} answer={sent.whole?.answer} alt="the picture that was sent" />
+          <Framed src={sent.url} answer={sent.whole?.answer} alt="the uploaded image" />
           <div>
             <p role="status" class={sent.refused || sent.whole?.state === 'failed' ? 'bad' : 'answer'}>
-              {sent.refused ?? (sent.whole ? outcome({...sent.whole, ...(sent.whole.answer as object | null)}) : 'on its way')}
+              {sent.refused ?? (sent.whole ? outcome({...sent.whole, ...(sent.whole.answer as object | null)}) : 'sending')}
             </p>
             {sent.whole && <Timeline job={sent.whole} />}
           </div>
@@ -99,7 +99,7 @@ function Drop({state, actions, model}: Props & {model: string}) {
 
 const Feed = ({state}: {state: State}) => (
   <div class="feed" role="log" tabIndex={0} aria-labelledby="feed">
-    {state.feed.length === 0 && <p class="dim">Nothing since this page was opened.</p>}
+    {state.feed.length === 0 && <p class="dim">No events since this page was opened.</p>}
     {state.feed.map(({at, text, bad}, i) => (
       <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{time(at)}</time> {text}</p>
     ))}
@@ -110,7 +110,7 @@ const Votes = ({state}: {state: State}) => (
   <ul class="votes">
     {state.verdicts.slice(0, 8).map(({unix_ms, job, partition, agree, differ}) => (
       <li key={`${job}${partition}${unix_ms}`} class={differ.length > 0 ? 'bad' : ''}>
-        <time>{time(new Date(unix_ms))}</time> {partition}: {list(agree) || 'nobody'} agree{agree.length === 1 && 's'}
+        <time>{time(new Date(unix_ms))}</time> {partition}: {list(agree) || 'no worker'} agree{agree.length === 1 && 's'}
         {differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? 'differs' : 'differ'}`}
       </li>
     ))}
@@ -121,7 +121,7 @@ const Pictures = ({state}: {state: State}) => (
   <ul class="pictures">
     {[...state.pictures].sort(([a], [b]) => a.localeCompare(b)).map(([key, picture]) => (
       <li key={key}>
-        <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={picture} alt={`the last picture of ${picture.source || picture.model}`} />
+        <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={picture} alt={`the latest image from ${picture.source || picture.model}`} />
         <b>{picture.source || picture.model}</b> <span class="dim">{outcome({...picture, state: 'done', error: ''})}</span>
       </li>
     ))}
@@ -158,7 +158,7 @@ export function Page({state, actions}: Props) {
           </div>
         )}
       </Section>
-      {model && <Section title="Try a picture"><Drop state={state} actions={actions} model={model} /></Section>}
+      {model && <Section title="Try an image"><Drop state={state} actions={actions} model={model} /></Section>}
       <Section title="Last hour"><Hour minutes={state.minutes} /></Section>
       {state.picturesAllowed && state.pictures.size > 0 && <Section title="Cameras" wide><Pictures state={state} /></Section>}
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}

@@ -29,7 +29,7 @@ function Card({partition, copies, state}: {partition: Partition; copies: Copy[];
       <b>{name}</b> <span class="dim">{weight_bytes ? bytes(weight_bytes) : kind === name ? '' : kind}</span>
       {copies.map(({worker, state: loading}) => (
         <span key={worker} class={`chip ${worker && isOnline(worker) ? loading : 'gone'}`}>
-          {worker || 'nobody'}{!worker ? '' : !isOnline(worker) ? ' is gone' : loading === 'assigned' ? ' loads it' : ''}
+          {worker || 'no worker'}{!worker ? '' : !isOnline(worker) ? ' is offline' : loading === 'assigned' ? ' is loading' : ''}
         </span>
       ))}
       {running > 0 && <span class="at-work">{plural(running, 'job')}</span>}
@@ -40,7 +40,7 @@ function Card({partition, copies, state}: {partition: Partition; copies: Copy[];
 export function Plan({state, model}: {state: State; model: string}) {
   const known = state.cluster?.models.find(({name}) => name === model);
   const partitions = state.plans.get(known?.plan ?? '');
-  if (!known || !partitions) return <p class="dim">{known?.problem || 'It has no plan yet.'}</p>;
+  if (!known || !partitions) return <p class="dim">{known?.problem || 'This model has no plan yet.'}</p>;
   const copies = state.cluster?.copies.filter(({plan}) => plan === known.plan) ?? [];
   const seconds = state.previous ? (state.at - state.previous.at) / 1000 : 1;
   const stages = stagesOf(partitions);
@@ -61,7 +61,7 @@ export function Plan({state, model}: {state: State; model: string}) {
             </ul>
             {i < stages.length - 1 && (
               <span class={`flow ${rate > 0 ? 'moving' : ''}`}
-                    title={rate > 0 ? `${rate.toFixed(1)} a second` : 'nothing on its way'}>
+                    title={rate > 0 ? `${rate.toFixed(1)} per second` : 'idle'}>
                 {bytes(size)}
               </span>
             )}

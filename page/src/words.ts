@@ -20,4 +20,6 @@ export const list = (words: string[]) =>
 
 export const time = (at: Date) => at.toLocaleTimeString('en-GB');  // 20:11:11
 
-export const finding = ({label, id, score}: Finding) => `${label ?? `class ${id}`} ${Math.round(score * 100)} %`;
+export const nameOf = ({label, id}: Finding) => label || `class ${id}`;
+
+export const finding = (found: Finding) => `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %`;

@@ -22,17 +22,17 @@ function Card({worker, state}: {worker: Worker; state: State}) {
   const {id, online, draining, zone, problem, reputation} = worker;
   const isOnline = online && !state.gone.has(id);
   const load = loadOf(worker, state);
-  const what = !isOnline ? 'gone' : reputation.quarantined ? 'shut out' : draining ? 'draining' : worker.tasks ? 'busy' : 'ready';
+  const what = !isOnline ? 'offline' : reputation.quarantined ? 'quarantined' : draining ? 'draining' : worker.tasks ? 'busy' : 'ready';
   return (
-    <li class={`worker ${what.replace(' ', '-')}`} data-worker={id}>
+    <li class={`worker ${what}`} data-worker={id}>
       <h3>{id} <span class="what">{what}</span></h3>
       <Bar name="memory" part={worker.resident_bytes / Math.max(1, worker.memory_bytes)}
            text={`${bytes(worker.resident_bytes)} of ${bytes(worker.memory_bytes)}`} />
       <Bar name="load" part={isOnline ? load : 0} text={`${Math.round(isOnline ? load * 100 : 0)} %`} />
       <p class="dim">
-        {zone === 'safe' ? 'safe zone' : 'sees no pictures'}
+        {zone === 'safe' ? 'safe zone' : 'open zone'}
         {worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`}
-        {reputation.lies > 0 && `, lied ${reputation.lies} times`}
+        {reputation.lies > 0 && `, incorrect results: ${reputation.lies}`}
       </p>
       {problem && <p class="bad">{problem}</p>}
     </li>

@@ -277,7 +277,8 @@
   var plural = (count, word) => `${count} ${word}${count === 1 ? "" : "s"}`;
   var list = (words) => words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
   var time = (at) => at.toLocaleTimeString("en-GB");
-  var finding = ({ label, id, score }) => `${label ?? `class ${id}`} ${Math.round(score * 100)} %`;
+  var nameOf = ({ label, id }) => label || `class ${id}`;
+  var finding = (found) => `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %`;
 
   // src/feed.ts
   var MOST_ENTRIES = 100;
@@ -289,10 +290,10 @@
     const moved = had.filter((name) => !left.includes(name));
     const takers = [...new Set(copies.filter((copy) => copy.worker && moved.includes(key(copy))).map((copy) => copy.worker))];
     return [
-      `${worker} is gone`,
+      `${worker} is offline`,
       moved.length > 0 && takers.length > 0 && `${plural(moved.length, "partition")} moved to ${list(takers.slice(0, 5))}`,
       left.length > 0 && `${plural(left.length, "partition")} without a worker`,
-      jobs > 0 && `${plural(jobs, "job")} ${jobs === 1 ? "goes" : "go"} on`
+      jobs > 0 && `${plural(jobs, "job")} ${jobs === 1 ? "continues" : "continue"}`
     ].filter(Boolean).join(", ");
   }
   function workersNews(before, after) {
@@ -309,8 +310,8 @@
       if (!old?.online && worker.online) entries.push({ text: old ? `${id} is back` : `${id} has joined` });
       if (!old?.draining && worker.draining) entries.push({ text: `${id} is being drained: its partitions move to others` });
       const suspect = worker.reputation.quarantined;
-      if (suspect && !old?.reputation.quarantined) entries.push({ text: `${id} lied in a vote and is shut out`, bad: true });
-      if (!suspect && old?.reputation.quarantined) entries.push({ text: `${id} has agreed often enough and is trusted again` });
+      if (suspect && !old?.reputation.quarantined) entries.push({ text: `${id} returned an incorrect result and is quarantined`, bad: true });
+      if (!suspect && old?.reputation.quarantined) entries.push({ text: `${id} has left quarantine` });
       if (worker.problem && worker.problem !== old?.problem) entries.push({ text: `${id}: ${worker.problem}`, bad: true });
     }
     return entries;
@@ -349,14 +350,14 @@
     }
     const entries = [...errors].map(([error, jobs]) => ({ text: `${jobs.length === 1 ? jobs[0] : `${jobs.length} jobs`} failed: ${error}`, bad: true }));
     const { accepting, problem } = after.status;
-    if (!accepting && before.status.accepting) entries.push({ text: `no new jobs are taken: ${problem}`, bad: true });
-    if (accepting && !before.status.accepting) entries.push({ text: "new jobs are taken again" });
+    if (!accepting && before.status.accepting) entries.push({ text: `new jobs are refused: ${problem}`, bad: true });
+    if (accepting && !before.status.accepting) entries.push({ text: "new jobs are accepted again" });
     return entries;
   }
   function serviceNews(service, id, online) {
     const name = id === service ? `the ${service}` : `the ${service} ${id}`;
-    if (online) return { text: `${name} is back${service === "hub" ? ": jobs go on from what is stored" : ""}` };
-    return { text: `${name} is gone${service === "hub" ? ": jobs wait for it" : ""}`, bad: true };
+    if (online) return { text: `${name} is back${service === "hub" ? ": jobs resume from their checkpoints" : ""}` };
+    return { text: `${name} is offline${service === "hub" ? ": jobs wait for it" : ""}`, bad: true };
   }
   function tell(feed, before, after, at) {
     const entries = [workersNews, moves, modelsNews, jobsNews].flatMap((news) => news(before, after));
@@ -443,11 +444,11 @@
           if (this.asked.delete(about)) reject(new Error(reason));
         };
         this.asked.set(about, { pieces: [], left: -1, resolve: (reply) => resolve(reply), reject });
-        setTimeout(() => end("the hub does not answer"), PATIENCE_MS);
+        setTimeout(() => end("the hub is not responding"), PATIENCE_MS);
         const query = JSON.stringify({ what, ...more, piece_bytes: PIECE_BYTES });
         const properties = { responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) };
         this.client.publish("hyps/query", query, { qos: 1, properties }, (error) => {
-          if (error) end(`the broker does not let this user ask the hub: ${error.message}`);
+          if (error) end(`the broker does not let this user query the hub: ${error.message}`);
         });
       });
     }
@@ -461,7 +462,7 @@
         userProperties: { "job-id": job, name, keep: "all" }
       };
       this.client.publish(`hyps/${model}/input`, picture, { qos: 1, properties }, (error) => {
-        if (error) refused(`the broker does not let this user send pictures: ${error.message}`);
+        if (error) refused(`the broker does not let this user send images: ${error.message}`);
       });
       return job;
     }
@@ -629,27 +630,87 @@
     const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3("p", { children: [
-        plural(done, "picture"),
-        " answered",
+        plural(done, "image"),
+        " processed",
         done > 0 && ` in ${duration(mean)} on average`,
         failed > 0 && `, ${failed} failed`
       ] }),
       /* @__PURE__ */ a3("div", { class: "charts", children: [
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: (n2) => `${n2} a minute`, title: "answered" }),
+        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: (n2) => `${n2} per minute`, title: "throughput" }),
         /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "latency" })
       ] })
+    ] });
+  }
+
+  // src/overlay.tsx
+  var MAX_SHOWN = 20;
+  var LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
+  var colourOf = (id) => `hsl(${(50 + id * 137) % 360} 100% 65%)`;
+  function stripesOf({ box: [x1, y1, x22, y2], width, height, runs }) {
+    const [across, down] = [(x22 - x1) / width, (y2 - y1) / height];
+    const stripes = [];
+    let at = 0;
+    for (const [i3, run] of runs.entries()) {
+      const end = Math.min(at + run, width * height);
+      while (i3 % 2 === 1 && at < end) {
+        const length = Math.min(end - at, width - at % width);
+        stripes.push({ x: x1 + at % width * across, y: y1 + Math.floor(at / width) * down, w: length * across, h: down });
+        at += length;
+      }
+      at = end;
+    }
+    return stripes;
+  }
+  function Outline({ found: { box, centre, size, radians = 0 } }) {
+    if (!centre || !size) return box ? /* @__PURE__ */ a3("rect", { x: box[0], y: box[1], width: box[2] - box[0], height: box[3] - box[1] }) : null;
+    const transform = `translate(${centre.join()}) rotate(${radians * 180 / Math.PI})`;
+    return /* @__PURE__ */ a3("rect", { x: -size[0] / 2, y: -size[1] / 2, width: size[0], height: size[1], transform });
+  }
+  function Keypoints({ found: { keypoints = [] }, radius }) {
+    const points = keypoints.map(([x3, y2, confidence = 1]) => confidence >= 0.5 ? { x: x3, y: y2 } : null);
+    const limbs = points.length === 17 ? LIMBS.map((ends) => ends.map((i3) => points[i3])) : [];
+    return /* @__PURE__ */ a3($, { children: [
+      limbs.map(([a4, b]) => a4 && b && /* @__PURE__ */ a3("line", { x1: a4.x, y1: a4.y, x2: b.x, y2: b.y })),
+      points.map((point) => point && /* @__PURE__ */ a3("circle", { cx: point.x, cy: point.y, r: radius }))
+    ] });
+  }
+  function labelsOf(findings, width, height, size) {
+    const labels = [];
+    for (const found of findings) {
+      const widest = found.mask && stripesOf(found.mask).sort((a4, b) => b.w - a4.w)[0];
+      const [left, top] = found.box ?? [widest?.x ?? 0, (widest?.y ?? 0) + size];
+      const length = 0.7 * size * nameOf(found).length;
+      const x3 = Math.max(0, Math.min(left, width - length));
+      const y2 = [0, 1, 2, -1, 3].map((lines) => Math.max(size, Math.min(top + lines * 1.1 * size, height))).find((row) => !labels.some((other) => Math.abs(other.y - row) < size && x3 < other.x + other.length && other.x < x3 + length));
+      if (y2 !== void 0) labels.push({ x: x3, y: y2, length, found });
+    }
+    return labels;
+  }
+  function Overlay({ answer }) {
+    if (!answer.picture) return null;
+    const { width, height } = answer.picture;
+    const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
+    const size = height / 16;
+    return /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: [
+      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found.id) }, children: [
+        found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y2, w: w2, h: h3 }) => `M${x3} ${y2}h${w2}v${h3}h${-w2}z`).join("") }),
+        /* @__PURE__ */ a3(Outline, { found }),
+        /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
+      ] }, i3)),
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y2, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y2 - size / 5, "font-size": size, style: { color: colourOf(found.id) }, children: nameOf(found) }))
     ] });
   }
 
   // src/jobs.tsx
   function outcome(job) {
     if (job.state === "failed") return job.error;
-    if (job.detections) return job.detections.map(finding).join(", ") || "nothing found";
+    const found = job.detections ?? job.segments;
+    if (found) return found.map(finding).join(", ") || "nothing found";
     return job.top?.[0] ? finding(job.top[0]) : job.state;
   }
   var MOST_SHOWN = 14;
   var Jobs = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: "jobs", children: state2.cluster?.jobs.slice(0, MOST_SHOWN).map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
-    /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `its timeline; accepted ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
+    /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
     /* @__PURE__ */ a3(
       "progress",
       {
@@ -668,7 +729,7 @@
       const open = spans.findLast((span) => span.partition === partition && span.to === void 0 && (!worker || span.worker === worker));
       if (event === "started") spans.push({ partition, worker, from: ms });
       if (event === "stored" && open) open.to = ms;
-      if (event === "recovered" && open) Object.assign(open, { to: ms, lost: detail || "taken back" });
+      if (event === "recovered" && open) Object.assign(open, { to: ms, lost: detail || "reassigned" });
     }
     return spans;
   }
@@ -687,29 +748,19 @@
         /* @__PURE__ */ a3("span", { class: "number", children: duration(to - from) })
       ] }, i3)) }),
       job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "bad", children: [
-        "waits for ",
+        "Waiting for ",
         job.waits_for.join("; ")
       ] })
     ] });
   }
-  var BOXES = 20;
   function Framed({ src, answer, alt }) {
-    const { width = 1, height = 1 } = answer?.picture ?? {};
-    const boxes = answer?.picture ? (answer.detections ?? []).filter((found) => !!found.box) : [];
     return /* @__PURE__ */ a3("span", { class: "framed", children: [
       /* @__PURE__ */ a3("img", { src, alt, onError: (event) => {
         event.currentTarget.hidden = true;
       }, onLoad: (event) => {
         event.currentTarget.hidden = false;
       } }),
-      boxes.length > 0 && /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: boxes.slice(0, BOXES).map((found, i3) => {
-        const [x1, y1, x22, y2] = found.box;
-        const size = height / 16;
-        return /* @__PURE__ */ a3("g", { children: [
-          /* @__PURE__ */ a3("rect", { x: x1, y: y1, width: x22 - x1, height: y2 - y1 }),
-          /* @__PURE__ */ a3("text", { x: x1 + size / 4, y: Math.max(size, y1 - size / 4), "font-size": size, children: found.label ?? `class ${found.id}` })
-        ] }, i3);
-      }) })
+      answer && /* @__PURE__ */ a3(Overlay, { answer })
     ] });
   }
 
@@ -737,8 +788,8 @@
       " ",
       /* @__PURE__ */ a3("span", { class: "dim", children: weight_bytes ? bytes(weight_bytes) : kind === name ? "" : kind }),
       copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${worker && isOnline(worker) ? loading : "gone"}`, children: [
-        worker || "nobody",
-        !worker ? "" : !isOnline(worker) ? " is gone" : loading === "assigned" ? " loads it" : ""
+        worker || "no worker",
+        !worker ? "" : !isOnline(worker) ? " is offline" : loading === "assigned" ? " is loading" : ""
       ] }, worker)),
       running > 0 && /* @__PURE__ */ a3("span", { class: "at-work", children: plural(running, "job") })
     ] });
@@ -746,7 +797,7 @@
   function Plan({ state: state2, model }) {
     const known = state2.cluster?.models.find(({ name }) => name === model);
     const partitions = state2.plans.get(known?.plan ?? "");
-    if (!known || !partitions) return /* @__PURE__ */ a3("p", { class: "dim", children: known?.problem || "It has no plan yet." });
+    if (!known || !partitions) return /* @__PURE__ */ a3("p", { class: "dim", children: known?.problem || "This model has no plan yet." });
     const copies = state2.cluster?.copies.filter(({ plan }) => plan === known.plan) ?? [];
     const seconds = state2.previous ? (state2.at - state2.previous.at) / 1e3 : 1;
     const stages = stagesOf(partitions);
@@ -769,7 +820,7 @@
           "span",
           {
             class: `flow ${rate > 0 ? "moving" : ""}`,
-            title: rate > 0 ? `${rate.toFixed(1)} a second` : "nothing on its way",
+            title: rate > 0 ? `${rate.toFixed(1)} per second` : "idle",
             children: bytes(size)
           }
         )
@@ -792,8 +843,8 @@
     const { id, online, draining, zone, problem, reputation } = worker;
     const isOnline = online && !state2.gone.has(id);
     const load = loadOf(worker, state2);
-    const what = !isOnline ? "gone" : reputation.quarantined ? "shut out" : draining ? "draining" : worker.tasks ? "busy" : "ready";
-    return /* @__PURE__ */ a3("li", { class: `worker ${what.replace(" ", "-")}`, "data-worker": id, children: [
+    const what = !isOnline ? "offline" : reputation.quarantined ? "quarantined" : draining ? "draining" : worker.tasks ? "busy" : "ready";
+    return /* @__PURE__ */ a3("li", { class: `worker ${what}`, "data-worker": id, children: [
       /* @__PURE__ */ a3("h3", { children: [
         id,
         " ",
@@ -809,9 +860,9 @@
       ),
       /* @__PURE__ */ a3(Bar, { name: "load", part: isOnline ? load : 0, text: `${Math.round(isOnline ? load * 100 : 0)} %` }),
       /* @__PURE__ */ a3("p", { class: "dim", children: [
-        zone === "safe" ? "safe zone" : "sees no pictures",
+        zone === "safe" ? "safe zone" : "open zone",
         worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`,
-        reputation.lies > 0 && `, lied ${reputation.lies} times`
+        reputation.lies > 0 && `, incorrect results: ${reputation.lies}`
       ] }),
       problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
     ] });
@@ -837,7 +888,7 @@
     };
     return /* @__PURE__ */ a3("form", { class: "password", onSubmit: submit, children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
-      /* @__PURE__ */ a3("p", { children: "This cluster's broker wants a name and a password." }),
+      /* @__PURE__ */ a3("p", { children: "Log in with your user name and password for the broker." }),
       state2.problem && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: state2.problem }),
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
@@ -847,22 +898,22 @@
         "Password ",
         /* @__PURE__ */ a3("input", { name: "password", type: "password", autocomplete: "current-password" })
       ] }),
-      /* @__PURE__ */ a3("button", { children: "Look at the cluster" })
+      /* @__PURE__ */ a3("button", { children: "Log in" })
     ] });
   }
   function Head({ state: state2 }) {
     const { connection, cluster, problem } = state2;
     const status = cluster?.status;
-    const trouble = connection === "lost" ? "The broker is gone; trying again." : problem || status?.problem;
+    const trouble = connection === "lost" ? "The broker is unreachable; reconnecting." : problem || status?.problem;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
       status && /* @__PURE__ */ a3("p", { children: [
         plural(status.workers_online, "worker"),
-        status.workers_offline > 0 && ` (${status.workers_offline} gone)`,
+        status.workers_offline > 0 && ` (${status.workers_offline} offline)`,
         ",",
         " ",
         plural(status.jobs_running + status.jobs_waiting, "job"),
-        " under way, ",
+        " in progress, ",
         status.jobs_done,
         " done",
         status.jobs_failed > 0 && `, ${status.jobs_failed} failed`,
@@ -892,7 +943,7 @@
         },
         children: [
           /* @__PURE__ */ a3("label", { class: "button", children: [
-            "Choose a picture for ",
+            "Choose an image for ",
             model,
             ", or drop it here",
             /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
@@ -901,9 +952,9 @@
             } })
           ] }),
           sent && /* @__PURE__ */ a3("div", { class: "sent", children: [
-            /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the picture that was sent" }),
+            /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the uploaded image" }),
             /* @__PURE__ */ a3("div", { children: [
-              /* @__PURE__ */ a3("p", { role: "status", class: sent.refused || sent.whole?.state === "failed" ? "bad" : "answer", children: sent.refused ?? (sent.whole ? outcome({ ...sent.whole, ...sent.whole.answer }) : "on its way") }),
+              /* @__PURE__ */ a3("p", { role: "status", class: sent.refused || sent.whole?.state === "failed" ? "bad" : "answer", children: sent.refused ?? (sent.whole ? outcome({ ...sent.whole, ...sent.whole.answer }) : "sending") }),
               sent.whole && /* @__PURE__ */ a3(Timeline, { job: sent.whole })
             ] })
           ] })
@@ -912,7 +963,7 @@
     );
   }
   var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "feed", children: [
-    state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "Nothing since this page was opened." }),
+    state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No events since this page was opened." }),
     state2.feed.map(({ at, text, bad }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
       /* @__PURE__ */ a3("time", { children: time(at) }),
       " ",
@@ -924,13 +975,13 @@
     " ",
     partition,
     ": ",
-    list(agree) || "nobody",
+    list(agree) || "no worker",
     " agree",
     agree.length === 1 && "s",
     differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
   ] }, `${job}${partition}${unix_ms}`)) });
   var Pictures = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "pictures", children: [...state2.pictures].sort(([a4], [b]) => a4.localeCompare(b)).map(([key2, picture]) => /* @__PURE__ */ a3("li", { children: [
-    /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer: picture, alt: `the last picture of ${picture.source || picture.model}` }),
+    /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer: picture, alt: `the latest image from ${picture.source || picture.model}` }),
     /* @__PURE__ */ a3("b", { children: picture.source || picture.model }),
     " ",
     /* @__PURE__ */ a3("span", { class: "dim", children: outcome({ ...picture, state: "done", error: "" }) })
@@ -966,7 +1017,7 @@
           /* @__PURE__ */ a3(Timeline, { job })
         ] })
       ] }),
-      model && /* @__PURE__ */ a3(Section, { title: "Try a picture", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
+      model && /* @__PURE__ */ a3(Section, { title: "Try an image", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
       /* @__PURE__ */ a3(Section, { title: "Last hour", children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
       state2.picturesAllowed && state2.pictures.size > 0 && /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, children: /* @__PURE__ */ a3(Pictures, { state: state2 }) }),
       state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) })

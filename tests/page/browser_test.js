@@ -58,15 +58,15 @@ describe('A cluster that is harmed', () => {
     await page.getByRole('button', {name}).waitFor();
     assert.equal(await page.title(), 'hyps');
     await page.locator('input[type=file]').setInputFiles({name: 'no.jpg', mimeType: 'image/jpeg', buffer: Buffer.from('no image')});
-    await page.getByRole('status').getByText(/no image/).waitFor();
-    await page.getByRole('log').getByText(/no\.jpg failed: .*no image/).waitFor();
+    await page.getByRole('status').getByText(/not an image/).waitFor();
+    await page.getByRole('log').getByText(/no\.jpg failed: .*not an image/).waitFor();
     await shoot(page, 'picture');
   });
 
-  test('shows the last picture of each camera, as its operator allows', async () => {
+  test('shows the latest image from each camera, as its operator allows', async () => {
     const [host, port] = cluster.broker.split(':');
     cluster.start('mosquitto_pub', ['-h', host, '-p', port, '-t', 'hyps/shapes/input/door', '-f', star]);
-    const shown = page.getByRole('img', {name: 'the last picture of door'});
+    const shown = page.getByRole('img', {name: 'the latest image from door'});
     await shown.waitFor();
     await until('its pixels', () => shown.evaluate(image => image.naturalWidth > 0));
   });
@@ -78,22 +78,22 @@ describe('A cluster that is harmed', () => {
     });
     const begin = Date.now();
     cluster.kill(victim);
-    await page.locator(`[data-worker=${victim}].gone`).waitFor();
+    await page.locator(`[data-worker=${victim}].offline`).waitFor();
     const red = Date.now() - begin;
     await until('the move', async () => await held(victim) === 0);
     const moved = Date.now() - begin;
     console.log(`${victim} was red after ${red} ms, its work elsewhere after ${moved} ms`);
-    await page.getByRole('log').getByText(new RegExp(`${victim} is gone, \\d+ partitions? moved to w\\d`)).waitFor();
+    await page.getByRole('log').getByText(new RegExp(`${victim} is offline, \\d+ partitions? moved to w\\d`)).waitFor();
     await shoot(page, 'killed');
     assert.ok(moved < 1000, `${moved} ms`);
   });
 
   test('hub and broker come back, and the page with them', async () => {
     cluster.kill('mosquitto');
-    await page.getByRole('alert').getByText('The broker is gone').waitFor();
+    await page.getByRole('alert').getByText('The broker is unreachable').waitFor();
     await page.getByRole('alert').waitFor({state: 'detached'});
     cluster.kill('hub');
-    await page.getByRole('log').getByText('the hub is gone').waitFor();
+    await page.getByRole('log').getByText('the hub is offline').waitFor();
     await cluster.hyps('infer', star);
     await page.getByRole('log').getByText('the hub is back').waitFor();
     await page.getByRole('alert').waitFor({state: 'detached'});
@@ -137,7 +137,7 @@ describe('A broker that wants passwords', () => {
   test('shows nothing to who may not ask', async () => {
     const page = await open(hub.url);
     await enter(page, 'stranger', 'here');
-    await page.getByRole('alert').getByText('does not let this user ask the hub').waitFor();
+    await page.getByRole('alert').getByText('does not let this user query the hub').waitFor();
     assert.equal(await page.getByText('No model is deployed').count(), 0);
   });
 });
