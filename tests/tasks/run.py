@@ -1,0 +1,327 @@
+#!/usr/bin/python3 -B
+"""Tests each task and input format on generated models. Usage: run.py BIN [TEST...]"""
+import base64
+import io
+import math
+import re
+import sys
+import tempfile
+import unittest
+
+import numpy as np
+import onnx
+from onnx import helper, numpy_helper
+from PIL import Image
+
+from program import Program
+
+BIN = sys.argv.pop(1)
+COLOUR = np.array([204, 102, 51])
+# The mean input for a 128x64 image of that colour, in a 64x64 model.
+STRETCHED = COLOUR / 255
+LETTERBOXED = (COLOUR + 114) / 2 / 255
+IMAGENET = (STRETCHED - [0.485, 0.456, 0.406]) / [0.229, 0.224, 0.225]
+NAMES = {0: "person", 1: "it's \"so\",\xa0*", 2: "Straße"}
+CENTRED, CORNERS, FRACTIONS = [40, 24, 16, 8], [32, 20, 48, 28], [0.625, 0.25, 0.25, 0.25]
+SCORES = [0, 0, 0.75]
+FOUND = {"label": "Straße", "id": 2, "score": 0.75, "box": [64, 8, 96, 24]}
+UNNAMED = {**FOUND, "label": ""}
+
+
+def rows(count, *first, rest=0):
+    table = np.full((1, count, len(first[0])), rest, np.float32)
+    table[0, :len(first)] = first
+    return table
+
+
+def columns(count, *first):
+    return rows(count, *first).transpose(0, 2, 1)
+
+
+def model_of(outputs, sees, shape, dtype):
+    """Gives `outputs` if the input's channels average `sees`, and zeros otherwise."""
+    node = helper.make_node
+    axes = [0, 2, 3] if shape[1] == 3 else [0, 1, 2]
+    nodes = [node("Cast", ["images"], ["floats"], to=1),
+             node("ReduceMean", ["floats"], ["mean"], axes=axes, keepdims=0),
+             node("Sub", ["mean", "sees"], ["error"]),
+             node("Abs", ["error"], ["distance"]),
+             node("ReduceMax", ["distance"], ["worst"]),
+             node("Less", ["worst", "slack"], ["right"]),
+             node("Cast", ["right"], ["gate"], to=1)]
+    nodes += [node("Mul", [name + ".value", "gate"], [name]) for name in outputs]
+    weights = {"sees": sees, "slack": 0.01, **{k + ".value": v for k, v in outputs.items()}}
+    graph = helper.make_graph(
+        nodes, "m", [helper.make_tensor_value_info("images", dtype, shape)],
+        [helper.make_tensor_value_info(k, 1, np.shape(v)) for k, v in outputs.items()],
+        [numpy_helper.from_array(np.array(v, np.float32), k) for k, v in weights.items()])
+    return helper.make_model(graph, opset_imports=[helper.make_opsetid("", 13)])
+
+
+def jpeg_of(image):
+    file = io.BytesIO()
+    image.save(file, "JPEG", subsampling=0)
+    return file.getvalue()
+
+
+def jpeg_with_restarts(paddings):
+    """Stacks the scans of separate 8x8 JPEGs, with one padding after each."""
+    noise = np.random.default_rng(1).integers(0, 256, (len(paddings), 8, 8, 3), np.uint8)
+    blocks = [jpeg_of(Image.fromarray(block)) for block in noise]
+    tall = jpeg_of(Image.new("RGB", (8, 8 * len(blocks))))
+    scan = tall.index(b"\xff\xda")
+    data = tall[:scan] + b"\xff\xdd\0\4\0\1" + tall[scan:scan + 14]
+    for i, (block, padding) in enumerate(zip(blocks, paddings)):
+        data += block[scan + 14:-2] + padding + bytes([0xFF, 0xD0 + i % 8])
+    return data[:-1] + b"\xd9"
+
+
+class Tasks(unittest.TestCase):
+    def setUp(self):
+        self.hyps = Program(BIN, self.enterContext(tempfile.TemporaryDirectory()))
+        self.home = self.hyps.home
+        Image.new("RGB", (128, 64), tuple(COLOUR)).save(self.home / "in.png")
+
+    def model(self, outputs, sees=LETTERBOXED, shape=(1, 3, 64, 64), dtype=1, **metadata):
+        named = outputs if isinstance(outputs, dict) else {"output0": outputs}
+        model = model_of(named, sees, shape, dtype)
+        if metadata:
+            metadata = {"names": NAMES, **metadata}
+            helper.set_model_props(model, {key: str(value) for key, value in metadata.items()})
+        onnx.save(model, str(self.home / "m.onnx"))
+
+    def write(self, name, text):
+        (self.home / name).write_text(text, "utf-8")
+
+    def result(self, image="in.png"):
+        """The result of the model file, which its bundles must give too."""
+        whole = self.hyps.json("run", "m.onnx", "--input", image, "--draw", "drawn")
+        self.hyps.call("partition", "m.onnx", "-o", "parts")
+        self.assertEqual(self.hyps.json("run", "parts", "--input", image), whole)
+        return whole
+
+    def finds(self, *detections):
+        self.assertEqual(self.result()["detections"], list(detections))
+
+    def says(self, text, code=4, image="in.png"):
+        self.assertIn(text, self.hyps.call("run", "m.onnx", "--input", image, code=code)[1])
+
+    def gives_tensors(self, hint):
+        self.assertEqual(list(self.result()), ["outputs"])
+        self.says(hint, code=0)
+
+    def test_yaml_without_detector(self):
+        self.model(columns(84, CENTRED + SCORES))
+        for text in ("# a comment", "resize: letterbox", "score: 0.7"):
+            self.write("m.yaml", text)
+            self.finds(UNNAMED)
+        self.write("m.yaml", "mean: 0.5")
+        self.finds()
+
+    def test_names_in_metadata(self):
+        self.model(columns(84, CENTRED + [0, 0.75, 0]), task="detect")
+        self.finds({**FOUND, "id": 1, "label": NAMES[1]})
+
+    def test_bad_metadata_is_reported(self):
+        for key in ("names", "imgsz", "kpt_shape", "task", "end2end"):
+            for value in ("__import__('os')", "{2000000000: 'a'}", "[" * 9999, "'\\", "&a [*a]"):
+                self.model(columns(84, CENTRED + SCORES), **{key: value})
+                self.says(f"'{key}' in the model's metadata is not understood", code=0)
+
+    def test_numbered_labels(self):
+        self.model(columns(84, CENTRED + SCORES), task="detect")
+        for text, label in (("0  person\n2  dog", "dog"), ("1 cent\n2 cents\n5 cents", "5 cents")):
+            self.write("m.labels.txt", text)
+            self.finds({**FOUND, "label": label})
+
+    def test_p2_head(self):
+        self.model(columns(340, CENTRED + SCORES))
+        self.finds(UNNAMED)
+
+    def test_pose(self):
+        points = [33, 21, 0.5, 40, 24, 1]
+        posed = {"keypoints": [[66, 10, 0.5], [80, 16, 1]]}
+        self.model(columns(84, CENTRED + SCORES + points), task="pose", kpt_shape=[2, 3])
+        self.finds(FOUND | posed)
+        self.model(rows(20, CORNERS + [0.75, 2] + points), task="pose", kpt_shape=(2, 3),
+                   args={"opset": None, "nms": True})
+        self.finds(FOUND | posed)
+        self.model(columns(84, CENTRED + SCORES + points))
+        self.says("a score of 40 is outside 0 to 1")
+        self.write("m.yaml", "task: pose\nkeypoints: [2, 3]")
+        self.finds(UNNAMED | posed)
+        self.write("m.yaml", "task: pose\nkeypoints: [17, 3]")
+        self.says("4 + classes + 51")
+
+    def test_face_with_landmarks(self):
+        self.model(rows(252, CENTRED + [0.9] + [25] * 10 + [1]))
+        self.says("a score of 22.5 is outside 0 to 1")
+
+    def test_logits_are_not_scores(self):
+        self.model(columns(84, CENTRED + [-3, -2, -1]))
+        self.says("a score of -1 is outside 0 to 1")
+
+    def test_seven_score_then_class(self):
+        self.model(rows(1, [0] + CORNERS + [0.75, 2])[0])
+        self.write("m.yaml", "detector: finished")
+        self.says("columns: [batch, box, score, class]")
+        self.write("m.yaml", "detector: finished\ncolumns: [batch, box, score, class]")
+        self.finds(UNNAMED)
+
+    def test_decoded_rows(self):
+        table = rows(84, CENTRED + [1] + SCORES, rest=CENTRED + [0] * 4)
+        self.model(table, sees=LETTERBOXED[::-1] * 255)
+        self.says("detector: yolov5")
+        self.model(table)
+        self.write("m.yaml", "detector: yolov5")
+        self.finds(UNNAMED)
+
+    def test_ssd_offsets(self):
+        offsets = np.random.default_rng(1).normal(size=(1, 84, 4))
+        self.model({"scores": rows(84, [0, 1]), "boxes": offsets}, sees=(COLOUR - 127) / 128)
+        self.says("offsets to priors")
+
+    def test_classify_0_to_1(self):
+        image = Image.new("RGB", (128, 64))
+        image.paste(tuple(COLOUR), (32, 0, 96, 64))
+        image.save(self.home / "in.png")
+        self.model([SCORES], sees=STRETCHED, task="classify")
+        self.assertEqual(self.result()["top"][0]["label"], "Straße")
+
+    def test_table_is_no_classes(self):
+        self.model(np.ones((36, 16)))
+        self.gives_tensors("only tensors")
+
+    def test_built_in_nms(self):
+        self.model(rows(20, CORNERS + [0.75, 2]), task="detect", args={"nms": True})
+        self.finds(FOUND)
+
+    def test_detr_fractions(self):
+        self.model(rows(300, FRACTIONS + SCORES), sees=STRETCHED, task="detect")
+        self.finds(FOUND)
+        final = rows(300, FRACTIONS + [0.75, 2])
+        self.model(final, sees=STRETCHED, task="detect", description="Ultralytics rtdetr-l model")
+        self.finds(FOUND)
+        self.model(final, task="detect", names=["two", "classes"])
+        self.gives_tensors("set 'detector'")
+        self.model(final)
+        self.says("unit: fractions")
+
+    def test_logits_and_boxes(self):
+        def outputs(count, logits, rest):
+            return {"logits": rows(count, logits, rest=rest), "pred_boxes": rows(count, FRACTIONS)}
+        self.model(outputs(300, [-30, -30, math.log(3)], -30), sees=STRETCHED)
+        self.finds(UNNAMED)
+        self.model(outputs(100, [-30, -30, 1 + math.log(3), 1], [0, 0, 0, 9]), sees=IMAGENET)
+        self.gives_tensors("detector: detr")
+        self.write("m.yaml", "detector: detr")
+        self.finds(UNNAMED)
+
+    def test_segment(self):
+        prototypes = np.ones((1, 2, 16, 16))
+        prototypes[0, 1, :, 10:] = 3
+        self.model({"output0": columns(84, CENTRED + SCORES + [2, -1]), "output1": prototypes},
+                   task="segment")
+        left_half = {"box": [60, 4, 100, 28], "width": 20, "height": 12, "runs": [0] + [10] * 24}
+        self.finds({**FOUND, "mask": left_half})
+
+    def test_semantic(self):
+        scores = np.zeros((1, 3, 64, 64))
+        scores[0, 2, 16:] = 1
+        self.model(scores, sees=IMAGENET)
+        self.gives_tensors("task: semantic")
+        self.write("m.labels.txt", "sky\ncar\nroad")
+        frame = {"box": [0, 0, 128, 64], "width": 64, "height": 64}
+        wanted = [
+            {"label": "road", "id": 2, "area": 0.75, "mask": {**frame, "runs": [1024, 3072]}},
+            {"label": "sky", "id": 0, "area": 0.25, "mask": {**frame, "runs": [0, 1024, 3072]}}]
+        self.assertEqual(self.result()["segments"], wanted)
+        self.write("m.yaml", "task: semantic")
+        self.model(scores.transpose(0, 2, 3, 1), sees=IMAGENET)
+        self.assertEqual(self.result()["segments"], wanted)
+        self.model(np.random.default_rng(1).random((1, 3, 512, 512)), sees=IMAGENET)
+        self.assertEqual(self.result()["segments"][0]["mask"]["width"], 128)
+
+    def test_oriented(self):
+        bar = [32, 32, 24, 2, 0, 0]
+        self.model(columns(84, bar + [0.75, math.pi / 2], bar + [0.7, 1.55], bar + [0.5, 0]),
+                   task="obb")
+        both = {**FOUND, "centre": [64, 32], "size": [48, 4]}
+        self.finds({**both, "box": [62, 8, 66, 56], "radians": 1.5708},
+                   {**both, "box": [40, 30, 88, 34], "radians": 0, "score": 0.5})
+
+    def test_yunet(self):
+        face = {"cls": [1], "obj": [0.75 ** 2], "bbox": [0.5, 0.5, 0, 0], "kps": [0.25, 0.5] * 5}
+        outputs = {f"{kind}_{stride}": np.zeros((1, (64 // stride) ** 2, len(values)))
+                   for kind, values in face.items() for stride in (8, 16, 32)}
+        for kind, values in face.items():
+            outputs[kind + "_16"][0, 6] = values
+        self.model(outputs, sees=LETTERBOXED[::-1] * 255)
+        self.finds({"label": "face", "id": 0, "score": 0.75, "box": [64, 32, 96, 64],
+                    "keypoints": [[72, 48]] * 5})
+
+    def test_uint8(self):
+        for shape in ((1, 3, 64, 64), (1, 64, 64, 3)):
+            self.model([SCORES], sees=COLOUR, shape=shape, dtype=onnx.TensorProto.UINT8)
+            self.assertEqual(self.result()["top"][0]["id"], 2)
+        self.write("m.yaml", "scale: 1/255")
+        self.says("takes pixels unchanged")
+
+    def test_base64(self):
+        self.model(columns(84, CENTRED + SCORES))
+        text = base64.encodebytes((self.home / "in.png").read_bytes()).decode()
+        for prefix in ("", "data:image/png;base64,"):
+            self.write("in.txt", prefix + text)
+            self.assertEqual(self.result("in.txt")["detections"], [UNNAMED])
+
+    def test_webcam_padding(self):
+        self.model([SCORES])
+        paddings = [bytes(1 + i % 3) for i in range(200)]
+        drawn = []
+        for each in ([b""] * 200, paddings):
+            (self.home / "in.jpg").write_bytes(jpeg_with_restarts(each))
+            self.result("in.jpg")
+            drawn.append((self.home / "drawn/in.jpg").read_bytes())
+        self.assertEqual(*drawn)
+        paddings[150] = bytes(range(1, 25))
+        (self.home / "in.jpg").write_bytes(jpeg_with_restarts(paddings))
+        self.says("extraneous bytes", image="in.jpg")
+
+    def test_bundles_of_0_2_0_keep_their_results(self):
+        self.model(columns(84, CENTRED + [0, 0, 66]), task="detect")
+        self.hyps.call("partition", "m.onnx", "-o", "parts")
+        self.hyps.call("run", "parts", "--input", "in.png", code=4)
+        self.write("parts/report/detector.yaml",
+                   "detector: yolov8\nscore: 0.3\niou: 0.45\nbox: centre\nunit: pixels\n")
+        self.write("parts/report/labels.txt", "0 a\n1 b\n2 c\n")
+        self.assertEqual(self.hyps.json("run", "parts", "--input", "in.png")["detections"],
+                         [{**FOUND, "score": 66, "label": "2 c"}])
+
+    def test_inspect(self):
+        self.model(columns(84, CENTRED + SCORES), task="detect")
+        self.write("m.yaml", "pad: 0")
+        text = re.sub(" +", " ", self.hyps.call("inspect", "m.onnx")[0])
+        for line in ("output0 float32 1x7x84", "task detect metadata", "pad [0] m.yaml",
+                     "resize letterbox yolov8 defaults", "labels 3 metadata", "of memory"):
+            self.assertIn(line, text)
+        file = self.home / "m.onnx"
+        file.write_bytes(file.read_bytes().replace(b"Abs", b"Odd"))
+        found = self.hyps.json("inspect", "m.onnx", code=4)
+        self.assertEqual(found["inputs"][0]["shape"], [1, 3, 64, 64])
+        self.assertIn("Odd", found["error"])
+
+    def test_open_size_and_concatenated_jpegs_on_a_cluster(self):
+        self.model(columns(84, CENTRED + SCORES + [40, 24]), shape=("n", 3, "h", "w"),
+                   task="pose", kpt_shape=[1, 2], imgsz=[64, 64])
+        posed = {**FOUND, "keypoints": [[80, 16]]}
+        self.finds(posed)
+        frames = [jpeg_of(Image.new("RGB", (128, 64), colour)) for colour in (0, tuple(COLOUR))]
+        with self.hyps.cluster():
+            self.hyps.call("deploy", "m.onnx", "--name", "pose")
+            results = self.hyps.json("infer", "-", stdin=b"".join(frames))
+        self.assertEqual({result["image"]: result["detections"] for result in results},
+                         {"stdin#1": [], "stdin#2": [posed]})
+
+
+if __name__ == "__main__":
+    unittest.main()
