@@ -73,10 +73,12 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manif
   answer::Reader reader;
   HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
   reader.labels = answer::parse_labels(labels);
-  HYPS_TRY(const std::string yaml, read_text(dir / "detector.yaml"));
+  const char* name = std::filesystem::exists(dir / "task.yaml") ? "task.yaml" : "detector.yaml";
+  HYPS_TRY(const std::string yaml, read_text(dir / name));
   HYPS_TRY(answer::Said said,
            answer::parse_detector(yaml, partition::joined_bands(manifest.inputs)));
   reader.detector = std::move(said.detector);
+  reader.task = said.task;
   return reader;
 }
 
@@ -85,7 +87,7 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
   HYPS_TRY(bundle.manifest, read_manifest(dir / "manifest.json"));
   if (bundle.manifest.kind != kind) {
     return Error{ErrorKind::corrupt,
-                 "its manifest says '" + bundle.manifest.kind + "', expected was '" + kind + "'"};
+                 "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
   }
   if (kind == "ingest") {
     HYPS_TRY(bundle.content, read_settings(dir));
@@ -97,7 +99,8 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
       HYPS_TRY(bundle.reading, read_settings(dir));
     }
   } else {
-    return Error{ErrorKind::unsupported, "partitions of kind '" + kind + "' are not known here"};
+    return Error{ErrorKind::unsupported,
+                 "partitions of kind '" + kind + "' are not supported by this release"};
   }
   return bundle;
 }

@@ -6,6 +6,7 @@
 #include "common/cnn/limits.hpp"
 #include "common/cnn/npy.hpp"
 #include "common/image/image.hpp"
+#include "common/image/payload.hpp"
 #include "common/npz/npz.hpp"
 
 namespace hyps::image {
@@ -28,10 +29,10 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
   if (payload.text().starts_with("\x93NUMPY")) return cnn::parse_npy(payload);
   auto tensor = parse_tensor_proto(payload);
   if (tensor.ok()) return tensor;
-  return invalid(fmt::format(
-      "the input of {} bytes is no image (JPEG, PNG, WebP, PPM), no .npy or .npz file and no "
-      "ONNX TensorProto ({})",
-      payload.size(), tensor.error().message));
+  return invalid(
+      fmt::format("the input of {} bytes is not an image (JPEG, PNG, WebP, HEIC, PPM; binary or "
+                  "base64), a .npy or .npz file or an ONNX TensorProto ({})",
+                  payload.size(), tensor.error().message));
 }
 
 Status check_fits(const cnn::Tensor& tensor, const cnn::Value& input) {
@@ -67,10 +68,9 @@ Result<std::vector<cnn::Tensor>> from_archive(const Blob& payload, const Values&
     tensors.push_back(found.mapped());
   }
   if (arrays->empty()) return tensors;
-  return invalid(
-      fmt::format("the archive sent has an array '{}', which is no input of the model; "
-                  "those are {}",
-                  arrays->begin()->first, list_of(inputs)));
+  return invalid(fmt::format(
+      "the archive sent has an array '{}', which is not an input of the model; its inputs are {}",
+      arrays->begin()->first, list_of(inputs)));
 }
 
 // One picture or tensor is one input.
@@ -78,7 +78,7 @@ Status check_single(const char* what, const Values& inputs) {
   if (inputs.size() == 1) return {};
   return invalid(fmt::format(
       "the model has {} inputs, {}, and {} is only one of them: send an .npz archive with an array "
-      "of each name (numpy.savez), or fix what is the same in every job when the model is deployed "
+      "of each name (numpy.savez), or make the other inputs constant at deployment "
       "(hyps deploy --input NAME=FILE.npy)",
       inputs.size(), list_of(inputs), what));
 }
@@ -106,9 +106,9 @@ Result<Ingested> ingest(const Blob& payload, const Preprocess& settings, const V
     HYPS_TRY(auto tensors, from_archive(payload, inputs));
     return Ingested{std::move(tensors), placement_of_tensor(inputs, settings)};
   }
-  if (looks_like_image(payload)) {
+  if (const Blob file = without_base64(payload); looks_like_image(file)) {
     HYPS_CHECK(check_single("an image", inputs));
-    HYPS_TRY(Prepared prepared, preprocess(payload, settings, inputs[0], most_bytes));
+    HYPS_TRY(Prepared prepared, preprocess(file, settings, inputs[0], most_bytes));
     return Ingested{{std::move(prepared.tensor)}, prepared.placement};
   }
   HYPS_TRY(cnn::Tensor tensor, parse_tensor(payload, parse_tensor_proto));

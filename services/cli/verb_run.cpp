@@ -64,9 +64,10 @@ Status write_outputs(const std::string& path, const FolderResult& result) {
 }
 
 Error nothing_to_run_on() {
-  return {ErrorKind::invalid,
-          "say what to run on: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
-          "or .npz"};
+  return {
+      ErrorKind::invalid,
+      "an input is required: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
+      "or .npz"};
 }
 
 Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
@@ -84,13 +85,13 @@ Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine
 Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engine) {
   HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
   if (!inputs.given.empty()) {
-    return Error{ErrorKind::invalid,
-                 "a folder of partitions has its inputs fixed already; say what it is about them "
-                 "to `hyps partition`"};
+    return Error{
+        ErrorKind::invalid,
+        "a folder of partitions has fixed inputs; pass shapes and constants to `hyps partition`"};
   }
   if (options.files.weights != "full") {
     return Error{ErrorKind::invalid,
-                 "a folder of partitions has its weights already; give `hyps partition` --weights"};
+                 "a folder of partitions has fixed weights; pass --weights to `hyps partition`"};
   }
   if (inputs.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
@@ -110,10 +111,11 @@ void print_classes(const json& classes, int top) {
 }
 
 void print_detections(const json& answer) {
-  Table table({"score", "label", "box"});
+  Table table({answer.contains("segments") ? "area" : "score", "label", "box"});
   for (const Finding& found : findings_of(answer, std::numeric_limits<int>::max())) {
     table.add({found.score, found.what, found.box});
   }
+  if (answer.contains("segments")) table.drop_if_empty("box");
   fmt::print("{}", table.text());
 }
 
@@ -139,7 +141,7 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
                   const json& answer) {
   if (cli.json()) {
     fmt::print("{}\n", text);
-  } else if (answer.contains("detections")) {
+  } else if (answer.contains("detections") || answer.contains("segments")) {
     print_detections(answer);
   } else if (answer.contains("top")) {
     print_classes(answer.at("top"), options.top);
