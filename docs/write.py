@@ -156,7 +156,8 @@ def overhead() -> str:
         "sealing": f"Certificates and end-to-end encryption together multiply a partitioned VGG16's latency by {secure['ratio']:.2f} on a local cluster.",
         "transport": f"A feature map of 12.8 MB takes {median(local, 'b')} from worker to worker over loopback, including its checkpoint.",
         "transport-100mbit": f"Over 100 Mbit/s it takes {median(link, 'b')}, or {median(link)} with compression if half of its values are zero.",
-        "votes": f"Three local replicas of SqueezeNet send {votes['outputs and what is said about them, a job']['ratio']:.2f} times as many bytes to the hub as one.",
+        "votes": f"Three local replicas of SqueezeNet send {votes['outputs and what is said about them, a job']['ratio']:.2f} "
+                 "times as many bytes to the hub as one.",
     }
     return "".join(f"- {sentence}\n  {source(bench).lstrip()}" for bench, sentence in sentences.items())
 
