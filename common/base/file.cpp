@@ -43,7 +43,8 @@ int open_to_read(const std::filesystem::path& path) {
 Result<std::size_t> regular_file_size(int fd, const std::filesystem::path& path) {
   struct stat info {};
   if (::fstat(fd, &info) != 0) return os_error(path, "read");
-  if (!S_ISREG(info.st_mode)) return Error{ErrorKind::invalid, path.string() + " is no file"};
+  if (!S_ISREG(info.st_mode))
+    return Error{ErrorKind::invalid, path.string() + " is not a regular file"};
   return static_cast<std::size_t>(info.st_size);
 }
 

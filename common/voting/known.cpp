@@ -38,7 +38,7 @@ Result<std::uint64_t> known_index_bytes(std::string_view header) {
   const bool is_number = header.size() == kKnownHeaderBytes &&
                          std::from_chars(header.data(), end, bytes, 16).ptr == end;
   if (is_number && bytes <= kMaxKnownIndexBytes) return bytes;
-  return Error{ErrorKind::corrupt, "this is no file of a known answer"};
+  return Error{ErrorKind::corrupt, "this is not a spot check file"};
 }
 
 Result<std::vector<KnownTensor>> parse_known_index(std::string_view index,

@@ -20,7 +20,14 @@ case $release in
   13) suite=trixie ;;
   *) fail "unknown release '$release' of Debian; there are 12 and 13" ;;
 esac
-[[ ! -e $root ]] || exit 0
+headers=$(deploy/install.sh list build | grep -e '-dev$' -e '^fonts-' | paste -sd,)
+if [[ -e $root ]]; then
+  for package in ${headers//,/ }; do
+    grep -qxF "Package: $package" "$root/var/lib/dpkg/status" ||
+      fail "$root lacks $package; delete that folder and run this again"
+  done
+  exit 0
+fi
 command -v mmdebstrap >/dev/null || fail "mmdebstrap is missing: sudo apt install mmdebstrap"
 
 here=$(dpkg --print-architecture)
@@ -29,7 +36,6 @@ if [[ $target != "$here" ]]; then
   [[ $target == arm64 ]] || fail "only for arm64 can be compiled elsewhere; this machine is $here"
   architectures=$here,$target compiler=g++-aarch64-linux-gnu:native
 fi
-headers=$(deploy/install.sh list build | grep -e '-dev$' -e '^fonts-' | paste -sd,)
 tools='protobuf-compiler, cmake:native, ninja-build:native, ccache:native, dpkg-dev:native, file:native'
 
 # Debian's links to /lib lead out of a root that is looked at from outside.

@@ -1,6 +1,7 @@
 #include "services/cli/deploy.hpp"
 
 #include <fmt/format.h>
+#include <malloc.h>
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
@@ -11,6 +12,7 @@
 #include "services/cli/old_cluster.hpp"
 #include "services/cli/progress.hpp"
 #include "services/cli/scratch_folder.hpp"
+#include "services/cli/smoke_test.hpp"
 
 namespace hyps::cli {
 
@@ -45,6 +47,20 @@ protocol::ModelOptions model_options(const DeployOptions& given) {
   options.forbidden = cut.forbidden;
   options.tiers = cut.tiers;
   return options;
+}
+
+Status test_before_upload(const Model& model, ModelFiles files) {
+  Status status;
+  if (model.half_weights) {  // The original weights are mapped, and so take no memory.
+    files.weights = "full";
+    HYPS_TRY(const Model original, load_model(files));
+    status = smoke_test(original);
+  } else {
+    status = smoke_test(model);
+  }
+  ::malloc_trim(0);
+  if (status) return {};
+  return status.error().about("the model fails on a test image (--no-test deploys it anyway)");
 }
 
 void print_advice(Client& client) {
@@ -93,6 +109,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
+  if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
   if (options.keep == "newest") {

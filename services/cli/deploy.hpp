@@ -22,6 +22,7 @@ struct DeployOptions {
   std::string durability = "full";
   int timeout_s = kUntilKnown;
   bool no_wait = false;
+  bool no_test = false;
 };
 
 Result<int> deploy(const Cli& cli, const DeployOptions& options);

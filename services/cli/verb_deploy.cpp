@@ -75,6 +75,8 @@ void add_deploy(Cli& cli) {
   verb.option("--timeout", &options->timeout_s,
               "Seconds to wait until the model is ready [120, or less if it fits no worker]");
   verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");
+  verb.flag("--no-test", &options->no_test,
+            "Do not run a test input through the model before the upload");
   verb.group("Redundancy", {"--replicas", "--quorum", "--replica-mode", "--known"});
   verb.group("Research and manual partitioning",
              {"--threshold", "--memory", "--workers", "--cut-after", "--slices", "--tiles",

@@ -10,6 +10,7 @@
 #include "services/cli/drawn.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/interview.hpp"
+#include "services/cli/old_cluster.hpp"
 #include "services/cli/output_files.hpp"
 #include "services/cli/pictures.hpp"
 #include "services/cli/table.hpp"
@@ -77,6 +78,11 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
+  if (manner.durability == "none") {
+    const auto supported = hub_takes_options(*client, manner.durability);
+    // A role that may not query the hub cannot find out.
+    if (!supported && client->query("status").ok()) return supported.error();
+  }
   Interview interview(*client, manner);
   HYPS_TRY(const auto answers, interview.run(images, options.timeout_s));
   auto unanswered = interview.unanswered();

@@ -61,8 +61,8 @@ Status complete(Options& options) {
   if (options.memory == 0) options.memory = memory_limit_bytes() / 4 * 3;
   if (options.memory < kLeastMemory) {
     return Error{ErrorKind::invalid, "memory: " + format_bytes(options.memory) +
-                                         " are too few to work with; give the worker " +
-                                         format_bytes(kLeastMemory) + " at least"};
+                                         " is too little; give the worker at least " +
+                                         format_bytes(kLeastMemory)};
   }
   if (options.buffers == 0) options.buffers = options.memory / 4;
   if (options.buffers > options.memory / 2) {

@@ -322,6 +322,31 @@ class Tasks(unittest.TestCase):
         self.assertEqual({result["image"]: result["detections"] for result in results},
                          {"stdin#1": [], "stdin#2": [posed]})
 
+    def test_deployment_runs_a_test_image(self):
+        self.model(columns(84, CENTRED + [-3, -2, -1]))
+        model = onnx.load(str(self.home / "m.onnx"))
+        model.graph.initializer[1].CopyFrom(numpy_helper.from_array(np.float32(9), "slack"))
+        onnx.save(model, str(self.home / "m.onnx"))
+        with self.hyps.cluster():
+            errors = self.hyps.call("deploy", "m.onnx", "--name", "bad", code=4)[1]
+            self.assertRegex(errors, "fails on a test image.*outside 0 to 1")
+            self.assertEqual(self.hyps.json("get", "models")["models"], [])
+            self.hyps.call("deploy", "m.onnx", "--name", "bad", "--no-test")
+
+    def test_outputs_of_variable_length_are_fetched(self):
+        info = helper.make_tensor_value_info
+        graph = helper.make_graph([helper.make_node("NonZero", ["x"], ["y"])], "m",
+                                  [info("x", 1, [2, 3])], [info("y", 7, [2, "n"])])
+        onnx.save(helper.make_model(graph, opset_imports=[helper.make_opsetid("", 13)]),
+                  str(self.home / "where.onnx"))
+        with self.hyps.cluster():
+            self.hyps.call("deploy", "where.onnx")
+            for x in np.eye(2, 3), np.zeros((2, 3)), np.ones((2, 3)):
+                np.save(self.home / "x.npy", x)
+                job = self.hyps.json("infer", "x.npy")[0]["job"]
+                self.hyps.call("get", "output", job, "--dir", ".")
+                np.testing.assert_array_equal(np.load(self.home / "y.npy"), np.nonzero(x))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -37,10 +37,25 @@ Status check(State& s, const JobId& id) {
                    "keep_feature_maps_percent)"};
 }
 
+// An output of variable length is stored padded with a word that no model computes, while its
+// digest covers only the values (cnn::filled_up).
+Blob without_padding(const Blob& stored) {
+  constexpr std::size_t kWord = 4;
+  const std::string_view bytes = stored.text();
+  std::string values;
+  for (std::size_t at = 0; at + kWord <= bytes.size(); at += kWord) {
+    const std::string_view word = bytes.substr(at, kWord);
+    if (!bytes.ends_with(word)) values += word;
+  }
+  return Blob::of(std::move(values));
+}
+
 void send_output(State& s, const Peer& peer, const protocol::OutputGet& get,
-                 const std::string& digest, const Result<Blob>& data) {
+                 const std::string& digest, Result<Blob> data) {
   if (!data.ok()) return refuse(s, peer, get.request, data.error());
-  if (digest_of(data->bytes()).hex() != digest) {
+  const auto is_intact = [&] { return digest_of(data->bytes()).hex() == digest; };
+  if (!is_intact()) data = without_padding(*data);
+  if (!is_intact()) {
     return refuse(s, peer, get.request,
                   {ErrorKind::corrupt, "the stored '" + get.tensor + "' of job " + get.job.text +
                                            " is damaged; send the input again"});

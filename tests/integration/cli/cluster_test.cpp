@@ -246,7 +246,7 @@ TEST_F(Up, ShowsTheLogOfWhoDoesNotStart) {
   const Outcome passing = hyps({"up", "--workers", "1", "--memory", "1"});
   EXPECT_EQ(passing.code, 4);
   EXPECT_THAT(passing.errors, HasSubstr("w1 does not start (exit code 2); its log ends:"));
-  EXPECT_THAT(passing.errors, HasSubstr("1 B are too few"));
+  EXPECT_THAT(passing.errors, HasSubstr("1 B is too little"));
   const std::string folder = (home_.path() / "kept").string();
   const Outcome kept = hyps({"up", "--workers", "1", "--memory", "1", "--dir", folder});
   EXPECT_THAT(kept.errors, HasSubstr(folder + "/logs/w1.log"));

@@ -14,7 +14,7 @@ TEST_F(Loading, RefusesAMissingFile) {
 }
 
 TEST_F(Loading, RefusesAFolder) {
-  EXPECT_THAT(load(folder_.path()), FailsWith(ErrorKind::invalid, "is no file"));
+  EXPECT_THAT(load(folder_.path()), FailsWith(ErrorKind::invalid, "is not a regular file"));
 }
 
 TEST_F(Loading, RefusesAnEmptyFile) {
