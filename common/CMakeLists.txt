@@ -1,5 +1,6 @@
 # The layers, lowest first. A folder may use only folders above it in this list.
 foreach(folder arguments base certs seal http compression cnn exposure zoo protocol voting partition planning onnx npz engine profile profiler image answer drawing
-               bundle store runtime bus service)
+               bundle store runtime bus service
+               client home_assistant video)
   add_subdirectory(${folder})
 endforeach()

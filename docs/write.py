@@ -16,7 +16,7 @@ from typing import Any, Callable, Iterable, Sequence
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "tests/bench/results"
 FIGURES = re.compile(r"<!-- figures (\w+) -->\n.*?<!-- end of figures -->", re.DOTALL)
-SERVICES = {"hub": "hyps-hub", "manager": "hyps-manager", "voter": "hyps-voter", "worker": "hyps-worker"}
+SERVICES = {"hub": "hyps-hub", "manager": "hyps-manager", "voter": "hyps-voter", "worker": "hyps-worker", "gateway": "hyps-gateway"}
 
 
 def say(program: Path, *arguments: str) -> str:

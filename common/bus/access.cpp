@@ -18,7 +18,7 @@ const Kinds kServices{"manager", "voter", "worker"};
 const Kinds kPeople{"operator", "user", "guest"};
 const Kinds kAskers{"operator", "user"};  // of models
 // A manager whose cluster is a worker of another one asks its own hub as an operator does.
-const Kinds kAnswered{"operator", "user", "guest", "manager"};
+const Kinds kAnswered{"operator", "user", "guest", "manager", "gateway"};
 
 // Where the hub sends what somebody asked for.
 constexpr const char* kOwnAnswers = "hyps/c/NAME/#";
@@ -35,7 +35,7 @@ const std::vector<Right>& table() {
       {"hyps/query", {"operator", "guest"}, kNobody, "queries, including all jobs and results"},
       {kOwnAnswers, kNobody, kAnswered, "results and replies for one client"},
       {"hyps/c/NAME/+/out",
-       {"operator", "manager"},
+       {"operator", "manager", "gateway"},
        kNobody,
        "commands such as deploy, cancel and remove"},
       {"answers/NAME/#", kNobody, {"operator", "user", "manager"}, "results on a response topic"},
@@ -49,14 +49,20 @@ const std::vector<Right>& table() {
       {"hyps/worker/NAME/status", {"worker"}, {"worker"}, "online status"},
       {"hyps/manager/NAME/status", {"manager"}, kNobody, "online status"},
       {"hyps/voter/NAME/status", {"voter"}, kNobody, "online status"},
+      {"hyps/gateway/NAME/status", {"gateway"}, kNobody, "online status"},
+      {"hyps/gateway/+/status", kNobody, {"gateway"}, "online status"},
+      {"hyps/gateway/NAME/beat", {"gateway"}, kNobody, "a gateway's heartbeats"},
+      {"hyps/gateway/+/beat", kNobody, {"gateway", "operator"}, "heartbeats of all gateways"},
+      {"hyps/camera/+/state", {"gateway"}, {"operator", "guest"}, "a camera's health"},
+      {"hyps/camera/+/result", {"gateway"}, {"operator", "guest"}, "a camera's filtered results"},
       {"hyps/hub/+/status",
        kNobody,
-       {"manager", "voter", "worker", "home-assistant"},
+       {"manager", "voter", "worker", "gateway", "home-assistant"},
        "online status"},
       {"hyps/+/+/status", kNobody, kPeople, "online status of all services"},
       {"homeassistant/#",
-       {"home-assistant"},
-       {"home-assistant"},
+       {"home-assistant", "gateway"},
+       {"home-assistant", "gateway"},
        "Home Assistant discovery and sensors"},
   };
   return all;
@@ -91,8 +97,8 @@ std::string lines_for(const Holder& holder) {
 std::span<const Right> rights() { return table(); }
 
 const std::vector<std::string>& kinds_of_clients() {
-  static const Kinds all{"hub",      "manager", "voter", "worker",
-                         "operator", "user",    "guest", "home-assistant"};
+  static const Kinds all{"hub",  "manager", "voter",          "worker", "operator",
+                         "user", "guest",   "home-assistant", "gateway"};
   return all;
 }
 

@@ -33,6 +33,8 @@ struct Message {
   // Of what is published: called once on a thread of the bus, when the broker has it or refuses it,
   // or it is given up. Never after stop().
   std::function<void()> settled{};
+  // An input that was just published with the retain flag. `retained` marks only replays.
+  bool published_retained = false;
 
   [[nodiscard]] std::string property(const std::string& name) const;  // "" when absent
 };

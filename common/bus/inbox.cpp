@@ -84,10 +84,18 @@ void Inbox::take_part_of_submit(const Peer& peer, const protocol::Chunk& chunk, 
   if (!*arrival) return;
   const auto message = protocol::decode((*arrival)->data);
   if (!message.ok()) return drop(message.error().message);
-  const auto* submit = std::get_if<protocol::Submit>(&*message);
+  const auto* extended = std::get_if<protocol::SubmitWithOptions>(&*message);
+  const auto* submit =
+      extended != nullptr ? &extended->submit : std::get_if<protocol::Submit>(&*message);
   if (submit == nullptr) return drop("a client's chunks must contain a Submit message");
-  take_(UserInput{submit->model, submit->picture, submit->job.text, submit->answer_topic,
-                  submit->job.text, submit->source, submit->keep, submit->name, user_of(peer)});
+  UserInput input{submit->model,        submit->picture,  submit->job.text,
+                  submit->answer_topic, submit->job.text, submit->source,
+                  submit->keep,         submit->name,     user_of(peer)};
+  if (extended != nullptr) {
+    input.durability = extended->durable ? "full" : "none";
+    input.is_discoverable = extended->discoverable;
+  }
+  take_(std::move(input));
 }
 
 void Inbox::take_input(const InputTopic& to, Message message) {
@@ -105,6 +113,7 @@ void Inbox::take_input(const InputTopic& to, Message message) {
   input.source = message.property("source");
   if (input.source.empty()) input.source = to.source;
   input.user = to.source;
+  input.is_retained = message.published_retained;
   input.keep = message.property("keep");
   input.name = message.property("name");
   input.durability = message.property("durability");

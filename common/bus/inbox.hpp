@@ -52,6 +52,8 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string user = {};        // the level of the topic at which the broker holds who sends it
   std::string durability = {};  // "full" or "none"; empty for the model's setting.
   std::string outputs = {};     // "keep" stores the raw outputs.
+  bool is_retained = false;     // It was published with the retain flag.
+  bool is_discoverable = true;  // See protocol::SubmitWithOptions.
 };
 struct HistoryRequest {  // docs/API.md, "Missed results"
   ModelName model;

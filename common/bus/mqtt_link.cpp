@@ -3,7 +3,11 @@
 #include <fmt/format.h>
 #include <mqtt/async_client.h>
 
+#include <atomic>
 #include <chrono>
+#include <utility>
+
+#include "common/bus/topics.hpp"
 
 namespace hyps::bus {
 
@@ -66,7 +70,12 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
                             options.host, options.port),
                 options.client_id, mqtt::create_options(MQTTVERSION_5), nullptr) {
     client_.set_message_callback([this](mqtt::const_message_ptr message) {
-      if (message) events_.message(from_paho(std::move(message)));
+      if (!message) return;
+      Message received = from_paho(std::move(message));
+      if (received.retained && reads_inputs_ && parse_input_topic(received.topic)) {
+        received.published_retained = std::exchange(received.retained, false);
+      }
+      events_.message(std::move(received));
     });
     client_.set_connection_lost_handler(
         [this](const std::string& cause) { events_.lost(cause.empty() ? "cut" : cause); });
@@ -168,7 +177,13 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
 
   Status subscribe(const std::vector<std::string>& filters) {
     for (const std::string& filter : filters) {
-      auto token = client_.subscribe(filter, kQos);
+      mqtt::subscribe_options options;
+      if (filter == kAllInputs) {  // Only the flag reveals that a bridge may be repeating an image.
+        reads_inputs_ = true;
+        options.set_retain_as_published(true);
+        options.set_retain_handling(mqtt::subscribe_options::DONT_SEND_RETAINED);
+      }
+      auto token = client_.subscribe(filter, kQos, options);
       if (!is_answered(*token)) {
         return Error{ErrorKind::disconnected, "timeout while subscribing to " + filter};
       }
@@ -204,6 +219,7 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
   Events events_;
   Sockets sockets_;
   std::size_t max_packet_ = std::size_t{256} << 20U;
+  std::atomic<bool> reads_inputs_{false};
   mqtt::async_client client_;
 };
 

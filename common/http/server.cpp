@@ -1,92 +1,133 @@
 #include "common/http/server.hpp"
 
-#include <civetweb.h>
+#include <arpa/inet.h>
 #include <fmt/format.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#include <array>
-#include <chrono>
-#include <string_view>
+#include <atomic>
+#include <list>
+#include <system_error>
 #include <thread>
-#include <utility>
+
+#include "common/http/session.hpp"
 
 namespace hyps::http {
-
 namespace {
 
-class Civetweb final : public Server {
+// This many connections beyond the limit get an explanation. Further ones are closed.
+constexpr std::size_t kSpareConnections = 16;
+
+class Listener final : public Server {
  public:
-  Civetweb(std::string address, int port, Answer answer)
-      : address_(std::move(address)), port_(port), answer_(std::move(answer)) {}
-  // It looks every two seconds whether it is to end, and whenever somebody comes.
-  ~Civetweb() override {
-    if (context_ == nullptr) return;
-    const std::jthread visitor([this] {
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-      std::array<char, 100> problem{};
-      auto* connection =
-          ::mg_connect_client(address_.c_str(), port_, 0, problem.data(), problem.size());
-      if (connection != nullptr) ::mg_close_connection(connection);
-    });
-    ::mg_stop(context_);
+  Listener(Options options, Handler handler)
+      : options_(std::move(options)), handler_(std::move(handler)) {}
+  ~Listener() override {
+    acceptor_.request_stop();
+    ::shutdown(fd_, SHUT_RDWR);
+    acceptor_ = {};
+    for (const Connection& connection : connections_) connection.socket.shut_down();
+    connections_.clear();
+    ::SSL_CTX_free(tls_);
+    ::close(fd_);
   }
-  Civetweb(const Civetweb&) = delete;
-  Civetweb& operator=(const Civetweb&) = delete;
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
 
   Status start() {
-    const std::string place = fmt::format("{}:{}", address_, port_);
-    // Who connects and says nothing holds one of the threads, for two seconds at most.
-    const std::array<const char*, 9> options{
-        "listening_ports",   place.c_str(), "num_threads", "4", "request_timeout_ms", "2000",
-        "enable_keep_alive", "no",          nullptr};
-    mg_callbacks callbacks{};
-    callbacks.begin_request = begin_request;
-    callbacks.log_message = log_message;
-    context_ = ::mg_start(&callbacks, this, const_cast<const char**>(options.data()));
-    if (context_ != nullptr) return {};
-    return Error{ErrorKind::io, problem_};
+    if (!options_.certificate.empty()) HYPS_CHECK(load_certificate());
+    const auto& [host, port] = options_.address;
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(static_cast<std::uint16_t>(port));
+    if (::inet_pton(AF_INET, host.c_str(), &address.sin_addr) != 1) {
+      return invalid("'" + host + "' is not an IPv4 address");
+    }
+    const int on = 1;
+    ::setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (::bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+        ::listen(fd_, SOMAXCONN) != 0) {
+      return Error{ErrorKind::io, fmt::format("cannot bind to {}:{}: {}", host, port,
+                                              std::generic_category().message(errno))};
+    }
+    acceptor_ = std::jthread([this](const std::stop_token& stop) {
+      while (!stop.stop_requested()) accept();
+    });
+    return {};
   }
 
  private:
-  static int begin_request(mg_connection* connection) {
-    auto* self = static_cast<Civetweb*>(::mg_get_user_data(::mg_get_context(connection)));
-    const mg_request_info& request = *::mg_get_request_info(connection);
-    const std::string_view method = request.request_method;
-    const Reply reply = method == "GET" || method == "HEAD"
-                            ? self->answer_(request.local_uri)
-                            : Reply{405, "only GET is answered here\n"};
-    const std::string head = fmt::format(
-        "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-        reply.status, ::mg_get_response_code_text(connection, reply.status), reply.type,
-        reply.text.size());
-    ::mg_write(connection, head.data(), head.size());
-    if (method != "HEAD") ::mg_write(connection, reply.text.data(), reply.text.size());
-    return reply.status;
+  struct Connection {
+    explicit Connection(int fd) : socket(fd) {}
+    Socket socket;
+    std::atomic<bool> has_ended{false};
+    std::jthread thread;
+  };
+
+  Status load_certificate() {
+    tls_ = ::SSL_CTX_new(::TLS_server_method());
+    if (tls_ != nullptr && SSL_CTX_set_min_proto_version(tls_, TLS1_2_VERSION) == 1 &&
+        ::SSL_CTX_use_certificate_chain_file(tls_, options_.certificate.c_str()) == 1 &&
+        ::SSL_CTX_use_PrivateKey_file(tls_, options_.key.c_str(), SSL_FILETYPE_PEM) == 1) {
+      return {};
+    }
+    return invalid(fmt::format("cannot read {} and {} as a certificate and its key, in PEM",
+                               options_.certificate, options_.key));
   }
 
-  // What it says first while it starts is why it does not; later it is about strangers'
-  // connections.
-  static int log_message(const mg_connection* connection, const char* message) {
-    auto* self = static_cast<Civetweb*>(::mg_get_user_data(::mg_get_context(connection)));
-    const bool is_starting = std::this_thread::get_id() == self->starter_;
-    if (is_starting && self->problem_.empty()) self->problem_ = message;
-    return 1;
+  void accept() {
+    const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    connections_.remove_if([](const Connection& one) { return one.has_ended.load(); });
+    if (fd < 0) return std::this_thread::sleep_for(Milliseconds(10));
+    Connection& connection = connections_.emplace_back(fd);
+    const std::size_t count = connections_.size();
+    if (count > options_.max_connections + kSpareConnections) return connections_.pop_back();
+    try {
+      connection.thread = std::jthread(&Listener::run, this, std::ref(connection),
+                                       count <= options_.max_connections);
+    } catch (const std::system_error&) {
+      connections_.pop_back();
+    }
   }
 
-  const std::string address_;
-  const int port_;
-  const Answer answer_;
-  const std::thread::id starter_ = std::this_thread::get_id();
-  mg_context* context_ = nullptr;
-  std::string problem_;
+  void run(Connection& connection, bool is_admitted) const {
+    if (tls_ != nullptr) connection.socket.accept_tls(tls_);
+    if (is_admitted) {
+      serve(connection.socket, options_, handler_);
+    } else {
+      Options once = options_;
+      once.keep_alive = false;
+      serve(connection.socket, once, [&](const Request&) {
+        return once.error(503, fmt::format("all {} connections are in use", once.max_connections));
+      });
+    }
+    connection.has_ended = true;
+    connection.socket.shut_down();
+  }
+
+  const Options options_;
+  const Handler handler_;
+  const int fd_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  SSL_CTX* tls_ = nullptr;
+  std::list<Connection> connections_;  // Only the acceptor changes it.
+  std::jthread acceptor_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::listen(const std::string& address, int port,
-                                               Answer answer) {
-  auto server = std::make_unique<Civetweb>(address, port, std::move(answer));
+Result<std::unique_ptr<Server>> Server::listen(Options options, Handler handler) {
+  auto server = std::make_unique<Listener>(std::move(options), std::move(handler));
   HYPS_CHECK(server->start());
   return std::unique_ptr<Server>(std::move(server));
+}
+
+Result<std::unique_ptr<Server>> Server::listen(const std::string& address, int port,
+                                               Answer answer) {
+  return listen({.address = {address, port}}, [answer = std::move(answer)](const Request& request) {
+    return request.method == "GET" ? answer(request.path)
+                                   : Reply{405, "only GET is answered here\n"};
+  });
 }
 
 }  // namespace hyps::http

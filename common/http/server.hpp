@@ -1,30 +1,73 @@
-// Server: answers GET requests by HTTP. The only folder that knows civetweb.
+// An HTTP/1.1 server with a thread per connection, and limits on everything that a client controls.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "common/base/blob.hpp"
 #include "common/base/result.hpp"
+#include "common/base/time.hpp"
 
 namespace hyps::http {
+
+struct Request {
+  std::string method;                          // HEAD arrives as GET.
+  std::string path;                            // Without the query.
+  std::map<std::string, std::string> headers;  // With names in lower case.
+  std::size_t max_body_bytes = 0;  // Content-Length, or the server's limit for a chunked body.
+  // A handler can refuse a request before it calls this. If it fails, the server replies with the
+  // reason, whatever the handler returns.
+  std::function<std::optional<Blob>()> read_body;
+
+  [[nodiscard]] std::string header(const std::string& name) const {
+    const auto found = headers.find(name);
+    return found == headers.end() ? "" : found->second;
+  }
+};
+
+struct Address {
+  std::string host;
+  int port = 0;
+};
 
 struct Reply {
   int status = 200;
   std::string text;
   std::string type = "text/plain; charset=utf-8";
+  std::map<std::string, std::string> headers = {};
+  std::optional<Address> tunnel = {};  // If set, the request and its connection are relayed there.
+};
+
+struct Options {
+  Address address;  // IPv4.
+  std::size_t max_connections = 16;
+  std::size_t max_body_bytes = 4096;
+  // Applies separately to a request's head, its body and the reply, each as a whole.
+  Milliseconds timeout{2000};
+  bool keep_alive = false;
+  std::string certificate = {};  // PEM files. If set, the server speaks only TLS.
+  std::string key = {};
+  std::function<Reply(int status, const std::string& why)> error = [](int status,
+                                                                      const std::string& why) {
+    return Reply{status, why + "\n"};
+  };
 };
 
 class Server {
  public:
-  // Called on threads of the server, several at a time.
+  // Both are called on threads of the server, several at a time.
+  using Handler = std::function<Reply(const Request&)>;
   using Answer = std::function<Reply(const std::string& path)>;
 
-  // `address`: "127.0.0.1", or "0.0.0.0" for all; Debian's civetweb knows no IPv6. Errors: io (the
-  // port is taken, the address none of this machine's).
+  // Errors: io, if the port is taken or the address is not this machine's; invalid, for TLS files.
+  static Result<std::unique_ptr<Server>> listen(Options options, Handler handler);
+  // Serves only GET, with the default options.
   static Result<std::unique_ptr<Server>> listen(const std::string& address, int port,
                                                 Answer answer);
-  virtual ~Server() = default;  // waits for requests that are being answered
+  virtual ~Server() = default;  // Closes all connections, and waits for running handlers.
 };
 
 }  // namespace hyps::http

@@ -11,7 +11,7 @@ Capabilities worker_capabilities() {
 
 Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
-           capability::kModelOptions}};
+           capability::kModelOptions, capability::kGateways}};
 }
 
 void learn_capabilities(const Message& message, Capabilities& known) {

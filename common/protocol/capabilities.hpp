@@ -20,6 +20,7 @@ inline constexpr const char* kPalettes = "palettes";  // Reads palette-compresse
 inline constexpr const char* kBands = "bands";  // Serves outputs that are stored in bands.
 inline constexpr const char* kLiveReplanning = "live-replanning";  // Changes plans without a pause.
 inline constexpr const char* kModelOptions = "model-options";      // Accepts DeployWithOptions.
+inline constexpr const char* kGateways = "gateways";  // Accepts SubmitWithOptions and PutRecord.
 }  // namespace capability
 
 // A worker sends this after each Hello. The hub includes its own in HubReport and in its status.

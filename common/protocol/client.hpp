@@ -152,6 +152,31 @@ struct Submit {
   }
 };
 
+// Replaces Submit for hubs that have capability::kGateways.
+struct SubmitWithOptions {
+  Submit submit;
+  bool durable = true;
+  bool discoverable = true;  // The hub announces the source to Home Assistant.
+  bool operator==(const SubmitWithOptions&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(submit, durable, discoverable);
+  }
+};
+
+// Stores text that the hub does not interpret, such as a camera's definition. An empty value
+// deletes the record. The hub replies when the change is on disk.
+struct PutRecord {
+  std::uint64_t request = 0;
+  std::string key;
+  std::string value;
+  bool operator==(const PutRecord&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(request, key, value);
+  }
+};
+
 // what: "workers" | "models" | "jobs" | "failed_jobs" | "partitions" | "worker" | "model" | "job" |
 // "status" | "profile" | "samples"
 struct Query {

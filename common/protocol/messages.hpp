@@ -23,7 +23,7 @@ struct Message
                    Replay, SayHello, Damaged, OutputGet, Lacking, Cancel, Submit, Pace, Paces,
                    ReadsPalettes, Drain, Draining, Condition, Conditions, KeepProfile, Sources,
                    SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces, Capabilities,
-                   DeployWithOptions, HubReport> {
+                   DeployWithOptions, HubReport, SubmitWithOptions, PutRecord> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

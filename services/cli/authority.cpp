@@ -22,8 +22,12 @@ using certs::kBroker;
 std::string kind_by_name(const std::string& name) {
   if (name == kBroker) return kBroker;
   const auto& kinds = bus::kinds_of_clients();
-  const auto kind = std::find_if(kinds.begin(), kinds.end(),
-                                 [&](const std::string& one) { return name.starts_with(one); });
+  const auto kind =
+      std::find_if(kinds.begin(), kinds.end(),
+                   [&](const std::string& one) {  // Earlier releases made a name such as gateway2 a
+                                                  // user, which must not gain rights.
+                     return one != "gateway" && name.starts_with(one);
+                   });
   return kind == kinds.end() ? "user" : *kind;
 }
 
@@ -53,7 +57,7 @@ Status make_authority(const fs::path& folder, std::vector<std::string> hosts, in
   HYPS_TRY(Authority authority, Authority::create(folder));
   hosts = broker_hosts(authority, hosts);
   HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
-  for (const char* kind : {"hub", "manager", "voter", "operator"}) {
+  for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"}) {
     HYPS_CHECK(authority.issue({kind, kind, bus::connections_of(kind)}, days));
   }
   // Of those who come to the page; `mosquitto_passwd` fills it.

@@ -25,7 +25,7 @@ constexpr Milliseconds kSlice{50};
 Result<std::unique_ptr<Experiment>> Experiment::make(const Cli& cli, std::unique_ptr<Nodes> nodes,
                                                      const Options& options) {
   HYPS_TRY(auto client,
-           Client::connect(cli, Milliseconds(5000), {"hyps/+/events", bus::kAllStatus}));
+           connect_client(cli, Milliseconds(5000), {"hyps/+/events", bus::kAllStatus}));
   std::unique_ptr<Experiment> experiment(
       new Experiment(std::move(client), std::move(nodes), options));
   if (options.no_jobs) {

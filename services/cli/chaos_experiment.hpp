@@ -11,7 +11,7 @@
 
 #include "services/cli/chaos_load.hpp"
 #include "services/cli/chaos_timeline.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/nodes.hpp"
 
 namespace hyps::cli {

@@ -58,6 +58,8 @@ void add_describe(Cli& cli);
 void add_logs(Cli& cli);
 void add_backup(Cli& cli);
 void add_certs(Cli& cli);
+void add_camera(Cli& cli);
+void add_key(Cli& cli);
 void add_replay(Cli& cli);
 void add_cancel(Cli& cli);
 void add_drain(Cli& cli);

@@ -1,7 +1,7 @@
 // Every strategy's plan of a model, side by side.
 #pragma once
 
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/model_files.hpp"
 
 namespace hyps::cli {

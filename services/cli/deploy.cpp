@@ -6,7 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
 #include "common/onnx/load_unmade.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/devices.hpp"
 #include "services/cli/known_images.hpp"
 #include "services/cli/old_cluster.hpp"
@@ -99,7 +99,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   if (options.cut.given() && !for_cluster) {
     HYPS_TRY(plan_json, wanted_plan(options.cut));
   }
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (for_cluster) {
     CutOptions cut = options.cut;
     HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/model_files.hpp"
 
 namespace hyps::cli {

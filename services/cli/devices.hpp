@@ -6,7 +6,7 @@
 
 #include "common/base/result.hpp"
 #include "common/planning/planning.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 

@@ -3,8 +3,8 @@
 namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
-  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs"});
-  hyps.group("Run models", {"deploy", "infer", "models", "remove"});
+  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "key"});
+  hyps.group("Run models", {"deploy", "infer", "camera", "models", "remove"});
   hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
@@ -45,6 +45,15 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("certs acl", "hyps certs acl hyps=hub alice=user");
   hyps.example("certs topics", "hyps certs topics");
   hyps.example("certs", "sudo hyps certs issue alice");
+  hyps.example("camera", "hyps camera list");
+  hyps.example("camera add",
+               "hyps camera add door rtsp://192.168.1.20/stream --model yolo11n --fps 5");
+  hyps.example("camera list", "hyps camera list");
+  hyps.example("camera remove", "hyps camera remove door");
+  hyps.example("key", "hyps key list");
+  hyps.example("key add", "hyps key add frigate --model yolo11n");
+  hyps.example("key list", "hyps key list");
+  hyps.example("key remove", "hyps key remove frigate");
   hyps.example("completion", "source <(hyps completion bash)");
   hyps.example("manual", "hyps manual | man -l -");
 }

@@ -16,7 +16,7 @@
 #include "common/bus/topics.hpp"
 #include "common/runtime/process.hpp"
 #include "services/cli/authority.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/command.hpp"
 #include "services/cli/output_files.hpp"
 #include "services/cli/supervise.hpp"
@@ -104,7 +104,7 @@ Status wait_for(const Cli& cli, const std::string& worker) {
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
     if (!client) {
       auto connected =
-          Client::connect(cli, Milliseconds(2000), {bus::status_topic("worker", worker)});
+          connect_client(cli, Milliseconds(2000), {bus::status_topic("worker", worker)});
       if (connected.ok()) client = std::move(*connected);
       if (!client) std::this_thread::sleep_for(Milliseconds(200));
       continue;
@@ -183,6 +183,10 @@ std::optional<int> own_page_port() {
   return page_port(text_in(fs::path(kSettings) / "mosquitto.conf"));
 }
 
+std::string own_broker_address() {
+  return listener_address(text_in(fs::path(kSettings) / "mosquitto.conf"));
+}
+
 bool runs_here(const std::string& service) {
   return has_systemd() && (systemctl({"is-enabled", "--quiet", unit_of(service)}).ok() ||
                            systemctl({"is-active", "--quiet", unit_of(service)}).ok());
@@ -194,6 +198,10 @@ Status secure_broker(const std::string& worker) {
   if (!fs::exists(certificates / "ca.crt")) HYPS_CHECK(make_authority(certificates, {}));
   if (!fs::exists(certificates / worker)) {
     HYPS_CHECK(issue_certificate(certificates, {worker, "worker"}));
+  }
+  if (!fs::exists(certificates / "gateway") && fs::exists(certificates / "ca.key")) {
+    HYPS_CHECK(issue_certificate(certificates, {"gateway", "gateway"}));
+    if (runs_here("broker")) HYPS_CHECK(systemctl({"reload", unit_of("broker")}));
   }
   HYPS_TRY(const bool is_renewed, renew_broker_certificate(certificates));
   HYPS_TRY(std::string listeners, secure_listeners(text_in(settings), kCertificates, "127.0.0.1"));
@@ -285,10 +293,15 @@ Result<int> run_services(Cli& cli, const std::vector<Service>& services, const s
   return kOk;
 }
 
+Status stop_service(const std::string& service) {
+  return runs_here(service) ? systemctl({"disable", "--quiet", "--now", unit_of(service)})
+                            : Status();
+}
+
 Status stop_services() {
   if (has_systemd()) {
-    HYPS_CHECK(systemctl({"disable", "--quiet", "--now", "hyps-worker", "hyps-voter",
-                          "hyps-manager", "hyps-hub", "hyps-broker"}));
+    HYPS_CHECK(systemctl({"disable", "--quiet", "--now", "hyps-gateway", "hyps-worker",
+                          "hyps-voter", "hyps-manager", "hyps-hub", "hyps-broker"}));
   }
   std::error_code error;
   fs::remove(kMachineBrokerFile, error);

@@ -19,6 +19,7 @@ Status check_installed();
 Result<std::string> own_worker_name(const std::string& given);
 // Where the broker of this machine listens, or would.
 Result<int> own_broker_port();
+std::string own_broker_address();
 std::optional<int> own_page_port();  // nullopt: it serves none
 // Does systemd run, or start with the machine, this service ("hub")?
 bool runs_here(const std::string& service);
@@ -51,5 +52,6 @@ Result<int> run_services(Cli& cli, const std::vector<Service>& services, const s
                          const std::string& welcome);
 // All of them, now and after a restart of the machine. Settings and data stay.
 Status stop_services();
+Status stop_service(const std::string& service);
 
 }  // namespace hyps::cli

@@ -18,17 +18,18 @@ constexpr int kRepeatS = 5;
 
 }  // namespace
 
-Result<Interview::Answers> Interview::run(const std::vector<std::string>& images, int timeout_s) {
+Result<Interview::Answers> Interview::run(Frames& frames, int timeout_s) {
   Progress progress("inferring");
-  std::size_t next = 0;
+
   auto deadline = Clock::now() + std::chrono::seconds(timeout_s);
   int connections = client_.connections();
-  while (answers_.size() < images.size() && Clock::now() < deadline) {
-    for (std::size_t room = room_now(); room > 0 && next < images.size(); --room, ++next) {
+  while (Clock::now() < deadline) {
+    for (std::size_t room = room_now(); room > 0 && !has_read_all_; --room) {
       if (bytes_open() >= kBytesInFlight) break;
-      HYPS_TRY(const bool is_on_its_way, ask(images[next], std::to_string(next)));
+      HYPS_TRY(const bool is_on_its_way, ask(frames));
       if (!is_on_its_way) break;
     }
+    if (has_read_all_ && open_.empty()) break;
     const auto answer = client_.next_message(Milliseconds(1000));
     if (answer && take(*answer)) deadline = Clock::now() + std::chrono::seconds(timeout_s);
     HYPS_CHECK(client_.check_access(ModelName(manner_.model)));
@@ -37,7 +38,7 @@ Result<Interview::Answers> Interview::run(const std::vector<std::string>& images
       connections = client_.connections();
       HYPS_CHECK(ask_again(was_lost));
     }
-    progress.show(answers_.size(), images.size());
+    progress.show(answers_.size(), frames.expected_count());
   }
   return answers_;
 }
@@ -59,9 +60,14 @@ std::size_t Interview::bytes_open() const {
   return bytes;
 }
 
-Result<bool> Interview::ask(const std::string& image, const std::string& key) {
+Result<bool> Interview::ask(Frames& frames) {
   if (!next_) {
-    auto payload = read_picture(image);
+    auto frame = frames.next();
+    has_read_all_ = !frame;
+    if (has_read_all_) return false;
+    const std::string key = std::to_string(names_.size());
+    const std::string& image = names_.emplace_back(frame->name);
+    auto& payload = frame->data;
     if (!payload) {
       answers_.emplace(key,
                        nlohmann::json{{"state", "not sent"}, {"error", payload.error().message}});

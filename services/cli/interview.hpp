@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "common/base/memory.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
+#include "services/cli/frames.hpp"
 
 namespace hyps::cli {
 
@@ -31,7 +32,9 @@ class Interview {
   Interview(Client& client, Manner manner) : client_(client), manner_(std::move(manner)) {}
 
   // Until all are answered, or none is for so long.
-  Result<Answers> run(const std::vector<std::string>& images, int timeout_s);
+  Result<Answers> run(Frames& frames, int timeout_s);
+  // The frames that were read, in order.
+  [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
   // By position in the list: the jobs that are not answered.
   [[nodiscard]] std::map<std::string, std::string> unanswered() const;
 
@@ -46,7 +49,7 @@ class Interview {
   [[nodiscard]] std::size_t room_now() const;
   [[nodiscard]] std::size_t bytes_open() const;
   // False: the line has no room for it yet. One that cannot be read is answered at once.
-  Result<bool> ask(const std::string& image, const std::string& key);
+  Result<bool> ask(Frames& frames);
   // After a broken connection all of them, else those that the hub does not have.
   Status ask_again(bool all);
   Result<bool> publish(const Question& question);
@@ -57,6 +60,8 @@ class Interview {
   std::optional<Question> next_;          // read, and there was no room for it
   std::map<std::string, Question> open_;  // by job
   Answers answers_;
+  std::vector<std::string> names_;
+  bool has_read_all_ = false;
   int silent_s_ = 0;
 };
 

@@ -6,7 +6,7 @@
 #include "common/partition/plan.hpp"
 #include "common/planning/chart.hpp"
 #include "common/profile/node_times.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/devices.hpp"
 #include "services/cli/measured.hpp"
 #include "services/cli/model_files.hpp"

@@ -5,10 +5,9 @@
 #include <string>
 
 #include "common/base/result.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
-
-class Client;
 
 // Without the model's file the workers' speed tells; with it their profiles do. Empty: the model
 // has another plan by now, or nobody is there.

@@ -33,7 +33,8 @@ Result<std::unique_ptr<Nodes>> local_nodes();
 Result<std::unique_ptr<Nodes>> compose_nodes(const std::string& project);
 
 inline bool is_worker(const std::string& node) {
-  return node != "mosquitto" && node != "hub" && node != "manager" && node != "voter";
+  return node != "mosquitto" && node != "hub" && node != "manager" && node != "voter" &&
+         node != "gateway";
 }
 
 }  // namespace hyps::cli

@@ -1,7 +1,7 @@
 // Clusters that are upgraded machine by machine, as long as a part of them runs 0.1.0.
 #pragma once
 
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/model_files.hpp"
 
 namespace hyps::cli {

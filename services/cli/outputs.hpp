@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 

@@ -7,6 +7,8 @@
 #include <set>
 #include <sstream>
 
+#include "services/cli/host_names.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -74,6 +76,21 @@ Result<int> listener_port(const std::string& text) {
     if (const auto port = port_in(line)) return *port;
   }
   return Error{ErrorKind::invalid, "there is no line 'listener PORT'"};
+}
+
+std::string listener_address(const std::string& text) {
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) {
+    if (!port_in(line)) continue;
+    std::string skipped;
+    std::string address = "0.0.0.0";
+    std::istringstream(line) >> skipped >> skipped >> address;
+    if (is_ipv4_address(address) && text.find("\nbind_interface") == std::string::npos) {
+      return address;
+    }
+    break;
+  }
+  return "127.0.0.1";
 }
 
 std::optional<int> page_port(const std::string& text) {

@@ -26,6 +26,8 @@ std::string worker_name(const std::string& host, const std::string& serial);
 
 // The port of the first `listener` of a mosquitto.conf. Errors: invalid.
 Result<int> listener_port(const std::string& text);
+// An IPv4 address that is reachable from no more places than that listener.
+std::string listener_address(const std::string& text);
 // That of the listener for browsers, which has `protocol websockets`; nullopt: there is none.
 std::optional<int> page_port(const std::string& text);
 

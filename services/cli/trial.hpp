@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/blob.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/model_files.hpp"
 
 namespace hyps::cli {

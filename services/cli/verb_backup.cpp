@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 
@@ -16,7 +16,7 @@ struct BackupOptions {
 };
 
 Result<int> run(const Cli& cli, const BackupOptions& options) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto reply, client->request(protocol::Backup{0, options.folder},
                                              Milliseconds(1000LL * options.timeout_s)));
   if (cli.json()) {

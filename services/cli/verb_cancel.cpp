@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 
@@ -16,7 +16,7 @@ struct CancelOptions {
 };
 
 Result<int> cancel(const Cli& cli, const CancelOptions& options) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (!options.model.empty()) {
     HYPS_TRY(const std::int64_t count, client->cancel_jobs_of(ModelName(options.model)));
     fmt::print("{}: {} job{} cancelled\n", options.model, count, count == 1 ? "" : "s");

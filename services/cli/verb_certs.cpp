@@ -53,8 +53,9 @@ Result<int> init(const CertsOptions& options) {
     HYPS_TRY(const std::string made, secured(text, folder.string(), "0.0.0.0"));
     HYPS_CHECK(write_file(folder / "mosquitto.conf", made));
   }
-  fmt::print("{}: an authority, and certificates of broker, hub, manager, voter and operator\n",
-             options.folder);
+  fmt::print(
+      "{}: an authority, and certificates of broker, hub, manager, voter, gateway and operator\n",
+      options.folder);
   return kOk;
 }
 

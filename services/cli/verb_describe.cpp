@@ -7,7 +7,7 @@
 #include "common/partition/plan.hpp"
 #include "common/service/options.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/described.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/job_beside_plan.hpp"
@@ -68,7 +68,7 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
   ModelFiles model;
   model.model = options.model_file;
   if (!options.svg.empty()) HYPS_CHECK(check_outputs({options.svg}, model.paths()));
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto reply, client->query(options.what, options.name));
   if (cli.json()) {
     fmt::print("{}\n", reply.dump(2));

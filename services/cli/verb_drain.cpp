@@ -7,7 +7,7 @@
 
 #include "common/runtime/process.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/progress.hpp"
 
 namespace hyps::cli {
@@ -33,7 +33,7 @@ Result<std::string> problems(Client& client) {
 }
 
 Result<int> drain(const Cli& cli, const DrainOptions& options) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto reply,
            client->request(protocol::Drain{0, WorkerId(options.worker), options.undo}));
   if (options.undo) {

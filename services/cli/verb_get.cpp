@@ -5,7 +5,7 @@
 
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/lists.hpp"
 #include "services/cli/outputs.hpp"
 
@@ -37,7 +37,7 @@ std::string problem_of(const GetOptions& options) {
 
 Result<int> run(const Cli& cli, const GetOptions& options) {
   const bool wants_output = options.what == "output";
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
   if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
   const std::string what = options.failed ? "failed_jobs" : options.what;

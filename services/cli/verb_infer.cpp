@@ -6,7 +6,7 @@
 
 #include "common/image/image.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/drawn.hpp"
 #include "services/cli/findings.hpp"
 #include "services/cli/interview.hpp"
@@ -23,6 +23,7 @@ struct InferOptions {
   std::vector<std::string> images;
   Interview::Manner manner;
   int timeout_s = 60;
+  double fps = 0;
   int top = 0;       // one class, ten detections
   std::string draw;  // folder; empty: nothing is drawn
 };
@@ -61,21 +62,28 @@ nlohmann::json no_answer(const std::string& job, int timeout_s, const std::strin
 }
 
 // Those that were answered; what was sent may be a tensor.
-Status draw_all(const std::vector<std::string>& images, const nlohmann::json& answers,
-                const std::string& folder) {
-  const auto names = drawn_names(images, folder);
-  for (std::size_t i = 0; i < images.size(); ++i) {
-    if (answers[i].value("state", "") != "done") continue;
-    HYPS_TRY(const Blob picture, read_picture(images[i]));
-    if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, answers[i], names[i]));
+Status draw_all(const std::vector<std::string>& files, const nlohmann::json& answers,
+                const InferOptions& options) {
+  const auto names = drawn_names(files, options.draw);
+  Frames frames(files, options.fps);
+  for (const auto& answer : answers) {
+    const auto frame = frames.next();
+    if (!frame || answer.value("state", "") != "done") continue;
+    HYPS_TRY(const Blob picture, frame->data);
+    std::string name = names[frame->file];
+    if (frame->number > 0) {
+      name.insert(name.rfind('.'), fmt::format("-{:06}", frame->number));
+      HYPS_CHECK(check_outputs({name}, files));
+    }
+    if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, answer, name));
   }
   return {};
 }
 
 Result<int> run(const Cli& cli, const InferOptions& options) {
-  HYPS_TRY(const auto images, pictures_of(options.images));
-  if (!options.draw.empty()) HYPS_CHECK(check_outputs(drawn_names(images, options.draw), images));
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto files, pictures_of(options.images));
+  if (!options.draw.empty()) HYPS_CHECK(check_outputs(drawn_names(files, options.draw), files));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
   if (manner.durability == "none") {
@@ -84,7 +92,10 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
     if (!supported && client->query("status").ok()) return supported.error();
   }
   Interview interview(*client, manner);
-  HYPS_TRY(const auto answers, interview.run(images, options.timeout_s));
+  Frames frames(files, options.fps);
+  HYPS_TRY(const auto answers, interview.run(frames, options.timeout_s));
+  std::vector<std::string> images = interview.names();
+  for (const std::string& file : frames.unread()) images.push_back(file);
   auto unanswered = interview.unanswered();
   const std::string problem =
       answers.size() < images.size() ? problem_of(*client, manner.model) : "";
@@ -108,7 +119,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   fmt::print("{}", cli.json()
                        ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
                        : table.text());
-  if (!options.draw.empty()) HYPS_CHECK(draw_all(images, all, options.draw));
+  if (!options.draw.empty()) HYPS_CHECK(draw_all(files, all, options));
   return code;
 }
 
@@ -118,10 +129,10 @@ void add_infer(Cli& cli) {
   auto options = std::make_shared<InferOptions>();
   const Arguments verb =
       cli.add_verb("infer", "Send images to the cluster and print the results", true);
-  verb.option(
-          "images", &options->images,
-          "JPEG, PNG, WebP, HEIC, PPM, TensorProto, .npy or .npz files, folders of them, or - for "
-          "standard input")
+  verb.option("images", &options->images,
+              "JPEG, PNG, WebP, HEIC, PPM, TensorProto, .npy or .npz files, folders of them, "
+              "videos, or - for "
+              "standard input")
       .required();
   verb.option("--model", &options->manner.model, "Model to use; required if several are deployed");
   verb.option("--top", &options->top,
@@ -129,6 +140,8 @@ void add_infer(Cli& cli) {
       .between(1, 100);
   verb.option("--draw", &options->draw,
               "Write annotated JPEG copies of the images into this folder");
+  verb.option("--fps", &options->fps, "Frames to take from each second of a video [all]")
+      .between(0.01, 1000.0);
   verb.option("--batch", &options->manner.batch,
               "Send images in batches of this size, and wait for each batch's results")
       .between(std::size_t{1}, Interview::kInFlight);

@@ -1,6 +1,7 @@
 // hyps init: makes this machine the first of a cluster that lasts.
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <memory>
 
 #include "common/base/units.hpp"
@@ -10,6 +11,7 @@
 #include "services/cli/host_names.hpp"
 #include "services/cli/installed.hpp"
 #include "services/cli/taken_port.hpp"
+#include "services/gateway/options.hpp"
 #include "services/worker/memory_limit.hpp"
 
 namespace hyps::cli {
@@ -40,6 +42,15 @@ std::string who_may_connect(bool is_secure, const std::string& host) {
       kCertificates, host);
 }
 
+Service first_gateway(Settings settings, bool is_secure) {
+  if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
+  Settings defaults{{"http_address", own_broker_address()}};
+  if (is_secure) {
+    defaults.emplace_back("http_certificate", std::string(kCertificates) + "/broker/broker.crt");
+  }
+  return {"gateway", std::move(settings), std::move(defaults)};
+}
+
 Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
   HYPS_CHECK(check_installed());
   HYPS_TRY(const std::string worker, own_worker_name(given_name));
@@ -57,7 +68,7 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
   };
   // Hub, manager and voter need memory too.
   const std::string half = format_bytes(worker::memory_limit_bytes() / 2);
-  const std::vector<Service> services = {
+  std::vector<Service> services = {
       {"broker", {}, {}},
       {"hub",
        with_certificate("hub"),
@@ -68,6 +79,13 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
        with_certificate(worker, {{"id", worker}, {"zone", "safe"}}),
        {{"cache_dir", "/var/lib/hyps/worker"}, {"memory", half}}}};
   const std::string host = advertised_host();
+  std::string api = "The gateway needs a certificate: restore ca.key, and run this again.\n";
+  if (!is_secure || std::filesystem::exists(std::string(kCertificates) + "/gateway")) {
+    services.push_back(first_gateway(with_certificate("gateway", {{"id", worker}}), is_secure));
+    api = fmt::format(
+        "HTTP API and dashboard: http{}://{}:{}, unless gateway.yaml sets another port\n",
+        is_secure ? "s" : "", host, gateway::Options().http_port);
+  }
   return run_services(
       cli, services, worker,
       fmt::format("This machine is now the cluster's hub; its worker is {}.\n"
@@ -80,7 +98,7 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
                   "{}"
                   "{}",
                   worker, host, port, where_the_page_is(is_secure ? "127.0.0.1" : host),
-                  who_may_connect(is_secure, host)));
+                  api + who_may_connect(is_secure, host)));
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/host_names.hpp"
 #include "services/cli/installed.hpp"
 
@@ -16,12 +16,13 @@ struct JoinOptions {
   std::string first;
   std::string name;
   std::string identity;
+  std::string gateway_identity;
   bool safe = false;
 };
 
 // Nothing may be changed here unless the cluster answers and has nobody else of that name.
 Status check_cluster(const Cli& cli, const std::string& worker) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   const auto workers = client->query("workers", {}, Milliseconds(5000));
   // Who has a worker's certificate is nobody else.
   if (!workers.ok()) return is_refusal(workers.error()) ? Status() : workers.error();
@@ -36,6 +37,13 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
   if (runs_here("hub")) {
     return Error{ErrorKind::invalid,
                  "this machine is the hub of its own cluster; run `sudo hyps leave` first"};
+  }
+  std::string gateway_name;
+  if (!options.gateway_identity.empty()) {
+    if (!options.safe || options.identity.empty()) {
+      return invalid("--gateway-identity needs --safe and --identity");
+    }
+    HYPS_TRY(gateway_name, install_identity(options.gateway_identity));
   }
   std::string name = options.name;
   if (!options.identity.empty()) {
@@ -60,14 +68,22 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
                "router, or join by host name, such as hub.local.\n",
                broker.host);
   }
-  Settings settings = {{"broker_host", broker.host},
-                       {"broker_port", broker.port},
-                       {"id", worker},
-                       {"zone", options.safe ? "safe" : "open"}};
+  Settings settings = {{"broker_host", broker.host}, {"broker_port", broker.port}, {"id", worker}};
   add_password(settings);
+  std::vector<Service> services;
+  if (options.safe && (options.identity.empty() || !gateway_name.empty())) {
+    services.push_back({"gateway", settings, {{"http_port", 0}}});
+    if (!gateway_name.empty()) add_certificate(gateway_name, services.back().settings);
+  } else {
+    HYPS_CHECK(stop_service("gateway"));
+    if (options.safe)
+      fmt::print(stderr, "To read cameras on this machine, add --gateway-identity.\n");
+  }
+  settings.emplace_back("zone", options.safe ? "safe" : "open");
   if (!options.identity.empty()) add_certificate(worker, settings);
+  services.push_back({"worker", settings, {{"cache_dir", "/var/lib/hyps/worker"}}});
   return run_services(
-      cli, {{"worker", settings, {{"cache_dir", "/var/lib/hyps/worker"}}}}, worker,
+      cli, services, worker,
       fmt::format("{} is in the cluster of {}: {}hyps get workers\n", worker, cli.broker,
                   options.identity.empty() ? "" : "on the first machine, sudo "));
 }
@@ -83,6 +99,9 @@ void add_join(Cli& cli) {
               "Name of this machine's worker [host name and end of the serial number]");
   verb.option("--identity", &options->identity,
               "This worker's folder from `hyps certs issue`, for a secured cluster");
+  verb.option(
+      "--gateway-identity", &options->gateway_identity,
+      "A folder from `hyps certs issue --as gateway`, to read cameras in a secured cluster");
   verb.flag("--safe", &options->safe,
             "Join the safe zone, whose workers may see images and results");
   cli.when_given(verb, [&cli, options] { return join(cli, *options); });

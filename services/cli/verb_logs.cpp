@@ -12,7 +12,7 @@
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/cluster_note.hpp"
 #include "services/cli/lists.hpp"
 #include "services/cli/trace.hpp"
@@ -70,7 +70,7 @@ Result<int> follow_job(const Cli& cli, Client& client, const std::string& job) {
 }
 
 Result<int> show_job(const Cli& cli, const LogsOptions& options) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (options.follow) return follow_job(cli, *client, options.job);
   HYPS_TRY(const json reply, client->query("job", options.job));
   if (!options.trace.empty()) {
@@ -86,7 +86,7 @@ Result<int> show_job(const Cli& cli, const LogsOptions& options) {
 
 // Of all models, as it happens, until Ctrl-C.
 Result<int> follow_all(const Cli& cli) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000), {"hyps/+/events"}));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000), {"hyps/+/events"}));
   while (true) {
     const auto message = client->next_message(kPause);
     if (!message) continue;

@@ -16,7 +16,7 @@
 #include "common/planning/refine.hpp"
 #include "services/cli/chaos_load.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/compared_plans.hpp"
 #include "services/cli/devices.hpp"
 #include "services/cli/guesses.hpp"
@@ -175,7 +175,7 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   HYPS_CHECK(check_no_payload(model));
   std::unique_ptr<Client> client;
   if (options.for_cluster) {
-    HYPS_TRY(client, Client::connect(cli, Milliseconds(5000)));
+    HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
     HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
   }
   HYPS_TRY(options.cut.devices, devices_for(options.cut));

@@ -10,7 +10,7 @@
 #include "common/runtime/process.hpp"
 #include "common/service/options.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/progress.hpp"
 
 namespace hyps::cli {
@@ -49,7 +49,7 @@ Status measure_all(profile::SampleFile& file, const profile::Device& device, int
 // Whose profile it is, the cluster knows; of no worker nobody else has to.
 std::unique_ptr<Client> cluster_for(const Cli& cli, const ProfileOptions& options) {
   if (options.worker == kNobody) return nullptr;
-  auto client = Client::connect(cli, Milliseconds(2000));
+  auto client = connect_client(cli, Milliseconds(2000));
   return client.ok() ? std::move(*client) : nullptr;
 }
 

@@ -5,7 +5,7 @@
 #include <thread>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 
@@ -19,7 +19,7 @@ struct RemoveOptions {
 Result<int> remove(const Cli& cli, const RemoveOptions& options) {
   constexpr int kTries = 20;  // jobs may come, or be closing, between the two requests
   const ModelName model(options.model);
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   auto reply = client->request(protocol::Remove{0, model});
   const auto has_jobs = [&] { return !reply && reply.error().kind == ErrorKind::overloaded; };
   for (int i = 0; options.force && has_jobs() && i < kTries; ++i) {

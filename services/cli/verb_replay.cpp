@@ -4,14 +4,14 @@
 #include <memory>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 
 namespace hyps::cli {
 
 namespace {
 
 Result<int> replay(const Cli& cli, const std::string& job) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto reply,
            client->request(protocol::Replay{0, JobId(job), JobId(random_name())}));
   if (cli.json()) {

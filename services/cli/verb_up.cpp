@@ -12,10 +12,11 @@
 #include "common/base/file.hpp"
 #include "common/base/port.hpp"
 #include "common/base/units.hpp"
+#include "common/bus/probe.hpp"
 #include "common/runtime/process.hpp"
 #include "services/cli/children.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/cluster_note.hpp"
 #include "services/cli/scratch_folder.hpp"
 #include "services/cli/supervise.hpp"
@@ -35,6 +36,7 @@ struct UpOptions {
   int port = 0;
   int page_port = 0;
   int metrics_port = 0;
+  int http_port = 0;
   std::string folder;
   std::string parent;  // HOST:PORT
   std::string as;
@@ -45,6 +47,7 @@ struct Ports {  // of 127.0.0.1
   int broker = 0;
   int page = 0;
   int metrics = 0;
+  int http = 0;
 };
 
 // Settings as in deploy/mosquitto.conf, which explains them. Started by root it would become
@@ -99,13 +102,16 @@ Result<int> choose_port(int wanted, const char* option, const std::set<int>& tak
 
 Result<Ports> choose_ports(const UpOptions& options) {
   Ports ports;
-  const std::set<int> wanted{options.port, options.page_port, options.metrics_port};
+  const std::set<int> wanted{options.port, options.page_port, options.metrics_port,
+                             options.http_port};
   HYPS_TRY(ports.broker, choose_port(options.port, "--port", wanted));
   std::set<int> taken = wanted;
   taken.insert(ports.broker);
   HYPS_TRY(ports.page, choose_port(options.page_port, "--page-port", taken));
   taken.insert(ports.page);
   HYPS_TRY(ports.metrics, choose_port(options.metrics_port, "--metrics-port", taken));
+  taken.insert(ports.metrics);
+  HYPS_TRY(ports.http, choose_port(options.http_port, "--http-port", taken));
   return ports;
 }
 
@@ -141,6 +147,12 @@ Status start_services(Children& children, const UpOptions& options, const fs::pa
   manager.insert(manager.end(), parent.begin(), parent.end());
   HYPS_CHECK(children.start("manager", manager, true));
   HYPS_CHECK(children.start("voter", {program("hyps-voter"), "--set", broker}, true));
+  HYPS_CHECK(
+      children.start("gateway",
+                     {program("hyps-gateway"), "--set", broker, "--set", "http_address=127.0.0.1",
+                      "--set", fmt::format("http_port={}", ports.http), "--set",
+                      fmt::format("websocket_port={}", ports.page)},
+                     true));
   for (int i = 1; i <= options.workers; ++i) {
     const std::string name = fmt::format("w{}", i);
     const bool safe = i <= options.workers - options.open_workers;
@@ -180,18 +192,20 @@ Status check_alive(Children& children, const UpOptions& options) {
 }
 
 // Waits until hub and workers are there; the cluster is of use from then on.
-Status wait_until_up(const Cli& cli, Children& children, const UpOptions& options) {
+Status wait_until_up(const Cli& cli, Children& children, const UpOptions& options,
+                     const Ports& ports) {
   const auto deadline = std::chrono::steady_clock::now() + kStartPatience;
   std::unique_ptr<Client> client;
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
     HYPS_CHECK(check_alive(children, options));
     if (!client) {
-      auto connected = Client::connect(cli, Milliseconds(2000));
+      auto connected = connect_client(cli, Milliseconds(2000));
       if (connected.ok()) client = std::move(*connected);
       continue;
     }
     const auto status = client->query("status", {}, Milliseconds(2000));
-    if (status.ok() && status->value("workers_online", 0) >= options.workers) {
+    if (status.ok() && status->value("workers_online", 0) >= options.workers &&
+        bus::probe("127.0.0.1", ports.http, 1000)) {
       return check_alive(children, options);
     }
     std::this_thread::sleep_for(Milliseconds(100));
@@ -218,8 +232,9 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   HYPS_CHECK(start_services(children, options, folder, ports));
   cli.broker = fmt::format("127.0.0.1:{}", ports.broker);
   ClusterNote note(cli.broker, children.pids());  // a command that is typed now waits for it
-  HYPS_CHECK(wait_until_up(cli, children, options));
+  HYPS_CHECK(wait_until_up(cli, children, options, ports));
   if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
+  fmt::print("http     http://127.0.0.1:{}\n", ports.http);
   fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
   fmt::print(
       "broker   {}\ndata     {}{}\nlogs     {}\nworkers  {} with {} and {} thread(s) each\n"
@@ -231,6 +246,7 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   for (int i = 1; i <= options.workers; ++i) {
     fmt::print(", w{} {}", i, children.pid_of(fmt::format("w{}", i)));
   }
+  fmt::print(", gateway {}", children.pid_of("gateway"));
   fmt::print(
       "\n\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
       "  hyps deploy MODEL.onnx\n  hyps infer IMAGE\n  hyps watch\n");
@@ -261,6 +277,9 @@ void add_up(Cli& cli) {
       .between(0, 65535);
   verb.option("--metrics-port", &options->metrics_port,
               "Port of the Prometheus metrics; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--http-port", &options->http_port,
+              "Port of the HTTP API, which also serves the dashboard; 0 picks a free port")
       .between(0, 65535);
   verb.option("--dir", &options->folder,
               "Keep data and logs here [a temporary folder in $TMPDIR or /var/tmp]");

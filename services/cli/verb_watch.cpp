@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "services/cli/cli.hpp"
-#include "services/cli/client.hpp"
+#include "services/cli/client_connection.hpp"
 #include "services/cli/lists.hpp"
 #include "services/cli/screen.hpp"
 
@@ -42,7 +42,7 @@ ScreenSize screen_size() {
 void end_now(int /*signal*/) { ::_exit(kOk); }
 
 Result<int> run(const Cli& cli, int period_ms) {
-  HYPS_TRY(const auto client, Client::connect(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   const bool terminal = ::isatty(1) == 1;
   if (terminal) (void)std::signal(SIGINT, end_now);
   while (true) {

@@ -169,6 +169,8 @@ void begin(State& s, Restored restored) {
   begin_jobs(s, restored);
   supersede_overtaken_frames(s);
   restore_files(s, restored);
+  s.client_records = std::move(restored.client_records);
+  s.retained_inputs = std::move(restored.retained_inputs);
   s.last_tick = s.now.steady;
   s.tally.started_unix_ms = s.now.unix_ms;
   s.schedule_due = s.plans_due = true;

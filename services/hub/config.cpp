@@ -145,6 +145,12 @@ void declare(runtime::Schema& schema, Config& config) {
       "Home Assistant's discovery prefix, usually homeassistant. If empty, the integration is off");
   schema.list("home_assistant_labels", &config.home_assistant_labels,
               "List of classes. Each camera gets a Home Assistant binary sensor for each of them");
+  schema.integer(
+      "home_assistant_off_s", &config.home_assistant_off_s, 1, 86'400,
+      "A binary sensor turns off at most this many seconds after its label was last seen");
+  schema.integer("home_assistant_expire_s", &config.home_assistant_expire_s, 0, 86'400,
+                 "A source that publishes over MQTT becomes unavailable after this many seconds "
+                 "without a result. 0 disables this, for sources that send only on events");
   declare_bounds(schema, config);
   declare_votes(schema, config);
   declare_times(schema, config);

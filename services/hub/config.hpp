@@ -26,6 +26,8 @@ struct Config {
   bool show_pictures = false;
   std::string home_assistant;
   std::string home_assistant_labels;
+  std::int64_t home_assistant_off_s = 30;
+  std::int64_t home_assistant_expire_s = 0;
 
   std::int64_t jobs_in_flight = 4;
   std::int64_t bytes_in_flight = 4LL << 20;

@@ -4,6 +4,7 @@
 
 #include "services/hub/begin.hpp"
 #include "services/hub/clients/backup.hpp"
+#include "services/hub/clients/client_records.hpp"
 #include "services/hub/clients/home_assistant.hpp"
 #include "services/hub/clients/outputs.hpp"
 #include "services/hub/clients/pictures.hpp"
@@ -97,6 +98,7 @@ struct FromClient {
   void operator()(const protocol::Drain& m) const { on_drain(s, peer, m); }
   void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s, peer, m); }
   void operator()(const protocol::OutputGet& m) const { on_output_get(s, peer, m); }
+  void operator()(const protocol::PutRecord& m) const { on_put_record(s, peer, m); }
   void operator()(const protocol::Backup& m) const { on_backup(s, peer, m); }
   void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
@@ -224,6 +226,7 @@ struct Handle {
     retry_writes(s);
     announce(s);
     tell_last_picture(s);
+    update_sensors(s);
     expire_files(s);
     scrub(s);
     prune_now_and_then(s);

@@ -207,6 +207,7 @@ struct WriteBackup {
 // Makes a small JPEG of it while the hub goes on; one at a time.
 struct ShrinkPicture {
   Blob file;
+  std::int64_t pixels = 0;  // Of the longer side.
 };
 // Has the store give back what was deleted before this, while the hub goes on; one at a time.
 struct ReclaimSpace {};

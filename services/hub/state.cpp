@@ -33,9 +33,10 @@ void State::publish(std::string topic, std::string payload, bool retained) {
   effects.emplace_back(Publish{std::move(topic), std::move(payload), retained});
 }
 
-void State::shrink(Blob picture, std::function<void(const Result<std::string>& jpeg)> then) {
+void State::shrink(Blob picture, std::size_t pixels,
+                   std::function<void(const Result<std::string>& jpeg)> then) {
   wants_picture = std::move(then);
-  effects.emplace_back(ShrinkPicture{std::move(picture)});
+  effects.emplace_back(ShrinkPicture{std::move(picture), static_cast<std::int64_t>(pixels)});
 }
 
 void State::log(Log::Level level, std::string event,

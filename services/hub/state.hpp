@@ -190,6 +190,13 @@ struct Crowd {                        // tasks of a partition that wait (crowds.
   int wanted = 0;  // further workers of the partition
 };
 
+struct Sensor {  // What Home Assistant has been told about a source.
+  std::optional<Milliseconds> off_at;
+  std::optional<bool> is_available;
+  std::vector<std::string> missing_labels;
+  PlanId checked_plan;  // The model's plan when its labels were compared.
+};
+
 struct Recomputation {  // See recompute.hpp.
   JobId job;            // Empty while the image is being read.
   Milliseconds last_used{0};
@@ -257,8 +264,11 @@ struct State {
   std::map<Digest, std::unique_ptr<File>> files;
   // For Home Assistant (home_assistant.hpp), as JSON; empty: the first one is being written.
   std::map<Line, std::string> last_answers;
+  std::map<Line, Sensor> sensors;
   std::deque<std::pair<Line, JobId>> pictures_due;  // there, one after another
   Milliseconds picture_told{0};
+  std::map<std::string, std::string> client_records;
+  std::map<std::string, std::string> retained_inputs;  // See retained_inputs.hpp.
   BackupState backup;
   // Who waits for the small picture that is being made; none: another may be.
   std::function<void(const Result<std::string>& jpeg)> wants_picture;
@@ -314,7 +324,8 @@ struct State {
   void publish_line(std::string topic, std::string line);  // Publish::is_line
   void publish(std::string topic, std::string payload, bool retained);
   // Into a small JPEG. REQUIRES: nobody waits for one (wants_picture).
-  void shrink(Blob picture, std::function<void(const Result<std::string>& jpeg)> then);
+  void shrink(Blob picture, std::size_t pixels,
+              std::function<void(const Result<std::string>& jpeg)> then);
   void log(Log::Level level, std::string event,
            std::vector<std::pair<std::string_view, std::string>> fields);
   void persist(store::Batch batch, std::function<void(const Status&)> then);

@@ -1,12 +1,17 @@
 #include "services/hub/clients/home_assistant.hpp"
 
+#include <fmt/format.h>
+
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/answer/labels.hpp"
 #include "common/base/json.hpp"
-#include "services/hub/clients/home_assistant_texts.hpp"
+#include "common/protocol/file_parts.hpp"
+#include "services/hub/clients/queries.hpp"
 #include "services/hub/jobs/newest.hpp"
+#include "services/hub/models/models.hpp"
 #include "services/hub/records/keys.hpp"
 #include "services/hub/votes/spot_checks.hpp"
 
@@ -23,8 +28,13 @@ constexpr std::ptrdiff_t kMostShown = 32;
 // Making one small takes a Raspberry Pi tens of ms.
 constexpr Milliseconds kPicturePause{1000};
 
+home_assistant::Device device_of(const Line& line) {
+  const auto& [model, source] = line;
+  return {model.text + "/" + source, model.text + (source.empty() ? "" : " " + source), model.text};
+}
+
 void keep_at_broker(State& s, const Line& line, const char* what, std::string payload) {
-  s.publish(topic_of(s.config, line, what), std::move(payload), true);
+  s.publish(topic_of(sensor_settings(s.config), device_of(line), what), std::move(payload), true);
 }
 
 bool may_have(const State& s, const Line& line) {
@@ -35,9 +45,61 @@ bool may_have(const State& s, const Line& line) {
   return std::distance(first, end) < kMostShown;
 }
 
+void update_availability(State& s, const Line& line) {
+  const protocol::ModelRecord* model = s.find_model(line.first);
+  const bool available = model != nullptr && is_available(s, *model);
+  if (std::exchange(s.sensors[line].is_available, available) == available) return;
+  keep_at_broker(s, line, "availability", available ? bus::kOnline : bus::kOffline);
+}
+
+// Returns whether the source's state has changed.
+bool turn_off_if_due(State& s, const Line& line) {
+  auto& off_at = s.sensors[line].off_at;
+  if (!off_at || s.now.steady < *off_at) return false;
+  off_at.reset();
+  json state = parse_json(s.last_answers.at(line));
+  if (std::exchange(state["labels"], json::array()).empty()) return false;
+  s.last_answers[line] = dump(state);
+  return true;
+}
+
+// A sensor that was on before a restart stays on only for the rest of its time.
+void restore_sensor(State& s, const Line& line, const std::string& state) {
+  const auto job = s.finished.find(JobId(parse_json(state).value("job", "")));
+  s.sensors[line].off_at =
+      job == s.finished.end()
+          ? s.now.steady
+          : job->second.since + std::chrono::seconds(s.config.home_assistant_off_s);
+}
+
+void check_watched_labels(State& s, const Line& line) {
+  const protocol::ModelRecord* model = s.find_model(line.first);
+  if (model == nullptr || std::exchange(s.sensors[line].checked_plan, model->plan) == model->plan) {
+    return;
+  }
+  const auto compare = [&s, line](const Result<Blob>& text) {
+    if (!text.ok() || !s.sensors.contains(line)) return;
+    auto& missing = s.sensors[line].missing_labels;
+    missing = home_assistant::missing_labels(s.config.home_assistant_labels,
+                                             answer::parse_labels(std::string(text->text())));
+    for (const std::string& label : missing) {
+      s.log(Log::Level::warn, "home_assistant.unknown_label",
+            {{"model", line.first.text}, {"label", label}});
+    }
+    s.status_due = true;
+  };
+  const auto file = std::ranges::find(model->files, "labels.txt", &protocol::FileRef::name);
+  if (file == model->files.end()) return compare(Blob());
+  if (file->bytes <= protocol::kPartBytes) s.read(file_part_key(file->digest, 0), compare);
+}
+
 void tell_source(State& s, const Line& line, bool is_new) {
   const std::string& answer = s.last_answers.at(line);
-  if (is_new) keep_at_broker(s, line, "config", discovery_of(s.config, line));
+  if (is_new) {
+    keep_at_broker(s, line, "config", discovery_of(sensor_settings(s.config), device_of(line)));
+    s.sensors[line].is_available.reset();
+    update_availability(s, line);
+  }
   keep_at_broker(s, line, "state", answer);
   if (!s.config.show_pictures) {
     if (is_new) keep_at_broker(s, line, "picture", {});  // they were shown once
@@ -54,17 +116,28 @@ void tell_source(State& s, const Line& line, bool is_new) {
 
 }  // namespace
 
+home_assistant::Settings sensor_settings(const Config& config) {
+  return {config.home_assistant,
+          config.home_assistant_labels,
+          bus::status_topic("hub", config.id),
+          config.home_assistant_off_s,
+          config.home_assistant_expire_s,
+          config.show_pictures};
+}
+
 std::string birth_topic(const Config& config) { return config.home_assistant + "/status"; }
 
 std::string last_answer_of(State& s, const JobSummary& job, const json& answer) {
-  if (s.config.home_assistant.empty() || job.best.empty() || is_internal(job)) return {};
+  if (s.config.home_assistant.empty() || !job.is_discoverable || is_internal(job)) return {};
+  const json state = home_assistant::state_of(answer);
+  if (state.is_null()) return {};
   if (!may_have(s, line_of(job))) {
     s.log(Log::Level::warn, "home_assistant.full",
           {{"model", job.model.text}, {"source", job.source}});
     return {};
   }
   s.last_answers.try_emplace(line_of(job));
-  return state_of(job, answer);
+  return dump(state);
 }
 
 void tell_last_answer(State& s, const Line& line, std::string answer) {
@@ -72,13 +145,19 @@ void tell_last_answer(State& s, const Line& line, std::string answer) {
   std::string& last = s.last_answers[line];
   const bool is_new = last.empty();
   last = std::move(answer);
+  s.sensors[line].off_at = s.now.steady + std::chrono::seconds(s.config.home_assistant_off_s);
   if (s.connected) tell_source(s, line, is_new);
 }
 
 void tell_last_answers(State& s) {
+  if (s.config.home_assistant.empty()) return;
+  s.publish(bridge_topic(sensor_settings(s.config)), "1", true);
   forget_last_answers(s);
   for (const auto& [line, answer] : s.last_answers) {
-    if (!answer.empty()) tell_source(s, line, true);
+    if (answer.empty()) continue;
+    if (!s.sensors.contains(line)) restore_sensor(s, line, answer);
+    turn_off_if_due(s, line);
+    tell_source(s, line, true);
   }
 }
 
@@ -88,7 +167,10 @@ void forget_last_answers(State& s) {
   std::erase_if(s.last_answers, [&](const auto& entry) {
     const Line& line = entry.first;
     if (s.find_model(line.first) != nullptr) return false;
-    for (const char* what : {"config", "state", "picture"}) keep_at_broker(s, line, what, {});
+    for (const char* what : {"config", "state", "picture", "availability"}) {
+      keep_at_broker(s, line, what, {});
+    }
+    s.sensors.erase(line);
     batch.deletes.push_back(last_answer_key(line.first, line.second));
     return true;
   });
@@ -106,11 +188,33 @@ void tell_last_picture(State& s) {
   if (finished == s.finished.end() || !finished->second.has_feature_maps) return;
   s.read(feature_map_key(job, partition::kImageTensor), [&s, line](const Result<Blob>& picture) {
     if (!picture.ok()) return;
-    s.shrink(*picture, [&s, line](const Result<std::string>& jpeg) {
+    s.shrink(*picture, kThumbnailPixels, [&s, line](const Result<std::string>& jpeg) {
       const bool is_wanted = jpeg.ok() && s.last_answers.contains(line);
       if (is_wanted) keep_at_broker(s, line, "picture", *jpeg);
     });
   });
+}
+
+void update_sensors(State& s) {
+  if (!s.connected) return;
+  for (const auto& [line, sensor] : s.sensors) {
+    if (turn_off_if_due(s, line)) keep_at_broker(s, line, "state", s.last_answers.at(line));
+    update_availability(s, line);
+    check_watched_labels(s, line);
+  }
+}
+
+std::set<std::string> label_warnings(const State& s) {
+  std::set<std::string> warnings;
+  for (const auto& [line, sensor] : s.sensors) {
+    for (const std::string& label : sensor.missing_labels) {
+      warnings.insert(
+          fmt::format("The model {} has no label '{}', so that Home Assistant sensor stays off. "
+                      "Check home_assistant_labels.",
+                      line.first.text, label));
+    }
+  }
+  return warnings;
 }
 
 void on_foreign_message(State& s, const std::string& topic, const Blob& payload) {

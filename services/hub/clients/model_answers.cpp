@@ -48,6 +48,19 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
   return counts;
 }
 
+json file_json(const protocol::FileRef& file) {
+  return {{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}};
+}
+
+json ingest_files(const PlanState& plan) {
+  json files = json::array();
+  for (const auto& bundle : plan.bundles) {
+    if (bundle.partition != plan.plan.partitions.front().name) continue;
+    for (const auto& file : bundle.files) files.push_back(file_json(file));
+  }
+  return files;
+}
+
 json partition_json(const PlanState& plan, std::size_t index, int running) {
   const auto& partition = plan.plan.partitions[index];
   const auto& replication = partition.replication;
@@ -89,6 +102,7 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"keep", model.options.keep_newest ? kNewest : "all"},
               {"weights", model.options.half_weights ? "half" : "full"},
               {"durability", model.options.durable ? "full" : "none"},
+              {"available", is_available(s, model)},
               {"submit", true}};
   if (fits_nowhere(last)) out["fits_nowhere"] = true;
   if (&last != &model) out["replaces"] = model.plan.text;
@@ -103,9 +117,10 @@ json model_json(const State& s, const ModelName& name) {
       plan == s.plans.end() ? json(nullptr) : parse_json_or_discard(plan->second.json);
   json files = json::array();
   for (const auto& file : model.files) {
-    files.push_back({{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}});
+    files.push_back(file_json(file));
   }
   out["files"] = std::move(files);
+  out["ingest_files"] = plan == s.plans.end() ? json::array() : ingest_files(plan->second);
   const auto image = s.picture_sizes.find(name);
   out["image_bytes"] = image == s.picture_sizes.end() ? 0 : std::llround(image->second.told);
   out["feature_maps"] = plan == s.plans.end() ? json::array() : traffic_json(plan->second.traffic);

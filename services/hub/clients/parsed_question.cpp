@@ -46,7 +46,7 @@ Result<ParsedQuestion> parse_question(const Blob& text) {
   const std::map<std::string, std::string*> texts{
       {"what", &question.what}, {"name", &question.name}, {"state", &question.state}};
   for (const auto& [key, value] : query.items()) {
-    if (key == "most" || key == "piece_bytes") continue;
+    if (key == "most" || key == "pixels" || key == "piece_bytes") continue;
     const auto known = texts.find(key);
     if (known == texts.end()) return not_understood("'" + key + "' is not a valid query key");
     if (!value.is_string()) return not_understood("'" + key + "' must be a string");
@@ -55,6 +55,7 @@ Result<ParsedQuestion> parse_question(const Blob& text) {
   HYPS_CHECK(read_number(query, "most", 1, kMaxJobsListed, &question.most));
   HYPS_CHECK(read_number(query, "piece_bytes", kLeastPieceBytes, std::size_t{1} << 20U,
                          &parsed.piece_bytes));
+  HYPS_CHECK(read_number(query, "pixels", 16, 1280, &question.pixels));
   return parsed;
 }
 

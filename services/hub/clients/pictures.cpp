@@ -37,7 +37,8 @@ Status check_allowed(const State& s) {
                "thumbnails are disabled; set show_pictures on the hub to enable them"};
 }
 
-void make_small(State& s, const Replier& reply, const json& answer, const Result<Blob>& picture) {
+void make_small(State& s, const Replier& reply, const json& answer, const Result<Blob>& picture,
+                std::size_t pixels) {
   if (!picture.ok()) return reply(picture.error());
   if (s.wants_picture) {
     return reply(Error{ErrorKind::overloaded, "another thumbnail is being created; try again"});
@@ -47,7 +48,7 @@ void make_small(State& s, const Replier& reply, const json& answer, const Result
        {"job", "model", "source", "latency_ms", "picture", "top", "detections", "segments"}) {
     if (const auto value = answer.find(key); value != answer.end()) shown[key] = *value;
   }
-  s.shrink(*picture, [reply, shown = std::move(shown)](const Result<std::string>& jpeg) {
+  s.shrink(*picture, pixels, [reply, shown = std::move(shown)](const Result<std::string>& jpeg) {
     if (!jpeg.ok()) return reply(jpeg.error());
     json whole = shown;
     whole["jpeg"] = to_base64(*jpeg);
@@ -79,13 +80,13 @@ void answer_of_picture(State& s, const Question& question, const Replier& reply)
     return reply(Error{ErrorKind::not_found,
                        "no image of job '" + question.name + "' is kept (keep_feature_maps)"});
   }
-  s.read(job_key(id), [&s, id, reply](const Result<Blob>& record) {
+  s.read(job_key(id), [&s, id, reply, pixels = question.pixels](const Result<Blob>& record) {
     const Result<Job> job = record.ok() ? decode_job(*record) : Result<Job>(record.error());
     if (!job.ok()) return reply(job.error());
     const json answer = parse_json_or_discard(job->answer);
     s.read(feature_map_key(id, partition::kImageTensor),
-           [&s, reply, answer](const Result<Blob>& picture) {
-             make_small(s, reply, answer, picture);
+           [&s, reply, answer, pixels](const Result<Blob>& picture) {
+             make_small(s, reply, answer, picture, pixels);
            });
   });
 }

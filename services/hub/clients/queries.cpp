@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/protocol/messages.hpp"
+#include "services/hub/clients/client_records.hpp"
 #include "services/hub/clients/hour.hpp"
 #include "services/hub/clients/job_answers.hpp"
 #include "services/hub/clients/model_answers.hpp"
@@ -88,6 +89,9 @@ void answer_question(State& s, const Question& question, const Replier& reply) {
 }
 
 void on_query(State& s, const Peer& peer, const protocol::Query& query) {
+  if (query.what == "records") {
+    return s.send(peer, protocol::Reply{query.request, client_records_text(s)});
+  }
   answer_question(s, {query.what, query.name},
                   [&s, peer, request = query.request](const Result<std::string>& reply) {
                     if (!reply.ok()) return refuse(s, peer, request, reply.error());

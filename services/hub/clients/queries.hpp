@@ -8,11 +8,13 @@
 namespace hyps::hub {
 
 inline constexpr std::size_t kMaxJobsListed = 200;
+inline constexpr std::size_t kThumbnailPixels = 320;
 struct Question {
   std::string what;
   std::string name = {};
   std::string state = {};             // of jobs in a list; empty: any
   std::size_t most = kMaxJobsListed;  // of them
+  std::size_t pixels = kThumbnailPixels;
 };
 // Takes the JSON, or why there is none: at once, or when it has been read.
 using Replier = std::function<void(const Result<std::string>&)>;

@@ -5,6 +5,7 @@
 
 #include "common/bus/topics.hpp"
 #include "services/hub/clients/advice.hpp"
+#include "services/hub/clients/home_assistant.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/jobs.hpp"
@@ -68,6 +69,8 @@ json status_json(const State& s) {
       if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
     }
   }
+  auto advice = advice_of(s);
+  for (const std::string& warning : label_warnings(s)) advice.push_back(warning);
   json quarantined = json::array();
   for (const auto& [id, reputation] : s.reputations) {
     if (reputation.quarantined) quarantined.push_back(id.text);
@@ -75,7 +78,7 @@ json status_json(const State& s) {
   return {{"unix_ms", s.now.unix_ms},
           {"release", HYPS_VERSION},
           {"capabilities", protocol::hub_capabilities().names},
-          {"advice", advice_of(s)},
+          {"advice", advice},
           {"disk_written_bytes_per_day", std::llround(s.disk_usage.bytes_per_day())},
           {"disk_bytes_per_s", std::llround(s.disk_usage.sync_rate())},
           {"link_bytes_per_s", s.config.link_mbit * 125'000},

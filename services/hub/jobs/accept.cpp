@@ -12,6 +12,7 @@
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/newest.hpp"
 #include "services/hub/jobs/picture_sizes.hpp"
+#include "services/hub/jobs/retained_inputs.hpp"
 #include "services/hub/records/keys.hpp"
 #include "services/hub/votes/spot_checks.hpp"
 
@@ -222,6 +223,7 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
       input.keep.empty() ? s.models.at(input.model).options.keep_newest : input.keep == kNewest;
   job.summary.is_durable = is_durable(s, input);
   job.summary.keeps_outputs = wants_outputs(input);
+  job.summary.is_discoverable = input.is_discoverable;
   job.accepted_at = s.now.steady;
   job.askers.push_back(asker_of(s, input));
   const protocol::TensorRef image{partition::kImageTensor, input.payload.size(), job.summary.image};
@@ -253,6 +255,7 @@ void on_user_input(State& s, const UserInput& input) {
   if (const std::string fault = fault_of(s, input); !fault.empty()) {
     return refuse(s, input, fault);
   }
+  if (is_repeated_retained(s, input)) return;
   if (!input.job_id.empty() && answer_repeated(s, input)) return;
   if (const std::string reason = refusal_reason(s, input.model, input.source, is_durable(s, input));
       !reason.empty()) {
@@ -266,6 +269,7 @@ void on_user_input(State& s, const UserInput& input) {
                               input.user.empty() ? "anonymous clients" : input.user, pace));
   }
   accept(s, input, {}, {});
+  remember_retained(s, input, is_durable(s, input));
 }
 
 void accept_replay(State& s, const UserInput& input, const std::string& detail, const Then& then) {

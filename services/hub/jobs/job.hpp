@@ -84,8 +84,9 @@ struct JobSummary {
   std::string source;                      // whose picture it is; empty: nobody said
   bool keeps_newest = false;               // newest.hpp
   bool is_durable = true;                  // If false, its records exist only in memory.
-  bool keeps_outputs = false;  // Its raw outputs must reach the hub, so it is not fused.
-  JobId recomputes;            // The job whose outputs it computes again (recompute.hpp).
+  bool keeps_outputs = false;   // Its raw outputs must reach the hub, so it is not fused.
+  bool is_discoverable = true;  // The hub announces its source to Home Assistant. Not stored.
+  JobId recomputes;             // The job whose outputs it computes again (recompute.hpp).
   JobId superseded_by;
   std::string name;  // of the picture, for people; empty: nobody said
   std::string best;  // JSON: of its answer what a list of jobs tells

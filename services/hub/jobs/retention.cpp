@@ -17,7 +17,22 @@ bool is_below_reserve(const State& s) {
   return s.disk_free && *s.disk_free < s.config.disk_reserve_bytes;
 }
 
+// The dashboard shows the latest image of each source, however busy the others are.
+std::set<JobId> latest_of_each_source(const State& s) {
+  constexpr std::size_t kMaxSources = 32;
+  std::set<JobId> latest;
+  if (!s.config.show_pictures || s.config.keep_feature_maps == 0) return latest;
+  std::set<Line> seen;
+  const auto& kept = s.done.with_feature_maps;
+  for (auto at = kept.rbegin(); at != kept.rend() && seen.size() < kMaxSources; ++at) {
+    const JobSummary& job = s.finished.at(at->second).summary;
+    if (!job.source.empty() && seen.emplace(job.model, job.source).second) latest.insert(job.id);
+  }
+  return latest;
+}
+
 struct Pruned {
+  std::set<JobId> spared;  // From the limits on counts, but not from those on age and size.
   std::vector<JobId> records;
   std::vector<JobId> feature_maps;
 };
@@ -43,6 +58,7 @@ void forget_above(State& s, Kept& kept, std::int64_t most, Pruned& pruned) {
   for (auto left = std::ssize(kept.jobs); left > most; --left) {
     const JobId id = (at++)->second;
     if (s.unannounced.contains(id)) continue;  // its answer is still needed
+    if (pruned.spared.contains(id)) continue;
     const auto job = s.finished.find(id);
     drop_feature_maps_of(s, job->second, pruned);
     kept.jobs.erase(place_of(job->second));
@@ -62,11 +78,12 @@ Finished& newest_of(State& s, const Kept& kept) {
 // Failed jobs have their input only, and a bound of their own.
 void drop_many_and_old(State& s, Pruned& pruned) {
   const std::chrono::hours longest(s.config.keep_feature_maps_hours);
-  while (!s.done.with_feature_maps.empty()) {
-    Finished& oldest = oldest_of(s, s.done);
-    const bool is_wanted = std::ssize(s.done.with_feature_maps) <= s.config.keep_feature_maps &&
-                           s.now.steady - oldest.since <= longest;
-    if (is_wanted) return;
+  auto at = s.done.with_feature_maps.begin();
+  for (auto left = std::ssize(s.done.with_feature_maps); left > 0; --left) {
+    Finished& oldest = s.finished.at((at++)->second);
+    const bool is_recent = s.now.steady - oldest.since <= longest;
+    if (is_recent && left <= s.config.keep_feature_maps) return;
+    if (is_recent && pruned.spared.contains(oldest.summary.id)) continue;
     drop_feature_maps_of(s, oldest, pruned);
   }
 }
@@ -187,6 +204,7 @@ void prune(State& s) {
   s.prune_due = false;
   s.pruned_at = s.now.steady;
   Pruned pruned;
+  pruned.spared = latest_of_each_source(s);
   forget_above(s, s.done, s.config.keep_finished_jobs, pruned);
   forget_above(s, s.failed, s.config.keep_failed_jobs, pruned);
   forget_above(s, s.superseded, s.config.keep_finished_jobs, pruned);

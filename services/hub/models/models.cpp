@@ -202,4 +202,11 @@ void on_remove(State& s, const Peer& peer, const protocol::Remove& remove) {
   });
 }
 
+bool is_available(const State& s, const protocol::ModelRecord& model) {
+  return !model.plan.empty() && model.state != "failed" && !fits_nowhere(model) &&
+         std::ranges::any_of(s.workers, [](const auto& worker) {
+           return worker.second.online && worker.second.info.safe_zone;
+         });
+}
+
 }  // namespace hyps::hub

@@ -17,4 +17,7 @@ Status check_files(const State& s, const std::vector<protocol::FileRef>& files);
 store::Batch model_batch(const protocol::ModelRecord& model);
 void refuse(State& s, const Peer& peer, std::uint64_t request, const Error& error);
 
+// Whether the model has a plan and workers to run it. It stays true during a failover.
+bool is_available(const State& s, const protocol::ModelRecord& model);
+
 }  // namespace hyps::hub

@@ -29,6 +29,8 @@ inline constexpr const char* kUnconfirmed = "n/";
 inline constexpr const char* kLastAnswers = "a/";
 inline constexpr const char* kProfiles = "y/";
 inline constexpr const char* kSamples = "z/";
+inline constexpr const char* kClientRecords = "o/";
+inline constexpr const char* kRetainedInputs = "i/";
 inline constexpr const char* kFormat = "format";
 
 std::string model_key(const ModelName& model);

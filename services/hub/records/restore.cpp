@@ -94,6 +94,14 @@ Status read_models(const Store& store, Restored& out) {
   });
 }
 
+Status read_texts(const Store& store, const char* prefix, Restored& out,
+                  std::map<std::string, std::string>& texts) {
+  return each_record(store, prefix, out, [&](const std::string& key, const Blob& text) {
+    texts[key] = text.text();
+    return Status();
+  });
+}
+
 Status read_files(const Store& store, Restored& out) {
   HYPS_CHECK(each_record(store, kFiles, out, [&](const std::string& hex, const Blob& r) -> Status {
     HYPS_TRY(const FileRecord record, decode_file(r));
@@ -157,6 +165,8 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_models(store, out));
   HYPS_CHECK(read_files(store, out));
   HYPS_CHECK(read_jobs(store, out));
+  HYPS_CHECK(read_texts(store, kClientRecords, out, out.client_records));
+  HYPS_CHECK(read_texts(store, kRetainedInputs, out, out.retained_inputs));
   return out;
 }
 

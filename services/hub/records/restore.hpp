@@ -29,6 +29,8 @@ struct Restored {
   std::map<JobId, std::int64_t> feature_maps;  // their bytes, of every job that has some
   std::map<Digest, File> files;
   std::map<ModelName, Totals> totals;
+  std::map<std::string, std::string> client_records;
+  std::map<std::string, std::string> retained_inputs;
   std::map<WorkerId, protocol::Condition> conditions;
   std::map<WorkerId, std::string> drains;  // The incarnation that was drained, in decimal.
   std::map<WorkerId, voting::Reputation> reputations;

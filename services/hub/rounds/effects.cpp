@@ -12,7 +12,6 @@ namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kMostWriteBytes = std::size_t{16} << 20U;  // put off
-constexpr std::int64_t kSmallSide = 320;                         // pixels
 constexpr std::int64_t kMostShrinkBytes = 64LL << 20U;
 
 // Reads the stored feature map and checks its bytes.
@@ -209,8 +208,8 @@ struct Act {
   }
 
   void operator()(const ShrinkPicture& e) const {
-    hub.ports_.aside("picture", [file = e.file]() -> Event {
-      return PictureShrunk{image::shrink(file, kSmallSide, kMostShrinkBytes)};
+    hub.ports_.aside("picture", [e]() -> Event {
+      return PictureShrunk{image::shrink(e.file, e.pixels, kMostShrinkBytes)};
     });
   }
 

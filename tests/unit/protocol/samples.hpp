@@ -93,6 +93,9 @@ inline std::vector<Message> samples() {
       Capabilities{{"fusion"}},
       DeployWithOptions{{9, model, {}, ""}, R"({"durable":false})"},
       HubReport{3, {{"bands"}}, 12.5e6, 20e6, {{"{}", true}}},
+      SubmitWithOptions{
+          {JobId("j"), model, "door", "newest", "a/b", Blob::copy_of("jpeg")}, false, false},
+      PutRecord{9, "camera/door", "{}"},
 
   };
 }

@@ -11,7 +11,7 @@
 #include "common/protocol/client.hpp"
 #include "common/protocol/codec.hpp"
 
-namespace hyps::cli {
+namespace hyps::client {
 
 class PictureLine {
  public:
@@ -21,15 +21,21 @@ class PictureLine {
   // `first_stream` should differ from line to line.
   explicit PictureLine(std::uint64_t first_stream) : next_stream_(first_stream) {}
 
-  void add(protocol::Submit picture);  // nothing, if its job waits here already
+  void add(const JobId& job, Blob frame);  // nothing, if its job waits here already
+  [[nodiscard]] bool contains(const JobId& job);
+  void remove(const JobId& job);  // Unless it is partly sent.
   // The next chunk, with at most so many bytes of data; empty: there is nothing to send yet.
   Blob next(std::size_t bytes);
 
  private:
   std::mutex mutex_;
-  std::deque<protocol::Submit> waiting_;
+  struct Entry {
+    JobId job;
+    Blob frame;
+  };
+  std::deque<Entry> waiting_;
   std::optional<bus::StreamWriter> first_;  // the first of them, once it has begun
   std::uint64_t next_stream_;
 };
 
-}  // namespace hyps::cli
+}  // namespace hyps::client

@@ -1,0 +1,143 @@
+#include "common/home_assistant/messages.hpp"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/digest.hpp"
+#include "common/base/text.hpp"
+
+namespace hyps::home_assistant {
+namespace {
+
+using Json = nlohmann::json;
+
+std::string text_of(const Json& json) {
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// Names of models and sources may have dots, which are not allowed in an ID.
+std::string id_of(const Device& device) { return "hyps_" + digest_of(device.key).hex(); }
+
+Json components_of(const Settings& settings, const Device& device) {
+  Json all;
+  all["answer"] = {{"platform", "sensor"},
+                   {"name", "answer"},
+                   {"value_template", "{{ value_json.answer[:255] }}"},
+                   {"json_attributes_topic", topic_of(settings, device, "state")}};
+  for (const std::string& label : names_in(settings.labels)) {
+    all[digest_of(label).hex()] = {
+        {"platform", "binary_sensor"},
+        {"name", label},
+        {"value_template",
+         "{{ 'ON' if " + text_of(label) +
+             " | lower in value_json.labels | map('lower') | list else 'OFF' }}"}};
+  }
+  for (Json& sensor : all) {
+    if (settings.expire_s > 0) sensor["expire_after"] = settings.expire_s;
+  }
+  if (settings.show_pictures) {
+    all["picture"] = {{"platform", "image"},
+                      {"name", "picture"},
+                      {"image_topic", topic_of(settings, device, "picture")},
+                      {"content_type", "image/jpeg"}};
+  }
+  for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
+  return all;
+}
+
+}  // namespace
+
+void to_json(Json& json, const Settings& settings) {
+  json = {{"prefix", settings.prefix},
+          {"labels", settings.labels},
+          {"hub_status_topic", settings.hub_status_topic},
+          {"off_s", settings.off_s},
+          {"expire_s", settings.expire_s},
+          {"show_pictures", settings.show_pictures}};
+}
+
+void from_json(const Json& json, Settings& settings) {
+  settings = {json.at("prefix"), json.at("labels"),   json.at("hub_status_topic"),
+              json.at("off_s"),  json.at("expire_s"), json.at("show_pictures")};
+}
+
+std::string topic_of(const Settings& settings, const Device& device, const char* what) {
+  return fmt::format("{}/device/{}/{}", settings.prefix, id_of(device), what);
+}
+
+std::string bridge_topic(const Settings& settings) {
+  return settings.prefix + "/device/hyps/connected";
+}
+
+std::string discovery_of(const Settings& settings, const Device& device) {
+  const Json availability{{{"topic", settings.hub_status_topic}},
+                          {{"topic", topic_of(settings, device, "availability")}},
+                          {{"topic", bridge_topic(settings)},
+                           {"payload_available", "1"},
+                           {"payload_not_available", "0"}}};
+  return text_of({{"device",
+                   {{"identifiers", id_of(device)},
+                    {"name", device.name},
+                    {"manufacturer", "hyps"},
+                    {"model", device.model}}},
+                  {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
+                  {"availability", availability},
+                  {"availability_mode", "all"},
+                  {"state_topic", topic_of(settings, device, "state")},
+                  {"components", components_of(settings, device)}});
+}
+
+Json state_of(const Json& result) {
+  const bool detects = result.contains("detections");
+  const auto found = result.find(detects ? "detections" : "top");
+  if (found == result.end() || !found->is_array()) return nullptr;
+  Json best = Json::array();
+  std::set<std::string> labels;
+  for (const Json& one : *found) {
+    labels.merge(names_in(label_of(one)));
+    if (best.size() < 3 && one.is_object()) {
+      best.push_back(one);
+      for (const char* large : {"mask", "keypoints"}) best.back().erase(large);
+    }
+    if (!detects) break;
+  }
+  Json state{{"answer", best.empty() ? "nothing" : label_of(best[0])},
+             {"labels", labels},
+             {"job", result.value("job", Json())},
+             {found.key(), best}};
+  if (!best.empty() && best[0].contains("score")) state["score"] = best[0]["score"];
+  return state;
+}
+
+std::set<std::string> names_in(const std::string& text) {
+  std::set<std::string> names;
+  for (const std::string& part : split(text, ',')) {
+    const std::size_t first = part.find_first_not_of(" \t");
+    if (first == std::string::npos) continue;
+    names.insert(part.substr(first, part.find_last_not_of(" \t") + 1 - first));
+  }
+  return names;
+}
+
+std::string label_of(const Json& found) {
+  const auto label = found.find("label");
+  std::string name;
+  if (label != found.end() && label->is_string()) label->get_to(name);
+  const auto id = found.find("id");
+  return name.empty() && id != found.end() ? text_of(*id) : name;
+}
+
+std::vector<std::string> missing_labels(const std::string& watched,
+                                        const std::vector<std::string>& labels) {
+  std::set<std::string> known;
+  for (const std::string& label : labels) known.merge(names_in(lower_case(label)));
+  std::vector<std::string> missing;
+  for (const std::string& name : names_in(watched)) {
+    const bool is_number = name.find_first_not_of("0123456789") == std::string::npos;
+    if (labels.empty() ? !is_number : !known.contains(lower_case(name))) missing.push_back(name);
+  }
+  return missing;
+}
+
+}  // namespace hyps::home_assistant

@@ -1,0 +1,46 @@
+// The topics and payloads of Home Assistant's MQTT discovery. Pure functions.
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace hyps::home_assistant {
+
+struct Settings {
+  std::string prefix;  // Empty if the integration is off.
+  std::string labels;  // Separated by commas.
+  std::string hub_status_topic;
+  std::int64_t off_s = 0;
+  std::int64_t expire_s = 0;
+  bool show_pictures = false;
+  bool operator==(const Settings&) const = default;
+};
+void to_json(nlohmann::json& json, const Settings& settings);
+void from_json(const nlohmann::json& json, Settings& settings);
+
+struct Device {
+  std::string key;  // Any text that identifies it permanently.
+  std::string name;
+  std::string model;
+};
+
+// `what` is "config", "state", "picture" or "availability".
+std::string topic_of(const Settings& settings, const Device& device, const char* what);
+// The hub retains "1" here. A bridge that uses it as its notification_topic has "0" as its will.
+std::string bridge_topic(const Settings& settings);
+
+std::string discovery_of(const Settings& settings, const Device& device);
+// The state of the sensors after this result, or null if it has neither classes nor detections.
+nlohmann::json state_of(const nlohmann::json& result);
+
+// Splits "tabby, tabby cat" and trims the parts.
+std::set<std::string> names_in(const std::string& text);
+// The label of a class or detection, or its number if it has none.
+std::string label_of(const nlohmann::json& found);
+// The watched labels that a model with these labels never reports. Case does not matter.
+std::vector<std::string> missing_labels(const std::string& watched,
+                                        const std::vector<std::string>& labels);
+
+}  // namespace hyps::home_assistant

@@ -1,0 +1,140 @@
+#include "common/http/session.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <utility>
+
+#include "common/base/text.hpp"
+
+namespace hyps::http {
+namespace {
+
+namespace beast = boost::beast::http;
+
+constexpr std::uint32_t kMaxHeadBytes = 16U << 10U;
+constexpr Milliseconds kTunnelIdle{120'000};
+
+// One request and its reply.
+class Exchange {
+ public:
+  Exchange(Socket& socket, std::string& unparsed, const Options& options)
+      : socket_(socket), unparsed_(unparsed), options_(options) {
+    parser_.header_limit(kMaxHeadBytes);
+    parser_.body_limit(options.max_body_bytes);
+  }
+
+  // Returns whether the connection can take another request.
+  bool run(const Server::Handler& handler) {
+    if (!parse_until([this] { return parser_.is_header_done(); })) {
+      return parser_.got_some() && send(*failure_);
+    }
+    const Reply reply = handler(request());
+    if (failure_) return send(*failure_);
+    return reply.tunnel ? relay_to(*reply.tunnel) : send(reply);
+  }
+
+ private:
+  bool fail(int status, const std::string& why) {
+    failure_ = options_.error(status, why);
+    return false;
+  }
+
+  bool receive() {
+    if (unparsed_.size() > kMaxHeadBytes) return fail(400, "a chunk's header is too long");
+    std::array<char, 64U << 10U> bytes;
+    const std::size_t count = socket_.read(bytes);
+    unparsed_.append(bytes.data(), count);
+    if (count > 0) return true;
+    if (!socket_.has_expired()) return fail(400, "the request is incomplete");
+    return fail(408,
+                fmt::format("the request did not arrive within {} ms", options_.timeout.count()));
+  }
+
+  bool parse_until(const std::function<bool()>& is_done) {
+    socket_.expire_after(options_.timeout);
+    boost::system::error_code error;
+    while (!is_done()) {
+      if ((error || unparsed_.empty()) && !receive()) return false;
+      unparsed_.erase(
+          0, parser_.put(boost::asio::const_buffer(unparsed_.data(), unparsed_.size()), error));
+      if (error == beast::error::body_limit) {
+        return fail(413, fmt::format("the body exceeds {} bytes", options_.max_body_bytes));
+      }
+      if (error && error != beast::error::need_more) {
+        return fail(400, "the request is malformed: " + error.message());
+      }
+    }
+    return true;
+  }
+
+  Request request() {
+    const auto& head = parser_.get();
+    Request made;
+    made.method = head.method() == beast::verb::head ? "GET" : std::string(head.method_string());
+    made.path = std::string(head.target().substr(0, head.target().find('?')));
+    for (const auto& field : head) {
+      made.headers[lower_case(std::string(field.name_string()))] = std::string(field.value());
+    }
+    made.max_body_bytes =
+        parser_.chunked() ? options_.max_body_bytes : parser_.content_length().value_or(0);
+    made.read_body = [this]() -> std::optional<Blob> {
+      socket_.expire_after(options_.timeout);
+      if (parser_.get().count(beast::field::expect) > 0) {
+        socket_.write("HTTP/1.1 100 Continue\r\n\r\n");
+      }
+      parser_.eager(true);
+      if (!parse_until([this] { return parser_.is_done(); })) return std::nullopt;
+      return Blob::of(std::move(parser_.get().body()));
+    };
+    return made;
+  }
+
+  bool send(const Reply& reply) {
+    const bool keeps_alive =
+        options_.keep_alive && !failure_ && parser_.is_done() && parser_.keep_alive();
+    std::string head = fmt::format(
+        "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: {}\r\n",
+        reply.status, std::string(beast::obsolete_reason(static_cast<beast::status>(reply.status))),
+        reply.type, reply.text.size(), keeps_alive ? "keep-alive" : "close");
+    for (const auto& [name, value] : reply.headers) head += fmt::format("{}: {}\r\n", name, value);
+    socket_.expire_after(options_.timeout);
+    if (!socket_.write(head + "\r\n")) return false;
+    if (parser_.get().method() != beast::verb::head && !socket_.write(reply.text)) return false;
+    if (!keeps_alive && reply.status != 408) socket_.linger();
+    return keeps_alive;
+  }
+
+  bool relay_to(const Address& address) {
+    std::string head = fmt::format("GET {} HTTP/1.1\r\n", std::string(parser_.get().target()));
+    for (const auto& field : parser_.get()) {
+      head +=
+          fmt::format("{}: {}\r\n", std::string(field.name_string()), std::string(field.value()));
+    }
+    const auto other = Socket::connect(address, options_.timeout);
+    if (!other || !other->write(head + "\r\n" + unparsed_)) {
+      return send(
+          options_.error(502, fmt::format("cannot reach {}:{}", address.host, address.port)));
+    }
+    socket_.relay(*other, kTunnelIdle);
+    return false;
+  }
+
+  Socket& socket_;
+  std::string& unparsed_;
+  const Options& options_;
+  beast::request_parser<beast::string_body> parser_;
+  std::optional<Reply> failure_;
+};
+
+}  // namespace
+
+void serve(Socket& socket, const Options& options, const Server::Handler& handler) {
+  std::string unparsed;
+  while (Exchange(socket, unparsed, options).run(handler)) {
+  }
+}
+
+}  // namespace hyps::http

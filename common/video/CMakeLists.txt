@@ -1,0 +1,1 @@
+hyps_component(video USES base LINKS fmt::fmt)

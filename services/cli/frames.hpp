@@ -1,0 +1,47 @@
+// Reads a list of images and videos one frame at a time.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/video/decoder.hpp"
+
+namespace hyps::cli {
+
+bool is_video(const std::string& path);  // By its extension.
+
+class Frames {
+ public:
+  struct Frame {
+    std::string name;    // The path, or "clip.mp4#12".
+    std::size_t file;    // Its index in the list.
+    std::size_t number;  // From 1 in a video; 0 for an image.
+    Result<Blob> data;
+  };
+
+  // An `fps` of 0 takes every frame of a video.
+  Frames(std::vector<std::string> paths, double fps) : paths_(std::move(paths)), fps_(fps) {}
+
+  std::optional<Frame> next();
+  // For a progress bar. A video that has not been opened counts as one.
+  [[nodiscard]] std::size_t expected_count() const;
+  // The files of which frames remain.
+  [[nodiscard]] std::vector<std::string> unread() const {
+    return {paths_.begin() + static_cast<std::ptrdiff_t>(file_), paths_.end()};
+  }
+
+ private:
+  std::optional<Result<Blob>> next_of_video();
+
+  const std::vector<std::string> paths_;
+  const double fps_;
+  std::size_t file_ = 0;
+  std::size_t count_ = 0;
+  std::unique_ptr<video::Decoder> decoder_;
+  std::size_t number_ = 0;
+  std::size_t video_length_ = 0;
+};
+
+}  // namespace hyps::cli

@@ -1,0 +1,145 @@
+#include "services/gateway/cameras/camera.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+
+#include "common/base/ids.hpp"
+#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
+#include "common/home_assistant/messages.hpp"
+#include "common/video/ffmpeg.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+constexpr std::size_t kMaxPublicBytes = 2500;  // A camera's state must fit a dashboard packet.
+
+bool is_fraction(double value) { return value >= 0 && value <= 1; }
+
+double number_or_nan(const std::string& text) {
+  char* end = nullptr;
+  const double value = std::strtod(text.c_str(), &end);
+  return text.empty() || *end != '\0' ? std::nan("") : value;
+}
+
+// By the even-odd rule.
+bool encloses(const Polygon& polygon, const Point& point) {
+  bool is_inside = false;
+  Point a = polygon.back();
+  for (const Point& b : polygon) {
+    const bool spans = (a[1] > point[1]) != (b[1] > point[1]);
+    if (spans && point[0] < a[0] + (b[0] - a[0]) * (point[1] - a[1]) / (b[1] - a[1])) {
+      is_inside = !is_inside;
+    }
+    a = b;
+  }
+  return is_inside;
+}
+
+// An object stands at the centre of its box's lower edge.
+Json zones_of(const Camera& camera, const Json& found, const Json& picture) {
+  constexpr double kMargin = 1e-6;  // Keeps a clipped box inside a zone that reaches the border.
+  const auto fraction = [&](double pixels, const char* side) {
+    return std::clamp(pixels / picture.at(side).get<double>(), +kMargin, 1 - kMargin);
+  };
+  const auto box = found.at("box").get<std::array<double, 4>>();
+  const Point foot{fraction((box[0] + box[2]) / 2, "width"), fraction(box[3], "height")};
+  Json names = Json::array();
+  for (const auto& [name, polygon] : camera.zones) {
+    if (encloses(polygon, foot)) names.push_back(name);
+  }
+  return names;
+}
+
+bool reaches_threshold(const Camera& camera, const Json& found) {
+  const auto names = home_assistant::names_in(lower_case(home_assistant::label_of(found)));
+  return std::ranges::none_of(camera.thresholds, [&](const auto& threshold) {
+    return names.contains(threshold.first) && found.at("score") < threshold.second;
+  });
+}
+
+}  // namespace
+
+Status check(const Camera& camera) {
+  if (!is_valid_name(camera.name) || camera.name == "status" || camera.name == "input") {
+    return invalid(
+        "a camera's name is 1 to 64 of A-Z a-z 0-9 . _ -, and neither status nor input; use "
+        "--display-name for other letters");
+  }
+  HYPS_CHECK(video::kind_of(camera.url));
+  if (printable(camera.display_name) != camera.display_name) {
+    return invalid("the display name must be printable UTF-8");
+  }
+  if (!(camera.fps >= 0.01 && camera.fps <= 60)) return invalid("--fps must be from 0.01 to 60");
+  if (camera.rotation % 90 != 0 || camera.rotation < 0 || camera.rotation > 270) {
+    return invalid("--rotate must be 0, 90, 180 or 270");
+  }
+  if (camera.max_side < 32 || camera.max_side > 4096) {
+    return invalid("--size must be from 32 to 4096");
+  }
+  for (const auto& [name, polygon] : camera.zones) {
+    const auto is_in_frame = [](const Point& point) {
+      return std::ranges::all_of(point, is_fraction);
+    };
+    if (polygon.size() < 3 || !std::ranges::all_of(polygon, is_in_frame)) {
+      return invalid("the zone '" + name +
+                     "' needs at least three points, with coordinates from 0 to 1");
+    }
+  }
+  for (const auto& [label, score] : camera.thresholds) {
+    if (!is_fraction(score)) return invalid("the threshold of '" + label + "' must be from 0 to 1");
+  }
+  if (to_text(public_json(camera)).size() <= kMaxPublicBytes) return {};
+  return invalid("the camera's definition is too long; use fewer points, digits or thresholds");
+}
+
+Status add_zone(Camera& camera, const std::string& text) {
+  const auto parts = split(text, '=');
+  const auto numbers = split(parts.size() == 2 ? parts[1] : "", ',');
+  if (numbers.empty() || numbers.size() % 2 != 0 || camera.zones.contains(parts[0])) {
+    return invalid("--zone " + text + ": write NAME=X,Y,X,Y,X,Y, and use each name once");
+  }
+  for (std::size_t i = 0; i < numbers.size(); i += 2) {
+    camera.zones[parts[0]].push_back({number_or_nan(numbers[i]), number_or_nan(numbers[i + 1])});
+  }
+  return {};
+}
+
+Status add_threshold(Camera& camera, const std::string& text) {
+  const auto parts = split(text, '=');
+  if (parts.size() != 2) return invalid("--threshold " + text + ": write LABEL=SCORE");
+  for (const std::string& label : home_assistant::names_in(lower_case(parts[0]))) {
+    camera.thresholds[label] = number_or_nan(parts[1]);
+  }
+  return {};
+}
+
+Json public_json(const Camera& camera) {
+  Json json = camera;
+  json["url"] = video::redacted(camera.url);
+  return json;
+}
+
+std::string camera_topic(const std::string& camera, const char* what) {
+  return "hyps/camera/" + camera + "/" + what;
+}
+
+Json filtered(const Camera& camera, Json result) {
+  if (result.contains("top") && !result["top"].empty() &&
+      !reaches_threshold(camera, result["top"].at(0))) {
+    result["top"].clear();
+  }
+  if (!result.contains("detections")) return result;
+  for (Json& found : std::exchange(result["detections"], Json::array())) {
+    if (!reaches_threshold(camera, found)) continue;
+    if (!camera.zones.empty()) {
+      found["zones"] = zones_of(camera, found, result.at("picture"));
+      if (found["zones"].empty()) continue;
+    }
+    result["detections"].push_back(std::move(found));
+  }
+  return result;
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,49 @@
+// A camera's definition, and the filter that it describes. Pure functions.
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "common/base/result.hpp"
+#include "services/gateway/json.hpp"
+
+namespace hyps::gateway {
+
+inline constexpr const char* kCameraRecords = "camera/";
+
+using Point = std::array<double, 2>;  // In fractions of the rotated frame's width and height.
+using Polygon = std::vector<Point>;
+
+struct Camera {
+  std::string name;
+  std::string display_name;
+  std::string url;
+  std::string model;
+  std::string gateway;  // Empty for any.
+  double fps = 5;
+  int rotation = 0;
+  int max_side = 1280;
+  std::map<std::string, Polygon> zones;
+  std::map<std::string, double> thresholds;  // By label, in lower case.
+  std::string revision;                      // Changes with every `hyps camera add`.
+  bool operator==(const Camera&) const = default;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Camera, name, display_name, url, model, gateway, fps, rotation,
+                                   max_side, zones, thresholds, revision)
+
+Status check(const Camera& camera);
+Status add_zone(Camera& camera, const std::string& text);       // "yard=0,0.5,1,0.5,1,1"
+Status add_threshold(Camera& camera, const std::string& text);  // "person=0.6"
+
+// The definition with a redacted URL.
+Json public_json(const Camera& camera);
+// `what` is "state" or "result".
+std::string camera_topic(const std::string& camera, const char* what);
+
+// Removes what is below its label's threshold or outside all zones, and adds `zones` to the
+// remaining detections. Throws Json::exception for a malformed result.
+Json filtered(const Camera& camera, Json result);
+
+}  // namespace hyps::gateway

@@ -1,0 +1,73 @@
+// Turns what happens to one camera into MQTT messages: its results, its state and its Home
+// Assistant sensors. A pure core.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <variant>
+
+#include "common/base/time.hpp"
+#include "common/bus/bus.hpp"
+#include "common/home_assistant/messages.hpp"
+#include "services/gateway/cameras/camera.hpp"
+
+namespace hyps::gateway {
+
+class Monitor {
+ public:
+  struct Frame {
+    Blob jpeg;
+  };
+  struct SourceFailed {
+    std::string why;
+  };
+  struct Outcome {
+    Blob json;
+  };
+  struct Rediscover {};  // The broker or Home Assistant has restarted.
+  struct Tick {          // Once per second.
+    std::string cluster_problem = {};
+    std::vector<std::string> warnings = {};
+  };
+  using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
+  using Effects = std::vector<bus::Message>;
+
+  Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors);
+  Effects step(const Event& event, Milliseconds now);
+
+  // Deletes a camera from Home Assistant.
+  static Effects removal(const Camera& camera, const home_assistant::Settings& sensors);
+
+ private:
+  void on(const Frame& frame);
+  void on(const SourceFailed& failure);
+  void on(const Outcome& outcome);
+  void on(const Rediscover& event);
+  void on(const Tick& tick);
+  void take_result(const Json& result);
+  void update_sensors();
+  void tell_sensors(const char* what, Blob payload, bool retained);
+  [[nodiscard]] std::string problem() const;
+  [[nodiscard]] double measured_fps() const;
+
+  const Camera camera_;
+  const std::string gateway_;
+  home_assistant::Settings sensors_;
+  Milliseconds now_{0};
+  Effects effects_;
+
+  std::string source_problem_;
+  std::string cluster_problem_;
+  std::string job_problem_;
+  std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
+  std::deque<Milliseconds> result_times_;
+
+  Blob frame_;
+  Json sensor_state_;
+  std::map<std::string, Milliseconds> last_seen_;  // By label.
+  std::optional<bool> told_available_;             // Empty until discovery has been published.
+  Json told_labels_;
+  Milliseconds refresh_at_{0};
+};
+
+}  // namespace hyps::gateway

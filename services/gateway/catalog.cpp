@@ -1,0 +1,132 @@
+#include "services/gateway/catalog.hpp"
+
+#include "common/answer/labels.hpp"
+#include "common/partition/bands.hpp"
+#include "common/partition/plan.hpp"
+#include "common/runtime/process.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+constexpr Milliseconds kCacheTime{1000};
+constexpr Milliseconds kQueryTimeout{3000};
+
+// Empty if the list has no such file.
+Result<std::string> download(client::Client& client, const Json& files, const char* name) {
+  for (const Json& file : files) {
+    if (file.at("name") != name) continue;
+    const auto digest = Digest::from_hex(file.at("digest").get<std::string>());
+    return client.download(
+        {name, file.at("bytes").get<std::uint64_t>(), digest.value_or(Digest())});
+  }
+  return std::string();
+}
+
+// `hyps deploy` generates the file, with one setting per line.
+std::string setting_in(const std::string& yaml, const std::string& key) {
+  const std::size_t line = ("\n" + yaml).find("\n" + key + ": ");
+  if (line == std::string::npos) return {};
+  const std::size_t begin = line + key.size() + 2;
+  return yaml.substr(begin, yaml.find('\n', begin) - begin);
+}
+
+std::vector<cnn::Value> whole_tensors(std::vector<cnn::Value> values) {
+  std::erase_if(values, [](const auto& value) { return value.name == partition::kPictureTensor; });
+  return partition::joined_bands(values);
+}
+
+Result<Model> read_model(client::Client& client, const Json& reply) {
+  Model model;
+  model.name = reply.at("name");
+  HYPS_TRY(const auto plan, partition::plan_from_json(to_text(reply.at("plan_json"))));
+  HYPS_CHECK(partition::check(plan));
+  model.inputs = whole_tensors(plan.partitions.front().outputs);
+  model.outputs = whole_tensors(plan.partitions.back().inputs);
+  if (model.inputs.empty()) {  // Tiles read the image themselves, so the plan omits the input.
+    HYPS_TRY(const auto manifest, download(client, reply.at("ingest_files"), "manifest.json"));
+    const Json input = parse_json(manifest).at("network_input");
+    model.inputs.push_back({input.at("name"),
+                            input.at("type") == "uint8" ? cnn::DType::u8 : cnn::DType::f32,
+                            input.at("shape").get<cnn::Shape>()});
+  }
+  const Json& files = reply.at("files");
+  HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));
+  model.labels = answer::parse_labels(labels);
+  HYPS_TRY(std::string yaml, download(client, files, "reading.yaml"));
+  if (yaml.empty()) {
+    HYPS_TRY(yaml, download(client, files, "preprocess.yaml"));
+  }
+  model.layout = setting_in(yaml, "detector");
+  model.task = setting_in(yaml, "task");
+  if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
+    parse_json(shape).get_to(model.keypoints);
+  }
+  return model;
+}
+
+}  // namespace
+
+Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
+  HYPS_TRY(const Json reply, client_.query("model", name, kQueryTimeout));
+  try {
+    Entry entry{reply.at("files"), nullptr, {}, runtime::now().steady + kCacheTime};
+    if (entry.files == old.files) entry.model = std::move(old.model);
+    if (!entry.model && !reply.at("plan_json").is_null()) {
+      HYPS_TRY(Model model, read_model(client_, reply));
+      entry.model = std::make_shared<Model>(std::move(model));
+    }
+    if (entry.model && reply.value("available", false)) return entry;
+    const std::string problem = reply.at("problem");
+    entry.availability =
+        Error{ErrorKind::disconnected,
+              name + " is not available: " + (problem.empty() ? "no worker is online" : problem)};
+    entry.expires = Milliseconds(0);
+    return entry;
+  } catch (const Json::exception&) {
+    return Error{ErrorKind::corrupt,
+                 "the description of " + name + " is malformed; deploy it again"};
+  }
+}
+
+Result<Catalog::Entry> Catalog::lookup(const std::string& name) {
+  std::unique_lock lock(mutex_);
+  Entry old = entries_.contains(name) ? entries_[name] : Entry();
+  if (runtime::now().steady < old.expires) return old;
+  lock.unlock();
+  auto entry = fetch(name, std::move(old));
+  lock.lock();
+  entries_.erase(name);
+  if (entry) entries_[name] = *entry;
+  return entry;
+}
+
+Result<std::shared_ptr<const Model>> Catalog::available(const std::string& name) {
+  HYPS_TRY(const Entry entry, lookup(name));
+  HYPS_CHECK(entry.availability);
+  return entry.model;
+}
+
+Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
+  std::unique_lock lock(mutex_);
+  if (runtime::now().steady >= names_expire_) {
+    lock.unlock();
+    HYPS_TRY(const Json reply, client_.query("models", {}, kQueryTimeout));
+    lock.lock();
+    names_.clear();
+    for (const Json& model : reply.at("models")) names_.push_back(model.at("name"));
+    names_expire_ = runtime::now().steady + kCacheTime;
+    std::erase_if(entries_,
+                  [&](const auto& one) { return std::ranges::count(names_, one.first) == 0; });
+  }
+  const std::vector<std::string> names = names_;
+  lock.unlock();
+  std::vector<std::shared_ptr<const Model>> models;
+  for (const std::string& name : names) {
+    const auto entry = lookup(name);
+    if (!entry && entry.error().kind == ErrorKind::disconnected) return entry.error();
+    if (entry && entry->model) models.push_back(entry->model);
+  }
+  return models;
+}
+
+}  // namespace hyps::gateway

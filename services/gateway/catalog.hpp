@@ -1,0 +1,39 @@
+// The hub's models, cached for a second. Thread-safe.
+#pragma once
+
+#include <memory>
+#include <mutex>
+
+#include "common/client/client.hpp"
+#include "services/gateway/json.hpp"
+#include "services/gateway/model.hpp"
+
+namespace hyps::gateway {
+
+class Catalog {
+ public:
+  explicit Catalog(client::Client& client) : client_(client) {}
+
+  // The models that have a plan.
+  Result<std::vector<std::shared_ptr<const Model>>> all();
+  // Errors: not_found; disconnected, if the hub is away or no worker can run the model.
+  Result<std::shared_ptr<const Model>> available(const std::string& name);
+
+ private:
+  struct Entry {
+    Json files;  // They identify the deployment.
+    std::shared_ptr<const Model> model;
+    Status availability;
+    Milliseconds expires{0};
+  };
+  Result<Entry> lookup(const std::string& name);
+  Result<Entry> fetch(const std::string& name, Entry old);
+
+  client::Client& client_;
+  std::mutex mutex_;  // Guards the rest. It is not held during a query.
+  std::map<std::string, Entry> entries_;
+  std::vector<std::string> names_;
+  Milliseconds names_expire_{0};
+};
+
+}  // namespace hyps::gateway

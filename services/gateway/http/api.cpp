@@ -1,0 +1,144 @@
+#include "services/gateway/http/api.hpp"
+
+#include <fmt/format.h>
+
+#include "common/base/text.hpp"
+#include "common/runtime/process.hpp"
+#include "services/gateway/http/dashboard.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+std::string secret_in(const http::Request& request) {
+  const auto words = split(request.header("authorization"), ' ');
+  return words.size() == 2 && lower_case(words[0]) == "bearer" ? words[1]
+                                                               : request.header("x-api-key");
+}
+
+http::Reply unauthorised() {
+  return error_reply(401, "send a key from `hyps key add` as 'Authorization: Bearer KEY'");
+}
+
+}  // namespace
+
+int http_status_of(const Error& error) {
+  switch (error.kind) {
+    case ErrorKind::invalid:
+      return 400;
+    case ErrorKind::unsupported:
+      return 403;
+    case ErrorKind::not_found:
+      return 404;
+    case ErrorKind::overloaded:
+      return 429;
+    case ErrorKind::disconnected:
+      return 503;
+    default:
+      return 502;
+  }
+}
+
+http::Reply json_reply(const Json& json, int status) {
+  http::Reply reply{status, to_text(json) + "\n", "application/json"};
+  if (status == 401) reply.headers["WWW-Authenticate"] = "Bearer";
+  if (status == 429 || status == 503) reply.headers["Retry-After"] = "1";
+  return reply;
+}
+
+http::Reply error_reply(int status, const std::string& why) {
+  return json_reply({{"success", false}, {"error", why}}, status);
+}
+
+Result<std::unique_ptr<http::Server>> Api::listen() {
+  return http::Server::listen(
+      {.address = {options_.http_address, static_cast<int>(options_.http_port)},
+       .max_connections = static_cast<std::size_t>(options_.max_connections),
+       .max_body_bytes = static_cast<std::size_t>(options_.max_request_bytes),
+       .timeout = Milliseconds(options_.client_timeout_ms),
+       .keep_alive = true,
+       .certificate = options_.http_certificate,
+       .key = options_.http_key,
+       .error = error_reply},
+      [this](const http::Request& request) { return handle(request); });
+}
+
+void Api::set_records(const Result<Records>& records) {
+  const std::lock_guard lock(mutex_);
+  records_ = records;
+}
+
+http::Reply Api::handle(const http::Request& request) {
+  if (auto page = serve_dashboard(
+          request, {options_.broker.host, static_cast<int>(options_.websocket_port)})) {
+    return std::move(*page);
+  }
+  if (request.path == "/v2/health/live") return json_reply({{"live", true}});
+  try {
+    auto reply = admit(request);
+    return reply ? std::move(*reply)
+                 : error_reply(http_status_of(reply.error()), reply.error().message);
+  } catch (const Json::exception&) {
+    return error_reply(502, "the cluster sent a malformed reply");
+  }
+}
+
+Result<http::Reply> Api::admit(const http::Request& request) {
+  HYPS_CHECK(check_hub());
+  if (request.path == "/v2/health/ready") return json_reply({{"ready", true}});
+  std::optional<ApiKey> key = authenticate(secret_in(request));
+  // DeepStack's clients put their key into the form.
+  const bool has_form = request.method == "POST" && request.path.starts_with("/v1/vision/");
+  if (!key && !has_form) return unauthorised();
+  if (request.method != "POST") return route({request, *key});
+  if (!request.header("content-encoding").empty()) {
+    return error_reply(415, "compressed requests are not supported");
+  }
+
+  HYPS_TRY(const auto reservation, reserve(static_cast<std::int64_t>(request.max_body_bytes)));
+  const std::optional<Blob> body = request.read_body();
+  if (!body) return http::Reply();  // The server reports why.
+  auto form = has_form && !body->empty() ? http::parse_form(request.header("content-type"), *body)
+                                         : http::Form();
+  if (!key && form) key = authenticate(std::string((*form)["api_key"].text()));
+  if (!key) return unauthorised();
+  if (!form) return form.error();
+  return route(
+      {request, *key, *body, *form, runtime::now().steady + Milliseconds(options_.deadline_ms)});
+}
+
+Result<std::shared_ptr<void>> Api::reserve(std::int64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  if (requests_ >= options_.max_requests ||
+      request_bytes_ + bytes > 3 * options_.max_request_bytes) {
+    return Error{ErrorKind::overloaded,
+                 fmt::format("{} requests are already in progress; try again later", requests_)};
+  }
+  ++requests_;
+  request_bytes_ += bytes;
+  return std::shared_ptr<void>(nullptr, [this, bytes](void*) {
+    const std::lock_guard again(mutex_);
+    --requests_;
+    request_bytes_ -= bytes;
+  });
+}
+
+Status Api::check_hub() {
+  if (!client_.is_hub_online()) {
+    return Error{ErrorKind::disconnected, "the hub or its broker is offline"};
+  }
+  const std::lock_guard lock(mutex_);
+  return records_ ? Status() : Error{ErrorKind::disconnected, records_.error().message};
+}
+
+std::optional<ApiKey> Api::authenticate(const std::string& secret) {
+  if (!options_.requires_key()) return ApiKey();
+  const std::string hash = hash_of_secret(secret);
+  const std::lock_guard lock(mutex_);
+  if (!records_) return std::nullopt;
+  for (const auto& [name, key] : records_->keys) {
+    if (key.hash == hash) return key;
+  }
+  return std::nullopt;
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,64 @@
+// The HTTP API. api.cpp admits requests, and routes.cpp serves them. Thread-safe.
+#pragma once
+
+#include "common/http/form.hpp"
+#include "common/http/server.hpp"
+#include "services/gateway/catalog.hpp"
+#include "services/gateway/http/kserve.hpp"
+#include "services/gateway/options.hpp"
+#include "services/gateway/records.hpp"
+
+namespace hyps::gateway {
+
+class Api {
+ public:
+  Api(client::Client& client, Catalog& catalog, const Options& options)
+      : client_(client), catalog_(catalog), options_(options) {}
+
+  Result<std::unique_ptr<http::Server>> listen();
+  // Without current records, a key may have been revoked, so requests are refused.
+  void set_records(const Result<Records>& records);
+
+ private:
+  struct Call {
+    const http::Request& request;
+    ApiKey key;
+    Blob body = {};
+    http::Form form = {};
+    Milliseconds deadline{0};
+  };
+  using ModelPtr = std::shared_ptr<const Model>;
+
+  http::Reply handle(const http::Request& request);
+  Result<http::Reply> admit(const http::Request& request);
+  Result<std::shared_ptr<void>> reserve(std::int64_t bytes);
+  Status check_hub();
+  std::optional<ApiKey> authenticate(const std::string& secret);
+
+  Result<http::Reply> route(const Call& call);
+  Result<http::Reply> infer(const Call& call, const std::string& name);
+  Result<http::Reply> detect(const Call& call, const std::string& name);
+  Result<http::Reply> kserve(const Call& call, std::vector<std::string> path);
+
+  Result<ModelPtr> model_for(const Call& call, const std::string& name);
+  Result<ModelPtr> default_detector(const Call& call);
+  Result<std::vector<std::string>> detectors_for(const Call& call);
+  Result<Json> run_job(const Call& call, const Model& model, const Blob& payload);
+  Result<std::vector<cnn::Tensor>> run_tensors(const Call& call, const Model& model,
+                                               const TensorRequest& request);
+
+  client::Client& client_;
+  Catalog& catalog_;
+  const Options& options_;
+  std::mutex parser_mutex_;  // Bounds the memory for tensors in JSON.
+  std::mutex mutex_;         // Guards the rest.
+  Result<Records> records_ = Error{ErrorKind::disconnected, "the gateway is starting"};
+  std::int64_t requests_ = 0;
+  std::int64_t request_bytes_ = 0;
+};
+
+int http_status_of(const Error& error);
+http::Reply json_reply(const Json& json, int status = 200);
+http::Reply error_reply(int status, const std::string& why);
+
+}  // namespace hyps::gateway

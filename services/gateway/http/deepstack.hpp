@@ -1,0 +1,18 @@
+// The messages of the DeepStack and CodeProject.AI API. Pure functions.
+#pragma once
+
+#include "common/http/form.hpp"
+#include "services/gateway/json.hpp"
+
+namespace hyps::gateway {
+
+struct DetectionRequest {
+  Blob image;
+  double min_confidence = 0.4;
+};
+
+Result<DetectionRequest> parse_detection_request(const http::Form& form);
+// Throws Json::exception for a malformed result.
+Json detection_reply(const Json& result, double min_confidence);
+
+}  // namespace hyps::gateway

@@ -1,0 +1,30 @@
+// The messages of the KServe v2 REST protocol, with Triton's binary tensors. Pure functions.
+#pragma once
+
+#include "common/http/server.hpp"
+#include "services/gateway/json.hpp"
+#include "services/gateway/model.hpp"
+
+namespace hyps::gateway {
+
+struct TensorRequest {
+  struct Output {
+    cnn::Value value;
+    bool is_binary = false;
+  };
+  std::string id;
+  Blob payload;  // The inputs, as a .npy or .npz file.
+  std::vector<Output> outputs;
+};
+
+Json model_metadata(const Model& model);
+Json model_configuration(const Model& model);  // Triton's extension.
+
+// `json_length` is the header Inference-Header-Content-Length, or empty. Errors: invalid.
+Result<TensorRequest> parse_tensor_request(const Model& model, const Blob& body,
+                                           const std::string& json_length);
+// REQUIRES: one tensor for each of request.outputs.
+http::Reply tensor_reply(const Model& model, const TensorRequest& request,
+                         const std::vector<cnn::Tensor>& tensors);
+
+}  // namespace hyps::gateway

@@ -1,0 +1,21 @@
+#include <malloc.h>
+
+#include "common/runtime/process.hpp"
+#include "common/service/program.hpp"
+#include "services/gateway/shell.hpp"
+
+int main(int argc, char** argv) {
+  using namespace hyps;
+  // Each connection has a thread, which would otherwise keep a heap of its own.
+  ::mallopt(M_ARENA_MAX, 2);             // NOLINT(concurrency-mt-unsafe): no thread exists yet.
+  ::mallopt(M_MMAP_THRESHOLD, 1 << 20);  // NOLINT(concurrency-mt-unsafe)
+  gateway::Options options;
+  return service::run_program(
+      argc, argv,
+      {"hyps-gateway", [&](runtime::Schema& schema) { gateway::declare(schema, options); },
+       [&] { return gateway::complete(options); },
+       [&] {
+         service::prepare_process("gateway " + options.id, options.log);
+         return gateway::serve(options, runtime::stop_requested());
+       }});
+}

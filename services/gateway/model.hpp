@@ -1,0 +1,21 @@
+// What the gateway knows about a deployed model.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/cnn/graph.hpp"
+
+namespace hyps::gateway {
+
+struct Model {
+  std::string name;
+  std::vector<cnn::Value> inputs;
+  std::vector<cnn::Value> outputs;
+  std::vector<std::string> labels;
+  std::string layout;  // The value of the setting `detector`; empty for other models.
+  std::string task;    // Empty for the default.
+  std::vector<int> keypoints;
+};
+
+}  // namespace hyps::gateway

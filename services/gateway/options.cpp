@@ -1,0 +1,52 @@
+#include "services/gateway/options.hpp"
+
+#include <filesystem>
+
+#include "common/service/options.hpp"
+
+namespace hyps::gateway {
+
+void declare(runtime::Schema& schema, Options& options) {
+  schema.text("id", &options.id, "Name of this gateway, for `hyps camera add --on`");
+  schema.text("http_address", &options.http_address,
+              "IPv4 address of the HTTP API and the dashboard. 0.0.0.0 means all addresses");
+  schema.integer("http_port", &options.http_port, 0, 65535, "Their port. 0 disables HTTP");
+  schema.file("http_certificate", &options.http_certificate,
+              "Server certificate for HTTPS, in PEM. It is required if the broker uses TLS");
+  schema.file("http_key", &options.http_key,
+              "Its private key. The default for NAME.crt is NAME.key");
+  schema.integer("websocket_port", &options.websocket_port, 1, 65535,
+                 "The broker's WebSocket port, to which the dashboard's connections are relayed");
+  schema.text("detector", &options.detector,
+              "Model for /v1/vision/detection. The default is the only deployed detector");
+  schema.integer("deadline_ms", &options.deadline_ms, 10, 3'600'000,
+                 "Time in ms after which a request without a result is cancelled");
+  schema.integer("client_timeout_ms", &options.client_timeout_ms, 100, 3'600'000,
+                 "Time in ms that a client has to send a request's head, to send its body, and to "
+                 "read the reply");
+  schema.integer("max_connections", &options.max_connections, 1, 400,
+                 "Maximum number of HTTP connections. Further ones get status 503");
+  schema.integer("max_requests", &options.max_requests, 1, 400,
+                 "Maximum number of concurrent inference requests. Further ones get status 429");
+  schema.bytes(
+      "max_request_bytes", &options.max_request_bytes, 1024, 15LL << 20,
+      "Maximum size of a request's body. All concurrent bodies may total three times as much");
+  schema.integer("camera_timeout_ms", &options.camera_timeout_ms, 1000, 3'600'000,
+                 "A camera is reconnected when its next frame is overdue by this many ms");
+  service::declare(schema, options.log);
+  runtime::declare(schema, options.broker);
+}
+
+Status complete(Options& options) {
+  const bool broker_has_tls =
+      !options.broker.certificate.empty() || !options.broker.authority.empty();
+  if (broker_has_tls && options.http_port != 0 && options.http_certificate.empty()) {
+    return invalid("the broker uses TLS, so HTTP must too: set http_certificate, or http_port: 0");
+  }
+  if (options.http_key.empty() && !options.http_certificate.empty()) {
+    options.http_key = std::filesystem::path(options.http_certificate).replace_extension(".key");
+  }
+  return service::check_id(options.id);
+}
+
+}  // namespace hyps::gateway

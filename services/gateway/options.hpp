@@ -1,0 +1,35 @@
+// The gateway's configuration.
+#pragma once
+
+#include "common/runtime/config.hpp"
+#include "common/runtime/log.hpp"
+
+namespace hyps::gateway {
+
+struct Options {
+  std::string id = "gateway";
+  std::string http_address = "127.0.0.1";
+  std::int64_t http_port = 32168;
+  std::string http_certificate;
+  std::string http_key;
+  std::int64_t websocket_port = 8080;
+  std::string detector;
+  std::int64_t deadline_ms = 10'000;
+  std::int64_t client_timeout_ms = 10'000;
+  std::int64_t max_connections = 64;
+  std::int64_t max_requests = 16;
+  std::int64_t max_request_bytes = 15LL << 20;
+  std::int64_t camera_timeout_ms = 10'000;
+  runtime::LogConfig log;
+  runtime::BrokerConfig broker;
+
+  // HTTP is never more open than the broker.
+  [[nodiscard]] bool requires_key() const {
+    return !broker.certificate.empty() || !broker.username.empty();
+  }
+};
+
+void declare(runtime::Schema& schema, Options& options);
+Status complete(Options& options);
+
+}  // namespace hyps::gateway

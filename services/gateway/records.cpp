@@ -1,0 +1,40 @@
+#include "services/gateway/records.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+bool add_record(const std::string& key, const std::string& text, Records& records) {
+  const std::string name = key.substr(key.find('/') + 1);
+  try {
+    if (key.starts_with(kKeyRecords)) records.keys.emplace(name, parse_json(text).get<ApiKey>());
+    if (!key.starts_with(kCameraRecords)) return true;
+    auto camera = parse_json(text).get<Camera>();
+    return camera.name == name && check(camera) &&
+           records.cameras.emplace(name, std::move(camera)).second;
+  } catch (const Json::exception&) {
+    return false;
+  }
+}
+
+}  // namespace
+
+Result<Records> fetch_records(client::Client& client, Milliseconds timeout) {
+  const auto reply = client.request(protocol::Query{0, "records", {}}, timeout);
+  if (!reply && reply.error().kind == ErrorKind::invalid) {
+    return Error{ErrorKind::unsupported,
+                 "cameras and the HTTP API need hyps 0.3.0 on the hub; upgrade the hub"};
+  }
+  if (!reply) return reply.error();
+  Records records;
+  try {
+    reply->at("home_assistant").get_to(records.sensors);
+    for (const auto& [key, text] : reply->at("records").items()) {
+      if (!add_record(key, text, records)) records.unreadable.push_back(key);
+    }
+  } catch (const Json::exception&) {
+    return Error{ErrorKind::corrupt, "the hub's records are malformed; check its version"};
+  }
+  return records;
+}
+
+}  // namespace hyps::gateway

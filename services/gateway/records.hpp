@@ -1,0 +1,20 @@
+// What operators have stored in the hub for the gateways.
+#pragma once
+
+#include "common/client/client.hpp"
+#include "common/home_assistant/messages.hpp"
+#include "services/gateway/api_key.hpp"
+#include "services/gateway/cameras/camera.hpp"
+
+namespace hyps::gateway {
+
+struct Records {
+  std::map<std::string, Camera> cameras;
+  std::map<std::string, ApiKey> keys;
+  home_assistant::Settings sensors;
+  std::vector<std::string> unreadable;  // The keys of records that were skipped.
+};
+
+Result<Records> fetch_records(client::Client& client, Milliseconds timeout = Milliseconds(10'000));
+
+}  // namespace hyps::gateway

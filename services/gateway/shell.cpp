@@ -1,0 +1,117 @@
+#include "services/gateway/shell.hpp"
+
+#include <thread>
+
+#include "common/certs/certs.hpp"
+#include "common/runtime/process.hpp"
+#include "common/service/links.hpp"
+#include "common/service/program.hpp"
+#include "services/gateway/cameras/fleet.hpp"
+#include "services/gateway/http/api.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+constexpr Milliseconds kUpdatePeriod{1000};
+constexpr Milliseconds kWakePeriod{100};
+
+class Shell {
+ public:
+  Shell(const Options& options, std::string name, client::Client& client)
+      : options_(options),
+        name_(std::move(name)),
+        client_(client),
+        catalog_(client),
+        api_(client, catalog_, options),
+        fleet_(client, catalog_, options) {}
+
+  Status run(const std::atomic<bool>& stopped) {
+    const std::jthread reader([this](const std::stop_token& stop) {
+      while (!stop.stop_requested()) {
+        if (const auto message = client_.next_message(kWakePeriod)) fleet_.receive(*message);
+      }
+    });
+    for (Milliseconds due{0}; !stopped; std::this_thread::sleep_for(kWakePeriod)) {
+      HYPS_CHECK(open_port());
+      client_.tick();
+      if (!client_.is_hub_online()) {
+        announced_connection_ = 0;
+      } else if (announced_connection_ == 0 || runtime::now().steady >= due) {
+        due = runtime::now().steady + kUpdatePeriod;
+        update();
+      }
+    }
+    publish_status(bus::kOffline);
+    return {};
+  }
+
+ private:
+  // Cameras keep running while another program has the port.
+  Status open_port() {
+    if (server_ || options_.http_port == 0) return {};
+    auto server = api_.listen();
+    if (server) {
+      server_ = std::move(*server);
+      runtime::log_info("http.listening", {{"address", options_.http_address},
+                                           {"port", std::to_string(options_.http_port)}});
+      return {};
+    }
+    if (server.error().kind != ErrorKind::io) return server.error();
+    log_once("http.unavailable", server.error().message + "; change http_port");
+    return {};
+  }
+
+  void update() {
+    const auto records = fetch_records(client_, Milliseconds(3000));
+    api_.set_records(records);
+    if (std::exchange(announced_connection_, client_.connections()) != client_.connections()) {
+      publish_status(bus::kOnline);
+      fleet_.reconnected();
+    }
+    log_once("gateway.waiting", records ? "" : records.error().message);
+    if (!records) return fleet_.reconnected();
+    const Json heartbeat{{"id", options_.id}, {"ffmpeg", video::find_ffmpeg().ok()}};
+    (void)client_.publish({"hyps/gateway/" + name_ + "/beat", Blob::of(to_text(heartbeat))});
+    fleet_.update(*records);
+  }
+
+  void publish_status(const char* status) {
+    (void)client_.publish({bus::status_topic("gateway", name_), Blob::copy_of(status), true});
+  }
+
+  void log_once(const char* event, const std::string& why) {
+    if (std::exchange(logged_[event], why) != why && !why.empty()) {
+      runtime::log_warn(event, {{"why", why}});
+    }
+  }
+
+  const Options& options_;
+  const std::string name_;  // In topics. With a certificate, the broker requires its name there.
+  client::Client& client_;
+  Catalog catalog_;
+  Api api_;
+  Fleet fleet_;
+  std::unique_ptr<http::Server> server_;
+  int announced_connection_ = 0;
+  std::map<std::string, std::string> logged_;
+};
+
+}  // namespace
+
+Status serve(const Options& options, const std::atomic<bool>& stopped) {
+  std::string name = options.id;
+  client::Client::Options link;
+  link.user = options.broker.username;
+  if (!options.broker.certificate.empty()) {
+    HYPS_TRY(link.user = name, certs::name_in(options.broker.certificate));
+  }
+  link.mqtt = service::mqtt_options("gateway", name, options.broker);
+  link.watched = {"hyps/gateway/+/beat", "hyps/gateway/+/status", "homeassistant/status"};
+  link.make_bus = [&](const bus::MqttOptions& mqtt, const bus::Peer& self) {
+    return service::make_client_bus(mqtt, self.id, options.broker);
+  };
+  HYPS_TRY(const auto client, client::Client::start(std::move(link)));
+  return Shell(options, name, *client).run(stopped);
+}
+
+}  // namespace hyps::gateway
