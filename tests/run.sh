@@ -149,10 +149,14 @@ if [[ $extent == --all ]]; then
   # File by file: so built, every file must include what it uses.
   cmake --preset fuzz -DCMAKE_UNITY_BUILD=OFF >/dev/null
   tests/fuzz/run.sh
+  say "The gateway with real clients, and four streams for 30 minutes"
+  logged tests/gateway/clients.sh
+  tests/gateway/soak.py
   say "This machine's Debian package"
   logged tests/package/run.sh
 else
   skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
+  skip "tritonclient, Ultralytics and the camera soak test; only with --all"
   skip "fuzzing; only with --all"
   skip "this machine's Debian package; only with --all"
 fi

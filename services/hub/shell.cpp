@@ -88,7 +88,10 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   host_.subscribe(kClaimTopic);
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
-  if (!config_.home_assistant.empty()) host_.subscribe(birth_topic(config_));
+  if (!config_.home_assistant.empty()) {
+    host_.subscribe(birth_topic(config_));
+    host_.subscribe(bridge_topic(sensor_settings(config_)));
+  }
   bus::Host::Handlers handlers;
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
   handlers.hub = std::bind_front(&Shell::look_for_others, this);

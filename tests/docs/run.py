@@ -90,6 +90,7 @@ class Sandbox:
         self.folder = folder
         self.checkout = folder / "checkout"
         self.broker, self.page, self.home_broker = free_port(), free_port(), free_port()
+        self.http = str(free_port())
         self.levels = {port: str(free_port()) for port in ("1901", "1902", "1903")}  # docs/clusters.md
         for name in ("home", "tmp", "etc/hyps/mosquitto.d", "var/lib/hyps", "out", "checkout/build/release"):
             (folder / name).mkdir(parents=True)
@@ -108,7 +109,7 @@ class Sandbox:
         (folder / "etc/hyps/mosquitto.conf").write_text(settings + ("user root\n" if os.getuid() == 0 else ""))
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("HYPS_")} | {
             "HOME": str(folder / "home"), "TMPDIR": str(folder / "tmp"), "SANDBOX": str(folder), "ROOT": str(ROOT), "BROKER": str(self.broker),
-            "HOME_BROKER": str(self.home_broker), "PATH": f"{self.checkout}/bin:{programs}:{os.environ['PATH']}:/usr/sbin"}
+            "HTTP": self.http, "HOME_BROKER": str(self.home_broker), "PATH": f"{self.checkout}/bin:{programs}:{os.environ['PATH']}:/usr/sbin"}
 
     def here(self, text: str) -> str:
         """What a page says, with this machine's ports, folders and addresses, and less patience."""
@@ -117,7 +118,7 @@ class Sandbox:
                             ("192.168.1.5:1883", f"127.0.0.1:{self.home_broker}"), ("mqtts://192.168.1.10:8883", f"127.0.0.1:{self.broker}"),
                             ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"),
                             ("parent_port: 1884", f"parent_port: {self.levels['1901']}"), *self.levels.items(),
-                            ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5")):
+                            ("32168", self.http), ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5")):
             text = text.replace(there, here)
         return text
 

@@ -88,7 +88,9 @@ hyps() {
     up*)
       for name in "${!pids[@]}"; do service stop "$name"; done
       export HYPS_BROKER=127.0.0.1:$BROKER
-      command hyps "$@" --port "$BROKER" >"$SANDBOX/out/up" 2>&1 &
+      : >"$SANDBOX/out/up"
+      env hyps "$@" --port "$BROKER" >"$SANDBOX/out/up" 2>&1 &
+      pids=([up]=$!)
       until_says "$SANDBOX/out/up" 'The cluster is up'
       cat "$SANDBOX/out/up"
       ;;
@@ -98,8 +100,9 @@ hyps() {
       settings hub hub "data_folder: $SANDBOX/var/lib/hyps/hub"
       settings manager manager "cache_dir: $SANDBOX/var/lib/hyps/manager"
       settings voter voter
+      settings gateway w1 "http_port: $HTTP"
       settings worker w1 'zone: safe' 'memory: 64M' "cache_dir: $SANDBOX/var/lib/hyps/worker"
-      for name in broker hub manager voter worker; do service restart $name; done
+      for name in broker hub manager voter gateway worker; do service restart $name; done
       online w1
       ;;
     join*) # FIRST [--safe] [--name NAME]
@@ -118,6 +121,11 @@ hyps() {
       ;;
     watch* | 'logs --follow'*) until_ctrl_c hyps "$@" ;;
     'deploy yolox-nano') command hyps models | grep yolox-nano ;; # a download
+    'deploy yolox-nano '*) command hyps deploy yolo11n.onnx --name "${@:2}" ;;
+    *rtsp://* | *clip.mp4*)
+      [[ -e clip.mp4 ]] || ffmpeg -v error -loop 1 -i photo.jpg -t 1 clip.mp4
+      command hyps "${@/#rtsp:*/clip.mp4}"
+      ;;
     *) command hyps "$@" ;;
   esac
 }
@@ -134,7 +142,7 @@ systemctl() { # restart|reload|stop|start hyps-SERVICE
 apt() { # install FILE|PACKAGE…
   local package
   for package in "${@:2}"; do
-    [[ -f $package ]] || apt-cache show "$package" >/dev/null
+    [[ -f $package || $package == --no-install-recommends ]] || apt-cache show "$package" >/dev/null
   done
 }
 scp() { cp "${@:1:$#-1}" .; } # another machine's folder is this one
@@ -142,11 +150,6 @@ pip() { # install FOLDER
   [[ $1 == install && -f $2/pyproject.toml ]]
   export PYTHONPATH=$PWD/$2 PYTHONDONTWRITEBYTECODE=1
 }
-curl() {
-  if [[ $* == *//CAMERA/* ]]; then cat photo.jpg; else command curl "$@"; fi
-}
-pictures=2
-sleep() { ((pictures-- > 0)); } # a camera's loop ends
 
 # Here is one broker, whatever the port of containers is.
 port() { [[ " $* " == *' -p '* ]] || echo "-p $BROKER"; }

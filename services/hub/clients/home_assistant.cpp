@@ -220,6 +220,10 @@ std::set<std::string> label_warnings(const State& s) {
 void on_foreign_message(State& s, const std::string& topic, const Blob& payload) {
   const bool is_birth = topic == birth_topic(s.config) && payload.text() == "online";
   if (is_birth) tell_last_answers(s);
+  // A bridge also reports its outage here, and would forward that after it has reconnected.
+  if (topic == bridge_topic(sensor_settings(s.config)) && payload.text() == "0") {
+    s.publish(topic, "1", true);
+  }
 }
 
 }  // namespace hyps::hub

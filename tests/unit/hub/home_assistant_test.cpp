@@ -56,6 +56,10 @@ class HomeAssistant : public testing::Test {
     for (const Publish& e : std::exchange(w.published, {})) {
       if (!e.topic.starts_with("homeassistant/")) continue;
       EXPECT_TRUE(e.retained);
+      if (e.topic.ends_with("/availability") || e.topic.ends_with("/connected")) {
+        availability_[e.topic] = e.payload;
+        continue;
+      }
       broker_.erase(e.topic);
       if (!e.payload.empty()) broker_[e.topic] = e.payload;
     }
@@ -78,6 +82,7 @@ class HomeAssistant : public testing::Test {
 
   World w;
   std::map<std::string, std::string> broker_;
+  std::map<std::string, std::string> availability_;
   std::string report_;
   int jobs_ = 0;
 };
@@ -91,12 +96,14 @@ TEST_F(HomeAssistant, IsToldOfACameraAsItsDocumentationSays) {
   const json told = device("net front.door");
   // No others may be at the root.
   for (const auto& [key, value] : told.items()) {
-    EXPECT_THAT(
-        key, testing::AnyOf("device", "origin", "components", "availability_topic", "state_topic"));
+    EXPECT_THAT(key, testing::AnyOf("device", "origin", "components", "availability",
+                                    "availability_mode", "state_topic"));
   }
   EXPECT_TRUE(told["device"]["identifiers"].is_string());
   EXPECT_EQ(told["origin"]["name"], "hyps");
-  EXPECT_EQ(told["availability_topic"], "hyps/hub/hub1/status");
+  EXPECT_EQ(told["availability"][0]["topic"], "hyps/hub/hub1/status");
+  EXPECT_EQ(availability_.at(told["availability"][1]["topic"]), "online");
+  EXPECT_EQ(availability_.at(told["availability"][2]["topic"]), "1");
   EXPECT_EQ(told["components"].size(), 4U);
   std::set<std::string> ids;
   for (const auto& [id, component] : told["components"].items()) {
@@ -110,8 +117,8 @@ TEST_F(HomeAssistant, IsToldOfACameraAsItsDocumentationSays) {
   EXPECT_EQ(answer["value_template"], "{{ value_json.answer[:255] }}");
   EXPECT_EQ(answer["json_attributes_topic"], told["state_topic"]);
   EXPECT_THAT(told["components"].dump(),
-              AllOf(HasSubstr(R"({{ 'ON' if \"person\" in value_json.labels else 'OFF' }})"),
-                    HasSubstr(R"({{ 'ON' if \"\\\"}} {%\" in value_json.labels)")));
+              AllOf(HasSubstr(R"({{ 'ON' if \"person\" | lower in value_json.labels)"),
+                    HasSubstr(R"({{ 'ON' if \"\\\"}} {%\" | lower in value_json.labels)")));
 }
 
 TEST_F(HomeAssistant, HasTheLastAnswerOfEachCamera) {
@@ -277,6 +284,26 @@ TEST_F(HomeAssistantPictures, GoWithTheModelThoughOneIsBeingMade) {
   remove_model();
   w.step(PictureShrunk{std::string("small")});
   EXPECT_TRUE(kept().empty());
+}
+
+TEST_F(HomeAssistantPictures, OfAQuietSourceOutlastThoseOfABusyOne) {
+  w.config.keep_finished_jobs = 20;
+  restart();
+  film("quiet", kDog);
+  for (int i = 0; i < 40; ++i) film("busy", kDog);
+  EXPECT_EQ(w.query("pictures")["pictures"][1]["job"], "job1");
+  EXPECT_EQ(w.query("jobs")["jobs"].size(), 21U);
+}
+
+TEST_F(HomeAssistant, TurnsSensorsOffAndKeepsThemOffAfterARestart) {
+  film("door", kDog);
+  w.advance(29'000);
+  EXPECT_EQ(state("net door")["labels"].size(), 3U);
+  w.advance(2000);
+  EXPECT_EQ(state("net door")["labels"], json::array());
+  w.crash_hub(1000);
+  w.start_hub();
+  EXPECT_EQ(state("net door")["labels"], json::array());
 }
 
 class NoHomeAssistant : public HomeAssistant {

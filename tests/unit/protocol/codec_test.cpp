@@ -97,7 +97,8 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     0x24bc7b4e488139ca, 0x0036c9a5e98f3464, 0x226969c92001f3d6, 0x5455801ac4cfc9e1,
     0x184640f0338b6fc4, 0xe9fab2a270274cdb, 0x7fd6498297308aa0, 0x128efe234974e035,
     // 0.3.0
-    0xd1a58eca0673a1c1, 0x88cf4c75499c267a, 0x58dcb1c22994c9f5};
+    0xd1a58eca0673a1c1, 0x88cf4c75499c267a, 0x58dcb1c22994c9f5, 0x88bc035d9f2f19d4,
+    0x76088fa0c5274a23};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

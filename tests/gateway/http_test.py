@@ -1,0 +1,253 @@
+import ast
+import json
+import signal
+import socket
+import ssl
+import subprocess
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import numpy as np
+import paho.mqtt.client as mqtt
+from onnx import helper
+
+from installation import NAMES, ROOT, Installation, eventually, jpeg, save_model
+from sources import start_webcam
+
+INFER = "/v1/models/det/infer"
+DETECT = "/v1/vision/detection"
+LENGTH = "Inference-Header-Content-Length"
+
+
+class Http(unittest.TestCase):
+    def setUp(self):
+        self.site = self.enterContext(Installation())
+
+    def fails(self, status, text, *request):
+        code, reply = self.site.call(*request)
+        self.assertEqual(code, status, reply)
+        self.assertIn(text, reply["error"])
+
+    def open_socket(self, data):
+        raw = self.enterContext(socket.create_connection(("127.0.0.1", self.site.http_port), 60))
+        raw.sendall(data)
+        return raw
+
+    def test_result_equals_that_of_mqtt_and_is_not_stored(self):
+        site = self.site.start()
+        published = site.subscribe("hyps/det/output")
+        for options in [], ["-H", "Transfer-Encoding: chunked"], ["-H", "Expect: 100-continue"]:
+            result = site.curl(INFER, "--data-binary", "@in.jpg", *options)
+            self.assertEqual(result, published.next())
+            self.assertEqual(result["detections"][0]["box"], [24, 48, 40, 80])
+        site.restart("hub")
+        self.assertEqual(site.json("get", "jobs")["jobs"], [])
+
+    def test_deepstack(self):
+        site = self.site.start()
+        frigate = "-F", "api_key=", "-F", "image=@in.jpg;filename=image"
+        person = {"label": "Person", "confidence": 0.75,
+                  "x_min": 24, "y_min": 48, "x_max": 40, "y_max": 80}
+        couch = person | {"label": "couch", "confidence": 0.5, "x_min": 88, "x_max": 104}
+        site.hyps("deploy", ROOT / "models/shapes.onnx")
+        for path in DETECT, "/v1/vision/custom/det", "/v1/vision/custom/ipcam-general":
+            self.assertEqual(site.curl(path, *frigate)["predictions"], [person, couch])
+        self.assertEqual(site.curl(DETECT, *frigate, "-F", "min_confidence=0.9")["predictions"], [])
+        self.assertIn("0 to 1", site.curl(DETECT, *frigate, "-F", "min_confidence=nan")["error"])
+        self.assertIn("not a detector", site.curl("/v1/vision/custom/shapes", *frigate)["error"])
+        self.assertIn("no field 'image'", site.curl(DETECT, "-F", "a=b")["error"])
+        site.hyps("deploy", "det.onnx", "--name", "other")
+        eventually(lambda: site.call("/v1/vision/custom/list", "")[1]["models"] == ["det", "other"])
+        self.assertIn("several detectors", site.curl(DETECT, *frigate)["error"])
+        site.kill("gateway")
+        site.service("gateway", http_port=site.http_port, detector="other")
+        eventually(lambda: site.call("/v2/health/ready")[0] == 200)
+        self.assertEqual(site.curl(DETECT, *frigate)["moduleId"], "other")
+
+    def test_kserve(self):
+        site = self.site.start()
+        metadata = site.call("/v2/models/det/config")[1]["parameters"]["metadata"]["string_value"]
+        self.assertEqual(ast.literal_eval(metadata)["names"], NAMES)
+        save_model(site.home / "two.onnx",
+                   [helper.make_node("Neg", ["a"], ["x"]), helper.make_node("Abs", ["b"], ["y"])],
+                   [("a", 1, [1, 300000]), ("b", 7, [2, 1])],
+                   [("x", 1, [1, 300000]), ("y", 7, [2, 1])])
+        site.hyps("deploy", "two.onnx")
+        a, b = site.call("/v2/models/two")[1]["inputs"]
+        values = np.arange(300000, dtype=np.float32)
+
+        def request(**changes):
+            head = json.dumps({
+                "id": "7", "inputs": [a | {"parameters": {"binary_data_size": values.nbytes}},
+                                      b | {"data": [[-1], [2]]} | changes],
+                "outputs": [{"name": "y"}, {"name": "x", "parameters": {"binary_data": True}}]})
+            return ("/v2/models/two/versions/1/infer", head.encode() + values.tobytes(),
+                    {LENGTH: len(head)})
+
+        reply, body = site.fetch(*request())
+        length = int(reply.headers[LENGTH])
+        self.assertEqual(body[length:], (-values).tobytes())
+        head = json.loads(body[:length])
+        self.assertEqual((head["id"], head["outputs"][0]["data"]), ("7", [1, 2]))
+        self.fails(400, "must be INT64 of shape [2, 1]", *request(shape=[2]))
+        self.fails(400, "'c' is unknown", *request(name="c"))
+        for data in [1], [1, 2.5], [1, 2 ** 63], [1, "2"], None:
+            self.fails(400, "needs 2 values", *request(data=data))
+        for text in "", "[]", '{"inputs": [7]}', "[" * 100000 + "]" * 100000:
+            self.fails(400, "not a KServe", "/v2/models/two/infer", text)
+        self.fails(400, "send binary", "/v2/models/two/infer", "[" * 500000)
+        self.fails(400, LENGTH, "/v2/models/two/infer", "{}", {LENGTH: 3})
+
+    def test_kserve_with_tiles(self):
+        site = self.site.start()
+        image = {"name": "x", "datatype": "FP32", "shape": [1, 3, 128, 128]}
+        save_model(site.home / "tiled.onnx", [helper.make_node("Conv", ["x", "w"], ["y"], "conv")],
+                   [("x", 1, image["shape"])], [("y", 1, [1, 1, 128, 128])],
+                   {"w": np.ones((1, 3, 1, 1))})
+        site.hyps("deploy", "tiled.onnx", "--tiles", "conv=2")
+        self.assertEqual(site.call("/v2/models/tiled")[1]["inputs"], [image])
+        body = json.dumps({"inputs": [image | {"data": list(range(128 * 128)) * 3}]})
+        output, = site.call("/v2/models/tiled/infer", body)[1]["outputs"]
+        self.assertEqual(output["data"], list(range(0, 3 * 128 * 128, 3)))
+
+    def test_bad_requests_and_slow_clients(self):
+        self.site.start(max_request_bytes="1M", client_timeout_ms=2000)
+        self.fails(400, "empty", INFER, b"")
+        self.fails(400, "image", INFER, b"text")
+        self.fails(404, "no model is called", "/v1/models/none/infer", jpeg())
+        self.fails(404, "there is no GET", "/../det.onnx")
+        self.fails(400, "multipart", DETECT, jpeg())
+        self.fails(413, "exceeds", INFER, bytes(3_000_000))
+        self.fails(413, "exceeds", INFER, iter([bytes(600_000)] * 3))
+        self.fails(400, "malformed", INFER, b"", {"X": "x" * 20000})
+        self.assertIn(b" 400 ", self.open_socket(b"nonsense\r\n\r\n").recv(100))
+        for start in b"GET /", b"POST %s HTTP/1.1\r\nContent-Length: 999\r\n\r\n" % INFER.encode():
+            self.assertIn(b" 408 ", self.open_socket(start).recv(100))
+        trickle = self.open_socket(b"GET /")
+        with self.assertRaises(ConnectionError):
+            for _ in range(600):
+                trickle.send(b"x")
+                time.sleep(0.1)
+
+    def test_overload_and_deadline(self):
+        site = self.site.start(max_requests=1, max_connections=8, deadline_ms=300)
+        upload = self.open_socket(b"POST %s HTTP/1.1\r\nContent-Length: 9\r\n"
+                                  b"Expect: 100-continue\r\n\r\n" % INFER.encode())
+        self.assertIn(b" 100 ", upload.recv(100))
+        self.fails(429, "in progress", INFER, jpeg())
+        idle = [upload] + [self.open_socket(b"") for _ in range(8)]
+        self.fails(503, "all 8 connections", "/v2")
+        for connection in idle:
+            connection.close()
+        eventually(lambda: site.call(INFER, jpeg())[0] == 200)
+        for name in "w1", "w2":
+            site.processes[name].send_signal(signal.SIGSTOP)
+        self.fails(503, "deadline of 300 ms", INFER, jpeg())
+        eventually(lambda: "not available" in site.call(INFER, jpeg())[1]["error"])
+        eventually(lambda: {job["state"] for job in site.json("get", "jobs")["jobs"]}
+                   == {"done", "failed"})
+        site.kill("hub")
+        eventually(lambda: "offline" in site.call(INFER, jpeg())[1]["error"])
+
+    def test_no_request_fails_when_workers_are_killed(self):
+        site = self.site.start(deadline_ms=50000)
+        statuses, is_done = [], False
+
+        def client():
+            while not is_done:
+                statuses.append(site.call(INFER, jpeg())[0])
+                time.sleep(0.01)
+
+        with ThreadPoolExecutor(4) as pool:
+            clients = [pool.submit(client) for _ in range(4)]
+            try:
+                for name in "w1", "w2":
+                    eventually(lambda: site.json("get", "status")["workers_online"] == 2)
+                    site.kill(name)
+                    enough = len(statuses) + 100
+                    eventually(lambda: len(statuses) > enough)
+                    site.restart(name)
+            finally:
+                is_done = True
+        self.assertEqual([one.exception() for one in clients], [None] * 4)
+        self.assertEqual(set(statuses), {200})
+
+    def test_a_request_survives_a_restart_of_the_hub(self):
+        site = self.site.start(deadline_ms=50000)
+        self.assertEqual(site.call(INFER, jpeg())[0], 200)
+        sent = site.subscribe("hyps/c/+/out")
+        site.processes["hub"].send_signal(signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            reply = pool.submit(site.call, INFER, jpeg())
+            eventually(lambda: b"JFIF" in sent.messages.get(timeout=60))
+            site.restart("hub")
+            self.assertEqual(reply.result()[0], 200)
+
+    def test_secured_cluster(self):
+        site = self.site
+        site.hyps("certs", "init", "--folder", "certs")
+        for name, role in ("w1", "worker"), ("w2", "worker"), ("al", "user"), ("guest", "guest"):
+            site.hyps("certs", "issue", name, "--as", role, "--folder", "certs")
+        subprocess.run(["mosquitto_passwd", "-b", site.home / "certs/passwords", "guest", "look"])
+        site.tls = ssl.create_default_context(cafile=site.home / "certs/ca.crt")
+        site.environment.update(HYPS_BROKER=f"mqtts://127.0.0.1:{site.port}",
+                                HYPS_BROKER_CERTIFICATE="certs/operator/operator.crt")
+        site.service("gateway", http_port=site.http_port)
+        self.assertEqual(site.processes["gateway"].wait(60), 2)
+        self.assertIn("set http_certificate", site.log("gateway"))
+        site.start("allow_anonymous false\nacl_file certs/acl\npassword_file certs/passwords\n"
+                   "cafile certs/ca.crt\ncertfile certs/broker/broker.crt\n"
+                   "keyfile certs/broker/broker.key\nrequire_certificate true\n"
+                   "use_identity_as_username true", http_certificate="certs/broker/broker.crt")
+        site.hyps("deploy", "det.onnx", "--name", "other")
+        key = site.hyps("key", "add", "frigate", "--model", "det").strip()
+        bearer = {"Authorization": "Bearer " + key}
+        eventually(lambda: site.call(INFER, jpeg(), bearer)[0] == 200)
+        self.fails(401, "hyps key add", INFER, jpeg())
+        self.fails(401, "hyps key add", "/v2/models/det", None, {"X-API-Key": key[:-1]})
+        self.fails(403, "may not use", "/v1/models/other/infer", jpeg(), bearer)
+        self.fails(403, "may not use", "/v2/models/other", None, bearer)
+        form = DETECT, "--cacert", "certs/ca.crt", "-F", "image=@in.jpg", "-F"
+        self.assertEqual(site.curl(*form, "api_key=" + key)["moduleId"], "det")
+        self.assertFalse(site.curl(*form, "api_key=")["success"])
+        self.assertEqual(site.json("key", "list"), [{"name": "frigate", "models": ["det"]}])
+        site.hyps("key", "remove", "frigate")
+        eventually(lambda: site.call(INFER, jpeg(), bearer)[0] == 401)
+
+        add = "camera", "add", "door", start_webcam(site).url, "--model", "det"
+        site.hyps(*add)
+        for name in "al", "guest", "w1":
+            for words in add, ("camera", "list"), ("key", "add", "mine"):
+                self.assertIn("may not", site.hyps(
+                    *words, code=4, HYPS_BROKER_CERTIFICATE=f"certs/{name}/{name}.crt"))
+        self.assertIn(b"page.js", site.fetch("/")[1])
+        self.assertEqual([self.dashboard_login(word) for word in ("look", "wrong")], [True, False])
+
+    def dashboard_login(self, password):
+        client = mqtt.Client(transport="websockets")
+        client.ws_set_options("/")
+        client.tls_set_context(self.site.tls)
+        client.username_pw_set("guest", password)
+        client.connect("127.0.0.1", self.site.http_port)
+        eventually(lambda: client.loop() or client.is_connected())
+        is_connected = client.is_connected()
+        client.disconnect()
+        return is_connected
+
+    def test_stays_up_beside_an_older_hub(self):
+        releases = sorted(ROOT.parent.glob("*/released/*/bin"))
+        if not releases:
+            self.skipTest("no earlier releases beside the checkout")
+        site = self.site
+        site.environment["HYPS_METRICS_PORT"] = "0"
+        site.broker("broker", site.port)
+        site.service("gateway", http_port=site.http_port)
+        for folder in releases:
+            site.service("hub", folder=folder, data_folder=folder.parent.name)
+            self.assertIn("upgrade the hub", site.hyps("camera", "list", code=4))
+            eventually(lambda: "upgrade the hub" in site.call(INFER, jpeg())[1]["error"])
+            self.assertEqual(site.json("get", "status")["dropped_frames"], 0)
+            site.kill("hub")
+        site.service("hub")
+        eventually(lambda: site.call("/v2/health/ready")[0] == 200)

@@ -1,0 +1,148 @@
+// The gateway's pure parts. tests/gateway runs the whole service.
+#include <gmock/gmock.h>
+
+#include "common/base/random.hpp"
+#include "common/video/ffmpeg.hpp"
+#include "services/gateway/cameras/assignment.hpp"
+#include "services/gateway/cameras/monitor.hpp"
+#include "services/gateway/http/deepstack.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+Camera door() {
+  Camera camera;
+  camera.name = "door";
+  camera.url = "rtsp://camera/stream";
+  return camera;
+}
+
+Json person_at(double x, double y) {
+  Json result = parse_json(R"({"state": "done", "model": "m", "latency_ms": 1,
+      "picture": {"width": 100, "height": 100}, "detections": [{"label": "person", "score": 0.5}]})");
+  result["detections"][0]["box"] = {x - 5, y - 20, x + 5, y};
+  return result;
+}
+
+TEST(Camera, ZonesMayBeConcaveAndReachTheBorder) {
+  Camera camera = door();
+  ASSERT_TRUE(add_zone(camera, "l=0,0,0.5,0,0.5,0.5,1,0.5,1,1,0,1"));
+  const auto count = [&](double x, double y) {
+    return filtered(camera, person_at(x, y))["detections"].size();
+  };
+  EXPECT_EQ(count(25, 25), 1U);
+  EXPECT_EQ(count(75, 49), 0U);
+  EXPECT_EQ(count(75, 51), 1U);
+  EXPECT_EQ(count(75, 100), 1U);
+}
+
+TEST(Camera, RefusesBadDefinitions) {
+  EXPECT_TRUE(check(door()));
+  for (const char* text : {"", "a", "a=0,0,1,1", "a=0,0,1,1,1", "a=0,0,640,0,0,480",
+                           "a=0,0,1,x,1,1", "a=nan", "a=60"}) {
+    Camera zoned = door();
+    EXPECT_FALSE(add_zone(zoned, text) && check(zoned)) << text;
+    Camera limited = door();
+    EXPECT_FALSE(add_threshold(limited, text) && check(limited)) << text;
+  }
+  for (const char* url : {"", "-i", "concat:a|b", "http://a/\nfile b"}) {
+    Camera camera = door();
+    camera.url = url;
+    EXPECT_FALSE(check(camera)) << url;
+  }
+}
+
+TEST(Camera, UrlsAreShownWithoutSecrets) {
+  EXPECT_EQ(video::redacted("rtsp://me:secret@cam:554/a"), "rtsp://cam:554/…");
+  for (const char* url :
+       {"rtsp://me:a@secret@cam", "rtsp://me:secret/x@cam/a", "http://cam?p=secret",
+        "http://cam/?p=a@secret", "rtsp://cam/password=secret"}) {
+    EXPECT_THAT(video::redacted(url), testing::Not(testing::HasSubstr("secret")));
+  }
+}
+
+TEST(Video, LengthComesFromTheLog) {
+  const std::string log = "Duration: 00:01:00.50, start\n Video: h264, 9 kb/s, 20 fps, 20 tbr";
+  EXPECT_EQ(video::expected_frames(log, 0), 1210U);
+  EXPECT_EQ(video::expected_frames(log, 2), 121U);
+  EXPECT_EQ(video::expected_frames("Duration: N/A, 20 fps,", 0), 0U);
+  EXPECT_EQ(video::expected_frames("", 0), 0U);
+}
+
+TEST(Assignment, SpreadsCamerasOverGatewaysWithFfmpeg) {
+  std::map<std::string, Camera> cameras;
+  for (const char* name : {"1", "2", "3", "4", "5", "6"}) cameras[name] = door();
+  cameras["5"].gateway = cameras["6"].gateway = "a";
+  const auto owners = assign(cameras, {{"a", true}, {"b", true}, {"c", true}, {"d", false}});
+  std::map<std::string, int> load;
+  for (const auto& owner : owners) ++load[owner.second];
+  EXPECT_EQ(load, (std::map<std::string, int>{{"a", 2}, {"b", 2}, {"c", 2}}));
+  EXPECT_EQ(owners.at("6"), "a");
+}
+
+class Monitoring : public testing::Test {
+ protected:
+  void at(int seconds, const Monitor::Event& event) {
+    for (const bus::Message& message : monitor_.step(event, std::chrono::seconds(seconds))) {
+      if (!message.topic.ends_with("/state")) continue;
+      (message.topic.starts_with("ha/") ? sensors_ : state_) = parse_json(message.payload.text());
+    }
+  }
+  void result_at(int seconds, const Json& result) {
+    at(seconds, Monitor::Outcome{Blob::of(result.dump())});
+  }
+
+  Monitor monitor_{door(), "pi", {"ha", "person", "hub", 30}};
+  Json state_;
+  Json sensors_;
+};
+
+TEST_F(Monitoring, HoldsALabelForTheStatedTime) {
+  Json result = person_at(50, 50);
+  result_at(0, result);
+  result["detections"].clear();
+  for (int second = 1; second < 30; ++second) result_at(second, result);
+  EXPECT_EQ(sensors_["labels"].size(), 1U);
+  at(30, Monitor::Tick{});
+  EXPECT_EQ(sensors_["labels"], Json::array());
+  EXPECT_EQ(state_["measured_fps"], 1);
+  EXPECT_EQ(state_["age_ms"], 1000);
+}
+
+TEST_F(Monitoring, ReportsMissingAndMalformedResults) {
+  at(0, Monitor::Frame{});
+  at(30, Monitor::Tick{});
+  EXPECT_EQ(state_["state"], "starting");
+  at(31, Monitor::Tick{});
+  EXPECT_EQ(state_["state"], "failed");
+  result_at(32, 7);
+  at(32, Monitor::Tick{});
+  EXPECT_EQ(state_["problem"], "a worker returned a malformed result");
+  result_at(33, person_at(50, 50));
+  at(33, Monitor::Tick{});
+  EXPECT_EQ(state_["state"], "online");
+}
+
+TEST(DeepStack, ReturnsAtMostTwentyPredictions) {
+  Json result = person_at(50, 50);
+  result["detections"] = Json(30, result["detections"][0]);
+  EXPECT_EQ(detection_reply(result, 0.5)["predictions"].size(), 20U);
+}
+
+TEST(DeepStack, FormsKeepAnyBytesAndRefuseTruncation) {
+  const std::string type = "multipart/form-data; boundary=\"xy\"";
+  Random random(1);
+  for (int round = 0; round < 100; ++round) {
+    std::string image(random.below(20), ' ');
+    for (char& c : image) c = "\r\n-x"[random.below(5)];
+    const Blob body = Blob::of(
+        "--xy\r\nContent-Disposition: form-data; filename=a; name=image\r\nContent-Type: "
+        "a/b\r\n\r\n" +
+        image + "\r\n--xy--");
+    EXPECT_EQ(http::parse_form(type, body)->at("image").text(), image);
+    EXPECT_FALSE(http::parse_form(type, body.slice(0, random.below(body.size()))));
+  }
+}
+
+}  // namespace
+}  // namespace hyps::gateway
