@@ -48,7 +48,7 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
 
 Status serve(const worker::Options& options) {
   service::prepare_process("worker " + options.id, options.log);
-  worker::keep_heap_small();
+  worker::keep_heap_small(options.memory);
   auto engine = engine::make_onednn_engine(static_cast<int>(options.threads),
                                            engine::kernels_named(options.engine));
   worker::ShellOptions shell_config = shell_options(options, *engine);

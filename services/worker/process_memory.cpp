@@ -17,6 +17,11 @@ constexpr std::int64_t kBeside = 16 * kMegabyte;
 // After the start: ONNX's schema 3 MB, machine code of kernels, code in use, chunks at both ends.
 constexpr std::int64_t kToCome = 12 * kMegabyte;
 
+// Faulting a frame's buffers in again takes a tenth of a small detector's time.
+std::int64_t warm_heap_bytes(std::int64_t budget_bytes) {
+  return budget_bytes >= 384 * kMegabyte ? 16 * kMegabyte : 0;
+}
+
 std::int64_t resident_bytes() {
   std::ifstream file("/proc/self/statm");
   std::int64_t size = 0;
@@ -45,17 +50,19 @@ void give_back_unused() {
   (void)::dl_iterate_phdr(&drop_code, nullptr);
 }
 
-void keep_heap_small() {
+void keep_heap_small(std::int64_t budget_bytes) {
+  const std::int64_t warm = warm_heap_bytes(budget_bytes);
   ::mallopt(M_ARENA_MAX, 2);
   // Above the size of a chunk: feature maps and weights come from the system and go back to it.
-  ::mallopt(M_MMAP_THRESHOLD, 2 * kMegabyte);
-  ::mallopt(M_TRIM_THRESHOLD, kMegabyte);
+  ::mallopt(M_MMAP_THRESHOLD, static_cast<int>(std::max(2 * kMegabyte, warm / 2)));
+  ::mallopt(M_TRIM_THRESHOLD, static_cast<int>(std::max(kMegabyte, warm)));
 }
 
 std::uint64_t process_bytes_beyond(std::int64_t budget_bytes) {
   give_back_unused();
   const std::int64_t beyond = std::max<std::int64_t>(resident_bytes() + kToCome - kBeside, 0);
-  return static_cast<std::uint64_t>(std::min(beyond, budget_bytes / 4));
+  return static_cast<std::uint64_t>(
+      std::min(beyond + warm_heap_bytes(budget_bytes), budget_bytes / 4));
 }
 
 }  // namespace hyps::worker

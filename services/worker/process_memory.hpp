@@ -6,7 +6,8 @@
 namespace hyps::worker {
 
 // Freed memory goes back to the system instead of waiting in the heap. Before threads are started.
-void keep_heap_small();
+// Of a large budget, 16 MB stay for the next frame; process_bytes_beyond() counts them.
+void keep_heap_small(std::int64_t budget_bytes = 0);
 
 // After something large is done or gone: freed memory goes back, and so do the pages of libraries
 // that were needed for it (reading ONNX, making machine code: some 15 MB). What is needed again is
