@@ -10,26 +10,33 @@ import numpy as np
 import onnxruntime
 import torch
 import tritonclient.http as triton
-from ultralytics import YOLO
+import ultralytics
+from PIL import Image
 from ultralytics.utils import ASSETS
 
+# tritonclient installs an empty package of this name, which PyTorch mistakes for its compiler.
+sys.modules["triton"] = None
+YOLO = ultralytics.YOLO
 
-def export(name):
+
+def export(name, pixels):
     """Random weights give distinct scores only after the batch norms have seen data."""
     torch.manual_seed(1)
     model = YOLO(name + ".yaml")
     for layer in model.model.modules():
         if isinstance(layer, torch.nn.BatchNorm2d):
             layer.momentum = 1
-    model.model.train()(8 * torch.randn(4, 3, 160, 160))
+            layer.weight.data.fill_(0.2)
+    model.model.train()(torch.tensor(pixels))
     model.model.names = {i: f"Tür {i}" for i in model.model.names}
     return model.export(format="onnx", imgsz=160, simplify=False)
 
 
 def compare(hyps, address, name, task):
-    file = export(name)
+    photo = Image.open(ASSETS / "bus.jpg").resize((160, 160))
+    pixels = np.ascontiguousarray(np.float32(photo).transpose(2, 0, 1)[None] / 255)
+    file = export(name, pixels)
     subprocess.run([hyps, "deploy", file], check=True)
-    pixels = np.random.default_rng(1).random((1, 3, 160, 160), np.float32)
     expected = onnxruntime.InferenceSession(file).run(None, {"images": pixels})[0]
     with triton.InferenceServerClient(address) as client:
         assert client.is_server_ready() and client.is_model_ready(name)
@@ -39,7 +46,7 @@ def compare(hyps, address, name, task):
             wanted = [triton.InferRequestedOutput("output0", binary)]
             found = client.infer(name, [tensor], outputs=wanted).as_numpy("output0")
             np.testing.assert_allclose(found, expected, atol=1e-3 * abs(expected).max())
-    local, remote = (YOLO(where, task=task)(ASSETS / "bus.jpg", conf=1e-6, max_det=5, imgsz=160)[0]
+    local, remote = (YOLO(where, task=task)(photo, conf=1e-6, max_det=5, imgsz=160)[0]
                      for where in (file, f"http://{address}/{name}"))
     assert len(local) == 5 and remote.names == local.names
     np.testing.assert_allclose(remote.boxes.data, local.boxes.data, atol=0.5)

@@ -8,7 +8,7 @@ if [[ ! -x $python ]]; then
     echo "SKIPPED: tritonclient and Ultralytics; micromamba is not installed"
     exit
   fi
-  micromamba create -y -q -p "$PWD/build/clients" -c conda-forge python=3.12 ultralytics pytorch-cpu \
+  micromamba create -y -q -p "$PWD/build/clients" -c conda-forge python=3.12 ultralytics pytorch-cpu torchvision \
     onnx onnxscript onnxruntime tritonclient geventhttpclient python-rapidjson
 fi
 # Ultralytics reports its use over the network, so it gets only a loopback interface.

@@ -124,7 +124,7 @@ class WithACluster(unittest.TestCase):
         self.assertEqual(answer["top"][0]["label"], "heart")
 
     def test_silence_is_an_error_when_a_time_is_given(self) -> None:
-        with self.assertRaisesRegex(hyps.HypsError, "answered nobody") as raised:
+        with self.assertRaisesRegex(hyps.HypsError, "has produced no result") as raised:
             next(self.cluster.answers("shapes", timeout=0.1))
         self.assertEqual(raised.exception.kind, "timeout")
         with self.assertRaisesRegex(hyps.HypsError, "other") as raised:
@@ -140,7 +140,7 @@ class WithACluster(unittest.TestCase):
         self.assertEqual(raised.exception.kind, "not found")
         with self.assertRaises(hyps.HypsError):
             self.cluster.infer(b"no picture", "shapes")
-        with self.assertRaisesRegex(hyps.HypsError, "send a smaller picture"):
+        with self.assertRaisesRegex(hyps.HypsError, "send a smaller image"):
             self.cluster.infer(bytes(18_000_000), "shapes")
 
     def test_killed_brokers_and_hubs_lose_no_picture(self) -> None:

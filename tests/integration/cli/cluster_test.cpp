@@ -239,7 +239,7 @@ TEST_F(Up, RefusesAPortThatIsTaken) {
   stranger.start();
   const Outcome outcome = hyps({"up", "--workers", "1", "--port", std::to_string(stranger.port())});
   EXPECT_EQ(outcome.code, 7);
-  EXPECT_THAT(outcome.errors, HasSubstr("is taken by another program: leave --port out"));
+  EXPECT_THAT(outcome.errors, HasSubstr("is taken by another program: omit --port"));
 }
 
 TEST_F(Up, ShowsTheLogOfWhoDoesNotStart) {

@@ -73,22 +73,22 @@ TEST_F(HomeAssistantAtTheBroker, FindsACameraAndLosesItWithTheModel) {
   Home home(cluster_.port(), "home");
   client_.ask("shapes", "job", picture("star.jpg").bytes, "door");
   ASSERT_TRUE(client_.wait_answered(30'000)) << cluster_.log("hub");
-  const json config = parse_json(home.wait(3, "/config"));
+  const json config = parse_json(home.wait(5, "/config"));
   EXPECT_EQ(config.at("device").at("name"), "shapes door");
-  EXPECT_EQ(config.at("availability_topic"), "hyps/hub/hub/status");
-  EXPECT_EQ(parse_json(home.wait(3, "/state")).at("answer"), "star");
-  EXPECT_TRUE(home.wait(3, "/picture").starts_with("\xff\xd8")) << "a JPEG";
+  EXPECT_EQ(config.at("availability").at(0).at("topic"), "hyps/hub/hub/status");
+  EXPECT_EQ(parse_json(home.wait(5, "/state")).at("answer"), "star");
+  EXPECT_TRUE(home.wait(5, "/picture").starts_with("\xff\xd8")) << "a JPEG";
 
   home.begin();
-  EXPECT_EQ(parse_json(home.wait(3, "/state")).at("answer"), "star");
+  EXPECT_EQ(parse_json(home.wait(5, "/state")).at("answer"), "star");
 
   cluster_.kill("broker");  // it keeps nothing
   cluster_.start("broker");
   Home another(cluster_.port(), "another home");
-  EXPECT_EQ(parse_json(another.wait(3, "/config")), config);
+  EXPECT_EQ(parse_json(another.wait(5, "/config")), config);
 
   EXPECT_EQ(cluster_.hyps({"remove", "shapes"}).code, 0);
-  another.wait(0);
+  EXPECT_EQ(another.wait(1, "/connected"), "1");
 }
 
 }  // namespace

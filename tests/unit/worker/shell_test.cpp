@@ -255,7 +255,7 @@ TEST(WorkerOptions, MemoryTooSmallToWorkWithRefusesToStart) {
   options.memory = 1000;
   const auto small = complete(options);
   ASSERT_FALSE(small.ok());
-  EXPECT_THAT(small.error().message, HasSubstr("give the worker 1.0 MB at least"));
+  EXPECT_THAT(small.error().message, HasSubstr("give the worker at least 1.0 MB"));
   options.memory = 4 << 20;
   options.buffers = 3 << 20;
   const auto divided = complete(options);
