@@ -20,6 +20,7 @@ export interface Model {
   name: string;
   state: 'waiting' | 'ready' | 'failed';
   problem: string;
+  fits_nowhere?: boolean;
   plan: string;
   partitions: number;
   jobs_waiting: number;
@@ -118,6 +119,7 @@ export interface Partition {
 }
 
 export interface Status {
+  unix_ms: number;
   release: string;
   workers_online: number;
   workers_offline: number;
@@ -152,4 +154,19 @@ export interface Picture extends Answer {
   model: string;
   source?: string;
   jpeg: string;
+}
+
+export type Point = [number, number];
+
+export interface Camera {
+  name: string;
+  display_name: string;
+  model: string;
+  state: 'starting' | 'online' | 'failed';
+  problem: string;
+  warnings: string[];
+  measured_fps: number;
+  age_ms?: number;
+  zones: Record<string, Point[]>;
+  thresholds: Record<string, number>;
 }

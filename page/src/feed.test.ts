@@ -20,7 +20,7 @@ const cluster = (more: Partial<Cluster> = {}): Cluster => ({
   copies: [copy('a', 'w1'), copy('b', 'w2'), copy('c', 'w2')],
   jobs: [],
   status: {
-    release: '', workers_online: 2, workers_offline: 0, jobs_waiting: 0, jobs_running: 3, jobs_done: 0, jobs_failed: 0,
+    unix_ms: 0, release: '', workers_online: 2, workers_offline: 0, jobs_waiting: 0, jobs_running: 3, jobs_done: 0, jobs_failed: 0,
     accepting: true, problem: '',
   },
   ...more,
@@ -68,4 +68,11 @@ test('liars, drained workers, models and failed jobs are told', () => {
     'w2 returned an incorrect result and is quarantined',
     'w3 has joined',
   ]);
+});
+
+test('a deployment is red only if it cannot succeed', () => {
+  const isRed = (more: Partial<Model>) => tell([], cluster(), cluster({models: [{...model, problem: 'a reason', ...more}]}), at)[0]?.bad;
+  assert.ok(!isRed({state: 'waiting'}));
+  assert.ok(isRed({state: 'failed'}));
+  assert.ok(isRed({state: 'waiting', fits_nowhere: true}));
 });

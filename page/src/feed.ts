@@ -14,6 +14,7 @@ export interface Entry {
   at: Date;
   text: string;
   bad?: boolean;
+  undated?: boolean;  // It happened at an unknown time before the page was opened.
   // Of a worker that is gone: its partitions, which move while people read.
   loss?: {worker: string; had: string[]; jobs: number};
 }
@@ -79,7 +80,8 @@ function modelsNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
     if (model.plan !== old?.plan && model.plan) {
       entries.push({text: `${model.name} runs in ${plural(model.partitions, 'partition')}`});
     }
-    if (model.problem && model.problem !== old?.problem) entries.push({text: `${model.name}: ${model.problem}`, bad: true});
+    const bad = model.state !== 'waiting' || model.fits_nowhere || after.status.workers_online === 0;
+    if (model.problem && model.problem !== old?.problem) entries.push({text: `${model.name}: ${model.problem}`, bad});
   }
   for (const {name} of before.models) {
     if (!after.models.some(model => model.name === name)) entries.push({text: `${name} was removed`});

@@ -4,11 +4,18 @@ import {duration, plural} from './words';
 
 const MINUTES = 60;
 
+// Rounds up to a value whose half is a round number too.
+function axisLimit(value: number): number {
+  const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
+  return Math.ceil(value / step) * step;
+}
+
 function Chart({minutes, of, unit, title}: {minutes: Minute[]; of: (minute: Minute) => number; unit: (n: number) => string; title: string}) {
-  const most = Math.max(1, ...minutes.map(of));
+  const most = axisLimit(Math.max(2, ...minutes.map(of)));
   return (
     <figure class="chart">
-      <figcaption>{title} <span class="number">up to {unit(most)}</span></figcaption>
+      <figcaption>{title}</figcaption>
+      <p class="axis vertical">{[most, most / 2, 0].map(tick => <span key={tick}>{unit(tick)}</span>)}</p>
       <svg viewBox={`0 0 ${MINUTES * 10} 100`} preserveAspectRatio="none" aria-hidden="true">
         {minutes.map(minute => {
           const height = Math.max(2, (100 * of(minute)) / most);
@@ -19,6 +26,7 @@ function Chart({minutes, of, unit, title}: {minutes: Minute[]; of: (minute: Minu
           );
         })}
       </svg>
+      <p class="axis"><span>60 min ago</span><span>30 min ago</span><span>now</span></p>
     </figure>
   );
 }
@@ -31,8 +39,8 @@ export function Hour({minutes}: {minutes: Minute[]}) {
     <>
       <p>{plural(done, 'image')} processed{done > 0 && ` in ${duration(mean)} on average`}{failed > 0 && `, ${failed} failed`}</p>
       <div class="charts">
-        <Chart minutes={minutes} of={({done}) => done} unit={n => `${n} per minute`} title="throughput" />
-        <Chart minutes={minutes} of={({mean_ms}) => mean_ms} unit={duration} title="latency" />
+        <Chart minutes={minutes} of={({done}) => done} unit={String} title="Images per minute" />
+        <Chart minutes={minutes} of={({mean_ms}) => mean_ms} unit={duration} title="Mean latency" />
       </div>
     </>
   );

@@ -1,6 +1,8 @@
 // The hub, over MQTT on websockets: asks it, and hears who comes and goes.
 import type {IClientOptions, IPublishPacket, MqttClient} from 'mqtt';
 
+import type {Camera} from './api';
+
 declare const mqtt: typeof import('mqtt');  // mqtt.js, a script of its own
 
 // Mosquitto's websockets deliver what is larger 4 KB at a time, ten times a second, and all that
@@ -21,6 +23,7 @@ export interface Listener {
   disconnected(): void;
   refused(): void;  // user name or password
   status(service: string, id: string, online: boolean): void;
+  camera(camera: Camera): void;
   changed(): void;  // something in the cluster
 }
 
@@ -59,7 +62,7 @@ export class Hub {
 
   private subscribe() {
     // What a user may not read stays silent; the rest works.
-    const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status'];
+    const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status', 'hyps/camera/+/state'];
     this.client.subscribe(topics, {qos: 1}, () => this.listener.connected());
   }
 
@@ -72,6 +75,7 @@ export class Hub {
       if (answer.state === 'refused') this.refusals.get(about)?.(answer.error);
       return;
     }
+    if (topic.endsWith('/state')) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
     const [, service, id] = topic.split('/');
     if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === 'online');
     this.listener.changed();
@@ -93,7 +97,7 @@ export class Hub {
     asked.resolve(reply);
   }
 
-  ask<Reply>(what: string, more: {name?: string; state?: string; most?: number} = {}): Promise<Reply> {
+  ask<Reply>(what: string, more: {name?: string; state?: string; most?: number; pixels?: number} = {}): Promise<Reply> {
     const about = String(++this.requests);
     return new Promise<Reply>((resolve, reject) => {
       const end = (reason: string) => {

@@ -1,5 +1,5 @@
 // Jobs: what is stored of them, what they were answered, and when what was computed.
-import type {Answer, Job, WholeJob} from './api';
+import type {Answer, Camera, Job, WholeJob} from './api';
 import type {Actions, State} from './main';
 import {Overlay} from './overlay';
 import {duration, finding, plural, time} from './words';
@@ -8,7 +8,7 @@ export function outcome(job: Pick<Job, 'state' | 'error' | 'top' | 'detections'>
   if (job.state === 'failed') return job.error;
   const found = job.detections ?? job.segments;
   if (found) return found.map(finding).join(', ') || 'nothing found';
-  return job.top?.[0] ? finding(job.top[0]) : job.state;
+  return job.top?.[0] ? finding(job.top[0]) : job.top ? 'nothing found' : job.state;
 }
 
 const MOST_SHOWN = 14;
@@ -65,17 +65,19 @@ export function Timeline({job}: {job: WholeJob}) {
           </li>
         ))}
       </ol>
-      {job.waits_for.length > 0 && <p class="bad">Waiting for {job.waits_for.join('; ')}</p>}
+      <p class="axis"><span>0</span><span>{duration(end)}</span></p>
+      <p class="legend"><span>On a worker</span><span class="reassigned">Lost and reassigned</span></p>
+      {job.waits_for.length > 0 && <p class="warning">Waiting for {job.waits_for.join('; ')}</p>}
     </div>
   );
 }
 
 // A picture with its boxes; the network's pixels are the answer's, whatever the size on the screen.
-export function Framed({src, answer, alt}: {src: string; answer?: Answer | null; alt: string}) {
+export function Framed({src, answer, alt, zones}: {src: string; answer?: Answer | null; alt: string; zones?: Camera['zones']}) {
   return (
     <span class="framed">
       <img src={src} alt={alt} onError={event => { event.currentTarget.hidden = true; }} onLoad={event => { event.currentTarget.hidden = false; }} />
-      {answer && <Overlay answer={answer} />}
+      {answer && <Overlay answer={answer} zones={zones} />}
     </span>
   );
 }

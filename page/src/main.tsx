@@ -3,14 +3,19 @@ import {render} from 'preact';
 
 import type {Copy, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
 import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
+import {earlierEvents} from './history';
 import {Hub} from './hub';
+import {savedUser, saveUser} from './login';
 import {Page} from './page';
+import {keyOf, latestPerSource, type Report} from './sources';
 
 const LOOK_MS = 500;
 const LOOK_AT_REST_MS = 5000;  // while nobody sees the page
 const PICTURES_MS = 1000;
 const HOUR_MS = 5000;
-const MOST_CAMERAS = 24;
+const RECENT_JOBS = 100;
+const THUMBNAILS_PER_POLL = 2;
+const THUMBNAIL_PIXELS = 640;
 
 export interface Sent {  // a picture that was dropped here
   url: string;
@@ -32,7 +37,10 @@ export interface State {
   verdicts: Verdict[];
   minutes: Minute[];
   pictures: Map<string, Picture>;  // by model and source
-  picturesAllowed: boolean;
+  picturesAllowed?: boolean;
+  reports: Map<string, Report>;  // by camera name
+  latest: Job[];                 // one for each source
+  recent: Job[];
   sent?: Sent;
   job?: WholeJob;  // that somebody looks at
 }
@@ -47,7 +55,9 @@ const state: State = {
   verdicts: [],
   minutes: [],
   pictures: new Map(),
-  picturesAllowed: false,
+  reports: new Map(),
+  latest: [],
+  recent: [],
 };
 const services = new Map<string, boolean>();  // whether it is online, by its status topic
 let hub: Hub;
@@ -61,6 +71,15 @@ function change(news: Partial<State>) {
     drawing = false;
     render(<Page state={state} actions={actions} />, document.body);
   });
+}
+
+const announce = (entry: Omit<Entry, 'at'>) => change({feed: [{...entry, at: new Date()}, ...state.feed].slice(0, MOST_ENTRIES)});
+const noteSources = (jobs: Job[]) => change({latest: latestPerSource([...state.latest, ...jobs])});
+
+async function lookAtRecentJobs() {
+  const {jobs} = await hub.ask<{jobs: Job[]}>('jobs', {state: 'done', most: RECENT_JOBS});
+  change({recent: jobs});
+  noteSources(jobs);
 }
 
 async function lookAtCluster() {
@@ -81,7 +100,9 @@ async function lookAtCluster() {
   const jobs = [...new Map(all.map(job => [job.job, job])).values()];  // one may have ended between two replies
   workers.sort((a, b) => a.id.localeCompare(b.id, 'en', {numeric: true}));  // w2 before w10
   const cluster: Cluster = {workers, models, copies: partitions, jobs, status};
-  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : state.feed;
+  if (!state.cluster) await lookAtRecentJobs();
+  noteSources(jobs);
+  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, new Date())];
   const previous = state.cluster && {workers: state.cluster.workers, copies: state.cluster.copies, at: state.at};
   change({cluster, feed, previous, at: performance.now(), gone: new Set(), problem: ''});
   for (const plan of state.plans.keys()) {
@@ -106,16 +127,29 @@ async function lookAtHour() {
 }
 
 async function lookAtPictures() {
-  const {pictures} = await hub.ask<{pictures: Job[]}>('pictures').catch(() => ({pictures: null}));
-  if (!pictures) return change({picturesAllowed: false});
-  for (const {job, model, source = ''} of pictures) {
-    const key = `${model}/${source}`;
-    if (state.pictures.get(key)?.job === job) continue;
-    // One that is gone already has a successor, which the next look finds.
-    const picture = await hub.ask<Picture>('picture', {name: job}).catch(() => null);
-    if (picture) state.pictures.set(key, picture);
+  const reply = await hub.ask<{pictures: Job[]}>('pictures').catch((error: Error) => error);
+  if (reply instanceof Error) {
+    if (reply.message.includes('show_pictures')) change({picturesAllowed: false, pictures: new Map()});
+    return;
   }
-  for (const key of [...state.pictures.keys()].slice(0, -MOST_CAMERAS)) state.pictures.delete(key);
+  noteSources(reply.pictures);
+  // The map is in order of refresh, so that the cameras take turns.
+  const order = [...state.pictures.keys()];
+  const outdated = latestPerSource(reply.pictures).filter(job => state.pictures.get(keyOf(job))?.job !== job.job)
+    .sort((a, b) => order.indexOf(keyOf(a)) - order.indexOf(keyOf(b)));
+  let budget = document.hidden ? 0 : THUMBNAILS_PER_POLL;
+  for (const job of outdated) {
+    if (budget === 0) break;
+    // One that is gone already has a successor, which the next look finds.
+    const picture = await hub.ask<Picture>('picture', {name: job.job, pixels: THUMBNAIL_PIXELS}).catch(() => null);
+    if (!picture) continue;
+    budget--;
+    state.pictures.delete(keyOf(job));
+    state.pictures.set(keyOf(job), picture);
+  }
+  for (const key of order) {
+    if (!state.latest.some(job => keyOf(job) === key)) state.pictures.delete(key);
+  }
   change({picturesAllowed: true});
 }
 
@@ -158,11 +192,22 @@ function connect(user?: {name: string; password: string}) {
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}`;
   hub = new Hub(url, {
     connected: () => {
+      saveUser(user);
       change({connection: 'connected'});
       looks.forEach(look => look());
     },
-    disconnected: () => state.connection === 'connected' && change({connection: 'lost'}),
-    refused: () => change({connection: 'password', problem: user ? 'The broker refuses this name or password.' : ''}),
+    disconnected: () => ['connected', 'lost'].includes(state.connection) && change({connection: 'lost'}),
+    refused: () => {
+      saveUser();
+      change({connection: 'password', problem: user ? 'The broker refuses this name or password.' : ''});
+    },
+    camera: camera => {
+      const hadFailed = state.reports.get(camera.name)?.camera.state === 'failed';
+      const name = camera.display_name || camera.name;
+      state.reports.set(camera.name, {camera, at: performance.now()});
+      if (!hadFailed && camera.state === 'failed') announce({text: `${name}: ${camera.problem}`, bad: true});
+      if (hadFailed && camera.state === 'online') announce({text: `${name} is back`});
+    },
     status: (service, id, online) => {
       if (service === 'worker') {
         if (!online) change({gone: new Set([...state.gone, id])});
@@ -170,8 +215,7 @@ function connect(user?: {name: string; password: string}) {
       }
       const known = services.get(`${service}/${id}`);
       services.set(`${service}/${id}`, online);
-      if (known === undefined || known === online) return;
-      change({feed: [{...serviceNews(service, id, online), at: new Date()}, ...state.feed].slice(0, MOST_ENTRIES)});
+      if (online !== (known ?? true)) announce({...serviceNews(service, id, online), undated: known === undefined});
     },
     changed: () => looks[0]?.(),
   }, user);
@@ -179,6 +223,7 @@ function connect(user?: {name: string; password: string}) {
 
 export interface Actions {
   connect(user: {name: string; password: string}): void;
+  logOut(): void;
   show(model: string): void;
   send(model: string, file: File): void;
   open(job?: string): void;
@@ -186,6 +231,10 @@ export interface Actions {
 
 const actions: Actions = {
   connect,
+  logOut: () => {
+    saveUser();
+    location.reload();
+  },
   show: model => change({shown: model}),
   send: async (model, file) => {
     if (state.sent) URL.revokeObjectURL(state.sent.url);
@@ -201,11 +250,13 @@ const actions: Actions = {
 };
 
 const looks: (() => void)[] = [];
-connect();
+change({});
+connect(savedUser());
 looks.push(
   repeat(lookAtCluster, whileSeen(LOOK_MS)),
   repeat(lookAtJobs, whileSeen(LOOK_MS)),
   repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
   repeat(lookAtVotes, whileSeen(PICTURES_MS)),
+  repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),
   repeat(lookAtHour, whileSeen(HOUR_MS)),
 );

@@ -1,5 +1,5 @@
 // Draws a result over its image, in the image's own pixels.
-import type {Answer, Finding, Mask} from './api';
+import type {Answer, Camera, Finding, Mask} from './api';
 import {nameOf} from './words';
 
 const MAX_SHOWN = 20;
@@ -58,13 +58,16 @@ function labelsOf(findings: Finding[], width: number, height: number, size: numb
   return labels;
 }
 
-export function Overlay({answer}: {answer: Answer}) {
+export function Overlay({answer, zones = {}}: {answer: Answer; zones?: Camera['zones']}) {
   if (!answer.picture) return null;
   const {width, height} = answer.picture;
   const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
-  const size = height / 16;
+  const size = width / 24;
   return (
     <svg viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
+      {Object.entries(zones).map(([name, points]) => (
+        <polygon key={name} points={points.map(([x, y]) => `${x * width},${y * height}`).join(' ')}><title>{name}</title></polygon>
+      ))}
       {findings.map((found, i) => (
         <g key={i} style={{color: colourOf(found.id)}}>
           {found.mask && <path d={stripesOf(found.mask).map(({x, y, w, h}) => `M${x} ${y}h${w}v${h}h${-w}z`).join('')} />}

@@ -1,10 +1,13 @@
 import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 
+import {Cameras} from './cameras';
 import {Hour} from './hour';
 import {Framed, Jobs, outcome, Timeline} from './jobs';
+import {savedUser} from './login';
 import type {Actions, State} from './main';
 import {Plan} from './plan';
+import {plainSource, sourcesOf} from './sources';
 import {list, plural, time} from './words';
 import {Workers} from './workers';
 
@@ -48,7 +51,7 @@ function Password({state, actions}: Props) {
   );
 }
 
-function Head({state}: {state: State}) {
+function Head({state, actions}: Props) {
   const {connection, cluster, problem} = state;
   const status = cluster?.status;
   const trouble = connection === 'lost' ? 'The broker is unreachable; reconnecting.' : problem || status?.problem;
@@ -56,15 +59,17 @@ function Head({state}: {state: State}) {
     <header class="head">
       <h1>hyps</h1>
       {status && (
-        <p>
-          {plural(status.workers_online, 'worker')}{status.workers_offline > 0 && ` (${status.workers_offline} offline)`},{' '}
-          {plural(status.jobs_running + status.jobs_waiting, 'job')} in progress, {status.jobs_done} done
-          {status.jobs_failed > 0 && `, ${status.jobs_failed} failed`}
-          {status.disk_written_bytes_per_day !== undefined && `, ${(status.disk_written_bytes_per_day / 1e9).toFixed(1)} GB written per day`}
-        </p>
+        <ul class="summary">
+          <li class="badge">{plural(status.workers_online, 'worker')} online</li>
+          {status.workers_offline > 0 && <li class="badge bad">{status.workers_offline} offline</li>}
+          <li>{plural(status.jobs_done, 'job')} done</li>
+          <li>{status.jobs_running + status.jobs_waiting} in progress</li>
+          {status.jobs_failed > 0 && <li>{status.jobs_failed} failed</li>}
+        </ul>
       )}
+      {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
       {trouble && <p class="bad" role="alert">{trouble}</p>}
-      {status?.advice?.map((line) => <p class="advice dim" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
+      {status?.advice?.map((line) => <p class="advice" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
     </header>
   );
 }
@@ -98,10 +103,10 @@ function Drop({state, actions, model}: Props & {model: string}) {
 }
 
 const Feed = ({state}: {state: State}) => (
-  <div class="feed" role="log" tabIndex={0} aria-labelledby="feed">
-    {state.feed.length === 0 && <p class="dim">No events since this page was opened.</p>}
-    {state.feed.map(({at, text, bad}, i) => (
-      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{time(at)}</time> {text}</p>
+  <div class="feed" role="log" tabIndex={0} aria-labelledby="events">
+    {state.feed.length === 0 && <p class="dim">No recent events.</p>}
+    {state.feed.map(({at, text, bad, undated}, i) => (
+      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : time(at)}</time> {text}</p>
     ))}
   </div>
 );
@@ -117,25 +122,19 @@ const Votes = ({state}: {state: State}) => (
   </ul>
 );
 
-const Pictures = ({state}: {state: State}) => (
-  <ul class="pictures">
-    {[...state.pictures].sort(([a], [b]) => a.localeCompare(b)).map(([key, picture]) => (
-      <li key={key}>
-        <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={picture} alt={`the latest image from ${picture.source || picture.model}`} />
-        <b>{picture.source || picture.model}</b> <span class="dim">{outcome({...picture, state: 'done', error: ''})}</span>
-      </li>
-    ))}
-  </ul>
-);
-
 export function Page({state, actions}: Props) {
   if (state.connection === 'password') return <Password state={state} actions={actions} />;
   const {cluster, job} = state;
   if (!cluster) {
-    return <main><Head state={state} /><p role="status">Looking for the hub…</p></main>;
+    return <main><Head state={state} actions={actions} /><p role="status">Looking for the hub…</p></main>;
   }
   const models = cluster.models.map(({name}) => name);
   const model = models.find(name => name === state.shown) ?? models[0];
+  const now = performance.now();
+  const plain = state.latest.filter(latest => models.includes(latest.model))
+    .map(latest => plainSource(latest, state.recent, cluster.status.unix_ms + now - state.at));
+  const written = cluster.status.disk_written_bytes_per_day;
+  const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day</span>;
   const choice = models.length > 1 && (
     <select aria-label="Model" value={model} onChange={event => actions.show(event.currentTarget.value)}>
       {models.map(name => <option key={name}>{name}</option>)}
@@ -143,12 +142,13 @@ export function Page({state, actions}: Props) {
   );
   return (
     <main>
-      <Head state={state} />
+      <Head state={state} actions={actions} />
+      <Section title="Cameras" wide><Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} /></Section>
       <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}>
         {model ? <Plan state={state} model={model} /> : <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
       </Section>
       <Section title="Workers" wide><Workers state={state} /></Section>
-      <Section title="Feed"><Feed state={state} /></Section>
+      <Section title="Events"><Feed state={state} /></Section>
       <Section title="Jobs">
         <Jobs state={state} actions={actions} />
         {job && (
@@ -159,8 +159,7 @@ export function Page({state, actions}: Props) {
         )}
       </Section>
       {model && <Section title="Try an image"><Drop state={state} actions={actions} model={model} /></Section>}
-      <Section title="Last hour"><Hour minutes={state.minutes} /></Section>
-      {state.picturesAllowed && state.pictures.size > 0 && <Section title="Cameras" wide><Pictures state={state} /></Section>}
+      <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
     </main>
   );

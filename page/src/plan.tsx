@@ -28,7 +28,7 @@ function Card({partition, copies, state}: {partition: Partition; copies: Copy[];
     <li class={`partition ${running || computed ? 'busy' : ''}`} title={layers.join(', ')}>
       <b>{name}</b> <span class="dim">{weight_bytes ? bytes(weight_bytes) : kind === name ? '' : kind}</span>
       {copies.map(({worker, state: loading}) => (
-        <span key={worker} class={`chip ${worker && isOnline(worker) ? loading : 'gone'}`}>
+        <span key={worker} class={`chip ${!worker || isOnline(worker) ? loading : 'gone'}`}>
           {worker || 'no worker'}{!worker ? '' : !isOnline(worker) ? ' is offline' : loading === 'assigned' ? ' is loading' : ''}
         </span>
       ))}

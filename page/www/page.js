@@ -277,7 +277,7 @@
   var plural = (count, word) => `${count} ${word}${count === 1 ? "" : "s"}`;
   var list = (words) => words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
   var time = (at) => at.toLocaleTimeString("en-GB");
-  var nameOf = ({ label, id }) => label || `class ${id}`;
+  var nameOf = ({ label: label2, id }) => label2 || `class ${id}`;
   var finding = (found) => `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %`;
 
   // src/feed.ts
@@ -335,7 +335,8 @@
       if (model.plan !== old?.plan && model.plan) {
         entries.push({ text: `${model.name} runs in ${plural(model.partitions, "partition")}` });
       }
-      if (model.problem && model.problem !== old?.problem) entries.push({ text: `${model.name}: ${model.problem}`, bad: true });
+      const bad = model.state !== "waiting" || model.fits_nowhere || after.status.workers_online === 0;
+      if (model.problem && model.problem !== old?.problem) entries.push({ text: `${model.name}: ${model.problem}`, bad });
     }
     for (const { name } of before.models) {
       if (!after.models.some((model) => model.name === name)) entries.push({ text: `${name} was removed` });
@@ -367,6 +368,25 @@
       return { ...entry, text: loss(worker, had, jobs, after.copies) };
     });
     return [...entries.map((entry) => ({ ...entry, at })).reverse(), ...old].slice(0, MOST_ENTRIES);
+  }
+
+  // src/history.ts
+  var label = ({ name, source, job }) => name || (source ? `a frame from ${source}` : `job ${job}`);
+  function earlierEvents({ workers, models, jobs }, recent, at) {
+    const faults = [
+      ...workers.filter((worker) => !worker.online).map(({ id }) => `${id} is offline`),
+      ...workers.filter((worker) => worker.reputation.quarantined).map(({ id }) => `${id} is quarantined`),
+      ...models.filter((model) => model.state === "failed").map(({ name, problem }) => `${name}: ${problem}`)
+    ];
+    const ended = [...jobs.filter((job) => job.state === "failed"), ...recent.filter((job) => job.recoveries > 0).slice(0, 5)];
+    return [
+      ...faults.map((text) => ({ at, text, bad: true, undated: true })),
+      ...ended.sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).map((job) => ({
+        at: new Date(job.finished_unix_ms),
+        text: `${label(job)} ${job.state === "failed" ? `failed: ${job.error}` : "finished after a recovery"}`,
+        bad: job.state === "failed"
+      }))
+    ];
   }
 
   // src/hub.ts
@@ -406,7 +426,7 @@
     // below it replies and answers come
     requests = 0;
     subscribe() {
-      const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status"];
+      const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state"];
       this.client.subscribe(topics, { qos: 1 }, () => this.listener.connected());
     }
     hear(topic, payload, packet) {
@@ -418,6 +438,7 @@
         if (answer.state === "refused") this.refusals.get(about)?.(answer.error);
         return;
       }
+      if (topic.endsWith("/state")) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
       const [, service, id] = topic.split("/");
       if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === "online");
       this.listener.changed();
@@ -467,6 +488,23 @@
       return job;
     }
   };
+
+  // src/login.ts
+  var KEY = "hyps-user";
+  function savedUser() {
+    try {
+      return JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? void 0;
+    } catch {
+      return void 0;
+    }
+  }
+  function saveUser(user) {
+    try {
+      if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
+      else sessionStorage.removeItem(KEY);
+    } catch {
+    }
+  }
 
   // node_modules/preact/hooks/dist/hooks.mjs
   var t2;
@@ -594,6 +632,26 @@
     return "function" == typeof t3 ? t3(n2) : t3;
   }
 
+  // src/filter.ts
+  var MARGIN = 1e-6;
+  var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
+  function encloses(polygon, [x3, y2]) {
+    const crossings = polygon.filter(([bx, by], i3) => {
+      const [ax, ay] = polygon.at(i3 - 1) ?? [bx, by];
+      return ay > y2 !== by > y2 && x3 < ax + (bx - ax) * (y2 - ay) / (by - ay);
+    });
+    return crossings.length % 2 === 1;
+  }
+  function filtered(answer, { zones, thresholds }) {
+    const { picture, top, detections } = answer;
+    const polygons = Object.values(zones);
+    const isWeak = ({ label: label2, id, score = 0 }) => (label2 || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").some((name) => score < (thresholds[name.trim()] ?? 0));
+    const isInZone = ({ box }) => polygons.length === 0 || box && picture && polygons.some(
+      (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)])
+    );
+    return { ...answer, top: top?.[0] && isWeak(top[0]) ? [] : top, detections: detections?.filter((found) => !isWeak(found) && isInZone(found)) };
+  }
+
   // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
   var f3 = /* @__PURE__ */ Symbol.for("pv");
   var o3 = 0;
@@ -603,43 +661,6 @@
     if ("ref" in p3 && "function" != typeof t3) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
     var s3 = { type: t3, props: p3, key: n2, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
     return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
-  }
-
-  // src/hour.tsx
-  var MINUTES = 60;
-  function Chart({ minutes, of, unit, title }) {
-    const most = Math.max(1, ...minutes.map(of));
-    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
-      /* @__PURE__ */ a3("figcaption", { children: [
-        title,
-        " ",
-        /* @__PURE__ */ a3("span", { class: "number", children: [
-          "up to ",
-          unit(most)
-        ] })
-      ] }),
-      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${MINUTES * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: minutes.map((minute) => {
-        const height = Math.max(2, 100 * of(minute) / most);
-        return /* @__PURE__ */ a3("rect", { x: (MINUTES - 1 - minute.minutes_ago) * 10 + 1, width: 8, y: 100 - height, height, children: /* @__PURE__ */ a3("title", { children: `${plural(minute.minutes_ago, "minute")} ago: ${unit(of(minute))}` }) }, minute.minutes_ago);
-      }) })
-    ] });
-  }
-  function Hour({ minutes }) {
-    const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
-    const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
-    const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
-    return /* @__PURE__ */ a3($, { children: [
-      /* @__PURE__ */ a3("p", { children: [
-        plural(done, "image"),
-        " processed",
-        done > 0 && ` in ${duration(mean)} on average`,
-        failed > 0 && `, ${failed} failed`
-      ] }),
-      /* @__PURE__ */ a3("div", { class: "charts", children: [
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: (n2) => `${n2} per minute`, title: "throughput" }),
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "latency" })
-      ] })
-    ] });
   }
 
   // src/overlay.tsx
@@ -686,12 +707,13 @@
     }
     return labels;
   }
-  function Overlay({ answer }) {
+  function Overlay({ answer, zones = {} }) {
     if (!answer.picture) return null;
     const { width, height } = answer.picture;
     const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
-    const size = height / 16;
+    const size = width / 24;
     return /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: [
+      Object.entries(zones).map(([name, points]) => /* @__PURE__ */ a3("polygon", { points: points.map(([x3, y2]) => `${x3 * width},${y2 * height}`).join(" "), children: /* @__PURE__ */ a3("title", { children: name }) }, name)),
       findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found.id) }, children: [
         found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y2, w: w2, h: h3 }) => `M${x3} ${y2}h${w2}v${h3}h${-w2}z`).join("") }),
         /* @__PURE__ */ a3(Outline, { found }),
@@ -706,7 +728,7 @@
     if (job.state === "failed") return job.error;
     const found = job.detections ?? job.segments;
     if (found) return found.map(finding).join(", ") || "nothing found";
-    return job.top?.[0] ? finding(job.top[0]) : job.state;
+    return job.top?.[0] ? finding(job.top[0]) : job.top ? "nothing found" : job.state;
   }
   var MOST_SHOWN = 14;
   var Jobs = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: "jobs", children: state2.cluster?.jobs.slice(0, MOST_SHOWN).map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
@@ -747,20 +769,106 @@
         /* @__PURE__ */ a3("span", { class: "track", children: /* @__PURE__ */ a3("span", { style: { left: percent(from), width: `max(3px, ${percent(to - from)})` } }) }),
         /* @__PURE__ */ a3("span", { class: "number", children: duration(to - from) })
       ] }, i3)) }),
-      job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "bad", children: [
+      /* @__PURE__ */ a3("p", { class: "axis", children: [
+        /* @__PURE__ */ a3("span", { children: "0" }),
+        /* @__PURE__ */ a3("span", { children: duration(end) })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "legend", children: [
+        /* @__PURE__ */ a3("span", { children: "On a worker" }),
+        /* @__PURE__ */ a3("span", { class: "reassigned", children: "Lost and reassigned" })
+      ] }),
+      job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
         "Waiting for ",
         job.waits_for.join("; ")
       ] })
     ] });
   }
-  function Framed({ src, answer, alt }) {
+  function Framed({ src, answer, alt, zones }) {
     return /* @__PURE__ */ a3("span", { class: "framed", children: [
       /* @__PURE__ */ a3("img", { src, alt, onError: (event) => {
         event.currentTarget.hidden = true;
       }, onLoad: (event) => {
         event.currentTarget.hidden = false;
       } }),
-      answer && /* @__PURE__ */ a3(Overlay, { answer })
+      answer && /* @__PURE__ */ a3(Overlay, { answer, zones })
+    ] });
+  }
+
+  // src/cameras.tsx
+  var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", idle: "Idle", silent: "Not reporting" };
+  function Card({ source: { name, model, health, fps, ageMs, camera }, picture }) {
+    const answer = picture && camera ? filtered(picture, camera) : picture;
+    const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === "online" && "rate unknown";
+    const age = ageMs === void 0 ? "no frames yet" : `last frame ${ageMs < 1e3 ? "< 1 s" : duration(ageMs)} ago`;
+    return /* @__PURE__ */ a3("li", { class: `camera ${health}`, children: [
+      picture && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer, zones: camera?.zones, alt: `the latest image from ${name}` }),
+      /* @__PURE__ */ a3("div", { children: [
+        /* @__PURE__ */ a3("h3", { children: [
+          name,
+          " ",
+          /* @__PURE__ */ a3("span", { class: "badge", children: HEALTH[health] })
+        ] }),
+        answer && /* @__PURE__ */ a3("p", { class: "found", children: outcome({ ...answer, state: "done", error: "" }) }),
+        /* @__PURE__ */ a3("p", { class: "number", children: [rate, age, model].filter(Boolean).join(" · ") }),
+        health === "failed" && /* @__PURE__ */ a3("p", { class: "bad", children: camera?.problem }),
+        health === "silent" && /* @__PURE__ */ a3("p", { class: "warning", children: "The camera was removed, or its gateway is unreachable." }),
+        camera?.warnings.map((warning) => /* @__PURE__ */ a3("p", { class: "warning", children: warning }, warning))
+      ] })
+    ] });
+  }
+  function Cameras({ sources, state: state2 }) {
+    if (sources.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: [
+      "Add a camera with ",
+      /* @__PURE__ */ a3("code", { children: "hyps camera add NAME URL" }),
+      "."
+    ] });
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, picture: state2.pictures.get(source.key) }, source.key)) }),
+      state2.picturesAllowed === false && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+        "Images are off. To show them, start the hub with ",
+        /* @__PURE__ */ a3("code", { children: "HYPS_SHOW_PICTURES=true" }),
+        "."
+      ] })
+    ] });
+  }
+
+  // src/hour.tsx
+  var MINUTES = 60;
+  function axisLimit(value) {
+    const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
+    return Math.ceil(value / step) * step;
+  }
+  function Chart({ minutes, of, unit, title }) {
+    const most = axisLimit(Math.max(2, ...minutes.map(of)));
+    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
+      /* @__PURE__ */ a3("figcaption", { children: title }),
+      /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: unit(tick) }, tick)) }),
+      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${MINUTES * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: minutes.map((minute) => {
+        const height = Math.max(2, 100 * of(minute) / most);
+        return /* @__PURE__ */ a3("rect", { x: (MINUTES - 1 - minute.minutes_ago) * 10 + 1, width: 8, y: 100 - height, height, children: /* @__PURE__ */ a3("title", { children: `${plural(minute.minutes_ago, "minute")} ago: ${unit(of(minute))}` }) }, minute.minutes_ago);
+      }) }),
+      /* @__PURE__ */ a3("p", { class: "axis", children: [
+        /* @__PURE__ */ a3("span", { children: "60 min ago" }),
+        /* @__PURE__ */ a3("span", { children: "30 min ago" }),
+        /* @__PURE__ */ a3("span", { children: "now" })
+      ] })
+    ] });
+  }
+  function Hour({ minutes }) {
+    const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
+    const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
+    const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("p", { children: [
+        plural(done, "image"),
+        " processed",
+        done > 0 && ` in ${duration(mean)} on average`,
+        failed > 0 && `, ${failed} failed`
+      ] }),
+      /* @__PURE__ */ a3("div", { class: "charts", children: [
+        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: String, title: "Images per minute" }),
+        /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "Mean latency" })
+      ] })
     ] });
   }
 
@@ -777,7 +885,7 @@
     }
     return stages;
   }
-  function Card({ partition, copies, state: state2 }) {
+  function Card2({ partition, copies, state: state2 }) {
     const { name, kind, layers, weight_bytes } = partition;
     const old = state2.previous?.copies.find((copy) => copy.plan === copies[0]?.plan && copy.partition === name);
     const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
@@ -787,7 +895,7 @@
       /* @__PURE__ */ a3("b", { children: name }),
       " ",
       /* @__PURE__ */ a3("span", { class: "dim", children: weight_bytes ? bytes(weight_bytes) : kind === name ? "" : kind }),
-      copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${worker && isOnline(worker) ? loading : "gone"}`, children: [
+      copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${!worker || isOnline(worker) ? loading : "gone"}`, children: [
         worker || "no worker",
         !worker ? "" : !isOnline(worker) ? " is offline" : loading === "assigned" ? " is loading" : ""
       ] }, worker)),
@@ -808,7 +916,7 @@
       const size = stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0);
       return /* @__PURE__ */ a3("li", { class: "stage", children: [
         /* @__PURE__ */ a3("ul", { class: stage.length > 8 ? "many" : "", children: stage.map((partition) => /* @__PURE__ */ a3(
-          Card,
+          Card2,
           {
             partition,
             state: state2,
@@ -828,6 +936,42 @@
     }) });
   }
 
+  // src/sources.ts
+  var MAX_SOURCES = 24;
+  var SILENT_MS = 5e3;
+  var FORGET_MS = 6e4;
+  var IDLE_MS = 1e4;
+  var keyOf = ({ model, source }) => `${model}/${source}`;
+  function latestPerSource(jobs) {
+    const oldestFirst = jobs.filter((job) => job.source && job.state === "done").sort((a4, b) => a4.finished_unix_ms - b.finished_unix_ms);
+    return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
+  }
+  function plainSource(job, recent, hubUnixMs) {
+    const key2 = keyOf(job);
+    const times = recent.filter((other) => keyOf(other) === key2).map((other) => other.finished_unix_ms).slice(0, 20);
+    const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
+    const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
+    const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
+    return { key: key2, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
+  }
+  function sourcesOf(plain, reports, now) {
+    const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
+      const { name, display_name, model, age_ms, measured_fps } = camera;
+      const isSilent = now - at > SILENT_MS;
+      return {
+        key: keyOf({ model, source: name }),
+        name: display_name || name,
+        model,
+        camera,
+        health: isSilent ? "silent" : camera.state,
+        fps: isSilent ? void 0 : measured_fps,
+        ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
+      };
+    });
+    const others = plain.filter(({ key: key2 }) => !managed.some((source) => source.key === key2));
+    return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
+  }
+
   // src/workers.tsx
   function loadOf(worker, state2) {
     const old = state2.previous?.workers.find(({ id }) => id === worker.id);
@@ -839,7 +983,7 @@
     /* @__PURE__ */ a3("span", { class: "number", children: text }),
     /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
   ] });
-  function Card2({ worker, state: state2 }) {
+  function Card3({ worker, state: state2 }) {
     const { id, online, draining, zone, problem, reputation } = worker;
     const isOnline = online && !state2.gone.has(id);
     const load = loadOf(worker, state2);
@@ -867,7 +1011,7 @@
       problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
     ] });
   }
-  var Workers = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card2, { worker, state: state2 }, worker.id)) });
+  var Workers = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2 }, worker.id)) });
 
   // src/page.tsx
   function Section({ title, wide, extra, children }) {
@@ -901,26 +1045,37 @@
       /* @__PURE__ */ a3("button", { children: "Log in" })
     ] });
   }
-  function Head({ state: state2 }) {
+  function Head({ state: state2, actions: actions2 }) {
     const { connection, cluster, problem } = state2;
     const status = cluster?.status;
     const trouble = connection === "lost" ? "The broker is unreachable; reconnecting." : problem || status?.problem;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
-      status && /* @__PURE__ */ a3("p", { children: [
-        plural(status.workers_online, "worker"),
-        status.workers_offline > 0 && ` (${status.workers_offline} offline)`,
-        ",",
-        " ",
-        plural(status.jobs_running + status.jobs_waiting, "job"),
-        " in progress, ",
-        status.jobs_done,
-        " done",
-        status.jobs_failed > 0 && `, ${status.jobs_failed} failed`,
-        status.disk_written_bytes_per_day !== void 0 && `, ${(status.disk_written_bytes_per_day / 1e9).toFixed(1)} GB written per day`
+      status && /* @__PURE__ */ a3("ul", { class: "summary", children: [
+        /* @__PURE__ */ a3("li", { class: "badge", children: [
+          plural(status.workers_online, "worker"),
+          " online"
+        ] }),
+        status.workers_offline > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
+          status.workers_offline,
+          " offline"
+        ] }),
+        /* @__PURE__ */ a3("li", { children: [
+          plural(status.jobs_done, "job"),
+          " done"
+        ] }),
+        /* @__PURE__ */ a3("li", { children: [
+          status.jobs_running + status.jobs_waiting,
+          " in progress"
+        ] }),
+        status.jobs_failed > 0 && /* @__PURE__ */ a3("li", { children: [
+          status.jobs_failed,
+          " failed"
+        ] })
       ] }),
+      savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
-      status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice dim", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
+      status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
     ] });
   }
   function Drop({ state: state2, actions: actions2, model }) {
@@ -962,10 +1117,10 @@
       }
     );
   }
-  var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "feed", children: [
-    state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No events since this page was opened." }),
-    state2.feed.map(({ at, text, bad }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
-      /* @__PURE__ */ a3("time", { children: time(at) }),
+  var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "events", children: [
+    state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No recent events." }),
+    state2.feed.map(({ at, text, bad, undated }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
+      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : time(at) }),
       " ",
       text
     ] }, state2.feed.length - i3))
@@ -980,32 +1135,34 @@
     agree.length === 1 && "s",
     differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
   ] }, `${job}${partition}${unix_ms}`)) });
-  var Pictures = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "pictures", children: [...state2.pictures].sort(([a4], [b]) => a4.localeCompare(b)).map(([key2, picture]) => /* @__PURE__ */ a3("li", { children: [
-    /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer: picture, alt: `the latest image from ${picture.source || picture.model}` }),
-    /* @__PURE__ */ a3("b", { children: picture.source || picture.model }),
-    " ",
-    /* @__PURE__ */ a3("span", { class: "dim", children: outcome({ ...picture, state: "done", error: "" }) })
-  ] }, key2)) });
   function Page({ state: state2, actions: actions2 }) {
     if (state2.connection === "password") return /* @__PURE__ */ a3(Password, { state: state2, actions: actions2 });
     const { cluster, job } = state2;
     if (!cluster) {
       return /* @__PURE__ */ a3("main", { children: [
-        /* @__PURE__ */ a3(Head, { state: state2 }),
+        /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
         /* @__PURE__ */ a3("p", { role: "status", children: "Looking for the hub…" })
       ] });
     }
     const models = cluster.models.map(({ name }) => name);
     const model = models.find((name) => name === state2.shown) ?? models[0];
+    const now = performance.now();
+    const plain = state2.latest.filter((latest) => models.includes(latest.model)).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
+    const written = cluster.status.disk_written_bytes_per_day;
+    const disk = written !== void 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
+      (written / 1e9).toFixed(1),
+      " GB written per day"
+    ] });
     const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
     return /* @__PURE__ */ a3("main", { children: [
-      /* @__PURE__ */ a3(Head, { state: state2 }),
+      /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
+      /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2 }) }),
       /* @__PURE__ */ a3(Section, { title: "Plan", wide: true, extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }), children: model ? /* @__PURE__ */ a3(Plan, { state: state2, model }) : /* @__PURE__ */ a3("p", { children: [
         "No model is deployed: ",
         /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
       ] }) }),
       /* @__PURE__ */ a3(Section, { title: "Workers", wide: true, children: /* @__PURE__ */ a3(Workers, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Feed", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
       /* @__PURE__ */ a3(Section, { title: "Jobs", children: [
         /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }),
         job && /* @__PURE__ */ a3("div", { class: "job", children: [
@@ -1018,8 +1175,7 @@
         ] })
       ] }),
       model && /* @__PURE__ */ a3(Section, { title: "Try an image", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
-      /* @__PURE__ */ a3(Section, { title: "Last hour", children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
-      state2.picturesAllowed && state2.pictures.size > 0 && /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, children: /* @__PURE__ */ a3(Pictures, { state: state2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
       state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) })
     ] });
   }
@@ -1029,7 +1185,9 @@
   var LOOK_AT_REST_MS = 5e3;
   var PICTURES_MS = 1e3;
   var HOUR_MS = 5e3;
-  var MOST_CAMERAS = 24;
+  var RECENT_JOBS = 100;
+  var THUMBNAILS_PER_POLL = 2;
+  var THUMBNAIL_PIXELS = 640;
   var state = {
     connection: "connecting",
     problem: "",
@@ -1040,7 +1198,9 @@
     verdicts: [],
     minutes: [],
     pictures: /* @__PURE__ */ new Map(),
-    picturesAllowed: false
+    reports: /* @__PURE__ */ new Map(),
+    latest: [],
+    recent: []
   };
   var services = /* @__PURE__ */ new Map();
   var hub;
@@ -1053,6 +1213,13 @@
       drawing = false;
       J(/* @__PURE__ */ a3(Page, { state, actions }), document.body);
     });
+  }
+  var announce = (entry) => change({ feed: [{ ...entry, at: /* @__PURE__ */ new Date() }, ...state.feed].slice(0, MOST_ENTRIES) });
+  var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs]) });
+  async function lookAtRecentJobs() {
+    const { jobs } = await hub.ask("jobs", { state: "done", most: RECENT_JOBS });
+    change({ recent: jobs });
+    noteSources(jobs);
   }
   async function lookAtCluster() {
     const jobsThat = (state2, most) => hub.ask("jobs", { state: state2, most });
@@ -1071,7 +1238,9 @@
     const jobs = [...new Map(all.map((job) => [job.job, job])).values()];
     workers.sort((a4, b) => a4.id.localeCompare(b.id, "en", { numeric: true }));
     const cluster = { workers, models, copies: partitions, jobs, status };
-    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : state.feed;
+    if (!state.cluster) await lookAtRecentJobs();
+    noteSources(jobs);
+    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, /* @__PURE__ */ new Date())];
     const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
     change({ cluster, feed, previous, at: performance.now(), gone: /* @__PURE__ */ new Set(), problem: "" });
     for (const plan of state.plans.keys()) {
@@ -1093,15 +1262,26 @@
     change({ minutes });
   }
   async function lookAtPictures() {
-    const { pictures } = await hub.ask("pictures").catch(() => ({ pictures: null }));
-    if (!pictures) return change({ picturesAllowed: false });
-    for (const { job, model, source = "" } of pictures) {
-      const key2 = `${model}/${source}`;
-      if (state.pictures.get(key2)?.job === job) continue;
-      const picture = await hub.ask("picture", { name: job }).catch(() => null);
-      if (picture) state.pictures.set(key2, picture);
+    const reply = await hub.ask("pictures").catch((error) => error);
+    if (reply instanceof Error) {
+      if (reply.message.includes("show_pictures")) change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
+      return;
     }
-    for (const key2 of [...state.pictures.keys()].slice(0, -MOST_CAMERAS)) state.pictures.delete(key2);
+    noteSources(reply.pictures);
+    const order = [...state.pictures.keys()];
+    const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
+    let budget = document.hidden ? 0 : THUMBNAILS_PER_POLL;
+    for (const job of outdated) {
+      if (budget === 0) break;
+      const picture = await hub.ask("picture", { name: job.job, pixels: THUMBNAIL_PIXELS }).catch(() => null);
+      if (!picture) continue;
+      budget--;
+      state.pictures.delete(keyOf(job));
+      state.pictures.set(keyOf(job), picture);
+    }
+    for (const key2 of order) {
+      if (!state.latest.some((job) => keyOf(job) === key2)) state.pictures.delete(key2);
+    }
     change({ picturesAllowed: true });
   }
   async function lookAtJobs() {
@@ -1138,11 +1318,22 @@
     const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}`;
     hub = new Hub(url, {
       connected: () => {
+        saveUser(user);
         change({ connection: "connected" });
         looks.forEach((look) => look());
       },
-      disconnected: () => state.connection === "connected" && change({ connection: "lost" }),
-      refused: () => change({ connection: "password", problem: user ? "The broker refuses this name or password." : "" }),
+      disconnected: () => ["connected", "lost"].includes(state.connection) && change({ connection: "lost" }),
+      refused: () => {
+        saveUser();
+        change({ connection: "password", problem: user ? "The broker refuses this name or password." : "" });
+      },
+      camera: (camera) => {
+        const hadFailed = state.reports.get(camera.name)?.camera.state === "failed";
+        const name = camera.display_name || camera.name;
+        state.reports.set(camera.name, { camera, at: performance.now() });
+        if (!hadFailed && camera.state === "failed") announce({ text: `${name}: ${camera.problem}`, bad: true });
+        if (hadFailed && camera.state === "online") announce({ text: `${name} is back` });
+      },
       status: (service, id, online) => {
         if (service === "worker") {
           if (!online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
@@ -1150,14 +1341,17 @@
         }
         const known = services.get(`${service}/${id}`);
         services.set(`${service}/${id}`, online);
-        if (known === void 0 || known === online) return;
-        change({ feed: [{ ...serviceNews(service, id, online), at: /* @__PURE__ */ new Date() }, ...state.feed].slice(0, MOST_ENTRIES) });
+        if (online !== (known ?? true)) announce({ ...serviceNews(service, id, online), undated: known === void 0 });
       },
       changed: () => looks[0]?.()
     }, user);
   }
   var actions = {
     connect,
+    logOut: () => {
+      saveUser();
+      location.reload();
+    },
     show: (model) => change({ shown: model }),
     send: async (model, file) => {
       if (state.sent) URL.revokeObjectURL(state.sent.url);
@@ -1172,12 +1366,14 @@
     open: async (name) => change({ job: name ? await hub.ask("job", { name }).catch(() => void 0) : void 0 })
   };
   var looks = [];
-  connect();
+  change({});
+  connect(savedUser());
   looks.push(
     repeat(lookAtCluster, whileSeen(LOOK_MS)),
     repeat(lookAtJobs, whileSeen(LOOK_MS)),
     repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
     repeat(lookAtVotes, whileSeen(PICTURES_MS)),
+    repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),
     repeat(lookAtHour, whileSeen(HOUR_MS))
   );
 })();

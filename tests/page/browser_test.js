@@ -47,6 +47,7 @@ describe('A cluster that is harmed', () => {
     for (const name of ['w1', 'w2', 'w3']) await page.locator(`[data-worker=${name}]`).waitFor();
     const partitions = JSON.parse((await cluster.hyps('get', 'partitions', '-o', 'json')).stdout).partitions;
     assert.equal(await page.locator('.partition').count(), new Set(partitions.map(({partition}) => partition)).size);
+    assert.equal(await page.locator('.bad, .gone').count(), 0);
     await shoot(page, 'cluster');
   });
 
@@ -60,6 +61,8 @@ describe('A cluster that is harmed', () => {
     await page.locator('input[type=file]').setInputFiles({name: 'no.jpg', mimeType: 'image/jpeg', buffer: Buffer.from('no image')});
     await page.getByRole('status').getByText(/not an image/).waitFor();
     await page.getByRole('log').getByText(/no\.jpg failed: .*not an image/).waitFor();
+    await page.locator('.chart .axis', {hasText: '60 min ago'}).first().waitFor();
+    await page.locator('.legend').getByText('Lost and reassigned').waitFor();
     await shoot(page, 'picture');
   });
 
@@ -69,6 +72,7 @@ describe('A cluster that is harmed', () => {
     const shown = page.getByRole('img', {name: 'the latest image from door'});
     await shown.waitFor();
     await until('its pixels', () => shown.evaluate(image => image.naturalWidth > 0));
+    await page.locator('.camera').getByText(/last frame .* ago/).waitFor();
   });
 
   test('a killed worker is red and its work elsewhere within a second', async () => {
@@ -86,6 +90,19 @@ describe('A cluster that is harmed', () => {
     await page.getByRole('log').getByText(new RegExp(`${victim} is offline, \\d+ partitions? moved to w\\d`)).waitFor();
     await shoot(page, 'killed');
     assert.ok(moved < 1000, `${moved} ms`);
+  });
+
+  test('opened later through the gateway, it shows cameras first and earlier failures', async () => {
+    const phone = await open(cluster.gatewayUrl, {viewport: {width: 390, height: 800}});
+    await phone.getByRole('log').getByText(/w\d is offline/).waitFor();
+    await phone.getByRole('log').getByText('no.jpg failed').waitFor();
+    const {y, width} = await phone.getByRole('img', {name: 'the latest image from door'}).boundingBox();
+    assert.ok(y < 300 && width > 350, `${width} px wide, ${y} px down`);
+    await assert.rejects(cluster.hyps('camera', 'add', 'porch', `${cluster.gatewayUrl}/missing.jpg`, '--display-name', 'Haustür'), /porch is added/);
+    await phone.locator('.camera.failed', {hasText: 'Haustür'}).locator('.bad').waitFor();
+    await cluster.hyps('camera', 'remove', 'porch');
+    assert.deepEqual(phone.faults, []);
+    await phone.close();
   });
 
   test('hub and broker come back, and the page with them', async () => {
@@ -113,6 +130,21 @@ describe('A cluster that is harmed', () => {
   });
 });
 
+test('Without show_pictures, a camera has a card and a hint', async context => {
+  const cluster = new Cluster();
+  context.after(() => cluster.stop());
+  await cluster.up(3);
+  const page = await open(cluster.gatewayUrl);
+  await page.getByText('No model is deployed').waitFor();
+  await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
+  const [host, port] = cluster.broker.split(':');
+  cluster.start('mosquitto_pub', ['-h', host, '-p', port, '-t', 'hyps/shapes/input/door', '-f', star]);
+  await page.locator('.camera', {hasText: 'door'}).waitFor();
+  await page.getByText('HYPS_SHOW_PICTURES=true').waitFor();
+  assert.equal(await page.locator('.bad, .gone').count(), 0, 'a normal deployment is red');
+  await page.close();
+});
+
 describe('A broker that wants passwords', () => {
   const hub = new GuardedHub();
   before(() => hub.up());
@@ -131,6 +163,10 @@ describe('A broker that wants passwords', () => {
     await shoot(page, 'password');
     await enter(page, 'guest', 'look');
     await page.getByText('No model is deployed').waitFor();
+    await page.reload();
+    await page.getByText('No model is deployed').waitFor();
+    await page.getByRole('button', {name: 'Log out'}).click();
+    await page.getByLabel('Password').waitFor();
     assert.deepEqual(page.faults, []);
   });
 

@@ -8,7 +8,7 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 
 export const root = process.env.HYPS_ROOT;
-const program = name => join(root, 'build/release/bin', name);
+const program = name => join(process.env.HYPS_BIN ?? join(root, 'build/release/bin'), name);
 const run = promisify(execFile);
 
 export async function until(what, condition, ms = 30_000) {
@@ -59,6 +59,7 @@ export class Cluster extends Processes {
       return up.text.includes('The cluster is up');
     }, 90_000);
     this.url = up.text.match(/^page +(\S+)$/m)[1];
+    this.gatewayUrl = up.text.match(/^http +(\S+)/m)[1];
     this.broker = up.text.match(/^broker +(\S+)$/m)[1];
     this.pids = Object.fromEntries([...up.text.match(/^pids +(.*)$/m)[1].matchAll(/(\S+) (\d+)/g)].map(([, name, pid]) => [name, Number(pid)]));
   }

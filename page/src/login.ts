@@ -1,0 +1,24 @@
+// Keeps the credentials in the tab's sessionStorage, so that a reload does not log out.
+interface User {
+  name: string;
+  password: string;
+}
+
+const KEY = 'hyps-user';
+
+export function savedUser(): User | undefined {
+  try {
+    return (JSON.parse(sessionStorage.getItem(KEY) ?? 'null') as User | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function saveUser(user?: User) {
+  try {
+    if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
+    else sessionStorage.removeItem(KEY);
+  } catch {
+    // If the browser blocks storage, the login lasts until the next reload.
+  }
+}

@@ -1,0 +1,55 @@
+// Merges gateway cameras and plain MQTT sources into one list.
+import type {Camera, Job} from './api';
+
+export const MAX_SOURCES = 24;
+const SILENT_MS = 5000;
+const FORGET_MS = 60_000;
+const IDLE_MS = 10_000;
+
+export interface Report {
+  camera: Camera;
+  at: number;  // The time of arrival, by performance.now().
+}
+
+export interface Source {
+  key: string;
+  name: string;
+  model: string;
+  health: Camera['state'] | 'idle' | 'silent';
+  fps?: number;
+  ageMs?: number;
+  camera?: Camera;
+}
+
+export const keyOf = ({model, source}: {model: string; source?: string}) => `${model}/${source}`;
+
+export function latestPerSource(jobs: Job[]): Job[] {
+  const oldestFirst = jobs.filter(job => job.source && job.state === 'done').sort((a, b) => a.finished_unix_ms - b.finished_unix_ms);
+  return [...new Map(oldestFirst.map(job => [keyOf(job), job])).values()]
+    .sort((a, b) => b.finished_unix_ms - a.finished_unix_ms).slice(0, MAX_SOURCES);
+}
+
+// The rate comes from consecutive jobs, because polled images skip frames.
+export function plainSource(job: Job, recent: Job[], hubUnixMs: number): Source {
+  const key = keyOf(job);
+  const times = recent.filter(other => keyOf(other) === key).map(other => other.finished_unix_ms).slice(0, 20);
+  const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
+  const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
+  const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
+  return {key, name: job.source ?? '', model: job.model, health: isIdle ? 'idle' : 'online', ageMs, fps: interval && !isIdle ? 1000 / interval : undefined};
+}
+
+export function sourcesOf(plain: Source[], reports: Report[], now: number): Source[] {
+  const managed = reports.filter(({at}) => now - at < FORGET_MS).map(({camera, at}): Source => {
+    const {name, display_name, model, age_ms, measured_fps} = camera;
+    const isSilent = now - at > SILENT_MS;
+    return {
+      key: keyOf({model, source: name}), name: display_name || name, model, camera,
+      health: isSilent ? 'silent' : camera.state,
+      fps: isSilent ? undefined : measured_fps,
+      ageMs: age_ms !== undefined && isSilent ? age_ms + now - at : age_ms,
+    };
+  });
+  const others = plain.filter(({key}) => !managed.some(source => source.key === key));
+  return [managed, others].flatMap(sources => sources.sort((a, b) => a.name.localeCompare(b.name)));
+}
