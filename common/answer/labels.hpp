@@ -1,6 +1,7 @@
 // Names of classes.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>

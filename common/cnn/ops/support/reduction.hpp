@@ -77,10 +77,11 @@ Operator number_reduction(Operator op, double identity, const Add& add) {
     return std::vector{with_element(output.type, [&](auto element) {
       using Element = decltype(element);
       std::vector<Element> y(static_cast<std::size_t>(element_count(output.shape)));
-      std::vector<bool> started(y.size());
+      std::size_t started = 0;  // Outputs are first visited in order.
       walk_reduced<Element>(*inputs[0], named_axes(context), [&](std::size_t at, Element x) {
-        y[at] = started[at] ? static_cast<Element>(add(Wide<Element>(y[at]), Wide<Element>(x))) : x;
-        started[at] = true;
+        y[at] =
+            at < started ? static_cast<Element>(add(Wide<Element>(y[at]), Wide<Element>(x))) : x;
+        if (at == started) ++started;
       });
       return Tensor{output.type, output.shape, Blob::of(std::move(y))};
     })};
