@@ -21,9 +21,11 @@ services:
   mosquitto:
     environment: {<<: *health, HYPS_BROKER_HOST: 127.0.0.1}
     ports: ["${BROKER_BIND:-127.0.0.1}:${PEOPLE_PORT:-8883}:8883"]
-    volumes: ["./certs:/etc/hyps/certs:ro"]
+    # An authority from 0.2.0 has no gateway folder for the tmpfs below to cover. The second mount makes
+    # Docker create it, and the broker's user cannot enter /root.
+    volumes: ["./certs:/etc/hyps/certs:ro", "./certs/gateway:/root/gateway:ro"]
     # These empty mounts hide the clients' private keys from the broker.
-    tmpfs: [/etc/hyps/certs/hub, /etc/hyps/certs/manager, /etc/hyps/certs/voter, /etc/hyps/certs/operator,
+    tmpfs: [/etc/hyps/certs/hub, /etc/hyps/certs/manager, /etc/hyps/certs/voter, /etc/hyps/certs/operator, /etc/hyps/certs/gateway,
             /etc/hyps/certs/worker1, /etc/hyps/certs/worker2, /etc/hyps/certs/worker3, /etc/hyps/certs/worker4]
 
   hub:
@@ -37,6 +39,10 @@ services:
   voter:
     environment: {<<: *health, HYPS_BROKER_CERTIFICATE: /etc/hyps/certs/voter/voter.crt}
     volumes: ["./certs/voter:/etc/hyps/certs/voter:ro", "./certs/health:/etc/hyps/certs/health:ro"]
+
+  gateway:
+    environment: {<<: *health, HYPS_BROKER_CERTIFICATE: /etc/hyps/certs/gateway/gateway.crt, HYPS_HTTP_CERTIFICATE: /etc/hyps/certs/broker/broker.crt}
+    volumes: ["./certs/gateway:/etc/hyps/certs/gateway:ro", "./certs/broker:/etc/hyps/certs/broker:ro", "./certs/health:/etc/hyps/certs/health:ro"]
 
   worker1:
     environment: {<<: *health, HYPS_BROKER_CERTIFICATE: /etc/hyps/certs/worker1/worker1.crt}

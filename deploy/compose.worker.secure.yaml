@@ -20,3 +20,8 @@ services:
   worker2:
     environment: {<<: *health, HYPS_BROKER_CERTIFICATE: "/etc/hyps/certs/${WORKER_NAME:-second}-2/${WORKER_NAME:-second}-2.crt"}
     volumes: ["./certs/${WORKER_NAME:-second}-2:/etc/hyps/certs/${WORKER_NAME:-second}-2:ro", "./certs/health:/etc/hyps/certs/health:ro"]
+
+  # For `--profile cameras`, also run `deploy/secure.sh issue second-gateway --as gateway` and copy that folder.
+  gateway:
+    environment: {<<: *health, HYPS_BROKER_CERTIFICATE: "/etc/hyps/certs/${WORKER_NAME:-second}-gateway/${WORKER_NAME:-second}-gateway.crt"}
+    volumes: ["./certs/${WORKER_NAME:-second}-gateway:/etc/hyps/certs/${WORKER_NAME:-second}-gateway:ro", "./certs/health:/etc/hyps/certs/health:ro"]

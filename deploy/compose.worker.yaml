@@ -20,7 +20,7 @@ x-worker: &worker
   cpus: ${WORKER_CPUS:-1.0}
   logging:
     options: {max-size: 10m, max-file: "3"}
-  healthcheck:
+  healthcheck: &health
     interval: 3s
     timeout: 5s
     retries: 20
@@ -41,13 +41,25 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-      args: {DEBIAN: "${DEBIAN:-bookworm}"}
+      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}"}
     environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-1"}
 
   worker2:
     <<: *worker
     depends_on: [worker1] # worker1 builds the image.
     environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-2"}
+
+  # With `--profile cameras`, a machine in the safe zone also reads cameras.
+  gateway:
+    <<: *worker
+    profiles: [cameras]
+    depends_on: [worker1]
+    command: ["sh", "-c", "[ $$HYPS_ZONE = safe ] && exec hyps-gateway; echo 'A gateway needs WORKER_ZONE=safe.' >&2; exit 1"]
+    environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-gateway", HYPS_HTTP_PORT: 0}
+    mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
+    healthcheck:
+      <<: *health
+      test: ["CMD-SHELL", "hyps-health gateway $$HYPS_ID"]
 
 secrets:
   broker_password:

@@ -1,4 +1,4 @@
-# This file runs a whole cluster on one machine: the broker, hub, manager, voter and four workers.
+# This file runs a whole cluster on one machine: the broker, hub, manager, voter, gateway and four workers.
 #
 #   docker compose -f deploy/compose.yaml up --build --detach
 #
@@ -49,7 +49,7 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-      args: {DEBIAN: "${DEBIAN:-bookworm}"}
+      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}"}
     command: ["mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
     environment: *environment
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
@@ -111,6 +111,23 @@ services:
     healthcheck:
       <<: *health
       test: ["CMD", "hyps-health", "voter", "voter"]
+
+  gateway:
+    <<: *service
+    command: ["hyps-gateway"]
+    environment:
+      <<: *environment
+      HYPS_ID: gateway
+      HYPS_HTTP_ADDRESS: 0.0.0.0
+      HYPS_DETECTOR: ${DETECTOR:-}
+    ports:
+      - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"  # Docker uses the first free port.
+    mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
+    depends_on:
+      mosquitto: {condition: service_healthy}
+    healthcheck:
+      <<: *health
+      test: ["CMD", "hyps-health", "gateway", "gateway"]
 
   worker1:
     <<: *worker

@@ -24,8 +24,9 @@ authority() { # COMMANDS…
     chmod 640 passwords
     chown 10001 passwords
     for folder in */; do
+      [ -e "$folder${folder%/}.crt" ] || continue
       case $(openssl x509 -noout -subject -nameopt RFC2253 -in "$folder${folder%/}.crt") in
-        *CN=health,* | *OU=broker,* | *OU=hub,* | *OU=manager,* | *OU=voter,* | *OU=worker,*) chown -R 10001 "$folder" ;;
+        *CN=health,* | *OU=broker,* | *OU=hub,* | *OU=manager,* | *OU=voter,* | *OU=gateway,* | *OU=worker,*) chown -R 10001 "$folder" ;;
         *) chown -R "$caller" "$folder" ;;
       esac
     done' sh "${@:2}"
@@ -41,7 +42,7 @@ case ${1:-} in
   issue)
     if [[ ${2:-} == broker ]]; then
       authority 'hyps certs "$@" >/dev/null' "$@" "${hosts[@]}"
-      compose restart mosquitto
+      compose restart mosquitto gateway
     else
       authority 'hyps certs "$@" >/dev/null' "$@"
       reload
@@ -52,7 +53,7 @@ case ${1:-} in
     compose restart mosquitto
     ;;
   reload) reload ;;
-  restart) compose restart mosquitto ;;
+  restart) compose restart mosquitto gateway ;;
   '')
     if [[ ! -e certs/ca.crt ]]; then
       # shellcheck disable=SC2016 # expanded in the container
@@ -60,13 +61,15 @@ case ${1:-} in
         hyps certs issue health --as guest >/dev/null
         for worker in 1 2 3 4; do hyps certs issue worker$worker >/dev/null; done' "${hosts[@]}"
     else
-      authority true # This corrects the ownership that release 0.2.0 set.
+      # Release 0.2.0 had no gateway. This also corrects the ownership that it set.
+      authority '[ -e /etc/hyps/certs/gateway/gateway.crt ] || hyps certs issue gateway --as gateway >/dev/null'
     fi
     # Without compose.secure.yaml the broker does not start from here on, rather than take everybody.
     touch .env
     grep -q '^BROKER_SETTINGS=' .env || printf '%s\n' 'BROKER_SETTINGS=/etc/hyps/certs/mosquitto.conf' \
       'COMPOSE_FILE=compose.yaml:compose.secure.yaml' >>.env
     compose up --detach
+    reload
     echo "secure.sh: the broker now requires certificates. Check it with 'docker compose ps' in deploy. To use hyps on this machine, run:"
     echo "  export HYPS_BROKER=mqtts://127.0.0.1:8883 HYPS_BROKER_CERTIFICATE=$PWD/certs/operator/operator.crt"
     ;;

@@ -65,7 +65,7 @@ while read -r name; do
   [[ -n $installed ]] || continue
   license_of "$name"
   package "$name" "$installed" "$license" DEPENDS_ON
-done < <({ deploy/install.sh list run; printf '%s\n' libcli11-dev libcereal-dev nlohmann-json3-dev libstb-dev fonts-dejavu-core; } | sort -u)
+done < <({ deploy/install.sh list run; printf '%s\n' libboost-dev libcli11-dev libcereal-dev nlohmann-json3-dev libstb-dev fonts-dejavu-core; } | sort -u)
 # "NAME VERSION", an empty line, and the licence's name or text.
 while IFS='|' read -r name number license; do
   package "$name" "$number" "$license" CONTAINS

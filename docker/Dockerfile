@@ -1,16 +1,18 @@
-# One image with every program: hyps, hyps-hub, hyps-manager, hyps-voter, hyps-worker, and the broker
-# they talk through. What a container does is its command; see deploy/compose.yaml.
+# One image with every program: hyps, hyps-hub, hyps-manager, hyps-voter, hyps-worker, hyps-gateway,
+# and the broker they talk through. What a container does is its command; see deploy/compose.yaml.
 #
 #   docker build -f docker/Dockerfile -t hyps .
 #
-# On Debian 12; `--build-arg DEBIAN=trixie`: on Debian 13.
+# On Debian 12; `--build-arg DEBIAN=trixie`: on Debian 13. `--build-arg FFMPEG=yes` adds ffmpeg for cameras.
 # Needs no BuildKit. `--target runtime` stops before the compiler: docker/Dockerfile.prebuilt puts
 # programs on top that are compiled already.
 
 ARG DEBIAN=bookworm
 FROM debian:${DEBIAN}-slim AS runtime
 COPY deploy/install.sh /usr/local/share/hyps/install.sh
+ARG FFMPEG=no
 RUN /usr/local/share/hyps/install.sh run \
+    && if [ "$FFMPEG" = yes ]; then apt-get install --yes --quiet=2 --no-install-recommends ffmpeg; fi \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/cache/debconf/*-old /var/log/* \
     && useradd --system --uid 10001 --home-dir /var/lib/hyps --create-home --skel /var/empty hyps
 COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf

@@ -7,7 +7,7 @@ apiVersion: v1
 kind: Namespace
 metadata: {name: hyps}
 ---
-# This service exposes MQTT and the dashboard on every node's address.
+# This service exposes MQTT, the dashboard and the HTTP API on every node's address.
 apiVersion: v1
 kind: Service
 metadata: {name: broker, namespace: hyps}
@@ -18,8 +18,9 @@ spec:
   ports:
     - {name: mqtt, port: 1883}
     - {name: page, port: 8080}
+    - {name: api, port: 32168}
 ---
-# This pod runs the broker, hub, manager and voter. Only the hub's store must persist.
+# This pod runs the broker, hub, manager, voter and gateway. Only the hub's store must persist.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: first, namespace: hyps}
@@ -104,6 +105,23 @@ spec:
             timeoutSeconds: 5
           livenessProbe:
             exec: {command: [sh, -c, "! mosquitto_pub -t hyps/health -n -q 1 || mosquitto_sub -t hyps/voter/voter/status -C 1 -W 2 | grep -qx online"]}
+            initialDelaySeconds: 60
+            periodSeconds: 30
+            timeoutSeconds: 10
+        - name: gateway
+          image: hyps
+          imagePullPolicy: IfNotPresent
+          command: [hyps-gateway]
+          ports: [{containerPort: 32168}]
+          env:
+            - {name: HYPS_HTTP_ADDRESS, value: 0.0.0.0}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {cpu: "2", memory: 1Gi} # Each camera takes about 100 MB.
+          securityContext: *alone
+          readinessProbe: {httpGet: {path: /v2/health/ready, port: 32168}, timeoutSeconds: 5}
+          livenessProbe:
+            httpGet: {path: /v2/health/live, port: 32168}
             initialDelaySeconds: 60
             periodSeconds: 30
             timeoutSeconds: 10

@@ -1,5 +1,5 @@
 # The Debian package: deploy/package.sh configures with HYPS_PACKAGE=12 or 13, the release it is for.
-set(programs hyps hyps-hub hyps-manager hyps-voter hyps-worker)
+set(programs hyps hyps-gateway hyps-hub hyps-manager hyps-voter hyps-worker)
 set(HYPS_UNITS ${CMAKE_CURRENT_BINARY_DIR}/units)
 include(units.cmake)
 install(DIRECTORY ${HYPS_UNITS}/ DESTINATION /usr/lib/systemd/system)
@@ -43,6 +43,7 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procp
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
 # libnss-mdns lets workers join HOST.local.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns")
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS ffmpeg)
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)
 include(CPack)

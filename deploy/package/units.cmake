@@ -1,20 +1,42 @@
 # Writes the services' units into ${HYPS_UNITS}; also by itself: cmake -DHYPS_UNITS=FOLDER -P units.cmake
-foreach(service broker hub manager voter worker)
+foreach(service broker hub manager voter worker gateway)
   set(command "/usr/bin/hyps-${service} --config /etc/hyps/${service}.yaml")
   set(before_reload "")
+  set(needs network-online.target)
   if(service STREQUAL broker)
     set(before_reload "ExecReload=/usr/lib/hyps/broker --assemble")
     set(command /usr/lib/hyps/broker)
   endif()
   set(hidden "")
   if(service STREQUAL broker)
-    set(hidden "-/etc/hyps/certs/hub -/etc/hyps/certs/manager -/etc/hyps/certs/voter -/etc/hyps/certs/operator -/etc/hyps/store.key -/var/lib/hyps/hub")
+    set(hidden "-/etc/hyps/certs/hub -/etc/hyps/certs/manager -/etc/hyps/certs/voter -/etc/hyps/certs/gateway -/etc/hyps/gateway -/etc/hyps/certs/operator -/etc/hyps/store.key -/var/lib/hyps/hub")
   endif()
   set(only_written_code yes)
   set(other_processes invisible)
   if(service STREQUAL worker)
     set(other_processes default)
     set(only_written_code no)
+  endif()
+  set(access [[
+User=hyps
+StateDirectory=hyps
+WorkingDirectory=/var/lib/hyps
+# It writes below /var/lib/hyps, and where somebody has mounted another disk for its data.
+ReadWritePaths=-/media -/mnt -/srv
+PrivateDevices=yes]])
+  if(service STREQUAL gateway)
+    set(access [[
+# ffmpeg parses untrusted video. As the user hyps, it could reach hidden files through /proc.
+User=hyps-gateway
+SupplementaryGroups=video
+DevicePolicy=closed
+DeviceAllow=char-video4linux rw
+TemporaryFileSystem=/etc/hyps:ro
+BindReadOnlyPaths=/etc/hyps/gateway.yaml -/etc/hyps/gateway -/etc/hyps/certs/gateway -/etc/hyps/certs/broker]])
+    set(hidden "-/var/lib/hyps -/media -/mnt -/srv")
+    set(only_written_code no)
+    # DeviceAllow ignores a class of devices whose driver is not loaded yet.
+    string(APPEND needs " modprobe@videodev.service")
   endif()
   configure_file(${CMAKE_CURRENT_LIST_DIR}/service.in ${HYPS_UNITS}/hyps-${service}.service @ONLY)
 endforeach()

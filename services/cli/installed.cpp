@@ -210,6 +210,7 @@ Status secure_broker(const std::string& worker) {
     HYPS_CHECK(write_private_file(kSecureSettings, listeners));
     if (runs_here("broker")) HYPS_CHECK(systemctl({"restart", unit_of("broker")}));
   }
+  if (is_renewed && runs_here("gateway")) HYPS_CHECK(systemctl({"restart", unit_of("gateway")}));
   ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
   return give_operator_to_user(certificates / "operator");
 }
@@ -223,7 +224,7 @@ void add_certificate(const std::string& name, Settings& settings) {
   if (fs::exists(certificate)) settings.emplace_back("broker_certificate", certificate.string());
 }
 
-Result<std::string> install_identity(const fs::path& folder) {
+Result<std::string> install_identity(const fs::path& folder, const fs::path& parent) {
   std::error_code error;
   const fs::path from = fs::canonical(folder, error);
   const std::string name = from.filename();
@@ -231,7 +232,7 @@ Result<std::string> install_identity(const fs::path& folder) {
     return Error{ErrorKind::not_found,
                  folder.string() + " is not a folder from `hyps certs issue`"};
   }
-  const fs::path to = fs::path(kCertificates) / name;
+  const fs::path to = parent / name;
   fs::create_directories(to, error);
   for (const auto& entry : fs::directory_iterator(from, error)) {
     HYPS_TRY(const Blob file, read_file(entry.path(), kMaxFile));

@@ -32,8 +32,9 @@ Status secure_broker(const std::string& worker);
 bool is_broker_secured();
 // The setting for a service called `name`, if its certificate is on this machine.
 void add_certificate(const std::string& name, Settings& settings);
-// Takes over a folder of `hyps certs issue`; returns whose it is.
-Result<std::string> install_identity(const std::filesystem::path& folder);
+// Takes over a folder of `hyps certs issue` into `parent`; returns whose it is.
+Result<std::string> install_identity(const std::filesystem::path& folder,
+                                     const std::filesystem::path& parent);
 
 // HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD, if they are said.
 void add_password(Settings& settings);

@@ -44,7 +44,16 @@ std::string who_may_connect(bool is_secure, const std::string& host) {
 
 Service first_gateway(Settings settings, bool is_secure) {
   if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
-  Settings defaults{{"http_address", own_broker_address()}};
+  const bool was_joined = !has_settings("gateway", {{"broker_host", "127.0.0.1"}});
+  if (was_joined && has_settings("gateway", {{"http_port", 0}})) {
+    settings.emplace_back("http_port", gateway::Options().http_port);
+  }
+  // The gateway follows a broker that has been restricted to one address.
+  const std::string address = own_broker_address();
+  if (address != "0.0.0.0" && !has_settings("gateway", {{"http_address", "127.0.0.1"}})) {
+    settings.emplace_back("http_address", address);
+  }
+  Settings defaults{{"http_address", address}};
   if (is_secure) {
     defaults.emplace_back("http_certificate", std::string(kCertificates) + "/broker/broker.crt");
   }

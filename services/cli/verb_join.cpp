@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "services/cli/authority.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/client_connection.hpp"
 #include "services/cli/host_names.hpp"
@@ -11,6 +12,9 @@
 namespace hyps::cli {
 
 namespace {
+
+// The gateway's unit can read this folder, but not the one with the worker's key.
+constexpr const char* kGatewayFolder = "/etc/hyps/gateway";
 
 struct JoinOptions {
   std::string first;
@@ -32,6 +36,16 @@ Status check_cluster(const Cli& cli, const std::string& worker) {
                                        "; choose another name with --name"};
 }
 
+Service joined_gateway(Settings settings, const std::string& host, const std::string& identity) {
+  // A port that was opened for another cluster must not expose this one.
+  if (!has_settings("gateway", {{"broker_host", host}})) settings.emplace_back("http_port", 0);
+  if (!identity.empty()) {
+    settings.emplace_back("broker_certificate",
+                          fmt::format("{0}/{1}/{1}.crt", kGatewayFolder, identity));
+  }
+  return {"gateway", std::move(settings), {{"http_port", 0}}};
+}
+
 Result<int> join(Cli& cli, const JoinOptions& options) {
   HYPS_CHECK(check_installed());
   if (runs_here("hub")) {
@@ -43,11 +57,11 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
     if (!options.safe || options.identity.empty()) {
       return invalid("--gateway-identity needs --safe and --identity");
     }
-    HYPS_TRY(gateway_name, install_identity(options.gateway_identity));
+    HYPS_TRY(gateway_name, install_identity(options.gateway_identity, kGatewayFolder));
   }
   std::string name = options.name;
   if (!options.identity.empty()) {
-    HYPS_TRY(name, install_identity(options.identity));
+    HYPS_TRY(name, install_identity(options.identity, kCertificates));
   }
   HYPS_TRY(const std::string worker, own_worker_name(name));
   cli.broker = options.first;
@@ -72,8 +86,7 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
   add_password(settings);
   std::vector<Service> services;
   if (options.safe && (options.identity.empty() || !gateway_name.empty())) {
-    services.push_back({"gateway", settings, {{"http_port", 0}}});
-    if (!gateway_name.empty()) add_certificate(gateway_name, services.back().settings);
+    services.push_back(joined_gateway(settings, broker.host, gateway_name));
   } else {
     HYPS_CHECK(stop_service("gateway"));
     if (options.safe)

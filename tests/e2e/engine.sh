@@ -61,7 +61,7 @@ make_base_image() {
 build_image() {
   local name=$1 way=$2 programs=$3 log=$work/build.log
   # The host's network, so that apt-get works where containers have no way out.
-  local build=(docker build --network host --build-arg "DEBIAN=$release")
+  local build=(docker build --network host --build-arg "DEBIAN=$release" --build-arg "FFMPEG=${FFMPEG:-no}")
   if [[ $way == source ]]; then
     "${build[@]}" -f "$root/docker/Dockerfile" -t "$name" "$root" >"$log" 2>&1 || build_failed "$log"
     return
@@ -70,7 +70,7 @@ build_image() {
     build_failed "$log"
   mkdir -p "$work/programs"
   local program
-  for program in hyps hyps-hub hyps-manager hyps-voter hyps-worker; do
+  for program in hyps hyps-gateway hyps-hub hyps-manager hyps-voter hyps-worker; do
     strip -o "$work/programs/$program" "$programs/$program"
   done
   "${build[@]}" -f "$root/docker/Dockerfile.prebuilt" --build-arg "RUNTIME=$name-runtime" -t "$name" \

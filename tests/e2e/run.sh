@@ -71,6 +71,12 @@ take_down() {
 }
 container() { compose ps --quiet "$1"; }
 cli() { compose exec -T manager hyps "$@"; }
+http_says() { # TEXT SCHEME CURL-OPTION…
+  local address
+  address=$(docker port "$(container gateway)" 32168 2>/dev/null) || return 1
+  [[ $(curl --silent --max-time 20 --write-out 'status %{http_code}' --data-binary "@$root/models/images/star.jpg" "${@:3}" \
+    "$2://127.0.0.1:${address##*:}/v1/models/shapes/infer" | grep -oE '"label":"[a-z]+"|status [0-9]+$' | head -n 1) == *"$1"* ]]
+}
 
 # until_true SECONDS WHAT COMMAND…
 until_true() {
@@ -133,7 +139,7 @@ say "the image has $(($(docker image inspect --format '{{.Size}}' "$image") / 10
 gateway=$(docker network inspect bridge --format '{{(index .IPAM.Config 0).Gateway}}')
 [[ $gateway == *.*.*.* ]] || gateway=172.17.0.1
 
-say "starting broker, hub, manager, voter and four workers"
+say "starting broker, hub, manager, voter, gateway and four workers"
 started=yes
 compose up --no-build --detach >"$work/up.log" 2>&1 || fail "compose up: $(tail -n 5 "$work/up.log")"
 until_true 60 "four workers online" workers_online 4
@@ -152,6 +158,10 @@ horizontal=$(count_of partitions "x['kind'] == 'horizontal'")
 holders=$(cli get partitions -o json | python3 -c \
   "import json, sys; print(len({x['worker'] for x in json.load(sys.stdin)['partitions']}))")
 ((holders >= 2)) || fail "all partitions are on one worker"
+
+say "sending an image with curl"
+until_true 60 "a result over HTTP" http_says star http
+[[ ${FFMPEG:-no} == no ]] || compose exec -T gateway ffmpeg -version >/dev/null || fail "the image has no ffmpeg"
 
 model=shapes jobs_sent=0
 answers_from=$work/answers
@@ -209,7 +219,7 @@ if [[ -x $programs/hyps ]]; then
 fi
 
 say "three levels: a cluster that is a worker of this one, and one that is a worker of that"
-{ east up --no-build --detach worker1 manager && south up --no-build --detach worker1 worker2 manager; } \
+{ east up --no-build --detach worker1 manager gateway && south up --no-build --detach worker1 worker2 manager; } \
   >"$work/up.log" 2>&1 || fail "the clusters below: $(tail -n 5 "$work/up.log")"
 all_below() { [[ $(count_of workers "x['id'] == 'east' and x['memory_bytes'] > 10 * 2**20") == 1 ]]; }
 until_true 90 "east, with the memory of what is below it" all_below

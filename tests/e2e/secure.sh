@@ -22,10 +22,21 @@ secure
 until_true 90 "a result for the operator" gets_a_result operator
 
 say "upgrading it as docs/upgrade.md shows"
+# An authority from 0.2.0 has no certificate for the gateway.
+secure revoke gateway
+docker run --rm --user 0 --volume "$deploy:/deploy" "$HYPS_IMAGE" rm -rf /deploy/certs/gateway
 (cd "$deploy" && "${compose_program[@]}" up --no-build --force-recreate --detach) >"$work/up.log" 2>&1 ||
   fail "the upgrade: $(tail -n 5 "$work/up.log")"
 secure issue alice
 until_true 90 "a result for a new user" gets_a_result alice
+secure
+key=$(docker run --rm --network host --user "$caller" --volume "$deploy/certs/operator:/certs:ro" \
+  --env HYPS_BROKER_CERTIFICATE=/certs/operator.crt "$HYPS_IMAGE" hyps --broker "mqtts://127.0.0.1:$PEOPLE_PORT" key add test)
+https=(https --cacert "$deploy/certs/operator/ca.crt")
+until_true 120 "a result over HTTPS" http_says star "${https[@]}" --oauth2-bearer "$key"
+http_says 'status 401' "${https[@]}" || fail "the gateway does not ask for a key"
+[[ -z $(docker exec "$(container mosquitto)" find /etc/hyps /root -name gateway.key 2>/dev/null) ]] ||
+  fail "the broker sees the gateway's key"
 
 if [[ -n ${engine_pid:-} ]]; then
   say "restarting the container engine, as a reboot does"

@@ -55,6 +55,10 @@ def check_container(container: dict[str, Any], volumes: set[str], programs: Path
     assert container["resources"]["limits"].keys() == {"cpu", "memory"}, f"{name} is not limited"
     assert {mount["name"] for mount in container.get("volumeMounts", [])} <= volumes, f"{name} mounts what is not there"
     program = container["command"][0]
+    if program == "hyps-gateway":
+        has_tls = any(variable["name"] == "HYPS_BROKER_CERTIFICATE" for variable in container["env"])
+        for probe in ("readinessProbe", "livenessProbe"):
+            assert (container[probe]["httpGet"].get("scheme") == "HTTPS") == has_tls, f"the gateway's {probe} has the wrong scheme"
     if program.startswith("hyps-"):
         known = subprocess.run([programs / program, "--print-config"], capture_output=True, text=True, check=True).stdout
         for variable in container["env"]:
@@ -80,6 +84,8 @@ def secured(programs: Path) -> list[dict[str, Any]]:
         volumes = next(manifest for manifest in manifests if manifest["kind"] == "StatefulSet")["spec"]["template"]["spec"]["volumes"]
         given = {item["path"] for volume in volumes if volume["name"] == "broker" for item in volume["secret"]["items"]}
         assert asked and set(asked) <= given, f"the broker is not given {set(asked) - given}"
+        secret = next(manifest for manifest in manifests if manifest["kind"] == "Secret" and manifest["metadata"]["name"] == "gateway")
+        assert secret["data"].keys() == {"ca.crt", "gateway.crt", "gateway.key", "broker.crt", "broker.key"}
         return manifests
 
 

@@ -32,7 +32,7 @@ def say(text: str) -> None:
 def config(files: List[str], folder: Path) -> Services:
     """What docker-compose makes of the files."""
     words = [word for file in files for word in ("-f", str(folder / file))]
-    text = subprocess.run(["docker-compose", *words, "--profile", "authority", "config"], capture_output=True, text=True, check=True, cwd=folder).stdout
+    text = subprocess.run(["docker-compose", *words, "--profile", "authority", "--profile", "cameras", "config"], capture_output=True, text=True, check=True, cwd=folder).stdout
     import yaml  # only where the test runs
     services: Services = yaml.safe_load(text)["services"]
     return services
@@ -54,7 +54,7 @@ class Engine:
             process.terminate()
         for process in self.running.values():
             process.wait()
-        for name in ("mosquitto", "hub", "manager", "voter", "worker1", "worker2", "worker3", "worker4"):
+        for name in ("mosquitto", "hub", "manager", "voter", "gateway", "worker1", "worker2", "worker3", "worker4"):
             self.start(name, services[name])
 
     def start(self, name: str, service: Any) -> None:
@@ -79,6 +79,13 @@ def ask(broker: str, certificate: str = "") -> str:
     return outcome.stdout + outcome.stderr
 
 
+def expect_http(status: int, scheme: str, *options: str) -> None:
+    said = subprocess.run(["curl", "--silent", "--retry", "5", "--write-out", "%{http_code}", "--data-binary", f"@{ROOT}/models/images/star.jpg",
+                           *options, f"{scheme}://127.0.0.1:32168/v1/models/shapes/infer"], capture_output=True, text=True).stdout
+    assert said.endswith(str(status)), said
+    assert status != 200 or json.loads(said.splitlines()[-2])["top"][0]["label"] == "star", said
+
+
 def inside(folder: Path) -> None:
     deploy = folder / "deploy"
     engine = Engine(deploy)
@@ -86,6 +93,15 @@ def inside(folder: Path) -> None:
     engine.up(config(["compose.yaml"], deploy))
     subprocess.run(["hyps", "--broker", "127.0.0.1:1883", "deploy", str(ROOT / "models/shapes.onnx")], check=True, env={"PATH": os.environ["PATH"], "HOME": "/tmp"})
     assert " star " in ask("127.0.0.1:1883")
+    expect_http(200, "http")
+    key = subprocess.check_output(["hyps", "--broker", "127.0.0.1:1883", "key", "add", "test"], text=True).strip()
+
+    say("with a user name for the broker, the gateway asks for a key")
+    (deploy / ".env").write_text("BROKER_USERNAME=hyps\n")
+    engine.up(config(["compose.yaml"], deploy))
+    expect_http(200, "http", "--oauth2-bearer", key)
+    expect_http(401, "http")
+    (deploy / ".env").unlink()
 
     say("secure.sh")
     # `run` does its work here; of what else is asked, this test does the same.
@@ -103,6 +119,9 @@ def inside(folder: Path) -> None:
     operator = str(deploy / "certs/operator/operator.crt")
     said = ask("mqtts://127.0.0.1:8883", operator)
     assert " star " in said, said
+    https = ("https", "--cacert", str(deploy / "certs/ca.crt"))
+    expect_http(200, *https, "--oauth2-bearer", key)
+    expect_http(401, *https)
     assert "no MQTT broker" in ask("127.0.0.1:1883")
     subprocess.run([deploy / "secure.sh", "issue", "alice"], check=True, env=os.environ | {"PATH": f"{folder}/engine:{os.environ['PATH']}"})
     engine.running["mosquitto"].send_signal(signal.SIGHUP)  # as secure.sh has asked the engine
@@ -122,6 +141,16 @@ def inside(folder: Path) -> None:
     workers = subprocess.run(["hyps", "get", "workers"], capture_output=True, text=True, env={
         "PATH": os.environ["PATH"], "HOME": "/tmp", "HYPS_BROKER": "mqtts://127.0.0.1:8883", "HYPS_BROKER_CERTIFICATE": operator}).stdout
     assert "second-2  online" in workers, workers
+
+    say("that machine's gateway starts only in the safe zone")
+    gateway = others["gateway"]
+    refused = subprocess.run([word.replace("$$", "$") for word in gateway["command"]], env=engine.environment(gateway),
+                             capture_output=True, text=True, timeout=PATIENCE_S)
+    assert "WORKER_ZONE=safe" in refused.stderr, refused.stderr
+    subprocess.run([deploy / "secure.sh", "issue", "second-gateway", "--as", "gateway"], check=True, env=os.environ | {"PATH": f"{folder}/engine:{os.environ['PATH']}"})
+    engine.running["mosquitto"].send_signal(signal.SIGHUP)
+    os.environ["WORKER_ZONE"] = "safe"
+    engine.start("second-gateway", config(["compose.worker.yaml", "compose.worker.secure.yaml"], deploy)["gateway"])
     for process in engine.running.values():
         process.terminate()
     say("passed")

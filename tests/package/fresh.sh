@@ -13,10 +13,12 @@ dashboard_login() { # PASSWORD of four letters; prints the return code of an MQT
 }
 
 hyps init
-eventually listens_on '*:1884' '*:8080' '*:9184'
+eventually listens_on '*:1884' '*:8080' '*:9184' '*:32168'
 hyps deploy shapes.onnx
 systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
+eventually prints '"top":\[[^}]*"star"' post_image http
+prints '<title>hyps</title>' curl --silent http://localhost:32168/
 hyps backup monday
 
 # The worker notices another user's load.
@@ -31,7 +33,8 @@ eventually prints 'password' hyps get workers
 echo 'allow_anonymous true' >/etc/hyps/mosquitto.d/closed.conf
 
 hyps init --secure
-expect_secure
+expect_secure '*:32168'
+expect_https
 [[ $(dpkg --verify hyps) != */etc/hyps/* ]]
 hyps certs issue guest
 HYPS_BROKER_CERTIFICATE=/etc/hyps/certs/guest/guest.crt eventually prints online hyps get workers
@@ -41,4 +44,29 @@ mosquitto_passwd -b /etc/hyps/certs/passwords guest look
 systemctl reload hyps-broker
 eventually prints '^00$' dashboard_login look
 if prints '^00$' dashboard_login fake; then exit 1; fi
+
+# The gateway sees only its own secrets, and the broker does not see the gateway's.
+readable_by() { # UNIT USER
+  nsenter --mount --target "$(systemctl show --value --property MainPID "$1")" setpriv --reuid="$2" --regid=hyps --clear-groups \
+    find /etc/hyps /var/lib/hyps /run/hyps-broker -type f -readable ! -name '*.crt' -printf '%f\n' | sort | xargs
+}
+[[ $(readable_by hyps-gateway hyps-gateway) == 'broker.key gateway.key gateway.yaml' ]]
+[[ $(readable_by hyps-broker hyps) != *gateway.key* ]]
+
+# The gateway follows the machine's role. Transient units stand in for another first machine.
+hyps certs issue pi2 --as worker
+hyps certs issue pi2-gateway --as gateway
+hyps leave
+echo '127.0.0.1 localhost' >>/etc/hosts
+systemd-run --unit hyps-other-broker --uid hyps /usr/lib/hyps/broker
+systemd-run --unit hyps-other-hub --uid hyps hyps-hub --config /etc/hyps/hub.yaml
+eventually hyps join localhost --safe --identity /etc/hyps/certs/pi2 --gateway-identity /etc/hyps/certs/pi2-gateway
+eventually prints '^online' mosquitto_sub -p 8883 -i hyps-test -t hyps/gateway/pi2-gateway/status -C 1 -W 2 \
+  --cafile /etc/hyps/certs/ca.crt --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key
+listens_on '*:1884' '*:8883' 127.0.0.1:8080 '*:9184'
+hyps join localhost --identity /etc/hyps/certs/pi2
+if systemctl is-active hyps-gateway; then exit 1; fi
+systemctl stop hyps-other-hub hyps-other-broker
+hyps init
+expect_secure '*:32168'
 hyps leave

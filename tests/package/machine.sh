@@ -23,12 +23,23 @@ expect_right_result() {
 
 # Compares the cluster's listening sockets with the table in docs/install.md.
 listens_on() { # ADDRESS:PORT...; "*" stands for all addresses.
-  diff <(printf '%s\n' "$@" | sort) <(ss -Hltne | awk -v uid="uid:$(id -u hyps) " 'index($0, uid) { print $4 }' |
+  diff <(printf '%s\n' "$@" | sort) <(ss -Hltne | awk -v uid="uid:($(id -u hyps)|$(id -u hyps-gateway)) " '$0 ~ uid { print $4 }' |
     sed -E 's/^(0\.0\.0\.0|\[::\]):/*:/' | sort -u)
 }
 
-expect_secure() {
-  eventually listens_on '*:1884' '*:8883' 127.0.0.1:8080 '*:9184'
+post_image() { # SCHEME CURL-OPTION...
+  curl --silent --include --max-time 20 --data-binary @images/star.jpg "${@:2}" "$1://localhost:32168/v1/models/shapes/infer"
+}
+
+expect_https() {
+  local key https=(https --cacert /etc/hyps/certs/ca.crt)
+  key=$(hyps key add test)
+  eventually prints '"top":\[[^}]*"star"' post_image "${https[@]}" --oauth2-bearer "$key"
+  prints '^HTTP/1.1 401' post_image "${https[@]}"
+}
+
+expect_secure() { # ADDRESS:PORT... of additional listeners
+  eventually listens_on '*:1884' '*:8883' 127.0.0.1:8080 '*:9184' "$@"
   prints 'no MQTT broker' hyps --broker 127.0.0.1:1884 get workers
   [[ -z $(find /etc/hyps/mosquitto.{d,secure.conf} /etc/hyps/certs/passwords -prune -perm /007) ]]
   expect_right_result

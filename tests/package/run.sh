@@ -43,7 +43,7 @@ make_bootable_machine() {
     # The emulator generates code.
     printf '%s\n' '[Service]' 'MemoryDenyWriteExecute=no' >"$machine/etc/systemd/system/hyps-.service.d/qemu.conf"
   fi
-  install_package "$machine" systemd-sysv openssl
+  install_package "$machine" systemd-sysv openssl curl mosquitto-clients
 }
 
 # As on a Raspberry Pi: systemd starts the services, and locks them up as their units say.
@@ -100,6 +100,9 @@ if [[ -z ${PACKAGE_INSIDE:-} ]]; then
     boot fresh
     if [[ -n ${PACKAGE_OLD:-} ]]; then
       cp "$PACKAGE_OLD" "$work/bootable/root/old.deb"
+      # The booted machine has no network, and earlier releases need other libraries.
+      chroot "$work/bootable" apt-get satisfy --yes --quiet=2 --no-install-recommends --host-architecture "$architecture" \
+        "$(dpkg-deb --field "$PACKAGE_OLD" Depends)" >"$work/old.log" 2>&1 || fail "the old package's dependencies cannot be installed"
       boot upgrade
     fi
   else

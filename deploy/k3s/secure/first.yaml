@@ -37,6 +37,13 @@ spec:
           readinessProbe: {exec: {command: [hyps-health, voter, voter]}}
           livenessProbe: {exec: {command: [sh, -c, "! hyps-health || hyps-health voter voter"]}}
           volumeMounts: [{name: voter, mountPath: /etc/hyps/certs}, {name: health, mountPath: /etc/hyps/health}, {name: scratch, mountPath: /tmp}]
+        - name: gateway
+          env:
+            - {name: HYPS_BROKER_CERTIFICATE, value: /etc/hyps/certs/gateway.crt}
+            - {name: HYPS_HTTP_CERTIFICATE, value: /etc/hyps/certs/broker.crt}
+          readinessProbe: {httpGet: {scheme: HTTPS}}
+          livenessProbe: {httpGet: {scheme: HTTPS}}
+          volumeMounts: [{name: gateway, mountPath: /etc/hyps/certs}]
       volumes:
         - name: broker
           secret:
@@ -53,4 +60,5 @@ spec:
         - {name: hub, secret: {secretName: hub, defaultMode: 0440}}
         - {name: manager, secret: {secretName: manager, defaultMode: 0440}}
         - {name: voter, secret: {secretName: voter, defaultMode: 0440}}
+        - {name: gateway, secret: {secretName: gateway, defaultMode: 0440}}
         - {name: health, secret: {secretName: health, defaultMode: 0440}}

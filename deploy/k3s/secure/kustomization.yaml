@@ -34,6 +34,14 @@ secretGenerator:
   - name: voter
     namespace: hyps
     files: [/etc/hyps/certs/voter/ca.crt, /etc/hyps/certs/voter/voter.crt, /etc/hyps/certs/voter/voter.key]
+  - name: gateway
+    namespace: hyps
+    files:
+      - /etc/hyps/certs/gateway/ca.crt
+      - /etc/hyps/certs/gateway/gateway.crt
+      - /etc/hyps/certs/gateway/gateway.key
+      - /etc/hyps/certs/broker/broker.crt
+      - /etc/hyps/certs/broker/broker.key
   - name: health
     namespace: hyps
     files: [/etc/hyps/certs/health/ca.crt, /etc/hyps/certs/health/health.crt, /etc/hyps/certs/health/health.key]
