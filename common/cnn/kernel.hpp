@@ -50,9 +50,23 @@ struct MatMulKernel {
 
 // inputs: x; y = f(x)
 struct UnaryKernel {
-  // leaky_relu: times alpha below zero; clip: to [alpha, beta]; swish: x * sigmoid(x); the others
-  // have no parameter
-  enum class Function { relu, leaky_relu, clip, sigmoid, tanh, abs, sqrt, exp, hard_swish, swish };
+  // leaky_relu: times alpha below zero; clip: to [alpha, beta]; swish: x * sigmoid(x);
+  // hard_sigmoid: alpha * x + beta, clipped to [0, 1]; the others have no parameter
+  enum class Function {
+    relu,
+    leaky_relu,
+    clip,
+    sigmoid,
+    tanh,
+    abs,
+    sqrt,
+    exp,
+    hard_swish,
+    swish,
+    hard_sigmoid,
+    gelu,
+    gelu_tanh
+  };
   Function function = Function::relu;
   float alpha = 0;
   float beta = 0;
@@ -96,11 +110,55 @@ struct ConcatKernel {
 // inputs: x; the same elements in the same order under the output's shape: no copy is needed
 struct ViewKernel {};
 
+// inputs: x; each output reads x with its own order of axes, offsets and steps, as Transpose, Slice
+// and Split do
+struct StridedKernel {
+  struct Axis {  // Index i of this output axis is index begin + i * step of the source axis.
+    std::size_t source = 0;
+    std::int64_t begin = 0;
+    std::int64_t step = 1;
+  };
+  std::vector<std::vector<Axis>> outputs;
+};
+
+// inputs: x; each axis grows by `begin` and `end` elements, which are set to `value`
+struct PadKernel {
+  std::vector<std::int64_t> begin;
+  std::vector<std::int64_t> end;
+  float value = 0;
+};
+
+// inputs: x [N,C,H,W]; each output row, and each column, is a weighted sum of those of x
+struct ResizeKernel {
+  struct Filter {  // `taps` consecutive entries describe one output.
+    std::size_t taps = 1;
+    std::vector<std::int64_t> sources;
+    std::vector<float> weights;
+  };
+  Filter rows;
+  Filter columns;
+};
+
+// inputs: x; reduces the axes [begin, end)
+struct ReduceKernel {
+  enum class Function { sum, mean, maximum };
+  Function function = Function::sum;
+  std::size_t begin = 0;
+  std::size_t end = 0;
+};
+
+// inputs: x, scale [length], optional bias [length]; normalises each run of `length` elements
+struct LayerNormKernel {
+  std::int64_t length = 1;
+  float epsilon = 0;
+};
+
 // No faster form than the reference: the engine calls Operator::reference on plain tensors.
 struct ReferenceKernel {};
 
 using Kernel = std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel,
                             BinaryKernel, PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel,
-                            ConcatKernel, ViewKernel, ReferenceKernel>;
+                            ConcatKernel, ViewKernel, StridedKernel, PadKernel, ResizeKernel,
+                            ReduceKernel, LayerNormKernel, ReferenceKernel>;
 
 }  // namespace hyps::cnn

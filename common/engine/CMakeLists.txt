@@ -2,6 +2,8 @@ hyps_component(engine COMPUTES USES base cnn LINKS dnnl XNNPACK pthreadpool gomp
 # So that additions and multiplications are fused under sanitizers too: the bits are those of a release.
 target_compile_options(hyps_engine PRIVATE
                        $<$<AND:$<NOT:$<CONFIG:Release>>,$<CXX_COMPILER_ID:GNU>>:-fexpensive-optimizations>)
+# Vectors are passed only to inlined functions, so their ABI is irrelevant. Without errno, square roots are vectorised.
+target_compile_options(hyps_engine PRIVATE -Wno-psabi -fno-math-errno)
 
 # What only asks how a graph would be computed needs none of the libraries.
 get_target_property(sources hyps_engine SOURCES)

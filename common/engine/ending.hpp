@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "common/engine/vectors.hpp"
+#include "common/engine/vector_math.hpp"
 
 namespace hyps::engine {
 
@@ -12,11 +12,17 @@ struct Ending {
   float slope = 1;
   float least = -std::numeric_limits<float>::infinity();
   float most = std::numeric_limits<float>::infinity();
+  bool is_swish = false;  // Swish replaces the steps above.
 };
 
 template <int lanes, int count>
 HYPS_INLINE void finish(VectorOf<lanes> (&results)[count], const Ending& ending) {
   using V = VectorOf<lanes>;
+  if (ending.is_swish) {
+#pragma GCC unroll 4
+    for (int i = 0; i < count; ++i) results[i] = swish(results[i]);
+    return;
+  }
   if (ending.slope != 1) {
 #pragma GCC unroll 4
     for (int i = 0; i < count; ++i) {

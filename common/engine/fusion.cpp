@@ -105,7 +105,7 @@ class Fuser {
 
   bool absorb_unary(std::size_t i, const cnn::UnaryKernel& unary) {
     Group* host = host_of(groups_[i].head.inputs[0]);
-    if (host == nullptr) return false;
+    if (host == nullptr || unary.function == cnn::UnaryKernel::Function::hard_sigmoid) return false;
     const bool takes_relu = is_norm(*host) && unary.function == cnn::UnaryKernel::Function::relu;
     if (!(is_conv(*host) || is_product(*host) || takes_relu)) return false;
     // One function at most: longer chains leave oneDNN's fast implementations.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 namespace hyps::engine {
 namespace {
@@ -31,19 +32,60 @@ std::int64_t channels_of(const cnn::Graph& graph, const std::string& value) {
   return graph.is_weight(value) ? graph.weights.at(value).shape[1] : graph.value(value).shape[1];
 }
 
+// The parts of each value that Split or Slice cut along the channels.
+using ChannelParts = std::map<std::string, Join>;
+
+ChannelParts channel_parts(const cnn::Graph& graph, const Program& program) {
+  ChannelParts parts;
+  for (const auto& group : program) {
+    const auto& op = group.head;
+    const auto* kernel = std::get_if<cnn::StridedKernel>(&op.kernel);
+    if (kernel == nullptr || graph.is_weight(op.inputs[0])) continue;
+    const auto& shape = graph.value(op.inputs[0]).shape;
+    for (std::size_t i = 0; i < op.outputs.size(); ++i) {
+      const auto& axes = kernel->outputs[i];
+      bool is_part = axes.size() > 1 && graph.values.contains(op.outputs[i]);
+      for (std::size_t axis = 0; is_part && axis < axes.size(); ++axis) {
+        is_part = axes[axis].source == axis && axes[axis].step == 1 &&
+                  (axis == 1 || graph.value(op.outputs[i]).shape[axis] == shape[axis]);
+      }
+      if (is_part) parts[op.outputs[i]] = {op.inputs[0], axes[1].begin};
+    }
+  }
+  return parts;
+}
+
+// The first inputs, if they are all parts of one value in their order. That value can then be
+// written into the concatenation, where its parts are views.
+std::span<const std::string> reunited(const cnn::Graph& graph, const ChannelParts& parts,
+                                      std::span<const std::string> inputs) {
+  std::int64_t channels = 0;
+  for (std::size_t i = 0; i < inputs.size() && parts.contains(inputs[i]); ++i) {
+    const auto& [whole, begin] = parts.at(inputs[i]);
+    if (whole != parts.at(inputs[0]).whole || begin != channels) break;
+    channels += channels_of(graph, inputs[i]);
+    if (channels == channels_of(graph, whole)) return inputs.first(i + 1);
+  }
+  return {};
+}
+
 }  // namespace
 
 Joins find_joins(const cnn::Graph& graph, const Program& program) {
   const auto movable = movable_values(graph, program);
+  const auto parts = channel_parts(graph, program);
   Joins joins;
   for (const auto& group : program) {
     if (!joins_channels(graph, group.head)) continue;
     const auto& inputs = group.head.inputs;
     std::int64_t begin = 0;
-    for (const auto& input : inputs) {
-      const bool once = std::ranges::count(inputs, input) == 1;
+    for (std::span rest(inputs); !rest.empty();) {
+      const auto run = reunited(graph, parts, rest);
+      const auto& input = run.empty() ? rest[0] : parts.at(rest[0]).whole;
+      const bool once = std::ranges::count(inputs, rest[0]) == 1;
       if (once && movable.contains(input)) joins[input] = {group.head.outputs.front(), begin};
       begin += channels_of(graph, input);
+      rest = rest.subspan(std::max<std::size_t>(run.size(), 1));
     }
   }
   return joins;

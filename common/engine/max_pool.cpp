@@ -15,13 +15,13 @@ constexpr std::int64_t kFloats = 1024;  // of a row of the map at a time
 template <int lanes, int rows>
 HYPS_INLINE void take_rows(const float* x, std::int64_t next, std::int64_t floats, float* largest) {
   for (std::int64_t i = 0; i < floats; i += lanes) {
-    VectorOf<lanes> most = at<lanes>(x + i);
+    VectorOf<lanes> most = load<lanes>(x + i);
 #pragma GCC unroll 3
     for (int row = 1; row < rows; ++row) {
-      const VectorOf<lanes> value = at<lanes>(x + row * next + i);
+      const VectorOf<lanes> value = load<lanes>(x + row * next + i);
       most = value > most ? value : most;
     }
-    at<lanes>(largest + i) = most;
+    store<lanes>(largest + i, most);
   }
 }
 
@@ -34,9 +34,9 @@ HYPS_INLINE void take_column(const float* x, std::int64_t rows, std::int64_t nex
   for (std::int64_t row = 1; row < rows; ++row) {
     const float* from = x + row * next;
     for (std::int64_t i = 0; i < floats; i += lanes) {
-      const VectorOf<lanes> value = at<lanes>(from + i);
-      const VectorOf<lanes> most = at<lanes>(largest + i);
-      at<lanes>(largest + i) = value > most ? value : most;
+      const VectorOf<lanes> value = load<lanes>(from + i);
+      const VectorOf<lanes> most = load<lanes>(largest + i);
+      store<lanes>(largest + i, value > most ? value : most);
     }
   }
 }
@@ -63,12 +63,12 @@ HYPS_INLINE void compute_part(const MaxPool& pool, const float* x, std::int64_t 
   for (std::int64_t pixel = 0; pixel < count; ++pixel) {
     for (std::int64_t channel = 0; channel < block; channel += lanes) {
       const float* from = largest.data() + pixel * columns.stride * block + channel;
-      VectorOf<lanes> most = at<lanes>(from);
+      VectorOf<lanes> most = load<lanes>(from);
       for (std::int64_t i = 1; i < columns.kernel; ++i) {
-        const VectorOf<lanes> value = at<lanes>(from + i * block);
+        const VectorOf<lanes> value = load<lanes>(from + i * block);
         most = value > most ? value : most;
       }
-      at<lanes>(y + (first + pixel) * block + channel) = most;
+      store<lanes>(y + (first + pixel) * block + channel, most);
     }
   }
 }

@@ -31,13 +31,13 @@ HYPS_AVX2 void compute(const Form& form, const Form::Memory& memory) {
   for (int p = 0; p < pixels; ++p) {
     from[p] = memory.x + p * form.step;
 #pragma GCC unroll 3
-    for (int b = 0; b < blocks; ++b) sums[p][b] = at<kLanes>(memory.bias + b * kLanes);
+    for (int b = 0; b < blocks; ++b) sums[p][b] = load<kLanes>(memory.bias + b * kLanes);
   }
   const float* weights = memory.weights;
   for (const std::int64_t read : form.reads) {
     V w[blocks];
 #pragma GCC unroll 3
-    for (int b = 0; b < blocks; ++b) w[b] = at<kLanes>(weights + b * kLanes);
+    for (int b = 0; b < blocks; ++b) w[b] = load<kLanes>(weights + b * kLanes);
     weights += blocks * kLanes;
 #pragma GCC unroll 12
     for (int p = 0; p < pixels; ++p) {
@@ -51,13 +51,13 @@ HYPS_AVX2 void compute(const Form& form, const Form::Memory& memory) {
     if (memory.residual != nullptr) {
 #pragma GCC unroll 3
       for (int b = 0; b < blocks; ++b) {
-        sums[p][b] += at<kLanes>(memory.residual + p * form.pixel + b * form.next_block);
+        sums[p][b] += load<kLanes>(memory.residual + p * form.pixel + b * form.next_block);
       }
     }
     finish<kLanes>(sums[p], form.ending);
 #pragma GCC unroll 3
     for (int b = 0; b < blocks; ++b) {
-      at<kLanes>(memory.y + p * form.pixel + b * form.next_block) = sums[p][b];
+      store<kLanes>(memory.y + p * form.pixel + b * form.next_block, sums[p][b]);
     }
   }
 }

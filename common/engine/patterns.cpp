@@ -1,7 +1,9 @@
 #include "common/engine/patterns.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
+#include <numbers>
 #include <optional>
 
 namespace hyps::engine {
@@ -19,18 +21,27 @@ class Finder {
   void run() {
     for (auto& group : program_) {
       auto& op = group.head;
-      if (const auto x = hard_swish_of(op)) {
-        op.kernel = Unary{Unary::Function::hard_swish, 0, 0};
-        op.inputs = {*x};
-      } else if (const auto y = swish_of(op)) {
-        op.kernel = Unary{Unary::Function::swish, 0, 0};
-        op.inputs = {*y};
+      replace(op, Unary::Function::hard_swish, hard_swish_of(op));
+      replace(op, Unary::Function::swish, swish_of(op));
+      replace(op, Unary::Function::gelu, gelu_of(op));
+      if (is_square(op)) {
+        op.kernel = Binary{Binary::Function::multiply};
+        op.inputs[1] = op.inputs[0];
       }
+      absorb_padding(op);
     }
   }
 
  private:
   using Name = std::optional<std::string>;  // of a value; empty: it is not what was looked for
+
+  // A constant of higher rank adds axes to the result, which a function of x does not.
+  void replace(Operation& op, Unary::Function function, const Name& x) const {
+    if (!x || graph_.is_weight(*x) || graph_.value(*x).shape != graph_.value(op.outputs[0]).shape)
+      return;
+    op.kernel = Unary{function, 0, 0};
+    op.inputs = {*x};
+  }
 
   [[nodiscard]] const Operation* maker_of(const std::string& value) const {
     const auto maker = makers_.find(value);
@@ -85,7 +96,7 @@ class Finder {
     return std::nullopt;
   }
 
-  // x, of x * clip(x + 3, 0, 6) / 6 or x * (clip(x + 3, 0, 6) / 6)
+  // x, of x * clip(x + 3, 0, 6) / 6, x * (clip(x + 3, 0, 6) / 6) or x * hard_sigmoid(x)
   [[nodiscard]] Name hard_swish_of(const Operation& op) const {
     if (const Name product = sixfold_of(op)) {
       const auto* maker = maker_of(*product);
@@ -94,6 +105,11 @@ class Finder {
     }
     return factor_of(op, [&](const std::string& value) -> Name {
       const auto* maker = maker_of(value);
+      const auto* unary = maker == nullptr ? nullptr : std::get_if<Unary>(&maker->kernel);
+      if (unary != nullptr && unary->function == Unary::Function::hard_sigmoid) {
+        const bool fits = std::abs(6 * unary->alpha - 1) <= 1e-6F && unary->beta == 0.5F;
+        return fits ? Name(maker->inputs[0]) : std::nullopt;
+      }
       const Name clipped = maker == nullptr ? std::nullopt : sixfold_of(*maker);
       return clipped ? clipped_at(*clipped) : std::nullopt;
     });
@@ -107,6 +123,73 @@ class Finder {
       const bool is_sigmoid = unary != nullptr && unary->function == Unary::Function::sigmoid;
       return is_sigmoid ? Name(maker->inputs[0]) : std::nullopt;
     });
+  }
+
+  // The other operand, if `value` is the sum or product of it and this number.
+  [[nodiscard]] Name operand_of(const std::string& value, Binary::Function function,
+                                float number) const {
+    const auto* maker = maker_of(value);
+    return maker != nullptr && is_binary(*maker, function) ? beside(*maker, number) : std::nullopt;
+  }
+
+  // x, of 1 + erf(x / sqrt(2))
+  [[nodiscard]] Name doubled_normal_at(const std::string& value) const {
+    const Name term = operand_of(value, Binary::Function::add, 1);
+    const auto* erf = term ? maker_of(*term) : nullptr;
+    if (erf == nullptr || graph_.nodes[erf->node].op != "Erf") return std::nullopt;
+    const auto* scaled = maker_of(erf->inputs[0]);
+    constexpr float kRoot = std::numbers::sqrt2_v<float>;
+    if (scaled != nullptr && is_binary(*scaled, Binary::Function::divide) &&
+        is_number(scaled->inputs[1], kRoot)) {
+      return scaled->inputs[0];
+    }
+    return operand_of(erf->inputs[0], Binary::Function::multiply, 1 / kRoot);
+  }
+
+  // x, of the product of 0.5, x and 1 + erf(x / sqrt(2)) in any order
+  [[nodiscard]] Name gelu_of(const Operation& op) const {
+    if (!is_binary(op, Binary::Function::multiply)) return std::nullopt;
+    if (const Name product = beside(op, 0.5F)) {
+      const auto* maker = maker_of(*product);
+      if (maker == nullptr) return std::nullopt;
+      return factor_of(*maker, [&](const std::string& value) { return doubled_normal_at(value); });
+    }
+    for (const std::size_t i : {0U, 1U}) {
+      const Name halved = operand_of(op.inputs[i], Binary::Function::multiply, 0.5F);
+      const std::string& other = op.inputs[1 - i];
+      if (halved && doubled_normal_at(*halved) == other) return other;
+      if (halved && doubled_normal_at(other) == halved) return halved;
+    }
+    return std::nullopt;
+  }
+
+  [[nodiscard]] bool is_square(const Operation& op) const {
+    const cnn::Node& node = graph_.nodes[op.node];
+    if (node.op != "Pow" || !is_number(op.inputs[1], 2)) return false;
+    const cnn::Value& result = graph_.value(op.outputs[0]);
+    return result.type == cnn::DType::f32 && cnn::element_count(result.shape) > 0;
+  }
+
+  // Moves the zeros of a preceding Pad into a convolution's own padding. Such a convolution no
+  // longer matches its node, so this is limited to those that never fall back to the reference.
+  void absorb_padding(Operation& op) const {
+    auto* conv = std::get_if<cnn::ConvKernel>(&op.kernel);
+    const auto* maker = conv == nullptr ? nullptr : maker_of(op.inputs[0]);
+    const auto* pad = maker == nullptr ? nullptr : std::get_if<cnn::PadKernel>(&maker->kernel);
+    if (pad == nullptr || pad->value != 0 || pad->begin.size() != 4) return;
+    if (pad->begin[0] + pad->begin[1] + pad->end[0] + pad->end[1] != 0) return;
+    const auto is_constant = [&](const std::string& name) {
+      return name.empty() || graph_.is_weight(name);
+    };
+    if (!std::all_of(op.inputs.begin() + 1, op.inputs.end(), is_constant)) return;
+    cnn::Window window = conv->window;
+    for (std::size_t i = 0; i < 2; ++i) {
+      window.pads_begin[i] += pad->begin[i + 2];
+      window.pads_end[i] += pad->end[i + 2];
+      if (std::max(window.pads_begin[i], window.pads_end[i]) >= window.kernel[i]) return;
+    }
+    conv->window = std::move(window);
+    op.inputs[0] = maker->inputs[0];
   }
 
   const cnn::Graph& graph_;

@@ -5,9 +5,10 @@
 
 namespace hyps::engine {
 
-// Turns the last node of x * sigmoid(x), and of x * clip(x + 3, 0, 6) / 6 in any order of its
-// steps, into that function of x. The nodes before it stay, for others that read them; fuse() drops
-// those that nobody reads. REQUIRES: a program as lower() gives it.
+// Turns the last node of a decomposed swish, hard swish or GELU into that function, and a square
+// into a product, and moves zero padding into the convolution that reads it. The preceding nodes
+// stay for other readers; fuse() drops those that have none. REQUIRES: a program as lower() gives
+// it.
 void find_functions(const cnn::Graph& graph, Program& program);
 
 }  // namespace hyps::engine

@@ -1,6 +1,6 @@
-// Vectors of floats, as the compiler knows them, for code that is compiled once for each
-// instruction set. Such functions must be inlined where the set is chosen, and none gives or takes
-// a vector by value: how that is done differs between the sets.
+// Vectors of floats, for code that is compiled once for each instruction set. Functions that take
+// or return vectors must be inlined where the set is chosen, because each set passes them
+// differently.
 #pragma once
 
 #define HYPS_INLINE [[gnu::always_inline]] inline
@@ -9,23 +9,49 @@ namespace hyps::engine {
 
 template <int lanes>
 struct Vector {
-  // Anywhere in memory.
-  using Type [[gnu::vector_size(lanes * sizeof(float)), gnu::aligned(4), gnu::may_alias]] = float;
+  using Type [[gnu::vector_size(lanes * sizeof(float))]] = float;
+  // A packed member, because clang ignores the alignment of a type alias in a template.
+  struct [[gnu::packed, gnu::may_alias]] Unaligned {
+    Type value;
+  };
 };
 template <int lanes>
 using VectorOf = typename Vector<lanes>::Type;
 
 template <int lanes>
-HYPS_INLINE const VectorOf<lanes>& at(const float* floats) {
-  return *reinterpret_cast<const VectorOf<lanes>*>(floats);
+HYPS_INLINE VectorOf<lanes> load(const float* from) {
+  return reinterpret_cast<const typename Vector<lanes>::Unaligned*>(from)->value;
 }
 template <int lanes>
-HYPS_INLINE VectorOf<lanes>& at(float* floats) {
-  return *reinterpret_cast<VectorOf<lanes>*>(floats);
+HYPS_INLINE void store(float* to, VectorOf<lanes> vector) {
+  reinterpret_cast<typename Vector<lanes>::Unaligned*>(to)->value = vector;
 }
 
 // Floats in the widest vectors of this processor: 16, 8 or 4. As oneDNN uses them, which
 // DNNL_MAX_CPU_ISA may keep from using all.
 int widest_vector();
+
+#if defined(__x86_64__)
+template <typename Body>
+[[gnu::target("avx512f,avx512dq,avx512vl,fma"), gnu::flatten]] void run_with_avx512(
+    const Body& body) {
+  body.template operator()<16>();
+}
+template <typename Body>
+[[gnu::target("avx2,fma"), gnu::flatten]] void run_with_avx2(const Body& body) {
+  body.template operator()<8>();
+}
+#endif
+
+// Calls body<lanes>(), compiled for the widest vectors of this processor.
+template <typename Body>
+[[gnu::flatten]] void vectorised(const Body& body) {
+#if defined(__x86_64__)
+  static const int kLanes = widest_vector();
+  if (kLanes == 16) return run_with_avx512(body);
+  if (kLanes == 8) return run_with_avx2(body);
+#endif
+  body.template operator()<4>();
+}
 
 }  // namespace hyps::engine

@@ -47,6 +47,7 @@ bool is_plain(const cnn::UnaryKernel& kernel) {
     case Function::abs:
     case Function::sqrt:
     case Function::hard_swish:
+    case Function::hard_sigmoid:
       return true;
     default:
       return false;
@@ -104,6 +105,11 @@ struct KindOf {
   std::string operator()(const cnn::BinaryKernel&) const { return "sum"; }
   std::string operator()(const cnn::ConcatKernel&) const { return "concatenation"; }
   std::string operator()(const cnn::LrnKernel&) const { return "normalisation across channels"; }
+  std::string operator()(const cnn::StridedKernel&) const { return "copy"; }
+  std::string operator()(const cnn::PadKernel&) const { return "copy"; }
+  std::string operator()(const cnn::ResizeKernel&) const { return "resize"; }
+  std::string operator()(const cnn::ReduceKernel&) const { return "reduction"; }
+  std::string operator()(const cnn::LayerNormKernel&) const { return "layer norm"; }
   std::string operator()(const cnn::ViewKernel&) const { return {}; }
   std::string operator()(const cnn::ReferenceKernel&) const {
     const std::string& op = graph.nodes[operation.node].op;

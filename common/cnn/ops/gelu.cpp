@@ -29,6 +29,12 @@ std::vector<Tensor> map_gelu(const NodeContext& context, const Operands& inputs)
   return {map_elements<float, float>(*inputs[0], context.outputs[0], f)};
 }
 
+Kernel gelu_kernel(const NodeContext& context) {
+  using Function = UnaryKernel::Function;
+  const bool by_tanh = context.text("approximate", "none") == "tanh";
+  return UnaryKernel{by_tanh ? Function::gelu_tanh : Function::gelu, 0, 0};
+}
+
 }  // namespace
 
 Operator gelu() {
@@ -36,7 +42,8 @@ Operator gelu() {
                     .opset_min = 20,
                     .forms = {{.attributes = {{"approximate", AttributeKind::text}}}},
                     .outputs = infer_gelu,
-                    .reference = map_gelu});
+                    .reference = map_gelu,
+                    .kernel = gelu_kernel});
 }
 
 }  // namespace hyps::cnn::ops

@@ -37,6 +37,16 @@ std::vector<Tensor> normalise_layers(const NodeContext& context, const Operands&
   return {Tensor::floats(shape, std::move(y))};
 }
 
+Kernel layer_norm_kernel(const NodeContext& context) {
+  const Shape& shape = context.shape(0);
+  const auto axis = static_cast<std::ptrdiff_t>(axis_of(context, -1).value());
+  const Shape normalised(shape.begin() + axis, shape.end());
+  if (context.shape(1) != normalised || (context.has_input(2) && context.shape(2) != normalised)) {
+    return ReferenceKernel{};
+  }
+  return LayerNormKernel{element_count(normalised), context.real("epsilon", 1e-5F)};
+}
+
 std::optional<NodeSlice> slice_before_layers(const NodeContext& context, int axis, Range range) {
   if (axis >= static_cast<int>(axis_of(context, -1).value())) return std::nullopt;
   return slice_broadcast(context, axis, range);
@@ -53,6 +63,7 @@ Operator layer_normalization() {
                   .attributes = {{"axis", integer}, {"epsilon", real}, {"stash_type", integer}}}},
        .outputs = infer_layers,
        .reference = normalise_layers,
+       .kernel = layer_norm_kernel,
        .slice = slice_before_layers});
 }
 

@@ -151,6 +151,18 @@ std::vector<Tensor> pad_with(const NodeContext& context, const Operands& inputs)
   })};
 }
 
+Kernel pad_kernel(const NodeContext& context) {
+  const auto [begin, end] = amounts_of(context).value();
+  const auto crops = [](std::int64_t amount) { return amount < 0; };
+  if (!moves_floats(context) || padding_of(context).value() != Padding::constant ||
+      (context.has_input(kValue) && context.constants[kValue] == nullptr) ||
+      std::ranges::any_of(begin, crops) || std::ranges::any_of(end, crops)) {
+    return ReferenceKernel{};
+  }
+  const Tensor value = padding_value(context, context.constants);
+  return PadKernel{begin, end, value.f32()[0]};
+}
+
 // One axis of a tile: which inputs, and how much they grow.
 struct PaddedTile {
   Range input;
@@ -230,6 +242,7 @@ Operator pad() {
           .role = LayerRole::leads,
           .outputs = infer_padded,
           .reference = pad_with,
+          .kernel = pad_kernel,
           .tile = tile_padded};
 }
 

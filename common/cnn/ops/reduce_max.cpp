@@ -7,8 +7,10 @@
 namespace hyps::cnn::ops {
 
 Operator reduce_max() {
-  return number_reduction({.type = "ReduceMax"}, -std::numeric_limits<double>::infinity(),
-                          [](auto so_far, auto x) { return std::max(so_far, x); });
+  return number_reduction(
+      {.type = "ReduceMax", .kernel = reduce_kernel(ReduceKernel::Function::maximum)},
+      -std::numeric_limits<double>::infinity(),
+      [](auto so_far, auto x) { return std::max(so_far, x); });
 }
 
 }  // namespace hyps::cnn::ops

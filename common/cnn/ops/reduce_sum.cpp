@@ -4,8 +4,10 @@
 namespace hyps::cnn::ops {
 
 Operator reduce_sum() {
-  return number_reduction({.type = "ReduceSum", .forms = reduction_forms(13)}, 0,
-                          [](auto so_far, auto x) { return so_far + x; });
+  return number_reduction({.type = "ReduceSum",
+                           .forms = reduction_forms(13),
+                           .kernel = reduce_kernel(ReduceKernel::Function::sum)},
+                          0, [](auto so_far, auto x) { return so_far + x; });
 }
 
 }  // namespace hyps::cnn::ops

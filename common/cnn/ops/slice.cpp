@@ -95,6 +95,16 @@ std::vector<Tensor> take_elements(const NodeContext& context, const Operands& in
   return {strided(*inputs[0], shape, shape, strides, start)};
 }
 
+Kernel slice_kernel(const NodeContext& context) {
+  if (!moves_floats(context)) return ReferenceKernel{};
+  const auto taken = all_taken(context).value();
+  std::vector<StridedKernel::Axis> axes(taken.size());
+  for (std::size_t i = 0; i < axes.size(); ++i) {
+    axes[i] = {i, taken[i].begin, taken[i].count > 1 ? taken[i].step : 1};
+  }
+  return StridedKernel{{axes}};
+}
+
 // Only along axes that are taken whole.
 std::optional<NodeSlice> slice_whole_axis(const NodeContext& context, int axis, Range range) {
   if (!is_part_of_output(context, axis, range)) return std::nullopt;
@@ -168,6 +178,7 @@ Operator slice() {
                     {.since = 10, .inputs = {3, 5}}},
           .outputs = infer_taken,
           .reference = take_elements,
+          .kernel = slice_kernel,
           .slice = slice_whole_axis,
           .tile = tile_taken};
 }

@@ -75,6 +75,19 @@ std::vector<Tensor> cut_parts(const NodeContext& context, const Operands& inputs
   return outputs;
 }
 
+Kernel split_kernel(const NodeContext& context) {
+  if (!moves_floats(context)) return ReferenceKernel{};
+  const std::size_t axis = axis_of(context, 0).value();
+  const Shape parts = parts_of(context, context.shape(0)[axis]).value();
+  auto axes = identity_axes(context);
+  StridedKernel kernel;
+  for (const std::int64_t part : parts) {
+    kernel.outputs.push_back(axes);
+    axes[axis].begin += part;
+  }
+  return kernel;
+}
+
 std::optional<NodeSlice> slice_parts(const NodeContext& context, int axis, Range range) {
   if (axis == static_cast<int>(axis_of(context, 0).value())) return std::nullopt;
   return slice_first_input(context, axis, range);
@@ -100,6 +113,7 @@ Operator split() {
       .required_outputs = kAny,  // their number says how large the parts are
       .outputs = infer_parts,
       .reference = cut_parts,
+      .kernel = split_kernel,
       .slice = slice_parts,
       .tile = tile_parts};
 }

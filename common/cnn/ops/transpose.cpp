@@ -31,6 +31,15 @@ Values infer_transposition(const NodeContext& context) {
   return one_moved(context, permuted(context.shape(0), permutation));
 }
 
+Kernel transpose_kernel(const NodeContext& context) {
+  if (!moves_floats(context)) return ReferenceKernel{};
+  std::vector<StridedKernel::Axis> axes;
+  for (const std::int64_t source : permutation_of(context)) {
+    axes.push_back({.source = static_cast<std::size_t>(source)});
+  }
+  return StridedKernel{{axes}};
+}
+
 }  // namespace
 
 Operator transpose() {
@@ -47,6 +56,7 @@ Operator transpose() {
           .role = LayerRole::leads,
           .outputs = infer_transposition,
           .reference = reference,
+          .kernel = transpose_kernel,
           .tile = tile};
 }
 

@@ -1,6 +1,6 @@
 #include "common/engine/onednn/attributes.hpp"
 
-#include <cmath>
+#include <stdexcept>
 
 #include "common/engine/xnnpack/kernels.hpp"
 
@@ -30,29 +30,14 @@ Eltwise eltwise_of(const cnn::UnaryKernel& kernel) {
       return {algorithm::eltwise_hardswish, kHardSwishAlpha, kHardSwishBeta};
     case Function::swish:
       return {algorithm::eltwise_swish, 1, 0};
+    case Function::gelu:
+      return {algorithm::eltwise_gelu_erf, 0, 0};
+    case Function::gelu_tanh:
+      return {algorithm::eltwise_gelu_tanh, 0, 0};
+    case Function::hard_sigmoid:
+      break;
   }
-  return {algorithm::eltwise_relu, 0, 0};
-}
-
-bool keeps_zero(const cnn::UnaryKernel& kernel) {
-  using Function = cnn::UnaryKernel::Function;
-  switch (kernel.function) {
-    case Function::clip:
-      return kernel.alpha <= 0 && kernel.beta >= 0;
-    case Function::sigmoid:
-    case Function::exp:
-      return false;
-    case Function::leaky_relu:
-      return std::isfinite(kernel.alpha);
-    case Function::relu:
-    case Function::tanh:
-    case Function::abs:
-    case Function::sqrt:
-    case Function::hard_swish:
-    case Function::swish:
-      return true;
-  }
-  return false;
+  throw std::invalid_argument("oneDNN 2 lacks this function, so it must not be fused");
 }
 
 dnnl::primitive_attr attributes_with(const std::vector<PostOp>& post) {
@@ -79,6 +64,8 @@ Absorbed absorbed_of(const std::vector<PostOp>& post) {
   if (unary.function == cnn::UnaryKernel::Function::leaky_relu) {
     return {count + 1, adds, {.slope = unary.alpha}};
   }
+  if (unary.function == cnn::UnaryKernel::Function::swish)
+    return {count + 1, adds, {.is_swish = true}};
   const auto limits = limits_of(std::span(post).subspan(count));
   if (!limits.absorbed) return {count, adds, {}};
   return {count + 1, adds, {.least = limits.least, .most = limits.most}};

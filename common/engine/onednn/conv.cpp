@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <map>
 
+#include "common/engine/executor/folded.hpp"
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/narrow.hpp"
+#include "common/engine/native/kernels.hpp"
 #include "common/engine/onednn/attributes.hpp"
-#include "common/engine/onednn/elementwise.hpp"
-#include "common/engine/onednn/folded.hpp"
 #include "common/engine/onednn/kernels.hpp"
 #include "common/engine/onednn/narrow.hpp"
-#include "common/engine/onednn/pieces.hpp"
 #include "common/engine/winograd/emitter.hpp"
 
 namespace hyps::engine {
@@ -106,9 +106,21 @@ class ConvEmitter {
     auto one_y = shapes_.y;
     one_x[0] = one_y[0] = 1;
     const cnn::Range all{0, shapes_.w[0]};
-    const auto form = describe(any_desc(one_x), any_desc(one_y), all);
+    auto form = describe(any_desc(one_x), any_desc(one_y), all);
+    // oneDNN proposes channels-last maps for depthwise layers with AVX-512, but their neighbours
+    // are blocked, and both reorders together take longer than the layer.
+    const auto blocked_x = blocked_desc(one_x, widest_vector());
+    if (shapes_.is_depthwise() && blocked_x) {
+      auto blocked = describe(*blocked_x, blocked_desc(one_y, widest_vector()).value(), all);
+      if (blocked && std::string_view(blocked.impl_info_str()).starts_with("jit")) form = blocked;
+    }
     if (!form) return false;
     if (!group_.post.empty() && is_scalar_form(form.impl_info_str())) return false;
+    // With large dilations, oneDNN would first copy every window into a matrix.
+    const auto& dilations = window_.dilations;
+    const bool is_dilated = dilations.size() == 2 && std::max(dilations[0], dilations[1]) > 1;
+    if (is_dilated && std::string_view(form.impl_info_str()).find("gemm") != std::string_view::npos)
+      return false;
     const auto x = with_batch(form.src_desc(), images());
     const auto y = with_batch(form.dst_desc(), images());
     if (x && y && (images() == 1 || (slices(*x, *y, all)))) {
@@ -142,7 +154,7 @@ class ConvEmitter {
     }
     const auto y = builder_.define(group_.outputs().front(), y_);
     const auto done = add_winograd(builder_, group_, kernel_, x, residual, y);
-    if (done < post.size()) add_unary(builder_, post[done].unary, y, y);
+    add_post_ops(builder_, y, std::span(post).subspan(done));
   }
 
   // Channels of whole groups and whole blocks, if their parts of the maps are contiguous.
@@ -197,7 +209,7 @@ class ConvEmitter {
       return old;
     }
     const auto copy = builder_.define(output, y_);
-    builder_.add({builder_.reorder(old, copy)});
+    builder_.copy(old, copy);
     return copy;
   }
 

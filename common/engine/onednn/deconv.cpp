@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/onednn/attributes.hpp"
 #include "common/engine/onednn/kernels.hpp"
-#include "common/engine/onednn/pieces.hpp"
 
 namespace hyps::engine {
 namespace {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <map>
 
+#include "common/engine/executor/bias_row.hpp"
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/onednn/attributes.hpp"
-#include "common/engine/onednn/bias_row.hpp"
 #include "common/engine/onednn/kernels.hpp"
-#include "common/engine/onednn/pieces.hpp"
 
 namespace hyps::engine {
 namespace {
@@ -86,7 +86,8 @@ class Product {
         kernel_(kernel),
         bias_(std::move(bias)),
         constant_(builder.graph().is_weight(group.head.inputs[1])),
-        y_shape_(builder.shape(group.head.outputs[0])),
+        flattens_(builder.shape(group.head.inputs[1]).size() == 2 && !kernel.transpose_a),
+        y_shape_(shape_of(group.head.outputs[0])),
         a_(operand(group.head.inputs[0], kernel.transpose_a)),
         b_(operand(group.head.inputs[1], kernel.transpose_b)) {}
 
@@ -105,7 +106,8 @@ class Product {
     }
     const auto a = builder_.place_plain(group_.head.inputs[0]);
     const auto b = constant_ ? Place{} : builder_.place_plain(group_.head.inputs[1]);
-    const auto y = builder_.define(group_.outputs().front(), plain_desc(y_shape_));
+    const auto y = builder_.define(group_.outputs().front(),
+                                   plain_desc(builder_.shape(group_.outputs().front())));
     std::vector<PieceDraft> pieces;
     for (std::size_t i = 0; i < ranges.size(); ++i) {
       pieces.push_back(piece(ranges[i], forms[i], a, b, y));
@@ -115,9 +117,16 @@ class Product {
   }
 
  private:
+  // A batch of matrices that all meet the same right operand is one tall matrix.
+  [[nodiscard]] cnn::Shape shape_of(const std::string& value) const {
+    const auto& shape = builder_.shape(value);
+    if (!flattens_ || shape.back() == 0) return shape;
+    return {cnn::element_count(shape) / shape.back(), shape.back()};
+  }
+
   // A plain matrix seen as op(matrix), with as many axes as the result.
   [[nodiscard]] Desc operand(const std::string& value, bool transposed) const {
-    auto shape = builder_.shape(value);
+    auto shape = shape_of(value);
     shape.insert(shape.begin(), y_shape_.size() - shape.size(), 1);
     const auto plain = plain_desc(shape);
     const auto last = static_cast<int>(shape.size()) - 1;
@@ -175,6 +184,7 @@ class Product {
   const cnn::MatMulKernel& kernel_;
   const std::vector<float> bias_;
   const bool constant_;
+  const bool flattens_;
   const cnn::Shape y_shape_;
   const Desc a_;
   const Desc b_;

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 
+#include "common/engine/executor/folded.hpp"
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/narrow.hpp"
+#include "common/engine/native/kernels.hpp"
 #include "common/engine/onednn/attributes.hpp"
-#include "common/engine/onednn/elementwise.hpp"
-#include "common/engine/onednn/folded.hpp"
-#include "common/engine/onednn/pieces.hpp"
 
 namespace hyps::engine {
 namespace {
@@ -158,9 +158,7 @@ bool emit_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& ke
       2.0 * static_cast<double>(cnn::element_count(shape)) * static_cast<double>(form.reads.size());
   builder.add(std::make_unique<LoopStep>(split(shape[0] * height * width, 1, flops), run), used,
               "by rows");
-  if (absorbed.count < group.post.size()) {
-    add_unary(builder, group.post[absorbed.count].unary, to, to);
-  }
+  add_post_ops(builder, to, std::span(group.post).subspan(absorbed.count));
   return true;
 }
 

@@ -1,7 +1,7 @@
 // Convolutions of few inputs or few outputs on large maps, by rows.
 #pragma once
 
-#include "common/engine/onednn/builder.hpp"
+#include "common/engine/executor/builder.hpp"
 #include "common/engine/program.hpp"
 
 namespace hyps::engine {

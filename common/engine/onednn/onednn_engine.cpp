@@ -6,9 +6,10 @@
 #include <string_view>
 
 #include "common/engine/arithmetic.hpp"
+#include "common/engine/executor/executable.hpp"
 #include "common/engine/fusion.hpp"
 #include "common/engine/measured.hpp"
-#include "common/engine/onednn/executable.hpp"
+#include "common/engine/native/kernels.hpp"
 #include "common/engine/onednn/kernels.hpp"
 #include "common/engine/onednn/one_thread.hpp"
 #include "common/engine/program.hpp"
@@ -22,7 +23,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 5;
+constexpr int kLayoutVersion = 6;
 
 bool chooses_xnnpack(Kernels kernels) {
   if (kernels == Kernels::automatic) {
@@ -37,11 +38,12 @@ bool chooses_xnnpack(Kernels kernels) {
 #endif
 }
 
-bool emit_natively(Builder& builder, const Group& group, bool xnnpack) {
+bool emit_fast(Builder& builder, const Group& group, bool xnnpack) {
   try {
     return std::visit(
         [&](const auto& kernel) {
-          return (xnnpack && emit_last(builder, group, kernel)) || emit(builder, group, kernel);
+          return (xnnpack && emit_last(builder, group, kernel)) ||
+                 emit_native(builder, group, kernel) || emit(builder, group, kernel);
         },
         group.head.kernel);
   } catch (const dnnl::error& error) {
@@ -52,9 +54,10 @@ bool emit_natively(Builder& builder, const Group& group, bool xnnpack) {
 
 void emit_group(Builder& builder, const Group& group, bool xnnpack) {
   builder.label = builder.graph().nodes[group.head.node].name;
-  if (emit_natively(builder, group, xnnpack)) return;
+  if (emit_fast(builder, group, xnnpack)) return;
+  if (!xnnpack && emit_fast(builder, group, true)) return;  // oneDNN has declined it.
   if (group.absorbed.empty()) {
-    emit(builder, group, cnn::ReferenceKernel{});
+    emit_native(builder, group, cnn::ReferenceKernel{});
     return;
   }
   emit_group(builder, {group.head, {}, {}, {}}, xnnpack);

@@ -5,10 +5,10 @@
 #include <map>
 #include <string_view>
 
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/max_pool.hpp"
 #include "common/engine/onednn/attributes.hpp"
 #include "common/engine/onednn/kernels.hpp"
-#include "common/engine/onednn/pieces.hpp"
 #include "common/engine/vectors.hpp"
 
 namespace hyps::engine {

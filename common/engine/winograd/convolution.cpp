@@ -194,7 +194,7 @@ void Convolution::turn_window(const Piece& piece, std::int64_t tile, std::int64_
           // Of few bytes each: a call of memmove would take longer than they do.
           const float* pixel = from + (top + y) * row + (left + x) * map.pixel;
           float* into = padded.data() + (y * kWindow + x) * channels;
-          for (std::int64_t i = 0; i < channels; i += 4) at<4>(into + i) = at<4>(pixel + i);
+          for (std::int64_t i = 0; i < channels; i += 4) store<4>(into + i, load<4>(pixel + i));
         }
       }
       window = {padded.data(), kWindow * channels, channels};

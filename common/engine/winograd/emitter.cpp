@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "common/base/widened.hpp"
+#include "common/engine/executor/folded.hpp"
+#include "common/engine/executor/maps.hpp"
 #include "common/engine/onednn/attributes.hpp"
-#include "common/engine/onednn/folded.hpp"
 #include "common/engine/winograd/convolution.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
-#include "common/engine/xnnpack/maps.hpp"
 
 namespace hyps::engine {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <optional>
 
-#include "common/engine/onednn/builder.hpp"
+#include "common/engine/executor/builder.hpp"
 #include "common/engine/program.hpp"
 
 namespace hyps::engine {

@@ -100,7 +100,7 @@ HYPS_INLINE void take_map(const Patch<const float>& window, std::int64_t channel
     for (int x = 0; x < 6; ++x) {
       V d[6];
 #pragma GCC unroll 6
-      for (int y = 0; y < 6; ++y) d[y] = at<lanes>(pixels.at(y, x));
+      for (int y = 0; y < 6; ++y) d[y] = load<lanes>(pixels.at(y, x));
       turn_map(d, columns[x]);
     }
 #pragma GCC unroll 6
@@ -111,7 +111,7 @@ HYPS_INLINE void take_map(const Patch<const float>& window, std::int64_t channel
       for (int x = 0; x < 6; ++x) d[x] = columns[x][y];
       turn_map(d, turned);
 #pragma GCC unroll 6
-      for (int x = 0; x < 6; ++x) at<lanes>(to + (y * 6 + x) * step) = turned[x];
+      for (int x = 0; x < 6; ++x) store<lanes>(to + (y * 6 + x) * step, turned[x]);
     }
     pixels.advance(lanes);
   }
@@ -129,7 +129,7 @@ HYPS_INLINE void take_weights(const float* weights, std::int64_t channels, float
       for (int x = 0; x < 3; ++x) {
         V w[3];
 #pragma GCC unroll 3
-        for (int y = 0; y < 3; ++y) w[y] = at<lanes>(weights + (y * 3 + x) * kColumns);
+        for (int y = 0; y < 3; ++y) w[y] = load<lanes>(weights + (y * 3 + x) * kColumns);
         turn_weights(w, columns[x]);
       }
 #pragma GCC unroll 6
@@ -140,7 +140,7 @@ HYPS_INLINE void take_weights(const float* weights, std::int64_t channels, float
         for (int x = 0; x < 3; ++x) w[x] = columns[x][y];
         turn_weights(w, turned);
 #pragma GCC unroll 6
-        for (int x = 0; x < 6; ++x) at<lanes>(to + (y * 6 + x) * step) = turned[x];
+        for (int x = 0; x < 6; ++x) store<lanes>(to + (y * 6 + x) * step, turned[x]);
       }
       weights += lanes;
       to += lanes;
@@ -158,7 +158,7 @@ HYPS_INLINE void multiply_tiles(const float* map, const float* weights, std::int
   for (int t = 0; t < tiles; ++t) {
 #pragma GCC unroll 4
     for (int v = 0; v < vectors; ++v) {
-      sums[t][v] = adds ? V(at<lanes>(products + t * kColumns + v * lanes)) : V{};
+      sums[t][v] = adds ? load<lanes>(products + t * kColumns + v * lanes) : V{};
     }
   }
 #if defined(__aarch64__)
@@ -166,12 +166,12 @@ HYPS_INLINE void multiply_tiles(const float* map, const float* weights, std::int
   for (std::int64_t c = 0; c < channels; c += 4) {
     V values[tiles];
 #pragma GCC unroll 16
-    for (int t = 0; t < tiles; ++t) values[t] = at<lanes>(map + t * channels + c);
+    for (int t = 0; t < tiles; ++t) values[t] = load<lanes>(map + t * channels + c);
 #pragma GCC unroll 4
     for (int k = 0; k < 4; ++k) {
 #pragma GCC unroll 4
       for (int v = 0; v < vectors; ++v) {
-        const V w = at<lanes>(weights + (c + k) * kColumns + v * lanes);
+        const V w = load<lanes>(weights + (c + k) * kColumns + v * lanes);
 #pragma GCC unroll 16
         for (int t = 0; t < tiles; ++t) sums[t][v] += values[t][k] * w;
       }
@@ -181,7 +181,7 @@ HYPS_INLINE void multiply_tiles(const float* map, const float* weights, std::int
   for (std::int64_t c = 0; c < channels; ++c) {
     V w[vectors];
 #pragma GCC unroll 4
-    for (int v = 0; v < vectors; ++v) w[v] = at<lanes>(weights + c * kColumns + v * lanes);
+    for (int v = 0; v < vectors; ++v) w[v] = load<lanes>(weights + c * kColumns + v * lanes);
 #pragma GCC unroll 16
     for (int t = 0; t < tiles; ++t) {
       const float value = map[t * channels + c];
@@ -193,7 +193,7 @@ HYPS_INLINE void multiply_tiles(const float* map, const float* weights, std::int
 #pragma GCC unroll 16
   for (int t = 0; t < tiles; ++t) {
 #pragma GCC unroll 4
-    for (int v = 0; v < vectors; ++v) at<lanes>(products + t * kColumns + v * lanes) = sums[t][v];
+    for (int v = 0; v < vectors; ++v) store<lanes>(products + t * kColumns + v * lanes, sums[t][v]);
   }
 }
 
@@ -224,12 +224,12 @@ HYPS_INLINE void give_results(const float* products, const float* bias,
   for (int x = 0; x < 6; ++x) {
     V m[6];
 #pragma GCC unroll 6
-    for (int y = 0; y < 6; ++y) m[y] = at<lanes>(products + (y * 6 + x) * step);
+    for (int y = 0; y < 6; ++y) m[y] = load<lanes>(products + (y * 6 + x) * step);
     turn_products(m, columns[x]);
   }
   const Pixels<const float, 4> residuals(added);
   const Pixels<float, 4> pixels(results);
-  const V shift = at<lanes>(bias);
+  const V shift = load<lanes>(bias);
 #pragma GCC unroll 4
   for (int y = 0; y < 4; ++y) {
     V m[6];
@@ -241,11 +241,11 @@ HYPS_INLINE void give_results(const float* products, const float* bias,
     for (int x = 0; x < 4; ++x) turned[x] += shift;
     if (added.first != nullptr) {
 #pragma GCC unroll 4
-      for (int x = 0; x < 4; ++x) turned[x] += at<lanes>(residuals.at(y, x));
+      for (int x = 0; x < 4; ++x) turned[x] += load<lanes>(residuals.at(y, x));
     }
     finish<lanes>(turned, ending);
 #pragma GCC unroll 4
-    for (int x = 0; x < 4; ++x) at<lanes>(pixels.at(y, x)) = turned[x];
+    for (int x = 0; x < 4; ++x) store<lanes>(pixels.at(y, x), turned[x]);
   }
 }
 

@@ -2,8 +2,8 @@
 // (joins.hpp) are copied into it.
 #include <algorithm>
 
+#include "common/engine/executor/maps.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
-#include "common/engine/xnnpack/maps.hpp"
 
 namespace hyps::engine {
 namespace {

@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/engine/onednn/folded.hpp"
+#include "common/engine/executor/folded.hpp"
+#include "common/engine/executor/maps.hpp"
+#include "common/engine/native/kernels.hpp"
 #include "common/engine/winograd/emitter.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
+#include "common/engine/xnnpack/dilated.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
-#include "common/engine/xnnpack/maps.hpp"
 
 namespace hyps::engine {
 namespace {
@@ -105,14 +107,7 @@ class LastConvEmitter {
 
   // What follows in the group, but the first `done`.
   void finish(const Place& y, std::size_t done) {
-    for (auto i = done; i < group_.post.size(); ++i) {
-      const auto& post = group_.post[i];
-      if (post.kind == PostOp::Kind::add) {
-        add_in_place(builder_, y, post.operand);
-      } else {
-        apply_in_place(builder_, y, post.unary);
-      }
-    }
+    add_post_ops(builder_, y, std::span(group_.post).subspan(done));
   }
 
   [[nodiscard]] ConvolutionForm form_of(const Place& x, const Place& y) const {
@@ -200,13 +195,29 @@ void add_convolution(Builder& builder, const ConvolutionForm& form, const Place&
   builder.add(std::make_unique<ConvolutionStep>(form, x, y, constants), used, "xnnpack");
 }
 
+void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,
+                   const std::vector<float>& bias) {
+  const Pixels from = pixels_of(x.desc).value();
+  const Pixels to = pixels_of(y.desc).value();
+  const Limits none = limits_of({});
+  ConvolutionForm form;
+  form.x.width = from.count;
+  form.inputs = from.channels;
+  form.x_stride = from.stride;
+  form.outputs = to.channels;
+  form.y_stride = to.stride;
+  form.least = none.least;
+  form.most = none.most;
+  add_convolution(builder, form, x, y, weights, bias);
+}
+
 bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kernel) {
   const auto& inputs = group.head.inputs;
   for (std::size_t i = 1; i < inputs.size(); ++i) {
     if (!inputs[i].empty() && !builder.graph().is_weight(inputs[i])) return false;
   }
   if (kernel.window.kernel.size() > 2 || !builder.is_floats(group.head.outputs[0])) return false;
-  LastConvEmitter(builder, group, kernel).run();
+  if (!emit_by_taps(builder, group, kernel)) LastConvEmitter(builder, group, kernel).run();
   return true;
 }
 

@@ -5,18 +5,16 @@
 
 #include <span>
 
-#include "common/engine/onednn/builder.hpp"
+#include "common/engine/executor/builder.hpp"
 #include "common/engine/program.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
 
 namespace hyps::engine {
 
 bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kernel);
+bool emit_last(Builder& builder, const Group& group, const cnn::DeconvKernel& kernel);
 bool emit_last(Builder& builder, const Group& group, const cnn::MatMulKernel& kernel);
 bool emit_last(Builder& builder, const Group& group, const cnn::PoolKernel& kernel);
-bool emit_last(Builder& builder, const Group& group, const cnn::UnaryKernel& kernel);
-bool emit_last(Builder& builder, const Group& group, const cnn::BinaryKernel& kernel);
-bool emit_last(Builder& builder, const Group& group, const cnn::AffineKernel& kernel);
 bool emit_last(Builder& builder, const Group& group, const cnn::ConcatKernel& kernel);
 template <typename Other>
 bool emit_last(Builder& /*builder*/, const Group& /*group*/, const Other& /*kernel*/) {
@@ -32,9 +30,8 @@ struct Limits {
 Limits limits_of(std::span<const PostOp> post);
 void add_convolution(Builder& builder, const ConvolutionForm& form, const Place& x, const Place& y,
                      BufferId weights, const std::vector<float>& bias);
-
-// y += residual and y = f(y), where they lie: what follows a convolution or a product in its group.
-void add_in_place(Builder& builder, const Place& y, const std::string& residual);
-void apply_in_place(Builder& builder, const Place& y, const cnn::UnaryKernel& kernel);
+// A 1x1 convolution without limits between channels-last maps. The weights are [output][input].
+void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,
+                   const std::vector<float>& bias);
 
 }  // namespace hyps::engine

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <array>
 
-#include "common/engine/onednn/pieces.hpp"
+#include "common/engine/executor/maps.hpp"
+#include "common/engine/executor/pieces.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
-#include "common/engine/xnnpack/maps.hpp"
 
 namespace hyps::engine {
 namespace {

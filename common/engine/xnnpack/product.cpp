@@ -3,11 +3,12 @@
 // batch; more rows are a 1x1 convolution of as many pixels.
 #include <algorithm>
 
-#include "common/engine/onednn/bias_row.hpp"
-#include "common/engine/onednn/pieces.hpp"
+#include "common/engine/executor/bias_row.hpp"
+#include "common/engine/executor/maps.hpp"
+#include "common/engine/executor/pieces.hpp"
+#include "common/engine/native/kernels.hpp"
 #include "common/engine/xnnpack/dot.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
-#include "common/engine/xnnpack/maps.hpp"
 
 namespace hyps::engine {
 namespace {
@@ -116,9 +117,7 @@ class LastProductEmitter {
   }
 
   void finish(const Place& y, std::size_t done) {
-    for (auto i = done; i < group_.post.size(); ++i) {
-      apply_in_place(builder_, y, group_.post[i].unary);
-    }
+    add_post_ops(builder_, y, std::span(group_.post).subspan(done));
   }
 
   BufferId neurons(const cnn::Range& range) {

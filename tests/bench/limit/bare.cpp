@@ -7,9 +7,9 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "common/engine/executor/layout.hpp"
 #include "common/engine/fusion.hpp"
 #include "common/engine/onednn/attributes.hpp"
-#include "common/engine/onednn/layout.hpp"
 
 namespace hyps::bench {
 namespace {

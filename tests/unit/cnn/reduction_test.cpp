@@ -46,11 +46,12 @@ TEST(Reduce, LogSumExpDoesNotOverflow) {
   EXPECT_NEAR(run({"ReduceLogSumExp", {}, {large}}).f32()[0], 1000 + std::log(2.0F), 1e-3);
 }
 
-TEST(Reduce, MeanOverAllPixelsIsAPooling) {
+TEST(Reduce, MeanOverAllPixelsReducesAdjacentAxes) {
   Graph graph = graph_of({"ReduceMean", {{"axes", Ints{-1, 2}}}, {iota({1, 2, 3, 4})}});
   ASSERT_TRUE(infer_shapes(graph).ok());
   const auto kernel = find_operator("ReduceMean")->kernel(context_of(graph, graph.nodes[0]));
-  EXPECT_EQ(std::get<PoolKernel>(kernel).window.kernel, (Ints{3, 4}));
+  EXPECT_EQ(std::get<ReduceKernel>(kernel).begin, 2U);
+  EXPECT_EQ(std::get<ReduceKernel>(kernel).end, 4U);
 }
 
 TEST(ArgMax, TakesTheFirstOrTheLastOfEquals) {

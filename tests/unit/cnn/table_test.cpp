@@ -15,13 +15,15 @@ namespace {
 const std::filesystem::path kPath = test::source_dir() / "common/cnn/OPERATORS.md";
 
 // In the order of Kernel's alternatives.
-constexpr std::array kKernels{"convolution", "transposed convolution",
-                              "pooling",     "matrix product",
-                              "unary",       "binary",
-                              "PRelu",       "affine",
-                              "softmax",     "LRN",
-                              "concat",      "view",
-                              "reference"};
+constexpr std::array kKernels{"convolution",  "transposed convolution",
+                              "pooling",      "matrix product",
+                              "unary",        "binary",
+                              "PRelu",        "affine",
+                              "softmax",      "LRN",
+                              "concat",       "view",
+                              "view or copy", "pad",
+                              "resize",       "reduction",
+                              "layer norm",   "reference"};
 static_assert(kKernels.size() == std::variant_size_v<Kernel>);
 
 // What an operator said of itself in many cases that fit it.

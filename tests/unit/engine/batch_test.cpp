@@ -1,5 +1,5 @@
 // A batch gives the bits of single runs: voting stands on it.
-#include "common/engine/onednn/batch.hpp"
+#include "common/engine/executor/batch.hpp"
 
 #include <malloc.h>
 

@@ -49,6 +49,13 @@ class Net {
     graph_.nodes.push_back({op, "n_" + name, std::move(inputs), {name}, std::move(attributes)});
     return name;
   }
+  std::vector<std::string> add_with_outputs(const std::string& op, std::vector<std::string> inputs,
+                                            Attributes attributes, int count) {
+    const std::string first = add(op, std::move(inputs), std::move(attributes));
+    auto& outputs = graph_.nodes.back().outputs;
+    for (int i = 1; i < count; ++i) outputs.push_back(first + "_" + std::to_string(i));
+    return outputs;
+  }
   std::string conv(const std::string& x, const cnn::Shape& w, Attributes attributes = {},
                    bool bias = true) {
     std::vector<std::string> inputs{x, weight(w)};

@@ -114,8 +114,7 @@ TEST(Reference, OperatorsWithoutKernelRunOnPlainMaps) {
     const auto c = random.between(1, 40);
     const auto x =
         net.conv(net.input({1, c, random.between(1, 9), random.between(1, 9)}), {c, c, 1, 1});
-    const auto y = net.add("Transpose", {x}, {{"perm", Ints{0, 2, 3, 1}}});
-    return net.add("Transpose", {y}, {{"perm", Ints{0, 3, 1, 2}}});
+    return perhaps_read(net, net.add("Neg", {x}), c);
   });
 }
 

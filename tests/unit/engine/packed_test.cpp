@@ -32,7 +32,7 @@ Net net_of_all_constants(std::uint64_t seed) {
   x = net.add("Gemm", {x, net.weight({9216, 40}), net.weight({40})});
   x = net.add("Gemm", {x, net.weight({70, 40}), net.weight({70})},
               {{"transB", std::int64_t{1}}, {"alpha", 0.5F}});
-  x = net.add("Pow", {x, net.constant(cnn::Tensor::floats({1, 1}, {2}))});
+  x = net.add("Pow", {x, net.constant(cnn::Tensor::floats({1, 1}, {3}))});
   net.output(x);
   return net;
 }

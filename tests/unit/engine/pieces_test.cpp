@@ -1,4 +1,4 @@
-#include "common/engine/onednn/pieces.hpp"
+#include "common/engine/executor/pieces.hpp"
 
 #include <gtest/gtest.h>
 

@@ -63,6 +63,19 @@ Kernel view_kernel(const NodeContext& context) {
   return ViewKernel{};
 }
 
+bool moves_floats(const NodeContext& context) {
+  const auto has_floats = [](const Value& value) {
+    return value.type == DType::f32 && element_count(value.shape) > 0;
+  };
+  return has_floats(context.inputs[0]) && std::ranges::all_of(context.outputs, has_floats);
+}
+
+std::vector<StridedKernel::Axis> identity_axes(const NodeContext& context) {
+  std::vector<StridedKernel::Axis> axes(context.shape(0).size());
+  for (std::size_t i = 0; i < axes.size(); ++i) axes[i].source = i;
+  return axes;
+}
+
 Tensor strided(const Tensor& x, const Shape& shape, const Shape& walk, const Shape& strides,
                std::int64_t start) {
   return with_bits(x.type, [&](auto bits) {

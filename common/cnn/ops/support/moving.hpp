@@ -13,6 +13,10 @@ namespace hyps::cnn::ops {
 Operator view(const Operator& op);
 // No copy is needed where the data is a map.
 Kernel view_kernel(const NodeContext& context);
+// Whether the input and all outputs are non-empty float32 tensors, which fast kernels require.
+bool moves_floats(const NodeContext& context);
+// Reads every axis of the first input in full and in order.
+std::vector<StridedKernel::Axis> identity_axes(const NodeContext& context);
 
 // A tensor of x's type and of shape `shape` whose elements are, for every position of `walk` in
 // row-major order, x's element at start + position * strides. A stride of 0 repeats.

@@ -25,6 +25,18 @@ Values infer_global_pool(const NodeContext& context) {
   return one_map(context, std::move(shape));
 }
 
+Kernel global_pool_kernel(const NodeContext& context, PoolKernel::Kind kind) {
+  // Engines add the taps up one by one in float32: so many are still exact enough.
+  constexpr std::int64_t kMostAveraged = 256;
+  const Shape& shape = context.shape(0);
+  if (kind != PoolKernel::Kind::max && extent_product(shape, 2, shape.size()) > kMostAveraged) {
+    return ReduceKernel{ReduceKernel::Function::mean, 2, shape.size()};
+  }
+  const Shape ones(shape.size() - 2, 1);
+  const Shape zeros(shape.size() - 2, 0);
+  return PoolKernel{kind, {{shape.begin() + 2, shape.end()}, ones, ones, zeros, zeros}};
+}
+
 }  // namespace
 
 Operator pooling(const Operator& op) {
@@ -82,18 +94,6 @@ Operator global_pooling(const Operator& op, PoolKernel::Kind kind,
                                               .flops = input_elements,
                                               .reference = reference,
                                               .kernel = kernel}));
-}
-
-Kernel global_pool_kernel(const NodeContext& context, PoolKernel::Kind kind) {
-  // Engines add the taps up one by one in float32: so many are still exact enough.
-  constexpr std::int64_t kMostAveraged = 256;
-  const Shape& shape = context.shape(0);
-  if (kind != PoolKernel::Kind::max && extent_product(shape, 2, shape.size()) > kMostAveraged) {
-    return ReferenceKernel{};
-  }
-  const Shape ones(shape.size() - 2, 1);
-  const Shape zeros(shape.size() - 2, 0);
-  return PoolKernel{kind, {{shape.begin() + 2, shape.end()}, ones, ones, zeros, zeros}};
 }
 
 }  // namespace hyps::cnn::ops

@@ -56,7 +56,5 @@ std::vector<Tensor> pool_windows(const NodeContext& context, const Tensor& x,
 // GlobalAveragePool, GlobalMaxPool.
 Operator global_pooling(const Operator& op, PoolKernel::Kind kind,
                         float (*reduce)(std::span<const float> plane));
-// The pooling whose window is the whole map.
-Kernel global_pool_kernel(const NodeContext& context, PoolKernel::Kind kind);
 
 }  // namespace hyps::cnn::ops

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/cnn/ops/support/moving.hpp"
 #include "common/cnn/ops/support/slicing.hpp"
 #include "common/cnn/ops/support/tiling.hpp"
 
@@ -103,6 +104,18 @@ std::vector<Form> reduction_forms(int input_since) {
 Operator reduction(const Operator& op) {
   return reducing(op.inheriting({.forms = reduction_forms(18), .outputs = infer_reduced}),
                   named_axes);
+}
+
+Question<Kernel> reduce_kernel(ReduceKernel::Function function) {
+  return [=](const NodeContext& context) -> Kernel {
+    const std::vector<bool> reduced = named_axes(context);
+    const auto begin = std::find(reduced.begin(), reduced.end(), true);
+    const auto end = std::find(begin, reduced.end(), false);
+    const bool adjacent = begin != end && std::find(end, reduced.end(), true) == reduced.end();
+    if (!adjacent || !moves_floats(context)) return ReferenceKernel{};
+    return ReduceKernel{function, static_cast<std::size_t>(begin - reduced.begin()),
+                        static_cast<std::size_t>(end - reduced.begin())};
+  };
 }
 
 Values infer_reduced_numbers(const NodeContext& context) {

@@ -38,6 +38,8 @@ std::vector<bool> named_axes(const NodeContext& context);
 // The axes are an attribute before that opset, an input since.
 std::vector<Form> reduction_forms(int input_since);
 Operator reduction(const Operator& op);
+// Adjacent axes of a float32 tensor have a fast kernel.
+Question<Kernel> reduce_kernel(ReduceKernel::Function function);
 
 struct SoFar {
   double operator()(double so_far, double /*n*/) const { return so_far; }

@@ -1,8 +1,10 @@
 #include "common/cnn/ops/support/resize_axes.hpp"
 
+#include <algorithm>
 #include <cmath>
 
 #include "common/cnn/limits.hpp"
+#include "common/cnn/ops/support/resize_mix.hpp"
 #include "common/cnn/ops/support/resize_tiling.hpp"
 #include "common/cnn/ops/support/slicing.hpp"
 
@@ -18,6 +20,31 @@ Values infer_resized(const NodeContext& context, const Result<ResizePlan>& plan)
   return one_map(context, std::move(shape));
 }
 
+ResizeKernel::Filter filter_of(const ResizePlan& plan, const ResizeAxis& axis) {
+  ResizeKernel::Filter filter;
+  for (std::int64_t output = 0; output < axis.output; ++output) {
+    const Mix mix = leaves_alone(plan, axis) ? Mix{{output}, {1}} : mix_of(plan, axis, output);
+    filter.taps = mix.from.size();
+    filter.sources.insert(filter.sources.end(), mix.from.begin(), mix.from.end());
+    for (const double weight : mix.weights) filter.weights.push_back(static_cast<float>(weight));
+  }
+  return filter;
+}
+
+// Antialiasing and cropping vary the number of taps, so they stay with the reference.
+Kernel resize_kernel(const ResizePlan& plan) {
+  constexpr std::int64_t kLongestFilter = 1 << 16;
+  const auto& axes = plan.axes;
+  if (axes.size() != 4 || plan.antialias || plan.coordinates == Coordinates::tf_crop_and_resize ||
+      !leaves_alone(plan, axes[0]) || !leaves_alone(plan, axes[1]) ||
+      std::max(axes[2].output, axes[3].output) > kLongestFilter) {
+    return ReferenceKernel{};
+  }
+  // The kernel resizes the columns first. That intermediate result must not dwarf both maps.
+  if (axes[2].output < axes[2].input && axes[3].output > axes[3].input) return ReferenceKernel{};
+  return ResizeKernel{filter_of(plan, axes[2]), filter_of(plan, axes[3])};
+}
+
 }  // namespace
 
 Operator resampling(Operator op, PlanOf plan_of) {
@@ -30,6 +57,9 @@ Operator resampling(Operator op, PlanOf plan_of) {
   const auto reference = [=](const NodeContext& context, const Operands& inputs) {
     return std::vector{resize(*inputs[0], plan_of(context).value())};
   };
+  const auto kernel = [=](const NodeContext& context) {
+    return resize_kernel(plan_of(context).value());
+  };
   const auto slice = [=](const NodeContext& context, int axis, Range range) {
     return slice_resized(context, plan_of(context).value(), axis, range);
   };
@@ -37,8 +67,12 @@ Operator resampling(Operator op, PlanOf plan_of) {
     return tile_resized(context, plan_of(context).value(), output);
   };
   op.role = LayerRole::leads;
-  return op.inheriting(
-      {.outputs = outputs, .flops = flops, .reference = reference, .slice = slice, .tile = tile});
+  return op.inheriting({.outputs = outputs,
+                        .flops = flops,
+                        .reference = reference,
+                        .kernel = kernel,
+                        .slice = slice,
+                        .tile = tile});
 }
 
 Result<std::vector<ResizeAxis>> axes_by_scales(const NodeContext& context,

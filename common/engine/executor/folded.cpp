@@ -1,0 +1,40 @@
+#include "common/engine/executor/folded.hpp"
+
+#include "common/base/widened.hpp"
+
+namespace hyps::engine {
+
+std::vector<float> folded_weights(const cnn::Graph& graph, const Group& group,
+                                  const cnn::Range& outputs) {
+  const auto& weights = graph.weights.at(group.head.inputs[1]);
+  const auto row = static_cast<std::size_t>(cnn::element_count(weights.shape) / weights.shape[0]);
+  const auto source = weights.f32().subspan(static_cast<std::size_t>(outputs.begin) * row,
+                                            static_cast<std::size_t>(outputs.size()) * row);
+  make_floats(std::as_bytes(source));
+  std::vector<float> folded(source.begin(), source.end());
+  if (!group.scaling) return folded;
+  for (std::size_t i = 0; i < folded.size(); ++i) {
+    folded[i] *= group.scaling->scale[static_cast<std::size_t>(outputs.begin) + i / row];
+  }
+  return folded;
+}
+
+std::vector<float> folded_bias(const cnn::Graph& graph, const Group& group,
+                               const cnn::Range& outputs) {
+  const auto& inputs = group.head.inputs;
+  const auto begin = static_cast<std::size_t>(outputs.begin);
+  std::vector<float> bias;
+  if (inputs.size() > 2 && !inputs[2].empty()) {
+    const auto own =
+        graph.weights.at(inputs[2]).f32().subspan(begin, static_cast<std::size_t>(outputs.size()));
+    bias.assign(own.begin(), own.end());
+  }
+  if (!group.scaling) return bias;
+  bias.resize(static_cast<std::size_t>(outputs.size()));
+  for (std::size_t m = 0; m < bias.size(); ++m) {
+    bias[m] = bias[m] * group.scaling->scale[begin + m] + group.scaling->shift[begin + m];
+  }
+  return bias;
+}
+
+}  // namespace hyps::engine

@@ -1,0 +1,70 @@
+#include "common/engine/executor/maps.hpp"
+
+namespace hyps::engine {
+
+std::optional<Pixels> pixels_of(const Desc& desc) {
+  const auto strides = strides_of(desc);
+  const auto dims = dims_of(desc);
+  if (strides.empty() || dims.size() < 2) return std::nullopt;
+  if (dims[1] > 1 && strides[1] != 1) return std::nullopt;
+  Pixels pixels{1, dims[1], 0};
+  for (std::size_t axis = dims.size(); axis-- > 0;) {
+    if (axis == 1 || dims[axis] == 1) continue;
+    if (pixels.stride == 0) pixels.stride = strides[axis];
+    if (strides[axis] != pixels.stride * pixels.count) return std::nullopt;
+    pixels.count *= dims[axis];
+  }
+  if (pixels.stride == 0) pixels.stride = pixels.channels;
+  if (pixels.stride < pixels.channels) return std::nullopt;  // several pixels, none among them
+  return pixels;
+}
+
+namespace {
+
+// Channels innermost, `stride` floats from one pixel to the next.
+Desc with_pixel_stride(const cnn::Shape& shape, std::int64_t stride) {
+  cnn::Shape strides(shape.size(), 1);
+  auto next = stride;
+  for (std::size_t axis = shape.size(); axis-- > 0;) {
+    if (axis == 1) continue;
+    strides[axis] = next;
+    next *= shape[axis];
+  }
+  return strided_desc(shape, strides);
+}
+
+}  // namespace
+
+Desc channels_last(const cnn::Shape& shape) { return with_pixel_stride(shape, shape[1]); }
+
+Place place_last(Builder& builder, const std::string& value) {
+  const auto place = builder.place(value);
+  if (pixels_of(place.desc)) return place;
+  return builder.place_as(value, channels_last(builder.shape(value)));
+}
+
+Place readable_beyond(Builder& builder, const std::string& value, const Place& place) {
+  const auto kind = builder.buffers[place.buffer].kind;
+  const bool padded = kind == Buffer::Kind::arena || kind == Buffer::Kind::output;
+  return padded ? place : builder.copy_of(value, place.desc);
+}
+
+Place channels_of(const Place& whole, std::int64_t begin, const cnn::Shape& shape) {
+  return {whole.buffer, with_pixel_stride(shape, pixels_of(whole.desc)->stride),
+          whole.offset + static_cast<std::size_t>(begin) * sizeof(float)};
+}
+
+Place define_last(Builder& builder, const std::string& value) {
+  const auto& shape = builder.shape(value);
+  const auto join = builder.joined(value);
+  if (!join) return builder.define(value, channels_last(shape));
+  const auto whole = builder.is_defined(join->whole) ? builder.place(join->whole)
+                                                     : define_last(builder, join->whole);
+  if (!pixels_of(whole.desc)) return builder.define(value, channels_last(shape));
+  const auto part = channels_of(whole, join->begin, shape);
+  builder.buffers[part.buffer].shared = true;
+  builder.define_at(value, part);
+  return part;
+}
+
+}  // namespace hyps::engine
