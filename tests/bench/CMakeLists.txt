@@ -18,7 +18,7 @@ endfunction()
 
 add_custom_target(benches)
 hyps_bench(engine hyps_engine hyps_zoo dnnl gomp)
-hyps_bench(instructions hyps_engine hyps_zoo)
+hyps_bench(instructions hyps_engine hyps_zoo hyps_onnx)
 hyps_bench(limit hyps_engine hyps_zoo dnnl gomp)
 target_sources(bench_limit PRIVATE limit/bare.cpp)
 hyps_bench(cluster CLUSTER hyps_engine hyps_partition)

@@ -6,11 +6,12 @@
 #include <array>
 #include <limits>
 
+#include "common/base/file.hpp"
 #include "common/cnn/graph.hpp"
 #include "common/engine/onednn/onednn_engine.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
-#include "common/zoo/zoo.hpp"
 #include "tests/bench/support/inputs.hpp"
+#include "tests/bench/support/networks.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace {
@@ -129,7 +130,7 @@ void count_bare(const Layer& layer) {
 int main(int argc, char** argv) {
   const Arguments arguments("Runs what instructions.sh counts the instructions of");
   std::vector<std::string> networks;
-  arguments.option("--networks", &networks, "Networks of hyps make-model, after the layers");
+  arguments.option("--networks", &networks, "Built-in networks or files in HYPS_NETWORKS");
   if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
   return bench::run([&] {
 #if !defined(__aarch64__)
@@ -140,7 +141,10 @@ int main(int argc, char** argv) {
       count_bare(layer);
     }
     for (const auto& name : networks) {
-      const auto graph = zoo::make(name, 1);
+      const TemporaryFolder folder("hyps-network");
+      const auto file = bench::file_of(name, folder.path());
+      if (!file) continue;
+      const auto graph = onnx::load(*file);
       if (!graph.ok()) bench::fail(graph.error().message);
       count(name, *graph);
     }

@@ -8,8 +8,8 @@
 #include "common/base/file.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
 #include "tests/bench/support/inputs.hpp"
+#include "tests/bench/support/networks.hpp"
 #include "tests/bench/support/report.hpp"
 #include "tests/support/paths/paths.hpp"
 #include "tests/support/process.hpp"
@@ -38,19 +38,16 @@ void write(const std::filesystem::path& file, const cnn::Tensor& tensor) {
 // A network in a process of Node, which is asked through one pipe and answers through another.
 class Runtime {
  public:
-  Runtime(const cnn::Graph& graph, const cnn::Tensor& input, int threads, bool cpu) {
+  Runtime(const std::filesystem::path& file, const cnn::Tensor& input, int threads, bool cpu) {
     const auto& at = folder_.path();
-    if (const auto saved = onnx::save(graph, at / "model.onnx"); !saved.ok()) {
-      fail(saved.error().message);
-    }
     write(at / "input", input);
     for (const char* pipe : {"asked", "answered"}) {
       if (::mkfifo((at / pipe).c_str(), 0600) != 0) fail("cannot make a pipe in " + at.string());
     }
     const std::string command =
-        fmt::format("exec node '{}' model.onnx {} input output {} {} <asked >answered",
-                    (folder_of_script() / "onnxruntime.js").string(), fmt::join(input.shape, "x"),
-                    threads, cpu ? "cpu" : "clock");
+        fmt::format("exec node '{}' '{}' {} input output {} {} <asked >answered",
+                    (folder_of_script() / "onnxruntime.js").string(), file.string(),
+                    fmt::join(input.shape, "x"), threads, cpu ? "cpu" : "clock");
     process_ =
         test::Process({"sh", "-c", fmt::format("cd '{}' && {}", at.string(), command)}, at / "log");
     asked_.open(at / "asked");
@@ -78,15 +75,6 @@ class Runtime {
   std::ifstream answered_;
 };
 
-struct Network {
-  const char* name;
-  double aim;
-};
-constexpr std::array kNetworks{Network{"vgg16", 0.6},        Network{"resnet50", 0.9},
-                               Network{"resnet18", 0.8},     Network{"yolov2", 0.6},
-                               Network{"googlenet", 0.8},    Network{"mobilenet_v2", 0.8},
-                               Network{"squeezenet1_1", 0.7}};
-
 double largest_difference(const cnn::Tensor& ours, const Blob& bytes) {
   if (bytes.size() != ours.data.size()) fail("ONNX Runtime's answer has another size");
   const cnn::Tensor theirs{cnn::DType::f32, ours.shape, bytes};
@@ -102,14 +90,17 @@ double largest_difference(const cnn::Tensor& ours, const Blob& bytes) {
 
 constexpr int kRunsBefore = 8;  // onnxruntime.js likewise
 
-void measure(const Network& network, int threads, bool cpu, const Options& options,
+void measure(const EngineNetwork& network, int threads, bool cpu, const Options& options,
              Report& report) {
-  const auto graph = zoo::make(network.name, 7);
+  const TemporaryFolder folder("hyps-network");
+  const auto file = file_of(network.name, folder.path());
+  if (!file) return;
+  const auto graph = onnx::load(*file);
   if (!graph.ok()) fail(graph.error().message);
   const std::vector inputs{random_input(graph->inputs[0].shape)};
   const auto executable = engine::make_onednn_engine(threads)->compile(*graph);
   if (!executable.ok()) fail(executable.error().message);
-  Runtime runtime(*graph, inputs[0], threads, cpu);
+  Runtime runtime(*file, inputs[0], threads, cpu);
   (void)runtime.run_ms();
   const auto run = [&] { return (*executable)->run(inputs); };
   if (const auto difference = largest_difference(run()->front(), runtime.output());
@@ -135,7 +126,7 @@ void measure(const Network& network, int threads, bool cpu, const Options& optio
               .unit = "ms",
               .a = {"engine", std::move(samples[0])},
               .b = Side{"ONNX Runtime", std::move(samples[1])},
-              .aim = ratio_at_most(network.aim)});
+              .aim = ratio_at_most(network.time_target)});
 }
 
 }  // namespace
@@ -148,7 +139,7 @@ int main(int argc, char** argv) {
   options.add_to(arguments);
   std::vector<std::string> models;
   std::vector<int> threads{1, 2};
-  arguments.option("--models", &models, "Only these, as hyps make-model names them");
+  arguments.option("--models", &models, "Only these networks");
   arguments.option("--threads", &threads, "Numbers of threads");
   bool cpu = false;
   arguments.flag("--cpu", &cpu,
@@ -157,7 +148,7 @@ int main(int argc, char** argv) {
   return run([&] {
     require_runtime();
     Report report("onnxruntime", options);
-    for (const auto& network : kNetworks) {
+    for (const auto& network : kEngineNetworks) {
       if (!models.empty() && std::ranges::find(models, network.name) == models.end()) continue;
       for (const int count : threads) measure(network, count, cpu, options, report);
     }
