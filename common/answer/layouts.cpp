@@ -46,7 +46,7 @@ Classes classes_of_grids(const Detector& detector, const Values& outputs) {
                                to_string(detector.layout)));
   }
   if (outputs.empty() || !are_floats(outputs) || detector.anchors.size() % outputs.size() != 0) {
-    return no_such(detector.layout, "float32 grids, each with as many of the anchors", outputs);
+    return no_such(detector.layout, "float32 grids, each with the same number of anchors", outputs);
   }
   std::int64_t columns = 0;
   for (const cnn::Value& output : outputs) {

@@ -29,7 +29,8 @@ constexpr const char* kValidates = "# hyps: validate outputs\n";
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
   const auto value = image::number(node);
-  if (!value || *value <= 0 || *value > 1) return wrong(key, node, "a number from above 0 to 1");
+  if (!value || *value <= 0 || *value > 1)
+    return wrong(key, node, "a number above 0 and at most 1");
   share = *value;
   return {};
 }

@@ -48,7 +48,7 @@ Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& 
   if (manifest.network_input) {
     if (graph.inputs.empty() || !is_part_of(graph.inputs[0], *manifest.network_input)) {
       return Error{ErrorKind::corrupt,
-                   "model.onnx takes no part of the network_input in manifest.json"};
+                   "model.onnx does not read any part of the network_input in manifest.json"};
     }
     inputs[0] = graph.inputs[0];
   }

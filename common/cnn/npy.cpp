@@ -23,7 +23,8 @@ struct Sections {
 };
 
 Result<Sections> split(std::string_view file) {
-  if (!file.starts_with(kMagic) || file.size() < 10) return damaged("it does not begin like one");
+  if (!file.starts_with(kMagic) || file.size() < 10)
+    return damaged("it does not begin with the NumPy magic string");
   const int version = static_cast<unsigned char>(file[6]);
   if (version < 1 || version > 3) return damaged("unknown version " + std::to_string(version));
   const std::size_t width = version == 1 ? 2 : 4;

@@ -226,7 +226,7 @@ Status read_with_palette(Decompressor& decompressor, Bytes& compressed, std::byt
   if (!head) return corrupt("they end early");
   Length count = 0;
   std::memcpy(&count, head->data(), sizeof(count));
-  if (count == 0 || count > kMostColours) return corrupt("they have no such palette");
+  if (count == 0 || count > kMostColours) return corrupt("the palette size is invalid");
   const auto colours = take(compressed, kWord * count);
   if (!colours) return corrupt("they end early");
   parts.planes[1].fill(0);
@@ -236,7 +236,7 @@ Status read_with_palette(Decompressor& decompressor, Bytes& compressed, std::byt
   }
   for (std::size_t i = 0; i < words; ++i) {
     const std::size_t number = parts.planes[0][i] + (std::size_t{parts.planes[1][i]} << 8U);
-    if (number >= count) return corrupt("their palette has no such colour");
+    if (number >= count) return corrupt("a palette index is out of range");
     std::memcpy(raw + kWord * i, colours->data() + kWord * number, kWord);
   }
   return {};
@@ -254,7 +254,7 @@ Status read_block(Decompressor& decompressor, Bytes& compressed, std::byte* raw,
   HYPS_CHECK(read_section(context, compressed, parts.mask.data(), bytes));
   const std::size_t unused = 8 * bytes - words;
   if (parts.mask[bytes - 1] >> (8 - unused) != 0xFF >> (8 - unused)) {
-    return corrupt("they are of another number of words");
+    return corrupt("the number of words is wrong");
   }
   std::size_t count = 0;
   for (std::size_t i = 0; i < bytes; ++i) {
@@ -292,8 +292,7 @@ Status decompress(Bytes compressed, std::span<std::byte> raw) {
     HYPS_CHECK(read_block(mine<Decompressor>(), compressed, raw.data() + kWord * start,
                           std::min(kBlockWords, words - start)));
   }
-  if (compressed.size() != raw.size() % kWord)
-    return corrupt("their end is not where it should be");
+  if (compressed.size() != raw.size() % kWord) return corrupt("their total length is wrong");
   std::copy(compressed.begin(), compressed.end(),
             raw.begin() + static_cast<std::ptrdiff_t>(kWord * words));
   return {};

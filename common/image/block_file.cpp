@@ -46,12 +46,11 @@ BlockFile::~BlockFile() {
 Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
   const std::string folder = folder_for_large_files();
   const auto refused = [&](const std::string& why) {
-    return Error{
-        ErrorKind::io,
-        fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, which "
-                    "exceeds the available memory, and a temporary file in {} failed: "
-                    "{}; make room there, or name another folder in TMPDIR",
-                    static_cast<double>(bytes) / kMega, folder, why)};
+    return Error{ErrorKind::io,
+                 fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, "
+                             "which exceeds the available memory, and a temporary file in {} "
+                             "failed: {}; free some space there, or set TMPDIR to another folder",
+                             static_cast<double>(bytes) / kMega, folder, why)};
   };
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(folder, error);

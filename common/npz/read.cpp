@@ -46,7 +46,7 @@ Result<std::string> name_of(const zip_stat_t& stat) {
       name.ends_with(kEnding)) {
     return std::string(name.substr(0, name.size() - kEnding.size()));
   }
-  return damaged(fmt::format("it holds '{}', which is no NAME.npy", name.substr(0, kMaxName)));
+  return damaged(fmt::format("it holds '{}', which is not a .npy file", name.substr(0, kMaxName)));
 }
 
 Status check_entry(const zip_stat_t& stat, std::uint64_t bytes_left) {
@@ -57,11 +57,11 @@ Status check_entry(const zip_stat_t& stat, std::uint64_t bytes_left) {
   }
   if (stat.comp_method != ZIP_CM_STORE && stat.comp_method != ZIP_CM_DEFLATE) {
     return damaged(fmt::format(
-        "'{}' is compressed in another way than NumPy does; write it with numpy.savez", stat.name));
+        "'{}' uses an unsupported compression method; write it with numpy.savez", stat.name));
   }
   if (stat.size > bytes_left) {
     return damaged(
-        fmt::format("with '{}' of {} bytes it has more than is wanted here", stat.name, stat.size));
+        fmt::format("'{}' ({} bytes) makes it exceed the size limit", stat.name, stat.size));
   }
   return {};
 }
@@ -111,7 +111,7 @@ Result<Arrays> parse_npz(const Blob& file, std::uint64_t most_bytes) {
   HYPS_TRY(const Archive archive, open_archive(file));
   const zip_int64_t count = zip_get_num_entries(archive.get(), 0);
   if (count < 1 || count > kMaxEntries) {
-    return damaged(fmt::format("it has {} entries; 1 to {} are taken", count, kMaxEntries));
+    return damaged(fmt::format("it has {} entries; 1 to {} are allowed", count, kMaxEntries));
   }
   Arrays arrays;
   for (zip_int64_t i = 0; i < count; ++i) {

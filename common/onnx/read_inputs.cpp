@@ -63,9 +63,9 @@ Error question(const Input& input) {
     example.push_back(is_open(dimension) ? usual : dimension.dim_value());
   }
   const std::string what = type.has_shape()
-                               ? fmt::format("its shape {} is left open", shape_text(input))
+                               ? fmt::format("its shape {} is dynamic", shape_text(input))
                                : "it has no shape";
-  return invalid(fmt::format("{}; say how large it is, as in --input {}={}", what, input.name(),
+  return invalid(fmt::format("{}; specify its shape, as in --input {}={}", what, input.name(),
                              cnn::to_string(example)));
 }
 
@@ -90,7 +90,7 @@ Status check_wanted(const Input& input, const cnn::Shape& wanted) {
     fits = is_open(dimension) || dimension.dim_value() == wanted[axis];
   }
   if (fits) return {};
-  return invalid(fmt::format("its shape is {}, and cannot be made {}", shape_text(input),
+  return invalid(fmt::format("its shape is {}, which is incompatible with {}", shape_text(input),
                              cnn::to_string(wanted)));
 }
 
@@ -113,7 +113,7 @@ Result<cnn::Value> read_input(const Input& input, const cnn::Shape* wanted) {
 Status check_constant(const Input& input, const cnn::Tensor& tensor) {
   HYPS_TRY(const cnn::Value value, read_input(input, &tensor.shape));
   if (value.type == tensor.type) return {};
-  return invalid(fmt::format("it is {}, and what is given for it is {}; save that as {}",
+  return invalid(fmt::format("its type is {}, but the given tensor is {}; save the tensor as {}",
                              cnn::to_string(value.type), cnn::to_string(tensor.type),
                              cnn::to_string(value.type)));
 }
@@ -127,7 +127,7 @@ Result<const Input*> unnamed(const Inputs& inputs, const cnn::Shape& shape) {
   if (open.size() == 1) return open[0];
   if (open.empty() && inputs.size() == 1) return inputs[0];
   return invalid(fmt::format(
-      "which input has the shape {}? Name it, as in --input {}={}; the model's inputs are {}",
+      "the shape {} needs an input name, as in --input {}={}; the model's inputs are {}",
       cnn::to_string(shape), inputs.empty() ? "NAME" : inputs[0]->name(), cnn::to_string(shape),
       list_of(inputs)));
 }
@@ -196,7 +196,8 @@ Status read_inputs(const ::onnx::GraphProto& proto, const GivenInputs& given, cn
     graph.weights.emplace(*constant);
   }
   if (open.empty() && !inputs.empty()) {
-    return invalid("every input is fixed; leave open the one that differs from job to job");
+    return invalid(
+        "every input is constant; do not pass a file for the input that changes from job to job");
   }
   const Input* shaped = nullptr;
   if (!given.shape.empty()) {

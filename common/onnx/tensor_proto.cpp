@@ -78,7 +78,8 @@ Result<Blob> narrow_halves(const TensorForm& form,
   if (count * 2 != form.bytes()) return wrong_amount(form, count, "values");
   const auto fits = [](std::int32_t value) { return value >= 0 && value <= 0xffff; };
   if (!std::all_of(field.begin(), field.end(), fits)) {
-    return Error{ErrorKind::invalid, "a sixteen-bit float of the tensor has more than 16 bits"};
+    return Error{ErrorKind::invalid,
+                 "a value of the 16-bit float tensor does not fit into 16 bits"};
   }
   return Blob::of(std::vector<std::uint16_t>(field.begin(), field.end()));
 }

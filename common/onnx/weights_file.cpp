@@ -65,8 +65,9 @@ Status WeightsFile::finish() {
 }
 
 Error WeightsFile::failed() const {
-  return {ErrorKind::io, "cannot write " + path_.string() +
-                             "; is the folder there and writable, and the disk not full?"};
+  return {ErrorKind::io,
+          "cannot write " + path_.string() +
+              "; check that the folder exists and is writable, and that the disk is not full"};
 }
 
 }  // namespace hyps::onnx

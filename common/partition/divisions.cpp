@@ -35,8 +35,8 @@ class LayerSlicer {
   Result<Division> exactly(int n) {
     if (n > most()) {
       return invalid(
-          fmt::format("layer '{}' cannot be cut into {} slices: it has {} {}, and {} "
-                      "slices are the most; ask for fewer",
+          fmt::format("layer '{}' cannot be cut into {} slices: it has {} {}, and the limit is {} "
+                      "slices; ask for fewer",
                       layer_.name, n, layer_.slice_extent, what(), kMaxSlices));
     }
     std::optional<Division> sliced = cut_into(n);
@@ -48,8 +48,8 @@ class LayerSlicer {
     }
     if (!all_fit(*sliced)) {
       return invalid(
-          fmt::format("a slice of layer '{}' needs {} of {} when cut into {}; ask for "
-                      "more slices or a larger threshold",
+          fmt::format("a slice of layer '{}' needs {} and a device has {} when it is cut into {}; "
+                      "ask for more slices or a larger threshold",
                       layer_.name, largest(*sliced), limit(), n));
     }
     return std::move(*sliced);
@@ -64,7 +64,7 @@ class LayerSlicer {
     const std::optional<Division> finest = cut_into(most());
     return invalid(fmt::format(
         "layer '{}' needs {} and a device has {}; even cut into {} slices each needs {} (its "
-        "feature maps are not cut): use devices with at least that",
+        "feature maps are not cut): use larger devices",
         layer_.name, whole_amount(), limit(), most(), finest ? largest(*finest) : whole_amount()));
   }
 
@@ -139,11 +139,10 @@ Error not_sliceable(const cnn::Graph& graph, const Flow& flow, const Layer& laye
   const Sweep sweep = sweep_over(flow, layer.nodes);
   const std::int64_t memory = sweep.cost().weight_bytes + sweep.activation_bytes();
   const std::int64_t need = amount_of(sweep.cost().parameters, memory, threshold.unit);
-  return {ErrorKind::invalid,
-          fmt::format("layer '{}' ({}) needs {} and a device has {}; it cannot be cut into slices: "
-                      "use devices with at least what it needs",
-                      layer.name, op, amount(need, threshold.unit),
-                      amount(threshold.value, threshold.unit))};
+  return {ErrorKind::invalid, fmt::format("layer '{}' ({}) needs {} and a device has {}; it cannot "
+                                          "be cut into slices: use larger devices",
+                                          layer.name, op, amount(need, threshold.unit),
+                                          amount(threshold.value, threshold.unit))};
 }
 
 // The last sliced layer's result, if this run follows it at once and is its only reader.

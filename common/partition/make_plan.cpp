@@ -14,7 +14,8 @@ namespace {
 Status check_graph(const cnn::Graph& graph, const Flow& flow) {
   if (graph.inputs.empty()) {
     return invalid(
-        "the model has no input that is left open: every job would have the same answer");
+        "all of the model's inputs are constant, so every job would have the same result; leave "
+        "one input variable");
   }
   if (graph.nodes.empty() || graph.outputs.empty()) {
     return invalid("the model computes nothing: it has no nodes or no outputs");
@@ -41,7 +42,7 @@ Status check_request(const Request& request) {
                                request.model_name));
   }
   if (request.min_partitions > kMaxMinimum) {
-    return invalid(fmt::format("{} V-partitions at least is too many; the limit is {}",
+    return invalid(fmt::format("a minimum of {} V-partitions is too high; the limit is {}",
                                request.min_partitions, kMaxMinimum));
   }
   return {};
@@ -107,9 +108,8 @@ Error unit_error(const Flow& flow, const std::vector<Layer>& layers, const Cutte
                     first, last, need, have));
   }
   return invalid(
-      fmt::format("what is left of layer '{}' beside its slices (joining them, and what "
-                  "cannot be sliced) needs {} and a device has {}: use devices with at "
-                  "least what it needs",
+      fmt::format("joining the slices of layer '{}' and running its unsliced nodes needs {} and a "
+                  "device has {}: use larger devices",
                   first, need, have));
 }
 

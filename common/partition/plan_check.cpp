@@ -196,7 +196,8 @@ Status check_siblings(const std::vector<Partition>& all) {
     const bool is_last = p.slice_index + 1 == p.slice_count;
     const bool goes_on = is_last || (i + 1 < all.size() && all[i + 1].kind == p.kind &&
                                      all[i + 1].slice_index == p.slice_index + 1);
-    if (!follows || !goes_on) return about(p, "its sibling slices do not stand beside it in order");
+    if (!follows || !goes_on)
+      return about(p, "the slices of its layer must be consecutive and in order");
   }
   return {};
 }
@@ -219,7 +220,7 @@ Status check_safe_zone(const Plan& plan) {
     const bool sees = std::any_of(partition.inputs.begin(), partition.inputs.end(), is_secret) ||
                       std::any_of(partition.outputs.begin(), partition.outputs.end(), is_secret);
     if (sees && !partition.safe_zone) {
-      return about(partition, "it sees the image or the answer, so safe_zone must be true");
+      return about(partition, "it sees the image or the result, so safe_zone must be true");
     }
   }
   return {};
@@ -233,13 +234,16 @@ Status check_ends(const Plan& plan) {
                     std::count_if(all.begin(), all.end(), is(Kind::ingest)) == 1 &&
                     std::count_if(all.begin(), all.end(), is(Kind::report)) == 1;
   if (!ends)
-    return invalid("a plan begins with one ingest, ends with one report, with others between");
+    return invalid(
+        "a plan must begin with one ingest and end with one report, with other partitions between "
+        "them");
   const auto is_only = [](const std::vector<cnn::Value>& values, const char* name) {
     return values.size() == 1 && values[0].name == name;
   };
   if (!is_only(all.front().inputs, kImageTensor) || !is_only(all.back().outputs, kAnswerTensor)) {
-    return invalid(fmt::format("ingest takes '{}' alone, and report gives '{}' alone", kImageTensor,
-                               kAnswerTensor));
+    return invalid(fmt::format(
+        "the only input of ingest must be '{}', and the only output of report must be '{}'",
+        kImageTensor, kAnswerTensor));
   }
   return {};
 }

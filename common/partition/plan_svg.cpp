@@ -88,7 +88,7 @@ class Picture {
         "<rect x=\"{}\" y=\"{}\" width=\"30\" height=\"14\" rx=\"3\" fill=\"#ffffff\" "
         "stroke=\"#2b3038\" stroke-width=\"2.5\"/>\n",
         x, y - 11);
-    svg_ += text_at(x + 40, y, "s", "safe zone only: sees the image or the answer");
+    svg_ += text_at(x + 40, y, "s", "safe zone only: sees the image or the result");
   }
 
   void draw_workers() {
@@ -179,7 +179,7 @@ class Picture {
       case Kind::ingest:
         return "image → tensor";
       case Kind::report:
-        return "tensor → answer";
+        return "tensor → result";
       case Kind::vertical:
         return layers_label(p, kLabelWidth);
       case Kind::horizontal:

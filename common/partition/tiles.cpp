@@ -158,8 +158,8 @@ Result<std::vector<TileGroup>> requested_groups(const cnn::Graph& graph, const F
     }
     if (!may_be_tiled(graph, flow, nodes_of(layers, first, last))) {
       return invalid(name +
-                     " cannot be tiled: one map must leave them, and no row of it may need all of "
-                     "their input (fully connected layers and global pooling do)");
+                     " cannot be tiled: they must output one feature map, and no row of it may "
+                     "depend on their whole input (fully connected layers and global pooling do)");
     }
     for (std::size_t i = first; i <= last; ++i) {
       if (!request.slices.contains(layers[i].name)) continue;

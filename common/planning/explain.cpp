@@ -56,7 +56,7 @@ std::string reason_of(const partition::Plan& plan, std::size_t index,
   const Partition& part = plan.partitions[index];
   switch (part.kind) {
     case Kind::ingest:
-      return "reads the picture, in the safe zone";
+      return "reads the image, in the safe zone";
     case Kind::report:
       return "produces the result, in the safe zone";
     case Kind::tile:

@@ -117,10 +117,10 @@ Error why_not(const std::vector<Layer>& layers, const Network& network, const Cr
                       layers[i].name));
     }
     if (!fits) {
-      return invalid(fmt::format(
-          "layer '{}' is too large for every eligible worker and cannot be sliced; the largest has "
-          "{}: try the strategy auto, whole or tiles, which may compute it in tiles",
-          layers[i].name, format_bytes(largest)));
+      return invalid(
+          fmt::format("layer '{}' is too large for every eligible worker and cannot be sliced; the "
+                      "largest has {}: try --strategy auto or whole, which may compute it in tiles",
+                      layers[i].name, format_bytes(largest)));
     }
   }
   return invalid(

@@ -120,7 +120,7 @@ inline void CEREAL_SAVE_FUNCTION_NAME(FrameWriter& archive, const bool& value) {
 }
 inline void CEREAL_LOAD_FUNCTION_NAME(FrameReader& archive, bool& value) {
   const auto byte = archive.integer<std::uint8_t>();
-  if (byte > 1) throw Malformed("a truth value is neither 0 nor 1");
+  if (byte > 1) throw Malformed("a boolean is neither 0 nor 1");
   value = byte == 1;
 }
 

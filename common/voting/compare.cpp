@@ -47,7 +47,7 @@ Comparison compare(const Blob& a, const Blob& b) {
   if (a.size() != b.size()) {
     return unlike(fmt::format("{} bytes against {}", a.size(), b.size()));
   }
-  if (a.size() % sizeof(float) != 0) return unlike("they are no float32 tensors");
+  if (a.size() % sizeof(float) != 0) return unlike("the outputs are not float32 tensors");
   const std::size_t count = a.size() / sizeof(float);
   const Tolerance tolerance = tolerance_at(std::max(scale_of(a), scale_of(b)));
   Comparison result{true, 0, {}};

@@ -20,10 +20,10 @@ Result<std::string> encode_known(const std::vector<std::pair<std::string, Blob>>
     bytes += data.size();
   }
   if (bytes > kMaxKnownBytes) {
-    return Error{ErrorKind::overloaded,
-                 fmt::format("the feature maps of a known image have {} bytes, more than the {} "
-                             "that are kept",
-                             bytes, kMaxKnownBytes)};
+    return Error{
+        ErrorKind::overloaded,
+        fmt::format("the feature maps of a --known image have {} bytes, more than the {} allowed",
+                    bytes, kMaxKnownBytes)};
   }
   const std::string index = json{{"tensors", list}}.dump();
   std::string file = fmt::format("{:016x}", index.size()) + index;
@@ -54,13 +54,14 @@ Result<std::vector<KnownTensor>> parse_known_index(std::string_view index,
       tensor.bytes = entry.at("bytes").get<std::uint64_t>();
       tensor.digest = Digest::from_hex(entry.at("digest").get<std::string>()).value_or(Digest{});
       if (offset > file_bytes || tensor.bytes > file_bytes - offset) {
-        return Error{ErrorKind::corrupt, "a known answer names more bytes than it has"};
+        return Error{ErrorKind::corrupt, "the spot check file is shorter than its index states"};
       }
       offset += tensor.bytes;
       tensors.push_back(std::move(tensor));
     }
   } catch (const json::exception& error) {
-    return Error{ErrorKind::corrupt, std::string("a known answer's index: ") + error.what()};
+    return Error{ErrorKind::corrupt,
+                 std::string("the spot check file's index is malformed: ") + error.what()};
   }
   return tensors;
 }

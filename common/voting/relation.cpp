@@ -61,20 +61,21 @@ bool has_values(const Evidence& evidence, const Vote& vote) {
 Related relate(const Vote& a, const Vote& b, const Evidence& evidence) {
   for (const Vote* vote : {&a, &b}) {
     if (!evidence.forgers.contains(vote->worker)) continue;
-    return {Relation::differ, vote->worker.text + " sent bytes that its digest does not name"};
+    return {Relation::differ, vote->worker.text + " sent data that does not match its digest"};
   }
   const auto left = by_name(a.outputs);
   const auto right = by_name(b.outputs);
-  if (left == right) return {Relation::agree, "every bit is the same"};
+  if (left == right) return {Relation::agree, "the outputs are bit-identical"};
   if (std::string text = shape_difference(left, right); !text.empty()) {
     return {Relation::differ, std::move(text)};
   }
   const bool same_arithmetic = !a.arithmetic.empty() && a.arithmetic == b.arithmetic;
   const bool known = has_values(evidence, a) && has_values(evidence, b);
   if (same_arithmetic && !known) {
-    return {Relation::differ, "other digests of the same arithmetic (" + a.arithmetic + ")"};
+    return {Relation::differ,
+            "the digests differ despite the same numerics fingerprint (" + a.arithmetic + ")"};
   }
-  if (!known) return {Relation::unknown, "other digests of other arithmetic"};
+  if (!known) return {Relation::unknown, "the digests and the numerics fingerprints differ"};
   Related related = by_values(left, right, evidence);
   if (same_arithmetic) related.relation = Relation::differ;
   return related;

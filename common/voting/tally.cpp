@@ -88,7 +88,7 @@ class Count {
     }
     const bool open = possible + ballot_.outstanding >= quorum_;
     finish(result, open ? Outcome::open : Outcome::split,
-           open ? fmt::format("{} of {} that must agree", size_of(members), quorum_)
+           open ? fmt::format("{} of the required {} votes agree", size_of(members), quorum_)
                 : first_difference());
   }
 
@@ -196,7 +196,7 @@ class Count {
       const auto related = relate(*counting_[first], *counting_[i], evidence_);
       if (counting_[first]->outputs != counting_[i]->outputs) return related.text;
     }
-    return "every bit is the same";
+    return "the outputs are bit-identical";
   }
 
   [[nodiscard]] std::string first_difference() const {

@@ -133,7 +133,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
                                              protocol::encode_options(model_options(options))};
   HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
   if (options.keep == "newest" && !reply.contains("keep")) {
-    fmt::print(stderr, "the hub is of an older release and computes every picture; upgrade it\n");
+    fmt::print(stderr,
+               "the hub runs an older release that ignores --keep newest and processes every "
+               "image; upgrade it\n");
   }
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready\n", name);

@@ -107,8 +107,8 @@ Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name,
       HYPS_TRY(const bool is_known, crowd.stays());
       if (is_known) {
         return Error{ErrorKind::overloaded,
-                     fmt::format("{} is deployed, but not ready: {}. It begins when there are "
-                                 "workers for it; --timeout waits for them",
+                     fmt::format("{} is deployed, but not ready: {}. It starts when suitable "
+                                 "workers join; pass --timeout to wait for them",
                                  name, problem)};
       }
     }

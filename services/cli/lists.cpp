@@ -151,8 +151,8 @@ Table feature_maps_table(const json& model) {
     table.add({text(m, "tensor"), is_result ? end + " -> hub" : "hub -> " + end,
                format_bytes(number(m, "bytes")),
                m.value("compressed", false)
-                   ? fmt::format("compressed, {:.2f} of it", real(m, "wire_bytes") / bytes)
-                   : "as it is"});
+                   ? fmt::format("compressed, ratio {:.2f}", real(m, "wire_bytes") / bytes)
+                   : "uncompressed"});
   }
   return table;
 }

@@ -52,7 +52,7 @@ Result<std::vector<cnn::Value>> outputs_of(const json& reply, const std::string&
     }
   } catch (const json::exception& problem) {
     return Error{ErrorKind::corrupt,
-                 "the answer of job " + job + " names no outputs: " + problem.what()};
+                 "the result of job " + job + " names no outputs: " + problem.what()};
   }
   return outputs;
 }

@@ -118,10 +118,9 @@ Result<std::string> secure_listeners(const std::string& text, const std::string&
       "tls_version tlsv1.3\n",
       folder);
   std::string listeners = fmt::format(
-      "\nallow_anonymous false\nacl_file {0}/acl\npassword_file {0}/passwords\n"
-      "# People's clients are called hyps-…, and services as their certificates are: so nobody "
-      "can\n"
-      "# take another one's place.\n"
+      "\nallow_anonymous false\nacl_file {0}/acl\npassword_file {0}/passwords\n# Users' client IDs "
+      "must start with hyps-, and a service's ID is the name in its certificate,\n"
+      "# so a client cannot take over a service's session.\n"
       "clientid_prefixes hyps-\n\n"
       "# Services.\nlistener {1}\nmax_connections 1000\n{2}use_username_as_clientid true\n\n"
       "# People.\nlistener {3}\nmax_connections 200\n{2}",

@@ -172,7 +172,7 @@ void add_bench(Cli& cli) {
   auto options = std::make_shared<BenchOptions>();
   const Arguments verb = cli.add_verb("bench", "Measure how fast this machine computes", true);
   verb.option("models", &options->models,
-              "MODEL.onnx, or names of `hyps make-model` [three of different kinds]");
+              "MODEL.onnx, or names of `hyps make-model` [squeezenet1_1, mobilenet_v2, resnet18]");
   verb.option("--runs", &options->runs, "Number of runs per model")
       .between(1, 10'000)
       .show_default();
@@ -182,7 +182,8 @@ void add_bench(Cli& cli) {
               "Convolution library; auto picks the fastest for this CPU")
       .one_of(engine::kernel_names())
       .show_default();
-  verb.flag("--steps", &options->steps, "Print the time of each step; scalar steps are slow");
+  verb.flag("--steps", &options->steps,
+            "Print the time of each step; steps marked scalar use a slow reference implementation");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -75,8 +75,9 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
   out += "\nmoved       " + std::string(s.moved.empty() ? "nothing" : "");
   for (const std::string& move : s.moved) out += (&move == &s.moved[0] ? "" : ", ") + move;
   if (!has_jobs) return out + "\n";
-  out += fmt::format("\nanswers     longest pause {:.1f} ms, before {:.1f} ms", s.pause_ms,
-                     s.pause_before_ms);
+  out += fmt::format(
+      "\nanswers     longest pause {:.1f} ms, compared with {:.1f} ms before the first fault",
+      s.pause_ms, s.pause_before_ms);
   if (s.first_answer_ms >= 0) {
     out += fmt::format("; the first new job finished {:.1f} ms after the first fault",
                        s.first_answer_ms);
@@ -154,7 +155,7 @@ Result<int> run_random(const Cli& cli, const ChaosOptions& options) {
 Result<int> run_heal(const ChaosOptions& options) {
   HYPS_TRY(const auto nodes, nodes_of(options));
   HYPS_CHECK(nodes->heal());
-  fmt::print("all nodes run\n");
+  fmt::print("all nodes are running\n");
   return kOk;
 }
 

@@ -27,7 +27,7 @@ struct DescribeOptions {
 };
 
 std::string reputation_text(const nlohmann::json& reputation) {
-  return fmt::format("{:<18} {} votes agreed, {} in a row; {} lies{}\n", "reputation",
+  return fmt::format("{:<18} {} votes agreed, {} in a row; {} wrong results{}\n", "reputation",
                      reputation.value("agreements", 0), reputation.value("agreements_in_a_row", 0),
                      reputation.value("lies", 0),
                      reputation.value("quarantined", false)

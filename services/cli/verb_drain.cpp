@@ -40,7 +40,7 @@ Result<int> drain(const Cli& cli, const DrainOptions& options) {
     fmt::print("{} may hold partitions again\n", options.worker);
     return kOk;
   }
-  Progress progress("moving what " + options.worker + " holds");
+  Progress progress("moving the partitions that " + options.worker + " holds");
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.timeout_s);
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
     HYPS_TRY(const auto worker, client->query("worker", options.worker));

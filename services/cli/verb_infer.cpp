@@ -56,7 +56,7 @@ std::string problem_of(Client& client, const std::string& model) {
 // In an answer's place.
 nlohmann::json no_answer(const std::string& job, int timeout_s, const std::string& problem) {
   nlohmann::json answer{{"state", "unanswered"},
-                        {"error", fmt::format("no answer for {} s{}", timeout_s, problem)}};
+                        {"error", fmt::format("no result for {} s{}", timeout_s, problem)}};
   if (!job.empty()) answer["job"] = job;  // else it was not even asked
   return answer;
 }

@@ -105,9 +105,10 @@ Result<int> follow_all(const Cli& cli) {
 Result<std::filesystem::path> log_of(const std::string& node) {
   const auto cluster = find_local_cluster();
   if (!cluster) {
-    return Error{ErrorKind::not_found,
-                 "no `hyps up` runs here; on the machine of an installed " + node +
-                     ": journalctl --unit 'hyps-*', in containers: docker logs"};
+    return Error{
+        ErrorKind::not_found,
+        "`hyps up` is not running here; for the log of " + node +
+            ", run `journalctl --unit 'hyps-*'` on its machine, or `docker logs` for containers"};
   }
   const auto found = cluster->nodes.find(node);
   if (found == cluster->nodes.end() || found->second == 0) {
@@ -117,7 +118,8 @@ Result<std::filesystem::path> log_of(const std::string& node) {
   const auto file =
       std::filesystem::read_symlink(fmt::format("/proc/{}/fd/1", found->second), error);
   if (!error) return file;
-  return Error{ErrorKind::io, "cannot see where " + node + " writes to: " + error.message()};
+  return Error{ErrorKind::io,
+               "cannot find the log file that " + node + " writes to: " + error.message()};
 }
 
 Result<int> show_node(const LogsOptions& options) {

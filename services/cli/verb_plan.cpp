@@ -99,7 +99,7 @@ std::string without(const Model& model, CutOptions cut, const std::vector<Device
   const double then_s = planning::predict_latency_s(*plan, placement, cut.devices, {});
   if (!std::isfinite(then_s)) return "no answer";
   const int percent = static_cast<int>(std::lround((then_s / now_s - 1) * 100));
-  return percent == 0 ? "the same" : fmt::format("{:+} %", percent);
+  return percent == 0 ? "no change" : fmt::format("{:+} %", percent);
 }
 
 constexpr int kLeaves = 24;

@@ -95,7 +95,7 @@ Result<std::vector<Tensors>> stacked(const Tensors& tensors, const std::vector<c
     if (i == 0) rows.resize(column.size());
     if (column.size() != rows.size()) {
       return Error{ErrorKind::invalid,
-                   fmt::format("{} has {} of '{}' and {} of '{}'", where, rows.size(),
+                   fmt::format("{} has {} cases of '{}' but {} of '{}'", where, rows.size(),
                                wanted[0].name, column.size(), wanted[i].name)};
     }
     for (std::size_t k = 0; k < column.size(); ++k) rows[k].push_back(column[k]);
@@ -182,7 +182,7 @@ Result<std::vector<Way>> ways_of(const Model& model, const VerifyOptions& option
   }
   if (options.cut.given()) {
     HYPS_TRY(auto plan, plan_with(model, options.cut));
-    ways.push_back({.name = "cut as told", .plan = std::move(plan)});
+    ways.push_back({.name = "requested cuts", .plan = std::move(plan)});
   }
   return ways;
 }
@@ -243,8 +243,8 @@ Result<int> run(const VerifyOptions& options) {
                passed ? "ok" : "DIFFERS"});
   }
   fmt::print(
-      "{}largest |difference| over the largest |expected| of an output; bounds {:.0e} to "
-      "expected, {:.0e} to whole\n",
+      "{}error = max |difference| / max |expected| per output; the tolerance is {:.0e} against the "
+      "expected outputs and {:.0e} against the whole model\n",
       table.text(), options.tolerance, options.partition_tolerance);
   return good ? kOk : kBadResult;
 }

@@ -10,11 +10,12 @@ void declare(runtime::Schema& schema, Options& options) {
   schema.text("id", &options.id, "Name of this gateway, for `hyps camera add --on`");
   schema.text("http_address", &options.http_address,
               "IPv4 address of the HTTP API and the dashboard. 0.0.0.0 means all addresses");
-  schema.integer("http_port", &options.http_port, 0, 65535, "Their port. 0 disables HTTP");
+  schema.integer("http_port", &options.http_port, 0, 65535,
+                 "Port of the HTTP API and the dashboard. 0 disables HTTP");
   schema.file("http_certificate", &options.http_certificate,
               "Server certificate for HTTPS, in PEM. It is required if the broker uses TLS");
   schema.file("http_key", &options.http_key,
-              "Its private key. The default for NAME.crt is NAME.key");
+              "Private key for http_certificate. The default for NAME.crt is NAME.key");
   schema.integer("websocket_port", &options.websocket_port, 1, 65535,
                  "The broker's WebSocket port, to which the dashboard's connections are relayed");
   schema.text("detector", &options.detector,

@@ -77,8 +77,8 @@ void Core::on_workers(const json& reply) {
   if (workers.is_own_worker && !is_own_worker_) {
     log(Log::Level::error, "parent.is_self",
         {{"why",
-          "the parent's broker is this cluster's own: parent_host and parent_port have to "
-          "be those of the larger cluster"}});
+          "the parent's broker is this cluster's own: set parent_host and parent_port to the "
+          "parent cluster's broker"}});
   }
   is_own_worker_ = workers.is_own_worker;
   workers_told_ = now_.steady;

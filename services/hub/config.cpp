@@ -26,8 +26,9 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
                  "Prefetch window, in ms of compute time, for up to 64 small tasks (feature maps "
                  "of at most 16K). These use no credits");
   schema.integer("max_waiting_jobs", &c.max_waiting_jobs, 1, 1'000'000,
-                 "Maximum number of unfinished jobs per model. A source that holds less than a "
-                 "tenth of this is still admitted, up to twice this number");
+                 "Maximum number of unfinished jobs per model. At the limit, the hub still accepts "
+                 "jobs from a source whose own unfinished jobs are fewer than a tenth of the "
+                 "limit, until the model has twice the limit");
   schema.integer("user_jobs_per_second", &c.user_jobs_per_second, 0, 1000,
                  "Rate limit per user, averaged over ten seconds. Anonymous clients share one "
                  "limit. 0 disables it");

@@ -14,10 +14,10 @@ std::string broken_of_dispatches(const State& s, const Task& task, const protoco
   const std::size_t count = task.dispatches.size();
   switch (task.state) {
     case Task::State::dispatched:
-      if (count != 1 && count != 2) return "a task is not with one worker or two";
+      if (count != 1 && count != 2) return "a task is not assigned to one or two workers";
       break;
     case Task::State::storing:
-      if (count != 1) return "not one worker's results are being stored";
+      if (count != 1) return "results are not being stored from exactly one worker";
       break;
     default:
       if (count != 0) return "a task that is not dispatched is with a worker";
@@ -76,7 +76,7 @@ std::string broken_of_job(const State& s, const Job& job) {
   if (state == JobState::waiting && job.summary.keeps_newest) {
     const auto newest = s.newest.find(line_of(job.summary));
     if (newest == s.newest.end() || newest->second != job.summary.id) {
-      return "it waits, though a newer picture of its source does";
+      return "it waits, though a newer image of its source does";
     }
   }
   if (state == JobState::accepting || state == JobState::waiting) {
@@ -88,7 +88,7 @@ std::string broken_of_job(const State& s, const Job& job) {
   const auto plan = s.plans.find(job.summary.plan);
   if (plan == s.plans.end()) return "a running job's plan is gone";
   if (job.tasks.size() != plan->second.plan.partitions.size()) {
-    return "a running job has not one task for each partition";
+    return "a running job does not have one task for each partition";
   }
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     if (std::string broken = broken_of_task(s, job, plan->second, i); !broken.empty()) {
@@ -155,7 +155,7 @@ std::string broken_of_finished(const State& s) {
     const Kept::Place place{job.summary.ended, id};
     if (!kept.jobs.contains(place) ||
         kept.with_feature_maps.contains(place) != job.has_feature_maps) {
-      return "a finished job is not where it should";
+      return "a finished job is misplaced";
     }
     if (job.has_feature_maps) bytes += job.feature_map_bytes;
   }
@@ -180,7 +180,7 @@ std::string broken_of_indexes(const State& s) {
   for (const auto& [model, jobs] : s.waiting) unfinished += jobs.size();
   if (s.unfinished.size() != unfinished) return "the index of unfinished jobs is wrong";
   for (const auto& [id, job] : s.unfinished) {
-    if (job->summary.id != id || !is_in_its_place(s, *job)) return "a job is not where it should";
+    if (job->summary.id != id || !is_in_its_place(s, *job)) return "a job is misplaced";
     if (s.finished.contains(id)) return "a job is both finished and unfinished";
   }
   if (std::string broken = broken_of_finished(s); !broken.empty()) return broken;
@@ -194,7 +194,7 @@ std::string broken_of_indexes(const State& s) {
   for (const auto& [line, id] : s.newest) {
     const auto job = s.unfinished.find(id);
     if (job == s.unfinished.end() || job->second->summary.state != JobState::waiting) {
-      return "the newest picture of a source does not wait";
+      return "the newest image of a source is not waiting";
     }
   }
   for (const auto& [key, workers] : s.suspects) {
@@ -203,7 +203,7 @@ std::string broken_of_indexes(const State& s) {
   for (const auto* models : {&s.models, &s.successors}) {
     for (const auto& [name, model] : *models) {
       if (!model.plan.empty() && !s.plans.contains(model.plan)) return "a model's plan is gone";
-      if (!s.models.contains(name)) return "a successor of no model";
+      if (!s.models.contains(name)) return "a pending revision has no model";
     }
   }
   return {};

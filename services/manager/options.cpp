@@ -26,8 +26,10 @@ void declare(runtime::Schema& schema, Options& options) {
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
   options.parent.host.clear();
-  runtime::declare(schema, options.parent, "parent",
-                   "Broker of a parent cluster. If set, this whole cluster joins it as one worker");
+  runtime::declare(
+      schema, options.parent, "parent",
+      "Host of the parent's broker. If set, this whole cluster joins the parent cluster as one "
+      "worker. The keys from parent_port to parent_sealing also refer to the parent's broker");
   schema.text("parent_id", &options.parent_id,
               "Worker name in the parent cluster. The default is the host name");
   schema.choice("parent_zone", &options.parent_zone, {"open", "safe"},

@@ -17,7 +17,7 @@ constexpr Milliseconds kLateBallots{
     1000};  // so long a lower number is an old ballot, then a new one
 constexpr Milliseconds kHello{10'000};
 constexpr Milliseconds kDoubts{12'000};  // for the values of who differs from a quorum: who lies?
-constexpr const char* kTooLarge = "its values are more than max_value_bytes";
+constexpr const char* kTooLarge = "its tensors exceed max_value_bytes";
 
 Outcome outcome_of(const Verdict& verdict) { return static_cast<Outcome>(verdict.outcome); }
 
@@ -211,7 +211,7 @@ bool Core::look_closer(Waiting& waiting, const Verdict& verdict) {
   if (fresh.empty()) return true;
   waiting.ask(fresh);
   if (!make_room(waiting, true)) return false;
-  ask(waiting, fresh, "who differs from those that agree?");
+  ask(waiting, fresh, "checking the replicas that may differ from the quorum");
   return true;
 }
 
@@ -220,7 +220,7 @@ bool Core::ask_what_is_new(Waiting& waiting, const Verdict& verdict) {
   const auto fresh = waiting.not_asked(verdict.members);
   if (fresh.empty()) {
     if (waiting.answered == waiting.ballot().number) return true;
-    say(plain_verdict(waiting.ballot(), Outcome::open, "values are on their way"));
+    say(plain_verdict(waiting.ballot(), Outcome::open, "waiting for the replicas' tensors"));
     waiting.answered = waiting.ballot().number;
     return true;
   }
@@ -259,11 +259,12 @@ bool Core::has_ended(Waiting& waiting) {
   const auto missing = waiting.missing();
   if (waiting.told && now_.steady - *waiting.told >= kDoubts) return true;
   if (!waiting.told && now_.steady - waiting.since() >= config_.values_timeout) {
-    if (!missing.empty()) give_up(waiting, "no values came from " + names_of(missing));
+    if (!missing.empty())
+      give_up(waiting, "timed out waiting for the tensors of " + names_of(missing));
     return true;
   }
   if (missing.empty() || now_.steady - waiting.news < kAskAgain) return false;
-  ask(waiting, missing, "values did not come");
+  ask(waiting, missing, "the requested tensors have not arrived");
   return false;
 }
 

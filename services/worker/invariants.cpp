@@ -27,12 +27,13 @@ std::string Core::broken_invariant() const {
     computing += task.state == TaskState::computing ? 1 : 0;
   }
   if (tasks_.all().size() > config_.limits.tasks) return "there are more tasks than allowed";
-  if (tasks_.kept_bytes() > tasks_.free_bytes()) return "results are kept where others need room";
+  if (tasks_.kept_bytes() > tasks_.free_bytes())
+    return "results are kept in memory that other tasks need";
   const std::size_t loading = partitions_.loading();
   if (loading > 1 || computing > config_.info.max_batch || (loading > 0 && computing > 0)) {
-    return "more than one load or batch goes on";
+    return "more than one load or batch is running";
   }
-  if (loading + computing > outstanding_) return "the compute thread works, and counts as free";
+  if (loading + computing > outstanding_) return "the compute thread is busy but marked as idle";
   if (partitions_.used_bytes() > config_.info.memory_bytes) {
     return "more is loaded than the memory allows";
   }

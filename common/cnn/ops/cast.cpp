@@ -34,10 +34,10 @@ std::optional<DType> type_named(std::int64_t number) {
 Values infer_cast(const NodeContext& context) {
   const auto type = type_named(context.integer("to", 0));
   if (!type) {
-    return context.unsupported("element type " + std::to_string(context.integer("to", 0)) +
-                               " is not supported; supported are float32 (1) and the halves "
-                               "(10, 16) as such, uint8 (2), "
-                               "int32 (6), int64 (7) and bool (9)");
+    return context.unsupported(
+        "element type " + std::to_string(context.integer("to", 0)) +
+        " is not supported; supported are float32 (1), float16 (10) and bfloat16 (16), all "
+        "computed as float32, and uint8 (2), int32 (6), int64 (7) and bool (9)");
   }
   return one_output(context, *type, context.shape(0));
 }

@@ -19,8 +19,8 @@ Status check_joins(const NodeContext& context, std::size_t input, std::size_t ax
   shape[axis] = first[axis];
   if (shape == first) return {};
   return context.error("input " + std::to_string(input) + " of shape " +
-                       to_string(context.shape(input)) + " does not join " + to_string(first) +
-                       " along axis " + std::to_string(axis));
+                       to_string(context.shape(input)) + " cannot be concatenated with " +
+                       to_string(first) + " along axis " + std::to_string(axis));
 }
 
 Values infer_joined(const NodeContext& context) {

@@ -163,7 +163,7 @@ Status check_routes(const State& s, const PlanState& plan, const protocol::SetRo
     if (!is_valid_name(route.partition.text) || !index_of(plan, route.partition) ||
         !seen.emplace(route.partition, route.worker).second) {
       return Error{ErrorKind::invalid,
-                   fmt::format("a route of {} to {}: not in the plan, or given twice",
+                   fmt::format("the route of {} to {} is not in the plan, or is given twice",
                                route.partition.text, route.worker.text)};
     }
     if (!is_valid_name(route.worker.text)) {

@@ -117,7 +117,7 @@ TEST_F(Talking, AnUnansweredPictureHasItsJobNamed) {
   cluster_.resume("w1");
   cluster_.resume("w2");
   EXPECT_EQ(table.code, 5);
-  EXPECT_THAT(table.output, testing::ContainsRegex("unanswered +[0-9a-f]{16} +no answer for 1 s"));
+  EXPECT_THAT(table.output, testing::ContainsRegex("unanswered +[0-9a-f]{16} +no result for 1 s"));
 }
 
 TEST_F(Talking, AModelThatIsNotThereIsNotFound) {

@@ -203,7 +203,7 @@ TEST_F(Files, APlanIsPredictedAndDrawn) {
   EXPECT_TRUE(is_well_formed(text_of(at("when.svg"))));
   const Outcome explained = hyps({"plan", net, "--workers", "3", "--explain"});
   ASSERT_EQ(explained.code, 0) << explained.errors;
-  EXPECT_THAT(explained.output, HasSubstr("ingest: reads the picture"));
+  EXPECT_THAT(explained.output, HasSubstr("ingest: reads the image"));
   EXPECT_THAT(explained.output, HasSubstr("WITHOUT IT"));
   const Outcome compared = hyps({"plan", net, "--workers", "3", "--compare"});
   ASSERT_EQ(compared.code, 0) << compared.errors;

@@ -130,7 +130,7 @@ TEST_F(Detectors, WhatCannotBeAnsweredSaysWhatToDo) {
   const Outcome wrong = cluster_.hyps(
       {"deploy", at("detector.onnx"), "--name", "wrong", "--input", "image_shape=1x3"});
   EXPECT_EQ(wrong.code, 4);
-  EXPECT_THAT(wrong.errors, HasSubstr("its shape is [1, 2], and cannot be made 1x3"));
+  EXPECT_THAT(wrong.errors, HasSubstr("its shape is [1, 2], which is incompatible with 1x3"));
 }
 
 TEST_F(Detectors, AnInputFixedAtDeploymentLeavesAPlainPictureToSend) {

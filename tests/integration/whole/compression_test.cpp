@@ -46,7 +46,7 @@ TEST_F(Compression, GivesTheBitsOfOneProcess) {
   }
   EXPECT_EQ(ways, (std::set<std::string>{"input", "result"}));
   const Outcome told = cluster_.hyps({"describe", "model", "shapes"});
-  EXPECT_NE(told.output.find("compressed, 0."), std::string::npos) << told.output;
+  EXPECT_NE(told.output.find("compressed, ratio 0."), std::string::npos) << told.output;
 }
 
 TEST_F(Compression, OfOneReplicaMakesNoDifferenceToVotes) {

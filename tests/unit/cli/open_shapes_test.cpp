@@ -56,7 +56,7 @@ TEST_F(OpenShapes, AreThoseOfTheArrays) {
 TEST_F(OpenShapes, AreThoseOfThePictureWhereItsSettingsSaySo) {
   write_model({kOpen, 3, kOpen, kOpen});
   const std::string picture = write("wide.ppm", wide_);
-  EXPECT_THAT(load(picture), FailsWith(ErrorKind::invalid, "say how large it is"));
+  EXPECT_THAT(load(picture), FailsWith(ErrorKind::invalid, "specify its shape"));
   write("model.yaml", "resize: none\n");
   EXPECT_EQ(shape_with(picture), (cnn::Shape{1, 3, 2, 4}));
   write("model.yaml", "size: 3\n");

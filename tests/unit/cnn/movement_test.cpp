@@ -128,7 +128,8 @@ TEST(Transpose, RefusesWhatIsNoPermutation) {
 
 TEST(Concat, RefusesWhatDoesNotFit) {
   Case test{"Concat", {{"axis", std::int64_t{1}}}, {iota({2, 3}), iota({3, 3})}};
-  EXPECT_THAT(error_of(test), HasSubstr("input 1 of shape 3x3 does not join 2x3 along axis 1"));
+  EXPECT_THAT(error_of(test),
+              HasSubstr("input 1 of shape 3x3 cannot be concatenated with 2x3 along axis 1"));
   test.inputs[1] = iota({2});
   EXPECT_THAT(error_of(test), HasSubstr("differs in type or rank"));
   test.inputs[1] = Tensor::integers({2, 1}, {1, 2});

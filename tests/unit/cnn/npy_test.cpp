@@ -63,7 +63,7 @@ TEST(Npy, ReadsLaterVersionsAndNarrowsDoubles) {
 TEST(Npy, RefusesWhatItCannotRead) {
   const std::string good = "{'descr': '<f4', 'fortran_order': False, 'shape': (1,), }";
   EXPECT_EQ(error_in(file_of(good, floats({1}))), "");
-  EXPECT_THAT(error_in("no npy at all"), HasSubstr("does not begin like one"));
+  EXPECT_THAT(error_in("no npy at all"), HasSubstr("does not begin with the NumPy magic string"));
   EXPECT_THAT(error_in(file_of(good, floats({1}), 9)), HasSubstr("unknown version 9"));
   EXPECT_THAT(error_in(file_of(good, floats({1, 2}))), HasSubstr("needs 4 bytes of data"));
   EXPECT_THAT(error_in(file_of(good, "")), HasSubstr("there are 0"));

@@ -146,7 +146,7 @@ TEST(ConvTranspose, SharesPadsAsAsked) {
   test.attributes = {{"output_padding", Ints{1}}, {"strides", Ints{2}}};
   EXPECT_THAT(values_of(run(test)), ElementsAre(0, 0, 1, 10, 102, 20, 200, 0));
   test.attributes = {{"pads", Ints{3, 2}}};
-  EXPECT_THAT(error_of(test), HasSubstr("its pads leave nothing of an output of 5"));
+  EXPECT_THAT(error_of(test), HasSubstr("its pads remove the whole output of size 5"));
 }
 
 TEST(Resize, Opset10AndUpsampleRepeatFromTheCorner) {

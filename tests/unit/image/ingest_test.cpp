@@ -109,7 +109,7 @@ TEST(Ingest, SaysWhichInputIsMissingWrongOrTooMuch) {
               HasSubstr("is float32 1x2; the model's input 'size' is int64 1x2"));
   const auto large = cnn::Tensor::floats({1, 3, 64, 64}, std::vector<float>(12288, 1));
   EXPECT_THAT(problem(archive_of({{"data", large}, {"size", size}})),
-              HasSubstr("more than is wanted here"));
+              HasSubstr("exceed the size limit"));
   for (const std::string& single :
        {testing::ppm_of(testing::noise(20, 30, 1)), cnn::to_npy(data)}) {
     EXPECT_THAT(problem(single), HasSubstr("the model has 2 inputs, 'data' (float32 1x3x8x8)"));

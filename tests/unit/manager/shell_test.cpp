@@ -229,7 +229,7 @@ TEST_F(ManagerShell, AModelIsPlannedForTheInputsThatCameWithIt) {
   const auto failed = hub_.next<protocol::ModelFailed>();
   ASSERT_TRUE(failed.has_value());
   EXPECT_TRUE(failed->permanent);
-  EXPECT_THAT(failed->problem, HasSubstr("cannot be made 1x9x9x9"));
+  EXPECT_THAT(failed->problem, HasSubstr("is incompatible with 1x9x9x9"));
 }
 
 TEST_F(ManagerShell, AModelBeyondTheCacheFailsSayingSo) {

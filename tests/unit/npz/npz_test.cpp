@@ -120,13 +120,14 @@ TEST(Npz, RefusesWhatIsTooMuch) {
   bomb.add("x.npy", std::string(64 << 20U, '\0'));
   const std::string small = bomb.bytes();
   EXPECT_LT(small.size(), 100'000U);
-  EXPECT_THAT(error_in(small), HasSubstr("'x.npy' of 67108864 bytes it has more than is wanted"));
+  EXPECT_THAT(error_in(small),
+              HasSubstr("'x.npy' (67108864 bytes) makes it exceed the size limit"));
   Maker together;
   together.add("x.npy", small_npy());
   together.add("y.npy", small_npy());
   const std::uint64_t one = small_npy().size();
   EXPECT_EQ(error_in(together.bytes(), 2 * one), "");
-  EXPECT_THAT(error_in(together.bytes(), 2 * one - 1), HasSubstr("more than is wanted"));
+  EXPECT_THAT(error_in(together.bytes(), 2 * one - 1), HasSubstr("exceed the size limit"));
 }
 
 TEST(Npz, RefusesOtherEntriesThanNumpys) {
@@ -139,11 +140,12 @@ TEST(Npz, RefusesOtherEntriesThanNumpys) {
   };
   EXPECT_EQ(with("x.npy", small_npy()), "");
   EXPECT_EQ(with("x.npy", small_npy(), ZIP_CM_STORE), "");
-  EXPECT_THAT(with("readme.txt", "hello"), HasSubstr("'readme.txt', which is no NAME.npy"));
-  EXPECT_THAT(with(".npy", small_npy()), HasSubstr("no NAME.npy"));
-  EXPECT_THAT(with(std::string(1025, 'x') + ".npy", small_npy()), HasSubstr("no NAME.npy"));
+  EXPECT_THAT(with("readme.txt", "hello"), HasSubstr("'readme.txt', which is not a .npy file"));
+  EXPECT_THAT(with(".npy", small_npy()), HasSubstr("not a .npy file"));
+  EXPECT_THAT(with(std::string(1025, 'x') + ".npy", small_npy()), HasSubstr("not a .npy file"));
   EXPECT_THAT(with("x.npy", "no array"), HasSubstr("'x': npy file"));
-  EXPECT_THAT(with("x.npy", small_npy(), ZIP_CM_BZIP2), HasSubstr("in another way than NumPy"));
+  EXPECT_THAT(with("x.npy", small_npy(), ZIP_CM_BZIP2),
+              HasSubstr("unsupported compression method"));
   EXPECT_THAT(with("x.npy", small_npy(), ZIP_CM_STORE, "secret"), HasSubstr("is encrypted"));
   Maker empty;
   EXPECT_FALSE(looks_like_npz(Blob::of(std::string("PK"))));

@@ -121,7 +121,7 @@ TEST_F(Loading, RefusesAnyOtherDynamicDimensionByName) {
   shape.mutable_dim(1)->set_dim_param("width");
   EXPECT_THAT(load_model(model),
               FailsWith(ErrorKind::invalid,
-                        "input 'x': its shape [1, width] is left open; say how large it is, as in "
+                        "input 'x': its shape [1, width] is dynamic; specify its shape, as in "
                         "--input x=1x224"));
 }
 
@@ -134,12 +134,13 @@ TEST_F(Loading, AnInputShapeFixesWhatIsOpenAndContradictsNothing) {
   ASSERT_THAT(graph, Succeeds());
   EXPECT_EQ(graph->inputs[0].shape, (cnn::Shape{3, 4}));
   EXPECT_EQ(graph->outputs[0].shape, (cnn::Shape{3, 4}));
-  EXPECT_THAT(
-      load_model(model, with_shape({3, 4, 1})),
-      FailsWith(ErrorKind::invalid, "its shape is [batch, width], and cannot be made 3x4x1"));
+  EXPECT_THAT(load_model(model, with_shape({3, 4, 1})),
+              FailsWith(ErrorKind::invalid,
+                        "its shape is [batch, width], which is incompatible with 3x4x1"));
   type.mutable_shape()->mutable_dim(1)->set_dim_value(4);
-  EXPECT_THAT(load_model(model, with_shape_of_x({1, 5})),
-              FailsWith(ErrorKind::invalid, "its shape is [batch, 4], and cannot be made 1x5"));
+  EXPECT_THAT(
+      load_model(model, with_shape_of_x({1, 5})),
+      FailsWith(ErrorKind::invalid, "its shape is [batch, 4], which is incompatible with 1x5"));
   type.clear_shape();
   EXPECT_THAT(load_model(model), FailsWith(ErrorKind::invalid, "--input x=1x3x224x224"));
   graph = load_model(model, with_shape({1, 4}));
@@ -181,20 +182,21 @@ TEST_F(Loading, WhatIsFixedMustBeAnInputAndFit) {
                         "there is no input 't'; the model's inputs are 'x' [1, 4], "
                         "'s' [1]"));
   EXPECT_THAT(fixed("w", one), FailsWith(ErrorKind::invalid, "there is no input 'w'"));
-  EXPECT_THAT(fixed("s", cnn::Tensor::floats({2}, {3, 4})),
-              FailsWith(ErrorKind::invalid, "input 's': its shape is [1], and cannot be made 2"));
+  EXPECT_THAT(
+      fixed("s", cnn::Tensor::floats({2}, {3, 4})),
+      FailsWith(ErrorKind::invalid, "input 's': its shape is [1], which is incompatible with 2"));
   EXPECT_THAT(fixed("s", cnn::Tensor::integers({1}, {3})),
-              FailsWith(ErrorKind::invalid, "save that as float32"));
+              FailsWith(ErrorKind::invalid, "save the tensor as float32"));
   const cnn::Tensor four = cnn::Tensor::floats({1, 4}, {1, 2, 3, 4});
   EXPECT_THAT(load_model(model, with_constants({{"s", one}, {"x", four}})),
-              FailsWith(ErrorKind::invalid, "every input is fixed"));
+              FailsWith(ErrorKind::invalid, "every input is constant"));
 }
 
 TEST_F(Loading, AShapeWithoutANameIsOfTheInputThatIsOpen) {
   ModelProto model = two_inputs();
   EXPECT_THAT(load_model(model, with_shape({1, 4})),
               FailsWith(ErrorKind::invalid,
-                        "which input has the shape 1x4? Name it, as in --input "
+                        "the shape 1x4 needs an input name, as in --input "
                         "x=1x4"));
   auto& type = *model.mutable_graph()->mutable_input(0)->mutable_type()->mutable_tensor_type();
   type.mutable_shape()->mutable_dim(0)->set_dim_param("batch");

@@ -106,7 +106,7 @@ TEST(TensorProtoTest, SixteenBitFloatsOfAnotherNumberOfBytesAreRefused) {
   EXPECT_THAT(parse(proto), FailsWith(ErrorKind::invalid, "needs 18 bytes"));
   TensorProto wide = sixteen_bits(TensorProto::FLOAT16, kHalves, false);
   wide.set_int32_data(0, 0x10000);
-  EXPECT_THAT(parse(wide), FailsWith(ErrorKind::invalid, "more than 16 bits"));
+  EXPECT_THAT(parse(wide), FailsWith(ErrorKind::invalid, "does not fit into 16 bits"));
 }
 
 TEST(TensorProtoTest, SmallTensorsAreAligned) {

@@ -280,7 +280,7 @@ TEST(Cutting, inputs_and_outputs_may_be_anywhere_and_are_secret_wherever_they_ar
 TEST(Cutting, a_model_without_open_inputs_is_refused) {
   GraphMaker maker(1);
   maker.add("Relu", {maker.weight({1, 4}, 1)});
-  EXPECT_NE(error_of(maker.finish(), bytes_request(0)).find("no input that is left open"),
+  EXPECT_NE(error_of(maker.finish(), bytes_request(0)).find("inputs are constant"),
             std::string::npos);
 }
 

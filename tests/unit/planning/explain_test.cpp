@@ -40,7 +40,7 @@ TEST(Explain, SaysWhatMemoryAndTimeHaveCut) {
   const Explained vgg = explained("vgg16", 4, std::int64_t{256} << 20);
   const auto reasons = reasons_of_cuts(vgg.plan, vgg.devices);
   EXPECT_THAT(reasons, Contains(HasSubstr("slices: one device has too little memory")));
-  EXPECT_EQ(reasons.front(), "ingest: reads the picture, in the safe zone");
+  EXPECT_EQ(reasons.front(), "ingest: reads the image, in the safe zone");
 }
 
 TEST(Explain, TimeIsComputingOrMoving) {

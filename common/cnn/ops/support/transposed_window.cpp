@@ -30,7 +30,8 @@ Status place(const NodeContext& context, WindowAxis& axis, const Wanted& wanted,
   }
   axis.output = wanted.unpadded - axis.pad_begin - axis.pad_end;
   if (axis.output >= 1) return {};
-  return context.error("its pads leave nothing of an output of " + std::to_string(wanted.unpadded));
+  return context.error("its pads remove the whole output of size " +
+                       std::to_string(wanted.unpadded));
 }
 
 Wanted wanted_of(const WindowAxis& axis, std::int64_t padding, AutoPad mode) {
