@@ -42,8 +42,4 @@ fi
 echo "lint: clang-tidy, ${#cpp[@]} files"
 # Unity builds have no compile command for a single file.
 cmake --preset release -B build/lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON >/dev/null
-only_added=$(printf '{"name": "%s"},' "${cpp[@]}")
-# The build enforces g++'s warnings; clang gives the same flags another meaning.
-printf '%s\n' "${cpp[@]}" |
-  xargs -P "$(nproc)" -n 1 clang-tidy -p build/lint --quiet --extra-arg=-Wno-error --line-filter="[${only_added%,}]" 2>&1 |
-  sed '/ generated\.$/d'
+tests/lint/tidy.py build/lint "${cpp[@]}"
