@@ -34,13 +34,11 @@ Digest digest_of_results() {
 }
 
 TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
-  const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu AuthenticAMD ";
+  const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu GenuineIntel ";
   const std::map<std::string, std::string> known{
-      {"avx512_core_bf16" + same + "26 2 r5", "577b3e425b5b649d848e82cee4408c50"},
-      {"avx2" + same + "26 2 r5", "ae0dfba318912b130ce811e12158a576"},
-      {"avx2" + same + "25 1 r5", "ae0dfba318912b130ce811e12158a576"},
-      {"sse41" + same + "26 2 r5", "4e193ab01c130bbe185b12a46a6856f3"},
-      {"sse41" + same + "25 1 r5", "4e193ab01c130bbe185b12a46a6856f3"},
+      {"avx512_core" + same + "6 85 r6", "59cac0e9171b52a089f125ed0893f592"},
+      {"avx2" + same + "6 85 r6", "1e906dd0009168c4892a421e2790b7a7"},
+      {"sse41" + same + "6 85 r6", "e9c019a6b57f3500ad5efeb7be9e2988"},
   };
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();
