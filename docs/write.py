@@ -103,7 +103,7 @@ def camera_headline() -> str:
     gains = [f"{row['ratio']:.1f} times {'with YOLO11n (random weights)' if model == 'yolo11n' else f'with {label}'}"
              for model, label in DETECTORS.items() if (row := camera_rows().get(f"{model}, six devices, 2 cameras"))]
     return f"""\
-- Six emulated devices raise the frame rate {' and '.join(gains)}, compared with a plain loop on one.
+- Six emulated devices raise the frame rate {' and '.join(gains)}, compared with a single process on one device.
   Two cameras send the frames, each device has 0.2 cores, the hub has its own CPU time, and every link has 100 Mbit/s.
 """ if gains else ""
 
@@ -236,7 +236,7 @@ def headline() -> str:
     ratios = [row["ratio"] for row in rows("onnxruntime", "(.*), threads: 1").values()]
     return camera_headline() + f"""\
 - With a small model and a warm standby, a killed worker's tasks are finished elsewhere after {typical} ms (median of {rounds}; worst {worst} ms).
-- VGG16 takes {slow} per image on one worker with {small}, which rereads the weights from disk, and {fast} with {large}.
+- VGG16 takes {slow} per image on one worker with {small} of memory, where it rereads the weights from disk, and {fast} with {large}.
 - On one core, classic networks such as VGG16 and MobileNetV2 take {min(ratios):.2f} to {max(ratios):.2f} of ONNX Runtime's time.
   Current YOLO models are slower than in ONNX Runtime.
 """
