@@ -25,7 +25,7 @@ MAIN_FILE_CHECKS = ("clang-analyzer-", "misc-unused-using-decls", "misc-unused-a
 
 
 def output_of(*command: str) -> str:
-    return subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 VERSION = [line for line in output_of("clang-tidy", "--version").splitlines() if "version" in line]
@@ -52,7 +52,9 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     # The build enforces g++'s warnings; clang gives the same flags another meaning.
     flags = [*dict.fromkeys(flag for file in files for flag in flags_of(file)), "-Wno-error"]
     flags += ["-x", "c++"]
-    inputs = output_of("c++", *flags, "-w", "-M", main).replace("\\\n", "").split(":", 1)[1].split()
+    preprocessing = [flag for flag in flags if flag.startswith(("-D", "-I", "-isys", "-std", "-O"))]
+    rule = output_of("c++", *preprocessing, "-w", "-x", "c++", "-M", main)
+    inputs = rule.replace("\\\n", "").split(":", 1)[1].split()
     key = repr([VERSION, checks, flags, files, [*map(digest_of, [".clang-tidy", *inputs])]])
     stamp = PASSED / hashlib.sha256(key.replace(str(ROOT), "").encode()).hexdigest()
     if stamp.exists():

@@ -69,7 +69,7 @@ TEST(Probes, HaveEveryKindOfLayer) {
   for (const char* kind :
        {"convolution", "convolution 1x1", "convolution 3x3", "convolution depthwise",
         "convolution of a picture", "pooling", "fully connected", "batch norm", "activation",
-        "softmax", "argmax", "sum", "concatenation of plain maps"}) {
+        "softmax", "argmax", "sum", "copy"}) {
     EXPECT_GE(kinds[kind], 5) << kind;
   }
 }
