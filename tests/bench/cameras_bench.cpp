@@ -214,8 +214,8 @@ int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::
     throw CannotRunHere("set HYPS_ASSETS, or give --photo and --model");
   if (models.empty()) {
     models = {test::assets_folder() + "/detectors/yolox_nano.onnx"};
-    if (const char* yolo = std::getenv("HYPS_YOLO11N"))
-      models.emplace_back(yolo);  // NOLINT(concurrency-mt-unsafe)
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing sets the environment
+    if (const char* yolo = std::getenv("HYPS_YOLO11N")) models.emplace_back(yolo);
   }
   b.report.emplace("cameras", b.options);
   b.report->note("seconds", b.seconds);

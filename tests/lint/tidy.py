@@ -53,8 +53,8 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     flags = [*dict.fromkeys(flag for file in files for flag in flags_of(file)), "-Wno-error"]
     flags += ["-x", "c++"]
     preprocessing = [flag for flag in flags if flag.startswith(("-D", "-I", "-isys", "-std", "-O"))]
-    rule = output_of("c++", *preprocessing, "-w", "-x", "c++", "-M", main)
-    inputs = rule.replace("\\\n", "").split(":", 1)[1].split()
+    rule = output_of("c++", *preprocessing, "-w", "-x", "c++", "-M", "-MG", main)
+    inputs = filter(os.path.exists, rule.split(":", 1)[1].split())  # Some headers are clang's own.
     key = repr([VERSION, checks, flags, files, [*map(digest_of, [".clang-tidy", *inputs])]])
     stamp = PASSED / hashlib.sha256(key.replace(str(ROOT), "").encode()).hexdigest()
     if stamp.exists():

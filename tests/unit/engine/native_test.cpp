@@ -86,8 +86,8 @@ TEST(Native, PadsAnyAxes) {
     Ints pads(8);
     for (auto& pad : pads) pad = random.between(0, 2);
     if (random.below(2) == 0) pads[0] = pads[1] = pads[4] = pads[5] = 0;
-    const auto y = net.add("Pad", {map_in_any_layout(net, shape), list_of(net, pads),
-                                   scalar_of(net, random.below(3) == 0 ? 0.5F : 0)});
+    auto y = net.add("Pad", {map_in_any_layout(net, shape), list_of(net, pads),
+                             scalar_of(net, random.below(3) == 0 ? 0.5F : 0)});
     if (random.below(3) == 0) return y;
     return net.conv(y, {16, shape[1] + pads[1] + pads[5], 3, 3},
                     {{"strides", Ints(2, random.between(1, 2))}});
