@@ -56,9 +56,9 @@ LoopKernel reducing(std::int64_t length, std::int64_t step, float identity, Comb
     const auto term = [&](std::int64_t i) { return at.read(1, i * step); };
     at.write(factor * accumulate<typename Cursor::V>(length, identity, combine, term));
   };
-  const double cost = kMoveCost / 2 * static_cast<double>(length);
-  if (step == 1) return {"reduction", cost, by_elements(along)};
-  return {"reduction", cost, by_vectors<2>(across)};
+  LoopKernel kernel{"reduction", kMoveCost / 2 * static_cast<double>(length), {}};
+  kernel.body = step == 1 ? by_elements(along) : by_vectors<2>(across);
+  return kernel;
 }
 
 // Masked and negligible terms become exactly zero, because subnormal numbers are slow.
@@ -93,9 +93,9 @@ LoopKernel softmax_loop(std::int64_t length, std::int64_t step) {
                          });
     for (std::int64_t i = 0; i < length; ++i) at.write(factor * at.read(0, i * step), i * step);
   };
-  const double cost = 4 * kMoveCost * static_cast<double>(length);
-  if (step == 1) return {"softmax", cost, by_elements(along)};
-  return {"softmax", cost, by_vectors<2>(across)};
+  LoopKernel kernel{"softmax", 4 * kMoveCost * static_cast<double>(length), {}};
+  kernel.body = step == 1 ? by_elements(along) : by_vectors<2>(across);
+  return kernel;
 }
 
 LoopKernel layer_norm_loop(std::int64_t length, float epsilon) {
