@@ -70,6 +70,8 @@ case ${1:-} in
       'COMPOSE_FILE=compose.yaml:compose.secure.yaml' >>.env
     compose up --detach
     reload
+    # A gateway that connected under the old access list has missed the hub's retained status.
+    compose restart gateway
     echo "secure.sh: the broker now requires certificates. Check it with 'docker compose ps' in deploy. To use hyps on this machine, run:"
     echo "  export HYPS_BROKER=mqtts://127.0.0.1:8883 HYPS_BROKER_CERTIFICATE=$PWD/certs/operator/operator.crt"
     ;;
