@@ -17,6 +17,18 @@ def megabytes(pid):
     return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) / 1024
 
 
+def started_at(pid):
+    """Tells a process from a later one with the same ID, which a busy machine reuses."""
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[19]
+    except OSError:
+        return None
+
+
+def count_running(decoders):
+    return sum(started_at(pid) == start and is_running(pid) for pid, start in decoders)
+
+
 def soak(site, seconds):
     make_video(site.home / "long.mkv", 600)
     rtsp, webcam = start_rtsp(site, "long.mkv"), start_webcam(site).url
@@ -33,11 +45,11 @@ def soak(site, seconds):
         time.sleep(20)
         eventually(lambda: all(one["state"] == "online" and one["age_ms"] < 2000
                                for one in site.json("camera", "list")))
-        decoders.update(children_of(gateway))
-        assert sum(map(is_running, decoders)) <= 4
+        decoders.update((pid, started_at(pid)) for pid in children_of(gateway))
+        assert count_running(decoders) <= 4
         samples.append((megabytes(gateway), len(os.listdir(f"/proc/{gateway}/fd"))))
     site.kill("gateway")
-    eventually(lambda: not any(map(is_running, decoders)))
+    eventually(lambda: count_running(decoders) == 0)
     print(f"{len(samples)} kills; {len(decoders)} ffmpeg processes seen, none left")
     third = len(samples) // 3
     for unit, values in zip(("MB", "open files"), zip(*samples)):
