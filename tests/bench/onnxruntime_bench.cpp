@@ -75,9 +75,19 @@ class Runtime {
   std::ifstream answered_;
 };
 
-double largest_difference(const cnn::Tensor& ours, const Blob& bytes) {
+cnn::Tensor sorted(const cnn::Tensor& tensor) {
+  std::vector values(tensor.f32().begin(), tensor.f32().end());
+  std::ranges::sort(values);
+  return cnn::Tensor::floats(tensor.shape, std::move(values));
+}
+
+double largest_difference(cnn::Tensor ours, const Blob& bytes, bool in_any_order) {
   if (bytes.size() != ours.data.size()) fail("ONNX Runtime's answer has another size");
-  const cnn::Tensor theirs{cnn::DType::f32, ours.shape, bytes};
+  cnn::Tensor theirs{cnn::DType::f32, ours.shape, bytes};
+  if (in_any_order) {
+    ours = sorted(ours);
+    theirs = sorted(theirs);
+  }
   double worst = 0;
   double scale = 1e-30;
   for (std::size_t i = 0; i < ours.f32().size(); ++i) {
@@ -103,7 +113,9 @@ void measure(const EngineNetwork& network, int threads, bool cpu, const Options&
   Runtime runtime(*file, inputs[0], threads, cpu);
   (void)runtime.run_ms();
   const auto run = [&] { return (*executable)->run(inputs); };
-  if (const auto difference = largest_difference(run()->front(), runtime.output());
+  // Rounding can reorder rows with nearly equal scores.
+  const bool ranks = std::ranges::count(graph->nodes, "TopK", &cnn::Node::op) > 0;
+  if (const auto difference = largest_difference(run()->front(), runtime.output(), ranks);
       difference > 1e-3) {
     fail(fmt::format("{}: the answers differ by {}", network.name, difference));
   }
