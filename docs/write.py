@@ -108,6 +108,12 @@ def camera_headline() -> str:
 """ if gains else ""
 
 
+def gateway() -> str:
+    body = [[name, median(row), median(row, "b") + " (one device)" if "b" in row else "", f"{row['ratio']:.2f}" if "b" in row else "", target(row)]
+            for name, row in rows("gateway").items()]
+    return figure_table(["Case", "Measured", "Compared with", "Ratio", "Target"], body) + source("gateway")
+
+
 def recovery() -> str:
     times, origin = script_result("recovery")
     cases = {
@@ -136,8 +142,8 @@ def memory() -> str:
 
 def engine() -> str:
     one, two = (rows("onnxruntime", f"(.*), threads: {count}") for count in (1, 2))
-    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Ratio with two threads"],
-                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", f"{two[name]['ratio']:.2f}"]
+    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Ratio with two threads"],
+                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{two[name]['ratio']:.2f}"]
                          for name, row in one.items())) + source("onnxruntime")
 
 
@@ -233,12 +239,12 @@ def changing() -> str:
 def headline() -> str:
     rounds, typical, _, _, worst, _ = script_result("recovery")[0]["kill -9, warm standby: of all it computed"]
     (small, slow), *_, (large, fast) = fp32_latencies().items()
-    ratios = [row["ratio"] for row in rows("onnxruntime", "(.*), threads: 1").values()]
+    ratios = {name: row["ratio"] for name, row in rows("onnxruntime", "(.*), threads: 1").items()}
     return camera_headline() + f"""\
 - With a small model and a warm standby, a killed worker's tasks are finished elsewhere after {typical} ms (median of {rounds}; worst {worst} ms).
 - VGG16 takes {slow} per image on one worker with {small} of memory, where it rereads the weights from disk, and {fast} with {large}.
-- On one core, classic networks such as VGG16 and MobileNetV2 take {min(ratios):.2f} to {max(ratios):.2f} of ONNX Runtime's time.
-  Current YOLO models are slower than in ONNX Runtime.
+- On one x86 core, YOLO11n takes {ratios['yolo11n']:.2f} times as long as in ONNX Runtime.
+  Across {len(ratios)} networks, the ratio is {min(ratios.values()):.2f} to {max(ratios.values()):.2f}.
 """
 
 
@@ -250,7 +256,7 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, recovery, memory, engine, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
+    headline, cameras, gateway, recovery, memory, engine, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:
