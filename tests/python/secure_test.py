@@ -138,6 +138,16 @@ class SecureCluster(WithAnAuthority):
             bob.query("workers")
         self.assertEqual(self.connect("guest").query("workers")["workers"][0]["id"], "worker")
 
+    def test_a_failed_tls_write_is_a_lost_connection(self):
+        # A broker that rejects a certificate may close the connection before the first write.
+        broken = mock.patch.object(ssl.SSLSocket, "send", side_effect=ssl.SSLEOFError("EOF"))
+        with broken, self.assertRaisesRegex(hyps.HypsError, "has been revoked"):
+            self.connect("gone")
+        guest = self.connect("guest")
+        with broken, self.assertRaisesRegex(hyps.HypsError, "within 0.5 s"):
+            guest.query("workers", timeout=0.5)
+        self.assertEqual(guest.query("workers", timeout=30)["workers"][0]["id"], "worker")
+
     def test_the_default_context_of_python_3_13_accepts_the_broker(self):
         context = ssl.create_default_context(cafile=self.folder / "alice/ca.crt")
         context.verify_flags |= ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
