@@ -2,6 +2,8 @@
 """Exports the networks of the engine benchmarks, with random weights.
 
 Usage: export.py FOLDER PHOTO [NAME...]
+
+NAME_qdq is the network NAME, quantised by ONNX Runtime and calibrated on the photo.
 """
 import os
 import sys
@@ -12,17 +14,24 @@ import timm
 import torch
 import torchvision
 import ultralytics
+from onnxruntime import InferenceSession, quantization
 from PIL import Image
 
 YOLOS = ["yolo11n", "yolov8n", "yolo26n"]
 SEGMENTERS = ["lraspp_mobilenet_v3_large", "deeplabv3_mobilenet_v3_large"]
 CLASSIFIERS = ["efficientnet_b0", "tf_efficientnet_lite0", "convnext_atto", "vit_tiny_patch16_224"]
+HELD_OUT = ["regnety_004", "ghostnet_100", "mobilevit_xxs", "resnest14d", "hrnet_w18_small"]
+QUANTISED = ["mobilenetv2_100_qdq", "yolo11n_qdq"]
+
+
+def pixels_of(photo: str, side: int) -> Any:
+    pixels = np.array(Image.open(photo).convert("RGB").resize((side, side)), np.float32) / 255
+    return pixels.transpose(2, 0, 1)[None].copy()
 
 
 def calibrated(network: Any, photo: str, side: int) -> Any:
     """Fits the batch norms to the photo, so that activations do not vanish. Returns the input."""
-    pixels = np.array(Image.open(photo).convert("RGB").resize((side, side)), np.float32) / 255
-    image = torch.from_numpy(pixels).permute(2, 0, 1)[None].contiguous()
+    image = torch.from_numpy(pixels_of(photo, side))
     network.eval()
     for layer in network.modules():
         if isinstance(layer, torch.nn.BatchNorm2d):
@@ -33,8 +42,28 @@ def calibrated(network: Any, photo: str, side: int) -> Any:
     return image
 
 
+class Calibration(quantization.CalibrationDataReader):
+    def __init__(self, model: str, photo: str) -> None:
+        given = InferenceSession(model).get_inputs()[0]
+        self.inputs = [{given.name: pixels_of(photo, given.shape[-1])}]
+
+    def get_next(self) -> Any:
+        return self.inputs.pop() if self.inputs else None
+
+
+def quantise(name: str, photo: str) -> None:
+    if not os.path.exists(name + ".onnx"):
+        export(name, photo)
+    result = name + "_qdq.onnx"
+    quantization.quant_pre_process(name + ".onnx", result, skip_symbolic_shape=True)
+    quantization.quantize_static(result, result, Calibration(result, photo), per_channel=True)
+
+
 @torch.no_grad()
 def export(name: str, photo: str) -> None:
+    if name.endswith("_qdq"):
+        quantise(name.removesuffix("_qdq"), photo)
+        return
     torch.manual_seed(1)
     if name.startswith("yolo"):
         model = ultralytics.YOLO(name + ".yaml")
@@ -53,7 +82,7 @@ def export(name: str, photo: str) -> None:
 def main() -> None:
     photo = os.path.abspath(sys.argv[2])
     os.chdir(sys.argv[1])
-    for name in sys.argv[3:] or YOLOS + SEGMENTERS + CLASSIFIERS:
+    for name in sys.argv[3:] or YOLOS + SEGMENTERS + CLASSIFIERS + HELD_OUT + QUANTISED:
         export(name, photo)
 
 
