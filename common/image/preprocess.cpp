@@ -26,7 +26,10 @@ Pixels padded(const Pixels& picture, const Fit& fit, const Target& target,
   const auto row = static_cast<std::size_t>(target.width) * channels;
   whole.data.resize(row * static_cast<std::size_t>(target.height));
   const auto colour = padding_of(settings);
-  for (std::size_t k = 0; k < whole.data.size(); ++k) whole.data[k] = colour.at(k % channels);
+  for (std::size_t k = 0; k < row; ++k) whole.data[k] = colour.at(k % channels);
+  for (std::size_t k = row; k < whole.data.size(); k += row) {
+    std::copy_n(whole.data.data(), row, whole.data.data() + k);
+  }
   const std::size_t picture_row = static_cast<std::size_t>(picture.width) * channels;
   for (std::size_t y = 0; y < static_cast<std::size_t>(picture.height); ++y) {
     const std::size_t at = (static_cast<std::size_t>(fit.y.before) + y) * row +
@@ -86,6 +89,7 @@ Resizer resizer_of(const Fit& fit, const Turn& turn, int channels) {
 }
 
 Pixels turned(Pixels pixels, const Turn& turn) {
+  if (!turn.swaps && !turn.mirrors_x && !turn.mirrors_y) return pixels;
   const Size size = upright({pixels.width, pixels.height}, turn);
   Pixels result{static_cast<int>(size.width), static_cast<int>(size.height), pixels.channels, {}};
   result.data.resize(pixels.data.size());

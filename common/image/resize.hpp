@@ -31,6 +31,14 @@ struct Taps {
   std::vector<std::int32_t> weights;
 };
 
+// The taps of all target columns, filled up with zeros to the same number.
+struct Filter {
+  std::pair<std::int64_t, std::int64_t> source;  // the range of columns that it reads
+  std::size_t taps = 0;
+  std::vector<std::size_t> firsts;  // relative to that range
+  std::vector<std::int32_t> weights;
+};
+
 class Resizer {
  public:
   // The direction that is resized first; its values are rounded to 8 bits before the other one.
@@ -47,15 +55,22 @@ class Resizer {
 
  private:
   [[nodiscard]] std::uint8_t* held_row(std::int64_t source);
+  [[nodiscard]] std::size_t line() const {
+    return columns_.firsts.size() * static_cast<std::size_t>(result_.channels);
+  }
+  [[nodiscard]] std::size_t sums_size() const;
+  [[nodiscard]] std::size_t widened_size() const;
+  void resize_row(const std::uint8_t* source, std::uint8_t* target);
   void finish_row();
 
   First order_;
-  std::vector<Taps> columns_;
+  Filter columns_;
   std::vector<Taps> rows_;
   std::size_t stride_;     // of a row between the two directions
   std::size_t most_held_;  // rows
   std::vector<std::uint8_t> held_;
   std::vector<std::int32_t> sums_;
+  std::vector<std::int32_t> widened_;  // a source row
   std::vector<std::uint8_t> between_;
   std::int64_t added_ = 0;
   std::size_t finished_ = 0;
