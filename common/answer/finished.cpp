@@ -65,6 +65,8 @@ double value_at(const cnn::Tensor& tensor, std::int64_t i) {
       return tensor.values<std::int32_t>()[at];
     case cnn::DType::u8:
     case cnn::DType::boolean:
+    case cnn::DType::f16:  // No output has these two types.
+    case cnn::DType::i8:
       break;
   }
   return tensor.values<std::uint8_t>()[at];

@@ -63,6 +63,8 @@ Json values_json(const cnn::Tensor& tensor) {
     case cnn::DType::u8:
       return list_of(tensor.values<std::uint8_t>(), same);
     case cnn::DType::boolean:
+    case cnn::DType::f16:  // No output has these two types.
+    case cnn::DType::i8:
       break;
   }
   return list_of(tensor.values<std::uint8_t>(), [](std::uint8_t byte) { return byte != 0; });

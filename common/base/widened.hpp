@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <cstddef>
-#include <functional>
 #include <memory>
 #include <span>
 
@@ -39,18 +38,5 @@ class Widened {
   std::size_t reserved_ = 0;
   std::unique_ptr<std::atomic<int>[]> blocks_;  // State
 };
-
-// For who needs floats one after another, and never all: a Blob that has the place of a Widened,
-// all zeros until make_floats().
-Blob unmade_floats(Blob halves);
-// Of memory that lies in such a Blob; of any other they do nothing.
-void make_floats(std::span<const std::byte> part);
-// REQUIRES: nobody reads it. False: it is other memory.
-bool forget_floats(std::span<const std::byte> part);
-
-// Passes `bytes` to `visit` in chunks of bounded size. Floats of unmade_floats() are converted into
-// a temporary buffer, so this reads any Blob correctly and never holds all of it in memory.
-void for_each_chunk(std::span<const std::byte> bytes,
-                    const std::function<void(std::span<const std::byte>)>& visit);
 
 }  // namespace hyps

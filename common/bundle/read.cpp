@@ -4,7 +4,6 @@
 
 #include "common/answer/labels.hpp"
 #include "common/base/file.hpp"
-#include "common/onnx/load_unmade.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
 
@@ -41,9 +40,9 @@ bool is_part_of(const cnn::Value& part, const cnn::Value& map) {
 }
 
 Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& manifest,
-                              bool unmade) {
+                              bool keep_fp16) {
   const auto file = dir / "model.onnx";
-  HYPS_TRY(cnn::Graph graph, unmade ? onnx::load_unmade(file) : onnx::load(file));
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
   std::vector<cnn::Value> inputs = manifest.inputs;
   if (manifest.network_input) {
     if (graph.inputs.empty() || !is_part_of(graph.inputs[0], *manifest.network_input)) {
@@ -82,7 +81,7 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manif
   return reader;
 }
 
-Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kind, bool unmade) {
+Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kind, bool keep_fp16) {
   Bundle bundle;
   HYPS_TRY(bundle.manifest, read_manifest(dir / "manifest.json"));
   if (bundle.manifest.kind != kind) {
@@ -94,7 +93,7 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
   } else if (kind == "report") {
     HYPS_TRY(bundle.content, read_reader(dir, bundle.manifest));
   } else if (kind == "vertical" || kind == "horizontal" || kind == "tile") {
-    HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, unmade));
+    HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
     if (bundle.manifest.network_input) {
       HYPS_TRY(bundle.reading, read_settings(dir));
     }
@@ -107,8 +106,8 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
 
 }  // namespace
 
-Result<Bundle> read(const std::filesystem::path& dir, const std::string& kind, bool unmade) {
-  auto bundle = read_any(dir, kind, unmade);
+Result<Bundle> read(const std::filesystem::path& dir, const std::string& kind, bool keep_fp16) {
+  auto bundle = read_any(dir, kind, keep_fp16);
   if (!bundle) return bundle.error().about("bundle " + dir.string());
   return bundle;
 }

@@ -23,7 +23,8 @@ struct Bundle {
 };
 
 // `kind` as in partition::to_string(Kind); a manifest that says otherwise is an error. The folder
-// may be removed afterwards. `unmade`: weights as onnx::load_unmade() gives them.
-Result<Bundle> read(const std::filesystem::path& dir, const std::string& kind, bool unmade = false);
+// may be removed afterwards. `keep_fp16`: weights as onnx::load_keeping_fp16() gives them.
+Result<Bundle> read(const std::filesystem::path& dir, const std::string& kind,
+                    bool keep_fp16 = false);
 
 }  // namespace hyps::bundle

@@ -8,14 +8,15 @@ namespace hyps::cnn {
 
 namespace {
 
-// Constants of other types (a Reshape's target shape) are settings, not parameters.
 void add_weights(const Graph& graph, const Node& node, std::set<std::string>& counted, Cost& cost) {
   for (const std::string& name : node.inputs) {
     const auto weight = graph.weights.find(name);
-    if (weight == graph.weights.end() || weight->second.type != DType::f32) continue;
-    if (!counted.insert(name).second) continue;
-    cost.parameters = capped_sum(cost.parameters, element_count(weight->second.shape));
-    cost.weight_bytes = 4 * cost.parameters;
+    const std::int64_t each =
+        weight == graph.weights.end() ? 0 : parameter_bytes(weight->second.type);
+    if (each == 0 || !counted.insert(name).second) continue;
+    const std::int64_t count = element_count(weight->second.shape);
+    cost.parameters = capped_sum(cost.parameters, count);
+    cost.weight_bytes = capped_sum(cost.weight_bytes, each * count);
   }
 }
 
@@ -26,6 +27,11 @@ void add_flops(const Graph& graph, const Node& node, Cost& cost) {
 }
 
 }  // namespace
+
+std::int64_t parameter_bytes(DType type) {
+  if (type == DType::f32 || type == DType::f16) return 4;
+  return type == DType::i8 ? 1 : 0;
+}
 
 Cost cost_of(const Graph& graph) {
   Cost cost;

@@ -64,12 +64,14 @@ Status fold_constants(Graph& graph);
 // What one run of the graph costs.
 struct Cost {
   std::int64_t parameters = 0;    // weight elements
-  std::int64_t weight_bytes = 0;  // as float32 in memory
+  std::int64_t weight_bytes = 0;  // in memory, where fp16 becomes float32
   std::int64_t flops = 0;         // multiply and add count as two
 };
 // REQUIRES: infer_shapes succeeded. A weight used by two nodes counts once.
 Cost cost_of(const Graph& graph);
 Cost cost_of(const Graph& graph, const Node& node);
+// The memory for one parameter. 0 for types that hold settings, such as a Reshape's target shape.
+std::int64_t parameter_bytes(DType type);
 
 // Runs the graph with the scalar reference operators. Slow, obvious, the oracle of every faster
 // form. `inputs` as graph.inputs; shapes are checked. REQUIRES: infer_shapes succeeded.

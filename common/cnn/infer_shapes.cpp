@@ -16,6 +16,7 @@ Error fault_in(const char* what, const std::string& name, const std::string& fau
 Error unknown_operator(const Node& node) {
   std::string known;
   for (const Operator& entry : all_operators()) {
+    if (entry.internal) continue;
     if (!known.empty()) known += ", ";
     known += entry.type;
   }

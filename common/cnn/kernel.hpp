@@ -8,6 +8,8 @@
 #include <variant>
 #include <vector>
 
+#include "common/cnn/quantiser.hpp"
+
 namespace hyps::cnn {
 
 // Spatial window of convolution and pooling, per spatial axis (1 to 3 of them).
@@ -153,12 +155,34 @@ struct LayerNormKernel {
   float epsilon = 0;
 };
 
+// inputs: x; y = values[the level of x, counted from the lowest]
+struct QuantiseKernel {
+  Quantiser input;
+  std::vector<float> values;
+};
+
+// inputs: x [N,C,H,W], int8 w [M,C/groups,kH,kW], bias [M] of whole numbers, multipliers [M].
+// The steps of x from its zero point are convolved exactly. Each sum is rounded to float32 and
+// multiplied by its channel's multiplier, which gives the steps of y.
+struct IntegerConvKernel {
+  // With these bounds, sums fit an int32 and multipliers suit XNNPACK.
+  static constexpr std::int64_t kMaxProducts = 32768;
+  static constexpr float kMaxBias = 0x1p30F;
+  static constexpr float kMinMultiplier = 0x1p-32F;
+  static constexpr float kMaxMultiplier = 255;
+
+  ConvKernel conv;
+  Quantiser input;
+  Quantiser output;
+};
+
 // No faster form than the reference: the engine calls Operator::reference on plain tensors.
 struct ReferenceKernel {};
 
-using Kernel = std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel,
-                            BinaryKernel, PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel,
-                            ConcatKernel, ViewKernel, StridedKernel, PadKernel, ResizeKernel,
-                            ReduceKernel, LayerNormKernel, ReferenceKernel>;
+using Kernel =
+    std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel, BinaryKernel,
+                 PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel, ConcatKernel, ViewKernel,
+                 StridedKernel, PadKernel, ResizeKernel, ReduceKernel, LayerNormKernel,
+                 QuantiseKernel, IntegerConvKernel, ReferenceKernel>;
 
 }  // namespace hyps::cnn

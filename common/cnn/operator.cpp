@@ -1,7 +1,9 @@
 #include "common/cnn/operator.hpp"
 
 #include <algorithm>
+#include <list>
 
+#include "common/cnn/fp16.hpp"
 #include "common/cnn/measured.hpp"
 #include "common/cnn/registry.hpp"
 
@@ -17,7 +19,7 @@ const T* find_attribute(const Node& node, const char* name) {
 
 Value input_value(const Graph& graph, const std::string& name) {
   if (const auto weight = graph.weights.find(name); weight != graph.weights.end()) {
-    return {name, weight->second.type, weight->second.shape};
+    return {name, computed_type(weight->second.type), weight->second.shape};
   }
   const auto value = graph.values.find(name);
   return value == graph.values.end() ? Value{name, DType::f32, {}} : value->second;
@@ -31,6 +33,20 @@ Operator root() {
           .slice_axis = [](const auto&) { return -1; },
           .slice = [](const auto&...) { return std::nullopt; },
           .tile = [](const auto&...) { return std::nullopt; }};
+}
+
+// Converts fp16 weights, so that no reference has to.
+void accept_fp16(Operator& op) {
+  op.reference = [reference = std::move(op.reference)](const NodeContext& context,
+                                                       Operands operands) {
+    std::list<Tensor> converted;
+    for (const Tensor*& operand : operands) {
+      if (operand != nullptr && operand->type == DType::f16) {
+        operand = &converted.emplace_back(to_fp32(*operand));
+      }
+    }
+    return reference(context, operands);
+  };
 }
 
 }  // namespace
@@ -111,7 +127,10 @@ Operator Operator::inheriting(const Operator& family) const {
 const std::vector<Operator>& all_operators() {
   static const std::vector<Operator> table = [] {
     std::vector<Operator> operators = collect_operators();
-    for (Operator& op : operators) op = op.inheriting(root());
+    for (Operator& op : operators) {
+      op = op.inheriting(root());
+      accept_fp16(op);
+    }
     std::sort(operators.begin(), operators.end(),
               [](const Operator& a, const Operator& b) { return a.type < b.type; });
     return operators;

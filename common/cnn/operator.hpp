@@ -81,6 +81,7 @@ using Question = std::function<Answer(const NodeContext&, More...)>;
 // (inheriting), and what the family leaves out is as said here.
 struct Operator {
   std::string_view type{};  // ONNX op_type
+  bool internal = false;    // ONNX does not have it; the importer creates it.
   int opset_min = 7;
   int opset_max = 23;         // nothing that these operators do changed up to here
   std::vector<Form> forms{};  // the elder first. Left out: one input, no attributes

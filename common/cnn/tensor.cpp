@@ -15,7 +15,10 @@ std::size_t size_of(DType type) {
       return 4;
     case DType::i64:
       return 8;
+    case DType::f16:
+      return 2;
     case DType::u8:
+    case DType::i8:
     case DType::boolean:
       return 1;
   }
@@ -34,6 +37,10 @@ const char* to_string(DType type) {
       return "uint8";
     case DType::boolean:
       return "bool";
+    case DType::f16:
+      return "float16";
+    case DType::i8:
+      return "int8";
   }
   return "unknown";
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,8 @@
 
 namespace hyps::cnn {
 
-enum class DType : std::uint8_t { f32, i64, i32, u8, boolean };
+// Only weights have the last two: f16 as fp16.hpp describes, and i8 in an IntegerConv.
+enum class DType : std::uint8_t { f32, i64, i32, u8, boolean, f16, i8 };
 
 std::size_t size_of(DType type);    // bytes of one element
 const char* to_string(DType type);  // "float32", "int64", …
@@ -37,7 +39,11 @@ struct Tensor {
   [[nodiscard]] std::span<const T> values() const {
     return {reinterpret_cast<const T*>(data.data()), data.size() / sizeof(T)};
   }
-  [[nodiscard]] std::span<const float> f32() const { return values<float>(); }
+  // Throws std::logic_error for an fp16 weight, which to_fp32() must convert first.
+  [[nodiscard]] std::span<const float> f32() const {
+    if (type == DType::f16) throw std::logic_error("an fp16 weight was read as float32");
+    return values<float>();
+  }
   [[nodiscard]] std::span<const std::int64_t> i64() const { return values<std::int64_t>(); }
 };
 

@@ -65,8 +65,7 @@ class Engine {
  public:
   virtual ~Engine() = default;
   // REQUIRES: infer_shapes succeeded on the graph. Weights are copied or packed as needed; the
-  // graph (and a file mapped behind it) may go away afterwards unless footprint() counts it. With a
-  // `packing`, factors may be unmade (onnx::load_unmade), and are forgotten once they are packed.
+  // graph (and a file mapped behind it) may go away afterwards unless footprint() counts it.
   // Errors, besides those of the graph: io (the file cannot be written), corrupt (`ready` is of
   // another graph or another version of this code): without them it may go.
   virtual Result<std::unique_ptr<Executable>> compile(const cnn::Graph& graph,

@@ -35,26 +35,6 @@ std::int64_t channels_of(const cnn::Graph& graph, const std::string& value) {
 // The parts of each value that Split or Slice cut along the channels.
 using ChannelParts = std::map<std::string, Join>;
 
-ChannelParts channel_parts(const cnn::Graph& graph, const Program& program) {
-  ChannelParts parts;
-  for (const auto& group : program) {
-    const auto& op = group.head;
-    const auto* kernel = std::get_if<cnn::StridedKernel>(&op.kernel);
-    if (kernel == nullptr || graph.is_weight(op.inputs[0])) continue;
-    const auto& shape = graph.value(op.inputs[0]).shape;
-    for (std::size_t i = 0; i < op.outputs.size(); ++i) {
-      const auto& axes = kernel->outputs[i];
-      bool is_part = axes.size() > 1 && graph.values.contains(op.outputs[i]);
-      for (std::size_t axis = 0; is_part && axis < axes.size(); ++axis) {
-        is_part = axes[axis].source == axis && axes[axis].step == 1 &&
-                  (axis == 1 || graph.value(op.outputs[i]).shape[axis] == shape[axis]);
-      }
-      if (is_part) parts[op.outputs[i]] = {op.inputs[0], axes[1].begin};
-    }
-  }
-  return parts;
-}
-
 // The first inputs, if they are all parts of one value in their order. That value can then be
 // written into the concatenation, where its parts are views.
 std::span<const std::string> reunited(const cnn::Graph& graph, const ChannelParts& parts,
@@ -71,9 +51,27 @@ std::span<const std::string> reunited(const cnn::Graph& graph, const ChannelPart
 
 }  // namespace
 
+ChannelParts channel_parts(const cnn::Graph& graph, const Operation& op) {
+  const auto* kernel = std::get_if<cnn::StridedKernel>(&op.kernel);
+  if (kernel == nullptr || graph.is_weight(op.inputs[0])) return {};
+  const auto& shape = graph.value(op.inputs[0]).shape;
+  ChannelParts parts;
+  for (std::size_t i = 0; i < op.outputs.size(); ++i) {
+    const auto& axes = kernel->outputs[i];
+    bool is_part = axes.size() > 1 && graph.values.contains(op.outputs[i]);
+    for (std::size_t axis = 0; is_part && axis < axes.size(); ++axis) {
+      is_part = axes[axis].source == axis && axes[axis].step == 1 &&
+                (axis == 1 || graph.value(op.outputs[i]).shape[axis] == shape[axis]);
+    }
+    if (is_part) parts[op.outputs[i]] = {op.inputs[0], axes[1].begin};
+  }
+  return parts;
+}
+
 Joins find_joins(const cnn::Graph& graph, const Program& program) {
   const auto movable = movable_values(graph, program);
-  const auto parts = channel_parts(graph, program);
+  ChannelParts parts;
+  for (const auto& group : program) parts.merge(channel_parts(graph, group.head));
   Joins joins;
   for (const auto& group : program) {
     if (!joins_channels(graph, group.head)) continue;

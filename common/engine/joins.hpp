@@ -21,4 +21,7 @@ struct Join {
 using Joins = std::map<std::string, Join>;
 Joins find_joins(const cnn::Graph& graph, const Program& program);
 
+// The outputs of a Split or Slice that are ranges of its input's channels.
+std::map<std::string, Join> channel_parts(const cnn::Graph& graph, const Operation& op);
+
 }  // namespace hyps::engine

@@ -7,7 +7,6 @@
 #include <system_error>
 
 #include "common/base/file.hpp"
-#include "common/base/widened.hpp"
 
 namespace hyps::onnx {
 
@@ -88,7 +87,7 @@ Result<ExternalPlace> external_place(const ::onnx::TensorProto& proto) {
   return place;
 }
 
-Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto) {
+Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto, bool is_weight) {
   HYPS_TRY(const TensorForm form, form_of(proto));
   HYPS_TRY(const ExternalPlace place, external_place(proto));
   HYPS_TRY(const Blob file, mapped(place.location));
@@ -107,7 +106,9 @@ Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto) {
   }
   const Blob data = file.slice(place.offset, needed);
   const bool is_large = form.stored == TensorForm::Stored::float16 && needed >= kLargeHalvesBytes;
-  if (halves_ == Halves::unmade && is_large) return {{form.type, form.shape, unmade_floats(data)}};
+  const bool is_aligned = place.offset % cnn::size_of(cnn::DType::f16) == 0;
+  if (keep_fp16_ && is_weight && is_large && is_aligned)
+    return {{cnn::DType::f16, form.shape, data}};
   return tensor_over(form, data);
 }
 

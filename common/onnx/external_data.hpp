@@ -26,18 +26,18 @@ Result<ExternalPlace> external_place(const ::onnx::TensorProto& proto);
 
 class ExternalFiles {
  public:
-  enum class Halves { widened, unmade };  // unmade: large ones as load_unmade() has them
   // The model's folder; no file outside it is ever opened.
-  explicit ExternalFiles(std::filesystem::path folder, Halves halves = Halves::widened)
-      : folder_(std::move(folder)), halves_(halves) {}
+  explicit ExternalFiles(std::filesystem::path folder, bool keep_fp16 = false)
+      : folder_(std::move(folder)), keep_fp16_(keep_fp16) {}
 
-  Result<cnn::Tensor> tensor(const ::onnx::TensorProto& proto);
+  // With `keep_fp16`, a large fp16 weight keeps its type. Attributes never do.
+  Result<cnn::Tensor> tensor(const ::onnx::TensorProto& proto, bool is_weight = false);
 
  private:
   Result<Blob> mapped(const std::string& location);
 
   std::filesystem::path folder_;
-  Halves halves_;
+  bool keep_fp16_;
   std::map<std::string, Blob> files_;  // by location
 };
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 #include "common/cnn/limits.hpp"
 #include "common/cnn/weight_scales.hpp"
 #include "common/onnx/model_file.hpp"
@@ -51,7 +51,6 @@ Result<bool> GraphBuilder::fold(const cnn::Operator& op, const cnn::NodeContext&
     for (const cnn::Value& output : context.outputs) bytes += output.bytes();
     if (op.flops(context) > flops_left_ || !reserve(bytes)) return false;
     flops_left_ -= op.flops(context);
-    for (const std::string& input : node.inputs) (void)constant(input);  // Widens lazy fp16.
   }
   HYPS_TRY(auto results, op.reference(context, context.constants));
   for (std::size_t i = 0; i < node.outputs.size(); ++i) {
@@ -145,16 +144,14 @@ std::string GraphBuilder::with_axis(const std::string& op, const std::string& x,
 
 cnn::Value GraphBuilder::value(const std::string& name) const {
   if (const auto weight = graph_.weights.find(name); weight != graph_.weights.end()) {
-    return {name, weight->second.type, weight->second.shape};
+    return {name, cnn::computed_type(weight->second.type), weight->second.shape};
   }
   return graph_.values.contains(name) ? graph_.value(name) : cnn::Value{};
 }
 
 const cnn::Tensor* GraphBuilder::constant(const std::string& name) const {
   const auto found = graph_.weights.find(name);
-  if (found == graph_.weights.end()) return nullptr;
-  make_floats(found->second.data.bytes());
-  return &found->second;
+  return found == graph_.weights.end() ? nullptr : &found->second;
 }
 
 Names GraphBuilder::operands_of(const std::string& name, const std::string& op) const {

@@ -100,7 +100,9 @@ class Lowering {
       }
       if (tensors_.is_marked(result)) result = tensors_.to_float(result);
     }
-    return builder_.finish(results);
+    HYPS_TRY(cnn::Graph graph, builder_.finish(results));
+    if (tensors_.clamped_values().empty()) return graph;
+    return with_integer_arithmetic(graph, tensors_.clamped_values());
   }
 
  private:

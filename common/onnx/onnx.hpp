@@ -37,12 +37,17 @@ using ShapeOf = std::function<std::optional<cnn::Shape>(const cnn::Value& open)>
 Result<cnn::Graph> load(const std::filesystem::path& file, const GivenInputs& given = {},
                         const ShapeOf& shape_of = {});
 
+// As load(), but large fp16 weights of convolutions and matrix products keep their type
+// (common/cnn/fp16.hpp). Planning, partitioning, save() and the engines accept such a graph.
+Result<cnn::Graph> load_keeping_fp16(const std::filesystem::path& file);
+
 // How weights are written. `half`: large ones whose every number is a half (common/base/half.hpp)
 // take half the room, as FLOAT16, and a Cast gives them back.
 enum class Precision { full, half };
 
 // Writes `<file>` and, if there are weights, `<file's folder>/<weights_name>` as external data
-// (weights of less than 1 KB stay inside the file). onnx.checker accepts the result.
+// (weights of less than 1 KB stay inside the file). onnx.checker accepts the result, unless the
+// graph has internal operators.
 Status save(const cnn::Graph& graph, const std::filesystem::path& file,
             const std::string& weights_name = "weights.bin", Precision precision = Precision::full);
 

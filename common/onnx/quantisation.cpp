@@ -43,6 +43,27 @@ std::string Quantisation::clip(const std::string& x, float low, float high) {
   return builder_.add("Clip", {x, builder_.scalar(low), builder_.scalar(high)});
 }
 
+std::optional<cnn::Quantiser> Quantisation::quantiser_of(const Parameters& parameters,
+                                                         int type) const {
+  const cnn::Tensor* scale = builder_.constant(parameters.scale);
+  const cnn::Tensor* zero_point = builder_.constant(parameters.zero_point);
+  if ((type != TensorProto::INT8 && type != TensorProto::UINT8) || scale == nullptr ||
+      zero_point == nullptr || !scale->shape.empty() || !zero_point->shape.empty()) {
+    return std::nullopt;
+  }
+  const float step = scale->f32()[0];
+  const float zero = zero_point->f32()[0] + (type == TensorProto::UINT8 ? INT8_MIN : 0);
+  const bool is_valid = step > 0 && std::isfinite(step * cnn::Quantiser::kLevels) &&
+                        zero >= INT8_MIN && zero <= INT8_MAX;
+  return is_valid ? std::optional(cnn::Quantiser{step, static_cast<int>(zero)}) : std::nullopt;
+}
+
+std::string Quantisation::clamp(const std::string& real, const cnn::Quantiser& quantiser) {
+  std::string clamped = clip(real, quantiser.value_of(INT8_MIN), quantiser.value_of(INT8_MAX));
+  clamped_[clamped] = quantiser;
+  return clamped;
+}
+
 // Returns the parameters as float32 scalars, or with the rank of `x` if they are per channel.
 Quantisation::Parameters Quantisation::broadcastable(const std::string& x,
                                                      const Parameters& parameters) {
@@ -88,7 +109,6 @@ std::string Quantisation::quantise(const std::string& x, const Parameters& param
   const Parameters with = broadcastable(x, parameters);
   if (!builder_.status()) return x;
   const cnn::Tensor* scale = builder_.constant(with.scale);
-  const cnn::Tensor* zero_point = builder_.constant(with.zero_point);
   const auto is_valid = [](float value) { return value > 0 && std::isfinite(value); };
   if (scale != nullptr && !std::ranges::all_of(scale->f32(), is_valid)) {
     builder_.fail(invalid(fmt::format(
@@ -98,12 +118,8 @@ std::string Quantisation::quantise(const std::string& x, const Parameters& param
   const float high = low + UINT8_MAX;
   const std::string real = to_float(x);
   const bool is_weight = builder_.constant(real) != nullptr;
-  if (!is_weight && scale != nullptr && zero_point != nullptr && scale->shape.empty() &&
-      zero_point->shape.empty()) {
-    const auto bound = [&](float level) {
-      return (level - zero_point->f32()[0]) * scale->f32()[0];
-    };
-    return to_levels(clip(real, bound(low), bound(high)), with, type);
+  if (const auto quantiser = quantiser_of(with, type); quantiser && !is_weight) {
+    return to_levels(clamp(real, *quantiser), with, type);
   }
   std::string steps = builder_.add("Div", {real, with.scale});
   if (is_weight) steps = builder_.add("Round", {steps});
@@ -140,8 +156,10 @@ std::string Quantisation::dequantise(const std::string& levels, const Parameters
   const cnn::Tensor* scale = builder_.constant(with.scale);
   const cnn::Tensor* zero_point = builder_.constant(with.zero_point);
   if (weight == nullptr || scale == nullptr || zero_point == nullptr) {
-    return builder_.add("Mul",
-                        {builder_.add("Sub", {to_float(levels), with.zero_point}), with.scale});
+    const std::string real =
+        builder_.add("Mul", {builder_.add("Sub", {to_float(levels), with.zero_point}), with.scale});
+    const auto quantiser = quantiser_of(with, type_of(levels));
+    return quantiser ? clamp(real, *quantiser) : real;
   }
   if (!builder_.reserve(cnn::Value{name, cnn::DType::f32, weight->shape}.bytes())) {
     builder_.fail({ErrorKind::unsupported,

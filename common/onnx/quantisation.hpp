@@ -1,8 +1,10 @@
 // Quantised tensors in a graph that computes in float32. A quantised activation is held as float32
-// "levels", real / scale + zero point, which are clamped but not rounded. README.md says why.
+// "levels", real / scale + zero point, which are only clamped. integer_arithmetic.hpp rounds them
+// afterwards, where that is safe.
 #pragma once
 
 #include "common/onnx/graph_builder.hpp"
+#include "common/onnx/integer_arithmetic.hpp"
 
 namespace hyps::onnx {
 
@@ -33,6 +35,7 @@ class Quantisation {
   std::string to_float(const std::string& name);
   // Returns the scale with which `levels` were quantised, if it is per tensor; otherwise "".
   [[nodiscard]] std::string scale_of(const std::string& levels) const;
+  [[nodiscard]] const QuantisedValues& clamped_values() const { return clamped_; }
 
  private:
   struct Source {
@@ -42,10 +45,15 @@ class Quantisation {
 
   Parameters broadcastable(const std::string& x, const Parameters& parameters);
   std::string to_levels(const std::string& real, const Parameters& parameters, int type);
+  // Returns nullopt unless the parameters are valid constants for a whole 8-bit tensor.
+  [[nodiscard]] std::optional<cnn::Quantiser> quantiser_of(const Parameters& parameters,
+                                                           int type) const;
+  std::string clamp(const std::string& real, const cnn::Quantiser& quantiser);
   std::string clip(const std::string& x, float low, float high);
   [[nodiscard]] bool equal(const std::string& a, const std::string& b) const;
 
   GraphBuilder& builder_;
+  QuantisedValues clamped_;
   std::map<std::string, int> types_;
   std::map<std::string, Source> sources_;  // by levels; lets dequantise() skip the round trip
 };

@@ -59,7 +59,8 @@ Status read_weights(::onnx::GraphProto& proto, ExternalFiles& files, SourceGraph
       HYPS_CHECK(reinterpret_as_uint8(weight));
       source.int8_weights.insert(weight.name());
     }
-    auto tensor = is_external(weight) ? files.tensor(weight) : take_inline_tensor(weight);
+    auto tensor =
+        is_external(weight) ? files.tensor(weight, /*is_weight=*/true) : take_inline_tensor(weight);
     if (!tensor) return tensor.error().about(fmt::format("weight '{}'", weight.name()));
     graph.weights.emplace(weight.name(), std::move(tensor).value());
   }

@@ -1,11 +1,12 @@
 #include <onnx/onnx_pb.h>
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "common/base/file.hpp"
 #include "common/base/half.hpp"
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 #include "common/cnn/round_weights.hpp"
 #include "common/cnn/weight_scales.hpp"
 #include "common/onnx/attributes.hpp"
@@ -27,19 +28,24 @@ void add_entry(::onnx::TensorProto& proto, const char* key, const std::string& v
   entry.set_value(value);
 }
 
+// The tensor as operators see it.
+cnn::Value computed_value(const cnn::Tensor& tensor) {
+  return {"", cnn::computed_type(tensor.type), tensor.shape};
+}
+
 // The weights file, made when the first weight needs it.
 class Weights {
  public:
   explicit Weights(std::filesystem::path path) : path_(std::move(path)) {}
 
-  Status write(const Blob& data, ::onnx::TensorProto& proto) {
+  Status write(const cnn::Tensor& tensor, ::onnx::TensorProto& proto) {
     if (!file_) file_.emplace(path_);
     const bool as_fp16 = proto.data_type() == ::onnx::TensorProto::FLOAT16;
-    HYPS_TRY(const std::size_t offset, file_->append(data, as_fp16));
+    HYPS_TRY(const std::size_t offset, file_->append(tensor, as_fp16));
     proto.set_data_location(::onnx::TensorProto::EXTERNAL);
     add_entry(proto, "location", path_.filename().string());
     add_entry(proto, "offset", std::to_string(offset));
-    add_entry(proto, "length", std::to_string(as_fp16 ? data.size() / 2 : data.size()));
+    add_entry(proto, "length", std::to_string(computed_value(tensor).bytes() / (as_fp16 ? 2 : 1)));
     return {};
   }
   Status finish() { return file_ ? file_->finish() : Status{}; }
@@ -71,10 +77,12 @@ void write_node(const cnn::Node& node, ::onnx::NodeProto& proto) {
 
 // Whether the tensor is large, and fp16 represents each of its values exactly.
 bool fits_fp16(const cnn::Tensor& tensor) {
-  if (tensor.type != cnn::DType::f32 || tensor.data.size() < cnn::kMinHalvesBytes) return false;
+  const cnn::Value value = computed_value(tensor);
+  if (value.type != cnn::DType::f32 || std::cmp_less(value.bytes(), cnn::kMinHalvesBytes))
+    return false;
   bool is_exact = true;
   std::vector<std::byte> fp16;
-  for_each_chunk(tensor.data.bytes(), [&](std::span<const std::byte> chunk) {
+  cnn::for_each_chunk(tensor, [&](std::span<const std::byte> chunk) {
     const std::span values(reinterpret_cast<const float*>(chunk.data()),
                            chunk.size() / sizeof(float));
     fp16.resize(values.size() * kHalfBytes);
@@ -98,7 +106,7 @@ class HalfWeights {
     cast.add_input(initializer.name());
     cast.add_output(name);
     write_attribute("to", std::int64_t{::onnx::TensorProto::FLOAT}, *cast.add_attribute());
-    return weights.write(tensor.data, initializer);
+    return weights.write(tensor, initializer);
   }
 
  private:
@@ -116,13 +124,13 @@ class HalfWeights {
 Status write_initializer(const std::string& name, const cnn::Tensor& tensor, Weights& weights,
                          ::onnx::GraphProto& proto) {
   auto& initializer = *proto.add_initializer();
-  if (tensor.data.size() < inline_limit_bytes) {
-    make_floats(tensor.data.bytes());  // It may be a small slice of a lazily converted tensor.
-    fill_inline(tensor, name, initializer);
+  const cnn::Value value = computed_value(tensor);
+  if (std::cmp_less(value.bytes(), inline_limit_bytes)) {
+    fill_inline(cnn::to_fp32(tensor), name, initializer);
     return {};
   }
-  fill_form(tensor, name, initializer);
-  return weights.write(tensor.data, initializer);
+  fill_form({value.type, value.shape, {}}, name, initializer);
+  return weights.write(tensor, initializer);
 }
 
 // Writes the 8-bit values, and a DequantizeLinear node that gives the weight its name.

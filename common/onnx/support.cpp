@@ -17,7 +17,7 @@ namespace {
 std::string supported_operators() {
   std::string list;
   for (const cnn::Operator& op : cnn::all_operators()) {
-    list += (list.empty() ? "" : ", ") + std::string(op.type);
+    if (!op.internal) list += (list.empty() ? "" : ", ") + std::string(op.type);
   }
   return list + ", Attention, CastLike, If, Loop, sequences and 8-bit quantisation";
 }

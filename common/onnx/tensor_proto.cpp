@@ -96,6 +96,9 @@ Result<Blob> take_typed_field(const TensorForm& form, TensorProto& proto) {
     case cnn::DType::u8:
     case cnn::DType::boolean:
       return narrow_field(form, proto.int32_data());
+    case cnn::DType::f16:  // dtype_of() returns neither.
+    case cnn::DType::i8:
+      break;
   }
   return Error{ErrorKind::invalid, "the tensor has no type"};
 }
@@ -152,6 +155,10 @@ int onnx_type_of(cnn::DType type) {
       return TensorProto::UINT8;
     case cnn::DType::boolean:
       return TensorProto::BOOL;
+    case cnn::DType::f16:
+      return TensorProto::FLOAT16;
+    case cnn::DType::i8:
+      return TensorProto::INT8;
   }
   return TensorProto::UNDEFINED;
 }

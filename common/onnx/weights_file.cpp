@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "common/base/half.hpp"
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 
 namespace hyps::onnx {
 
@@ -38,13 +38,13 @@ WeightsFile::~WeightsFile() {
   if (!temporary_.empty()) std::filesystem::remove(temporary_, ignored);
 }
 
-Result<std::size_t> WeightsFile::append(const Blob& data, bool as_fp16) {
+Result<std::size_t> WeightsFile::append(const cnn::Tensor& tensor, bool as_fp16) {
   static constexpr std::array<char, weight_alignment> zeros{};
   const std::size_t gap = (weight_alignment - size_ % weight_alignment) % weight_alignment;
   const std::size_t offset = size_ + gap;
   stream_.write(zeros.data(), static_cast<std::streamsize>(gap));
   size_ = offset;
-  for_each_chunk(data.bytes(), [&](std::span<const std::byte> chunk) {
+  cnn::for_each_chunk(tensor, [&](std::span<const std::byte> chunk) {
     const auto converted = as_fp16 ? to_fp16(chunk) : std::vector<std::byte>();
     if (as_fp16) chunk = converted;
     stream_.write(reinterpret_cast<const char*>(chunk.data()), std::ssize(chunk));

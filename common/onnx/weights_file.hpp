@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "common/base/blob.hpp"
 #include "common/base/result.hpp"
+#include "common/cnn/tensor.hpp"
 
 namespace hyps::onnx {
 
@@ -19,8 +19,8 @@ class WeightsFile {
   WeightsFile(const WeightsFile&) = delete;
   WeightsFile& operator=(const WeightsFile&) = delete;
 
-  // Returns the offset it was written at. `as_fp16`: the data is fp32, and is rounded.
-  Result<std::size_t> append(const Blob& data, bool as_fp16);
+  // Returns the offset it was written at. Floats are written as fp16 or fp32, as `as_fp16` says.
+  Result<std::size_t> append(const cnn::Tensor& tensor, bool as_fp16);
   Status finish();
 
  private:

@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "common/base/widened.hpp"
 #include "common/cnn/weight_scales.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
@@ -48,8 +47,8 @@ Tensor cut_tensor(const Tensor& tensor, std::size_t axis, Range range) {
   std::vector<std::byte> bytes;
   bytes.reserve(outer * size * row);
   for (std::size_t o = 0; o < outer; ++o) {
-    for_each_chunk(tensor.data.bytes().subspan((o * extent + begin) * row, size * row),
-                   [&](auto chunk) { bytes.insert(bytes.end(), chunk.begin(), chunk.end()); });
+    const auto rows = tensor.data.bytes().subspan((o * extent + begin) * row, size * row);
+    bytes.insert(bytes.end(), rows.begin(), rows.end());
   }
   part.data = Blob::of(std::move(bytes));
   return part;

@@ -8,11 +8,10 @@ namespace hyps::partition {
 
 namespace {
 
-// As cnn::cost_of counts: constants of other types are settings, not parameters.
 Flow::Weight weight_of(const cnn::Tensor& tensor) {
-  if (tensor.type != cnn::DType::f32) return {};
-  const std::int64_t count = cnn::element_count(tensor.shape);
-  return {count, 4 * count};
+  const std::int64_t each = cnn::parameter_bytes(tensor.type);
+  const std::int64_t count = each == 0 ? 0 : cnn::element_count(tensor.shape);
+  return {count, each * count};
 }
 
 }  // namespace

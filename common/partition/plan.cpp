@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 #include "common/partition/shortcuts.hpp"
 
 namespace hyps::partition {
@@ -112,11 +112,11 @@ class GraphDigester {
     add_raw(list.data(), list.size() * sizeof(Element));
   }
   void add_header(const cnn::Tensor& tensor) {
-    add_integer(static_cast<std::int64_t>(tensor.type));
+    add_integer(static_cast<std::int64_t>(cnn::computed_type(tensor.type)));
     add_list(tensor.shape);
   }
-  void add_bytes(const Blob& bytes) {
-    for_each_chunk(bytes.bytes(), [this](auto chunk) { digester_.add(chunk); });
+  void add_bytes(const cnn::Tensor& tensor) {
+    cnn::for_each_chunk(tensor, [this](auto chunk) { digester_.add(chunk); });
   }
   [[nodiscard]] Digest result() const { return digester_.result(); }
 
@@ -135,7 +135,7 @@ class GraphDigester {
             add_text(held);
           } else if constexpr (std::is_same_v<Held, cnn::Tensor>) {
             add_header(held);
-            add_bytes(held.data);
+            add_bytes(held);
           } else if constexpr (std::is_arithmetic_v<Held>) {
             add_raw(&held, sizeof held);
           } else {
@@ -186,7 +186,7 @@ std::uint64_t structure_digest_of(const cnn::Graph& graph) {
 
 Digest digest_of(const cnn::Graph& graph) {
   GraphDigester weights;
-  for (const auto& [name, tensor] : graph.weights) weights.add_bytes(tensor.data);
+  for (const auto& [name, tensor] : graph.weights) weights.add_bytes(tensor);
   return {structure_digest_of(graph), weights.result().low};
 }
 

@@ -185,7 +185,7 @@ class WeightCount {
   void add(const NodeSlice& slice, cnn::Cost& cost) {
     for (std::size_t i = 0; i < slice.inputs.size(); ++i) {
       const auto found = graph_.weights.find(slice.node.inputs[i]);
-      if (found == graph_.weights.end() || found->second.type != cnn::DType::f32) continue;
+      if (found == graph_.weights.end() || cnn::parameter_bytes(found->second.type) == 0) continue;
       const NodeSlice::Part& part = slice.inputs[i];
       if (!seen_.emplace(found->first, part.axis, part.range.begin, part.range.end).second)
         continue;
@@ -196,7 +196,7 @@ class WeightCount {
         count = extent == 0 ? 0 : count / extent * part.range.size();
       }
       cost.parameters += count;
-      cost.weight_bytes += 4 * count;
+      cost.weight_bytes += cnn::parameter_bytes(weight.type) * count;
     }
   }
 

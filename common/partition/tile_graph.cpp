@@ -5,7 +5,6 @@
 #include <map>
 #include <set>
 
-#include "common/base/widened.hpp"
 #include "common/partition/tiling.hpp"
 
 namespace hyps::partition {
@@ -71,7 +70,6 @@ class TileGraph {
   }
 
   std::string add_weight(const std::string& name, const Tensor& weight, const Region& region) {
-    if (!region.empty()) make_floats(weight.data.bytes());
     Tensor part = cnn::crop(weight, region);
     if (part.shape == weight.shape) {
       part_.weights.emplace(name, weight);

@@ -14,12 +14,14 @@ namespace {
 constexpr double kDense = 0.83;
 constexpr double kAfterRelu = 0.42;    // half of it are zeros
 constexpr double kPooledAfter = 0.62;  // the largest of several is rarely 0
+constexpr double kEightBits = 0.25;    // Palette compression sends one byte for each value.
 constexpr double kFastLink = 50e6;     // bytes a second: compressing would take longer
 
 constexpr std::array<std::string_view, 8> kOnlyMoves{"Reshape",   "Flatten", "Transpose", "Squeeze",
                                                      "Unsqueeze", "Slice",   "Split",     "Pad"};
 
 double part_made_by(const cnn::Graph& graph, const cnn::Node& node, const MapParts& parts) {
+  if (node.op == "Quantise" || node.op == "IntegerConv") return kEightBits;
   if (node.op == "Relu" || node.op == "Clip") return kAfterRelu;  // up to 6, nearly always
   const auto before = parts.find(node.inputs.empty() ? "" : node.inputs.front());
   if (before == parts.end()) return kDense;

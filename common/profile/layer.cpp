@@ -4,6 +4,7 @@
 #include <set>
 #include <variant>
 
+#include "common/cnn/fp16.hpp"
 #include "common/cnn/operator.hpp"
 #include "common/engine/fusion.hpp"
 #include "common/engine/program.hpp"
@@ -90,6 +91,11 @@ struct KindOf {
     }
     return product(window) == 1 ? "convolution 1x1" : "convolution";
   }
+  // Profiles have no integer probes, so these are estimated as their float counterparts.
+  std::string operator()(const cnn::IntegerConvKernel& kernel) const {
+    return (*this)(kernel.conv);
+  }
+  std::string operator()(const cnn::QuantiseKernel&) const { return "activation"; }
   std::string operator()(const cnn::DeconvKernel&) const { return "convolution transposed"; }
   std::string operator()(const cnn::PoolKernel& kernel) const {
     if (pixels_of(output()) == 1) return "pooling global";
@@ -126,15 +132,20 @@ struct KindOf {
   }
 };
 
+const cnn::ConvKernel* conv_of(const cnn::Kernel& kernel) {
+  if (const auto* integer = std::get_if<cnn::IntegerConvKernel>(&kernel)) return &integer->conv;
+  return std::get_if<cnn::ConvKernel>(&kernel);
+}
+
 const cnn::Window* window_of(const cnn::Kernel& kernel) {
-  if (const auto* conv = std::get_if<cnn::ConvKernel>(&kernel)) return &conv->window;
+  if (const auto* conv = conv_of(kernel)) return &conv->window;
   if (const auto* deconv = std::get_if<cnn::DeconvKernel>(&kernel)) return &deconv->window;
   if (const auto* pool = std::get_if<cnn::PoolKernel>(&kernel)) return &pool->window;
   return nullptr;
 }
 
 double groups_of(const cnn::Kernel& kernel) {
-  const auto* conv = std::get_if<cnn::ConvKernel>(&kernel);
+  const auto* conv = conv_of(kernel);
   return conv == nullptr ? 1 : static_cast<double>(conv->groups);
 }
 
@@ -165,7 +176,9 @@ Layer layer_of(const cnn::Graph& graph, const Group& group, std::string kind) {
     if (name.empty()) continue;
     const auto weight = graph.weights.find(name);
     if (weight != graph.weights.end()) {
-      weight_bytes += static_cast<double>(weight->second.data.size());
+      const cnn::Value computed{name, cnn::computed_type(weight->second.type),
+                                weight->second.shape};
+      weight_bytes += static_cast<double>(computed.bytes());
       continue;
     }
     const cnn::Value& value = graph.value(name);
@@ -209,7 +222,7 @@ class PlainValues {
     const bool reads = std::any_of(group.head.inputs.begin(), group.head.inputs.end(),
                                    [&](const std::string& name) { return plain_.contains(name); });
     const cnn::Kernel& kernel = group.head.kernel;
-    const bool arranges = std::holds_alternative<cnn::ConvKernel>(kernel) ||
+    const bool arranges = conv_of(kernel) != nullptr ||
                           std::holds_alternative<cnn::DeconvKernel>(kernel) ||
                           std::holds_alternative<cnn::MatMulKernel>(kernel);
     const bool is_left = std::holds_alternative<cnn::ReferenceKernel>(kernel) || is_product(group);

@@ -5,7 +5,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
-#include "common/onnx/load_unmade.hpp"
+#include "common/onnx/onnx.hpp"
 #include "services/cli/client_connection.hpp"
 #include "services/cli/devices.hpp"
 #include "services/cli/known_images.hpp"
@@ -28,7 +28,7 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   model.file = scratch / "model.onnx";
   model.half_weights = true;
   HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
-  HYPS_TRY(model.graph, onnx::load_unmade(model.file));
+  HYPS_TRY(model.graph, onnx::load_keeping_fp16(model.file));
   return model;
 }
 

@@ -10,7 +10,6 @@
 #include "common/base/file.hpp"
 #include "common/bundle/write.hpp"
 #include "common/image/placement.hpp"
-#include "common/onnx/load_unmade.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/partition.hpp"
@@ -45,7 +44,7 @@ Result<std::string> read_text(const std::filesystem::path& file) {
 
 Result<cnn::Graph> load_model(const std::filesystem::path& files, bool half_weights) {
   if (half_weights) {
-    return onnx::load_unmade(files / "model.onnx");  // The client has fixed its inputs.
+    return onnx::load_keeping_fp16(files / "model.onnx");  // The client has fixed its inputs.
   }
   HYPS_TRY(const onnx::GivenInputs given, read_given_inputs(files));
   return onnx::load(files / "model.onnx", given);

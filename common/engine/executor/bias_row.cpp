@@ -23,14 +23,10 @@ BufferId pack_neurons(Builder& builder, const cnn::Tensor& weights, const cnn::M
                       const cnn::Range& range) {
   const auto depth = weights.shape[kernel.transpose_b ? 1 : 0];
   const auto want = plain_desc({range.size(), depth});
-  if (kernel.transpose_b) {
-    const auto row = static_cast<std::size_t>(depth) * sizeof(float);
-    const auto source = weights.data.slice(static_cast<std::size_t>(range.begin) * row,
-                                           static_cast<std::size_t>(range.size()) * row);
-    return builder.packed(source, want, want, kernel.alpha);
-  }
+  if (kernel.transpose_b)
+    return builder.packed(weights, range.begin * depth, want, want, kernel.alpha);
   const auto have = strided_desc({range.size(), depth}, {1, weights.shape[1]});
-  return builder.packed_copy(weights.f32().data() + range.begin, have, want, kernel.alpha);
+  return builder.packed(weights, range.begin, have, want, kernel.alpha);
 }
 
 }  // namespace hyps::engine

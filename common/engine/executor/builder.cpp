@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <bit>
-#include <cstring>
 
-#include "common/base/widened.hpp"
+#include "common/base/half.hpp"
+#include "common/cnn/fp16.hpp"
+#include "common/cnn/ops/support/moving.hpp"
 #include "common/engine/arena.hpp"
 #include "common/engine/executor/copy.hpp"
 #include "common/engine/executor/maps.hpp"
@@ -74,7 +75,7 @@ Builder::Builder(const cnn::Graph& graph, const dnnl::engine& engine, int lanes,
 
 cnn::Value Builder::value(const std::string& name) const {
   if (const auto weight = graph_.weights.find(name); weight != graph_.weights.end()) {
-    return {name, weight->second.type, weight->second.shape};
+    return {name, cnn::computed_type(weight->second.type), weight->second.shape};
   }
   return graph_.value(name);
 }
@@ -116,48 +117,60 @@ BufferId Builder::constant_buffer(std::size_t number, std::size_t bytes) {
   return id;
 }
 
+BufferId Builder::constant(std::size_t bytes, const Constants::Fill& fill) {
+  return constant_buffer(constants_.add(kPlain, bytes, fill), bytes);
+}
+
 BufferId Builder::constant_bytes(std::span<const std::byte> bytes) {
-  const auto number = constants_.add(kPlain, bytes.size(), [&](std::byte* to) {
-    make_floats(bytes);
-    if (!bytes.empty()) std::memcpy(to, bytes.data(), bytes.size());
-  });
-  return constant_buffer(number, bytes.size());
+  return constant(bytes.size(), [&](std::byte* to) { std::ranges::copy(bytes, to); });
 }
 
-BufferId Builder::packed(const Blob& source, const Desc& have, const Desc& want, float factor) {
-  if (have != want || factor != 1 || source.size() < kKeepBytes) {
-    return packed_copy(reinterpret_cast<const float*>(source.data()), have, want, factor);
-  }
-  return constant_buffer(constants_.keep(kPlain, source), source.size());
-}
-
-BufferId Builder::packed_copy(const float* source, const Desc& have, const Desc& want,
-                              float factor) {
+BufferId Builder::packed(const cnn::Tensor& source, std::int64_t begin, const Desc& have,
+                         const Desc& want, float factor) {
   const auto bytes = want.get_size();
-  const auto number = constants_.add(kind_of(have, want, factor), bytes,
-                                     [&](std::byte* to) { pack(source, have, to, want, factor); });
-  return constant_buffer(number, bytes);
+  if (have != want || !is_plain(have) || factor != 1 || bytes < kKeepBytes) {
+    const auto rest = cnn::flat_slice(source, begin, cnn::element_count(source.shape) - begin);
+    const auto fill = [&](std::byte* to) { pack(rest, have, to, want, factor); };
+    return constant_buffer(constants_.add(kind_of(have, want, factor), bytes, fill), bytes);
+  }
+  const auto count = bytes / sizeof(float);
+  const auto part = cnn::flat_slice(source, begin, static_cast<std::int64_t>(count)).data;
+  if (source.type == cnn::DType::f32) return constant_buffer(constants_.keep(kPlain, part), bytes);
+  return constant(bytes, [&](std::byte* to) {
+    widen(part.bytes(), {reinterpret_cast<float*>(to), count});
+    give_back(part.bytes());
+  });
 }
 
 BufferId Builder::packed_of(const std::function<std::vector<float>()>& compute, const Desc& have,
                             const Desc& want) {
   const auto bytes = want.get_size();
   const auto number = constants_.add(kComputed ^ kind_of(have, want, 1), bytes, [&](std::byte* to) {
-    pack(compute().data(), have, to, want, 1);
+    pack({cnn::DType::f32, {}, Blob::of(compute())}, have, to, want, 1);
   });
   return constant_buffer(number, bytes);
 }
 
-void Builder::pack(const float* source, const Desc& have, std::byte* to, const Desc& want,
+void Builder::pack(const cnn::Tensor& source, const Desc& have, std::byte* to, const Desc& want,
                    float factor) {
-  make_floats({reinterpret_cast<const std::byte*>(source), have.get_size()});
-  copy_scaled(engine_, {have, engine_, const_cast<float*>(source)}, {want, engine_, to}, factor);
+  if (source.type == cnn::DType::f16) {  // Only the elements that `have` selects are converted.
+    const auto extents = dims_of(have);
+    const auto dense = cnn::ops::strided(source, extents, extents, strides_of(have));
+    return pack(cnn::to_fp32(dense), plain_desc(extents), to, want, factor);
+  }
+  copy_scaled(engine_, {have, engine_, const_cast<std::byte*>(source.data.data())},
+              {want, engine_, to}, factor);
+}
+
+void Builder::defer(const std::string& value, std::function<Place()> materialise) {
+  deferred_[value] = std::move(materialise);
 }
 
 Place Builder::place(const std::string& value) {
+  if (auto deferred = deferred_.extract(value)) define_at(value, deferred.mapped()());
   auto& known = places_[value];
   if (known.empty()) {
-    const auto& tensor = graph_.weights.at(value);
+    const auto tensor = cnn::to_fp32(graph_.weights.at(value));
     known.push_back({constant_bytes(tensor.data.bytes()), plain_desc(tensor.shape)});
   }
   return known.front();

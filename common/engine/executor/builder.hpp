@@ -98,6 +98,9 @@ class Builder {
   // view, a sum in place).
   Place define(const std::string& value, const Desc& desc);
   void define_at(const std::string& value, const Place& place);
+  // A value that a backend holds in a form of its own. `materialise` adds the steps that give it a
+  // place, if a kernel asks for one.
+  void defer(const std::string& value, std::function<Place()> materialise);
   BufferId define_bytes(const std::string& value);
   [[nodiscard]] bool is_defined(const std::string& value) const;
   // Of which value it is to be a part, if any.
@@ -111,10 +114,12 @@ class Builder {
   [[nodiscard]] int lanes() const { return lanes_; }
 
   BufferId constant(std::span<const float> values);
-  // Weights in the layout a primitive wants, times `factor`. Large ones that are in it already stay
-  // where they are: the Blob is kept instead of a copy. REQUIRES: source covers `have`.
-  BufferId packed(const Blob& source, const Desc& have, const Desc& want, float factor = 1);
-  BufferId packed_copy(const float* source, const Desc& have, const Desc& want, float factor = 1);
+  // A constant of any type. `fill` writes it, unless it is packed already.
+  BufferId constant(std::size_t bytes, const Constants::Fill& fill);
+  // Weights in the layout a primitive wants, times `factor`. They are the elements of `source` from
+  // `begin` on, in the layout `have`. Large float32 ones that need no change are not copied.
+  BufferId packed(const cnn::Tensor& source, std::int64_t begin, const Desc& have, const Desc& want,
+                  float factor = 1);
   // Weights that are computed first, where they are not packed already.
   BufferId packed_of(const std::function<std::vector<float>()>& compute, const Desc& have,
                      const Desc& want);
@@ -145,7 +150,8 @@ class Builder {
   BufferId new_buffer(std::size_t bytes);
   BufferId constant_bytes(std::span<const std::byte> bytes);
   BufferId constant_buffer(std::size_t number, std::size_t bytes);
-  void pack(const float* source, const Desc& have, std::byte* to, const Desc& want, float factor);
+  void pack(const cnn::Tensor& source, const Desc& have, std::byte* to, const Desc& want,
+            float factor);
   void touch(BufferId buffer);
   std::optional<Place> place_in_whole(const std::string& value, const Desc& desc);
   PrimitiveStep::Arguments bind(const PieceDraft& draft, BufferId scratch, std::size_t offset);
@@ -157,7 +163,8 @@ class Builder {
   const Joins joins_;
   Constants& constants_;
   std::map<std::string, std::vector<Place>> places_;  // every layout a value is there in
-  std::map<std::string, BufferId> bytes_;             // values that are not float32
+  std::map<std::string, std::function<Place()>> deferred_;
+  std::map<std::string, BufferId> bytes_;  // values that are not float32
 };
 
 }  // namespace hyps::engine

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "common/base/widened.hpp"
 #include "common/engine/executor/weights.hpp"
 
 namespace hyps::engine {
@@ -106,7 +105,6 @@ std::size_t Constants::add(std::uint64_t kind, std::size_t bytes, const Fill& fi
 std::size_t Constants::keep(std::uint64_t kind, const Blob& source) {
   if (ready_ != nullptr) return take(kind, source.size());
   if (writer_ != nullptr) {
-    make_floats(source.bytes());
     append(kind, source.bytes(), true);
   } else {
     in_memory_.push_back({kind, source, {}, false, {}});

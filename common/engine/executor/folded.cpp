@@ -1,20 +1,21 @@
 #include "common/engine/executor/folded.hpp"
 
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 
 namespace hyps::engine {
 
 std::vector<float> folded_weights(const cnn::Graph& graph, const Group& group,
                                   const cnn::Range& outputs) {
   const auto& weights = graph.weights.at(group.head.inputs[1]);
-  const auto row = static_cast<std::size_t>(cnn::element_count(weights.shape) / weights.shape[0]);
-  const auto source = weights.f32().subspan(static_cast<std::size_t>(outputs.begin) * row,
-                                            static_cast<std::size_t>(outputs.size()) * row);
-  make_floats(std::as_bytes(source));
-  std::vector<float> folded(source.begin(), source.end());
+  const auto row = cnn::element_count(weights.shape) / weights.shape[0];
+  const auto source =
+      cnn::to_fp32(cnn::flat_slice(weights, outputs.begin * row, outputs.size() * row));
+  std::vector<float> folded(source.f32().begin(), source.f32().end());
   if (!group.scaling) return folded;
   for (std::size_t i = 0; i < folded.size(); ++i) {
-    folded[i] *= group.scaling->scale[static_cast<std::size_t>(outputs.begin) + i / row];
+    folded[i] *=
+        group.scaling
+            ->scale[static_cast<std::size_t>(outputs.begin) + i / static_cast<std::size_t>(row)];
   }
   return folded;
 }

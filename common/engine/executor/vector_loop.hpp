@@ -54,6 +54,9 @@ struct Cursor {
 // Calls body(cursor) for each vector of the tile.
 template <int lanes, std::size_t operands, typename Body>
 HYPS_INLINE void for_each_vector(const LoopTile tile, const Body body) {
+  if constexpr (lanes == 16) {  // oneDNN gives narrow groups blocks of 8 channels.
+    if (tile.length == 8) return for_each_vector<8, operands>(tile, body);
+  }
   bool contiguous = true;
   for (std::size_t k = 0; k < operands; ++k) contiguous &= tile.step[k] == 1;
   const std::int64_t full = contiguous ? tile.length / lanes * lanes : 0;

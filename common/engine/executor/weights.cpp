@@ -56,7 +56,7 @@ std::span<std::byte> whole_pages(std::span<const std::byte> bytes) {
 
 // MADV_PAGEOUT would do for any memory, but leaves pages that the kernel keeps in huge ones.
 void give_back(std::span<const std::byte> bytes) {
-  if (!forget_floats(bytes) && is_of_file(bytes)) advise(whole_pages(bytes), MADV_DONTNEED);
+  if (is_of_file(bytes)) advise(whole_pages(bytes), MADV_DONTNEED);
 }
 
 Weights::Weights(std::vector<PackedFile::Constant> constants,

@@ -22,7 +22,7 @@ namespace hyps::engine {
 std::span<std::byte> whole_pages(std::span<const std::byte> bytes);
 
 // Of weights that are needed no more, whoever owns them: pages of a file mapped read-only go back
-// to it, floats that can be made again are forgotten; others stay.
+// to it; others stay.
 void give_back(std::span<const std::byte> bytes);
 
 class Weights {

@@ -83,6 +83,27 @@ LoopKernel loop_of(cnn::BinaryKernel::Function function) {
   return {};
 }
 
+LoopKernel loop_of(const cnn::QuantiseKernel& kernel) {
+  using cnn::Quantiser;
+  const Quantiser input = kernel.input;
+  if (kernel.values == input.values()) {
+    return mapping(kMoveCost, [input](auto x) {
+      return ((input.saturate(x / input.scale) + Quantiser::kRound) - Quantiser::kRound) *
+             input.scale;
+    });
+  }
+  const auto table = std::make_shared<const std::vector<float>>(kernel.values);
+  return mapping(kExponentialCost, [input, table](auto x) {
+    using Bits = decltype(x < x);
+    const Bits index =
+        reinterpret_cast<Bits>(input.saturate(x / input.scale) + Quantiser::kRound) -
+        (std::bit_cast<int>(Quantiser::kRound) - input.zero_point + Quantiser::kLowest);
+    const float* values = table->data();
+    for (std::size_t i = 0; i < sizeof(x) / sizeof(float); ++i) x[i] = values[index[i]];
+    return x;
+  });
+}
+
 // A value as an operand of a loop over `y`. It is reordered first if that loop would read it with
 // large strides.
 Addressing operand_for(Builder& builder, const std::string& value, const Place& y) {
@@ -117,14 +138,22 @@ void add_folded(Builder& builder, const Group& group, const LoopKernel& kernel) 
   }
 }
 
-}  // namespace
-
-bool emit_native(Builder& builder, const Group& group, const cnn::UnaryKernel& kernel) {
+bool add_mapping(Builder& builder, const Group& group, LoopKernel kernel) {
   if (!builder.is_floats(group.outputs().front())) return false;
   const Place x = builder.place(group.head.inputs[0]);
   const Place y = define_like(builder, group.outputs().front(), x.desc);
-  add_loop_nest(builder, dims_of(y.desc), {addressing_of(y), addressing_of(x)}, loop_of(kernel));
+  add_loop_nest(builder, dims_of(y.desc), {addressing_of(y), addressing_of(x)}, std::move(kernel));
   return true;
+}
+
+}  // namespace
+
+bool emit_native(Builder& builder, const Group& group, const cnn::UnaryKernel& kernel) {
+  return add_mapping(builder, group, loop_of(kernel));
+}
+
+bool emit_native(Builder& builder, const Group& group, const cnn::QuantiseKernel& kernel) {
+  return add_mapping(builder, group, loop_of(kernel));
 }
 
 bool emit_native(Builder& builder, const Group& group, const cnn::BinaryKernel& kernel) {

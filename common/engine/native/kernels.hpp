@@ -11,6 +11,7 @@ bool emit_native(Builder& builder, const Group& group, const cnn::UnaryKernel& k
 bool emit_native(Builder& builder, const Group& group, const cnn::BinaryKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::PReluKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::AffineKernel& kernel);
+bool emit_native(Builder& builder, const Group& group, const cnn::QuantiseKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::SoftmaxKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::LayerNormKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::ReduceKernel& kernel);

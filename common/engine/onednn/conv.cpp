@@ -232,14 +232,9 @@ class ConvEmitter {
   }
 
   BufferId pack_weights(const cnn::Range& range, const Desc& want) {
-    const auto row = static_cast<std::size_t>(cnn::element_count(shapes_.w) / shapes_.w[0]);
-    const auto begin = static_cast<std::size_t>(range.begin) * row;
-    const auto count = static_cast<std::size_t>(range.size()) * row;
+    const auto row = cnn::element_count(shapes_.w) / shapes_.w[0];
     const auto have = plain_desc(shapes_.weights_of(range));
-    if (!group_.scaling) {
-      const auto source = weights().data.slice(begin * sizeof(float), count * sizeof(float));
-      return builder_.packed(source, have, want);
-    }
+    if (!group_.scaling) return builder_.packed(weights(), range.begin * row, have, want);
     return builder_.packed_of([&] { return folded_weights(builder_.graph(), group_, range); }, have,
                               want);
   }

@@ -89,8 +89,8 @@ class DeconvEmitter {
     const deconvolution_forward primitive(form);
     const auto taps = cnn::element_count(w_shape_) / w_shape_[0] / w_shape_[1];
     const auto& weights = builder_.graph().weights.at(inputs_[1]);
-    const auto w = builder_.packed_copy(weights.f32().data() + range.begin * taps,
-                                        weights_in_place(range.size()), form.weights_desc());
+    const auto w = builder_.packed(weights, range.begin * taps, weights_in_place(range.size()),
+                                   form.weights_desc());
     const auto bias = has_bias_ ? builder_.constant(bias_of(range)) : BufferId{};
     const auto x_image = cnn::element_count(x_shape_) / x_shape_[0];
     const auto y_plane = cnn::element_count(y_shape_) / y_shape_[0] / y_shape_[1];

@@ -163,9 +163,9 @@ class Product {
     const auto b_offset = offset_of(b_, range.begin);
     auto weights = part_of(DNNL_ARG_WEIGHTS, b, b_offset, form.weights_desc());
     if (constant_) {
-      const auto& source = builder_.graph().weights.at(group_.head.inputs[1]).data;
+      const auto& source = builder_.graph().weights.at(group_.head.inputs[1]);
       weights.buffer =
-          builder_.packed(source.slice(b_offset, source.size() - b_offset),
+          builder_.packed(source, static_cast<std::int64_t>(b_offset / sizeof(float)),
                           columns_of(b_, range.size()), form.weights_desc(), kernel_.alpha);
       weights.offset = 0;
     }

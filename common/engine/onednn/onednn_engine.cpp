@@ -8,6 +8,7 @@
 #include "common/engine/arithmetic.hpp"
 #include "common/engine/executor/executable.hpp"
 #include "common/engine/fusion.hpp"
+#include "common/engine/integer/emitter.hpp"
 #include "common/engine/measured.hpp"
 #include "common/engine/native/kernels.hpp"
 #include "common/engine/onednn/kernels.hpp"
@@ -96,8 +97,10 @@ class OneDnnEngine : public Engine {
       if (options_.fuse) program = fuse(graph, std::move(program));
       Constants constants(packing);
       Builder builder(graph, engine_, shared_->pool.lanes(), find_joins(graph, program), constants);
+      IntegerEmitter integers(builder);
       for (const auto& group : program) {
-        emit_group(builder, group, xnnpack_);
+        builder.label = graph.nodes[group.head.node].name;
+        if (!integers.emit(group.head)) emit_group(builder, group, xnnpack_);
         if (constants.goes_to_file()) give_back_sources(graph, group);
       }
       builder.keep_outputs();

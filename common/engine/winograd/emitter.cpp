@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/maps.hpp"
 #include "common/engine/onednn/attributes.hpp"
@@ -102,10 +102,8 @@ bool suits_winograd(Builder& builder, const Group& group, const cnn::ConvKernel&
   const auto form = form_of(builder, group, kernel, x, y);
   if (!form || !winograd::Convolution::pays(*form)) return false;
   const auto& weights = builder.graph().weights.at(group.head.inputs[1]);
-  const bool is_precise = builder.decide([&] {
-    make_floats(weights.data.bytes());
-    return winograd::Convolution::is_precise(weights.f32(), form->inputs);
-  });
+  const bool is_precise = builder.decide(
+      [&] { return winograd::Convolution::is_precise(cnn::to_fp32(weights).f32(), form->inputs); });
   if (!is_precise) builder.label += " (too fine for Winograd)";
   return is_precise;
 }

@@ -21,15 +21,14 @@ class ConvolutionStep : public Step {
     std::size_t weights = 0;
     std::size_t weights_bytes = 0;
     std::optional<std::size_t> bias;
+    std::optional<Requantisation> integer;
   };
-  ConvolutionStep(const ConvolutionForm& form, const Place& x, const Place& y,
-                  const Constants& constants)
-      : form_(form), x_(x), y_(y), constants_(constants) {}
+  ConvolutionStep(const ConvolutionForm& form, const Place& x, const Place& y, Constants constants)
+      : form_(form), x_(x), y_(y), constants_(std::move(constants)) {}
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
     if (!packed_) pack(weights);
-    packed_->run(reinterpret_cast<const float*>(addresses[x_.buffer] + x_.offset),
-                 reinterpret_cast<float*>(addresses[y_.buffer] + y_.offset), pool);
+    packed_->run(addresses[x_.buffer] + x_.offset, addresses[y_.buffer] + y_.offset, pool);
     if (!weights.stays(constants_.weights)) packed_.reset();
   }
   [[nodiscard]] std::vector<std::size_t> streams() const override { return {constants_.weights}; }
@@ -51,8 +50,13 @@ class ConvolutionStep : public Step {
     const auto floats = [&](std::size_t number) {
       return reinterpret_cast<const float*>(weights.data(number));
     };
-    packed_.emplace(form_, floats(constants_.weights),
-                    constants_.bias ? floats(*constants_.bias) : nullptr);
+    if (constants_.integer) {
+      packed_.emplace(form_, reinterpret_cast<const std::int8_t*>(weights.data(constants_.weights)),
+                      *constants_.integer);
+    } else {
+      packed_.emplace(form_, floats(constants_.weights),
+                      constants_.bias ? floats(*constants_.bias) : nullptr);
+    }
     weights.after(used);
     weights.replaced(constants_.weights);
   }
@@ -70,8 +74,6 @@ class LastConvEmitter {
       : builder_(builder),
         group_(group),
         kernel_(kernel),
-        window_(kernel.window),
-        groups_(kernel.groups),
         weights_(builder.graph().weights.at(group.head.inputs[1])),
         limits_(limits_of(group.post)) {}
 
@@ -111,22 +113,8 @@ class LastConvEmitter {
   }
 
   [[nodiscard]] ConvolutionForm form_of(const Place& x, const Place& y) const {
-    const auto plane = [](const std::vector<std::int64_t>& axes) {
-      return ConvolutionForm::Plane{axes.size() > 1 ? axes[axes.size() - 2] : 1, axes.back()};
-    };
-    const bool flat = window_.kernel.size() == 1;
-    const auto& shape = builder_.shape(group_.head.inputs[0]);
-    ConvolutionForm form;
-    form.images = shape[0];
-    form.x = {flat ? 1 : shape[2], shape.back()};
-    form.kernel = plane(window_.kernel);
-    form.strides = plane(window_.strides);
-    form.dilations = plane(window_.dilations);
-    form.pads_begin = {flat ? 0 : window_.pads_begin[0], window_.pads_begin.back()};
-    form.pads_end = {flat ? 0 : window_.pads_end[0], window_.pads_end.back()};
-    form.groups = groups_;
-    form.inputs = weights_.shape[1];
-    form.outputs = weights_.shape[0] / groups_;
+    ConvolutionForm form =
+        convolution_form(kernel_, builder_.shape(group_.head.inputs[0]), weights_.shape);
     form.x_stride = pixels_of(x.desc)->stride;
     form.y_stride = pixels_of(y.desc)->stride;
     form.least = limits_.least;
@@ -140,7 +128,7 @@ class LastConvEmitter {
     const auto pixels = cnn::element_count(weights_.shape) / (weights_.shape[0] * inputs);
     const auto plain = plain_desc(weights_.shape);
     if (!group_.scaling && (pixels == 1 || inputs == 1)) {
-      return builder_.packed(weights_.data, plain, plain);
+      return builder_.packed(weights_, 0, plain, plain);
     }
     return builder_.packed_of(
         [&] {
@@ -164,13 +152,32 @@ class LastConvEmitter {
   Builder& builder_;
   const Group& group_;
   const cnn::ConvKernel& kernel_;
-  const cnn::Window& window_;
-  const std::int64_t groups_;
   const cnn::Tensor& weights_;
   const Limits limits_;
 };
 
 }  // namespace
+
+ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape& x,
+                                 const cnn::Shape& weights) {
+  const auto plane = [](const std::vector<std::int64_t>& axes) {
+    return ConvolutionForm::Plane{axes.size() > 1 ? axes[axes.size() - 2] : 1, axes.back()};
+  };
+  const cnn::Window& window = kernel.window;
+  const bool flat = window.kernel.size() == 1;
+  ConvolutionForm form;
+  form.images = x[0];
+  form.x = {flat ? 1 : x[2], x.back()};
+  form.kernel = plane(window.kernel);
+  form.strides = plane(window.strides);
+  form.dilations = plane(window.dilations);
+  form.pads_begin = {flat ? 0 : window.pads_begin[0], window.pads_begin.back()};
+  form.pads_end = {flat ? 0 : window.pads_end[0], window.pads_end.back()};
+  form.groups = kernel.groups;
+  form.inputs = weights[1];
+  form.outputs = weights[0] / kernel.groups;
+  return form;
+}
 
 Limits limits_of(std::span<const PostOp> post) {
   constexpr float kInfinite = std::numeric_limits<float>::infinity();
@@ -186,13 +193,21 @@ Limits limits_of(std::span<const PostOp> post) {
 void add_convolution(Builder& builder, const ConvolutionForm& form, const Place& x, const Place& y,
                      BufferId weights, const std::vector<float>& bias) {
   const auto& buffer = builder.buffers[weights];
-  ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, std::nullopt};
+  ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, {}};
   std::vector<BufferId> used{x.buffer, y.buffer, weights};
   if (!bias.empty()) {
     used.push_back(builder.constant(bias));
     constants.bias = builder.buffers[used.back()].constant;
   }
   builder.add(std::make_unique<ConvolutionStep>(form, x, y, constants), used, "xnnpack");
+}
+
+void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const Place& x,
+                             const Place& y, BufferId weights, Requantisation with) {
+  const auto& buffer = builder.buffers[weights];
+  ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, std::move(with)};
+  builder.add(std::make_unique<ConvolutionStep>(form, x, y, std::move(constants)),
+              std::vector{x.buffer, y.buffer, weights}, "xnnpack int8");
 }
 
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,

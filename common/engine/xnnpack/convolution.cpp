@@ -33,6 +33,35 @@ void start_library() {
 std::uint32_t narrow(std::int64_t value) { return static_cast<std::uint32_t>(value); }
 std::size_t size(std::int64_t value) { return static_cast<std::size_t>(value); }
 
+// The functions for each element type take the same arguments before and after their own.
+template <typename Create, typename... Own>
+xnn_operator_t create(Create* function, const ConvolutionForm& form, Own... own) {
+  start_library();
+  xnn_operator_t made = nullptr;
+  require_success(
+      function(narrow(form.pads_begin.height), narrow(form.pads_end.width),
+               narrow(form.pads_end.height), narrow(form.pads_begin.width),
+               narrow(form.kernel.height), narrow(form.kernel.width), narrow(form.strides.height),
+               narrow(form.strides.width), narrow(form.dilations.height),
+               narrow(form.dilations.width), narrow(form.groups), size(form.inputs),
+               size(form.outputs), size(form.x_stride), size(form.y_stride), own..., 0,
+#ifdef HYPS_XNNPACK_2024
+               nullptr, nullptr,
+#endif
+               &made),
+      "make");
+  return made;
+}
+
+// Per-channel scales, because only those kernels round alike on all processors.
+#ifdef HYPS_XNNPACK_2024
+constexpr auto* kCreateInteger = xnn_create_convolution2d_nhwc_qs8_qc8w;
+constexpr auto* kSetUpInteger = xnn_setup_convolution2d_nhwc_qs8_qc8w;
+#else
+constexpr auto* kCreateInteger = xnn_create_convolution2d_nhwc_qc8;
+constexpr auto* kSetUpInteger = xnn_setup_convolution2d_nhwc_qc8;
+#endif
+
 }  // namespace
 
 bool ConvolutionForm::reads_pixels_as_they_lie() const {
@@ -43,48 +72,52 @@ bool ConvolutionForm::reads_pixels_as_they_lie() const {
 void Convolution::Delete::operator()(xnn_operator* op) const { (void)xnn_delete_operator(op); }
 
 Convolution::Convolution(const ConvolutionForm& form, const float* weights, const float* bias)
-    : form_(form) {
-  start_library();
-  xnn_operator_t made = nullptr;
-  require_success(
-      xnn_create_convolution2d_nhwc_f32(
-          narrow(form.pads_begin.height), narrow(form.pads_end.width), narrow(form.pads_end.height),
-          narrow(form.pads_begin.width), narrow(form.kernel.height), narrow(form.kernel.width),
-          narrow(form.strides.height), narrow(form.strides.width), narrow(form.dilations.height),
-          narrow(form.dilations.width), narrow(form.groups), size(form.inputs), size(form.outputs),
-          size(form.x_stride), size(form.y_stride), weights, bias, form.least, form.most, 0,
-#ifdef HYPS_XNNPACK_2024
-          nullptr, nullptr,
-#endif
-          &made),
-      "make");
-  operator_.reset(made);
-}
+    : form_(form),
+      operator_(
+          create(xnn_create_convolution2d_nhwc_f32, form, weights, bias, form.least, form.most)) {}
+
+Convolution::Convolution(const ConvolutionForm& form, const std::int8_t* weights,
+                         const Requantisation& with)
+    : form_(form),
+      is_integer_(true),
+      operator_(create(kCreateInteger, form, static_cast<std::int8_t>(with.input_zero_point), 1.0F,
+                       with.multipliers.data(), weights, with.biases.data(),
+                       static_cast<std::int8_t>(with.output_zero_point), 1.0F,
+                       std::int8_t{INT8_MIN}, std::int8_t{INT8_MAX})) {}
 
 // Tells the operator where its maps are and makes the table for them.
-void Convolution::shape(const ConvolutionForm::Plane& x, std::int64_t images, const float* from,
-                        float* to) {
+void Convolution::shape(const ConvolutionForm::Plane& x, std::int64_t images, const void* from,
+                        void* to) {
   const auto threads = LoopsOn::threads();
 #ifdef HYPS_XNNPACK_2024
   std::size_t bytes = 0;
   std::size_t alignment = 1;
-  require_success(xnn_reshape_convolution2d_nhwc_f32(operator_.get(), size(images), size(x.height),
-                                                     size(x.width), &bytes, &alignment, nullptr,
-                                                     nullptr, threads),
+  const auto reshape =
+      is_integer_ ? xnn_reshape_convolution2d_nhwc_qs8_qc8w : xnn_reshape_convolution2d_nhwc_f32;
+  require_success(reshape(operator_.get(), size(images), size(x.height), size(x.width), &bytes,
+                          &alignment, nullptr, nullptr, threads),
                   "shape");
   workspace_.resize(bytes + alignment);
   void* workspace = workspace_.data();
   auto room = workspace_.size();
   std::align(alignment, bytes, workspace, room);
-  require_success(xnn_setup_convolution2d_nhwc_f32(operator_.get(), workspace, from, to), "place");
+  const auto set_up = [&](auto* function, auto* input, auto* output) {
+    return function(operator_.get(), workspace, input, output);
+  };
 #else
-  require_success(xnn_setup_convolution2d_nhwc_f32(operator_.get(), size(images), size(x.height),
-                                                   size(x.width), from, to, threads),
-                  "place");
+  const auto set_up = [&](auto* function, auto* input, auto* output) {
+    return function(operator_.get(), size(images), size(x.height), size(x.width), input, output,
+                    threads);
+  };
 #endif
+  require_success(is_integer_ ? set_up(kSetUpInteger, static_cast<const std::int8_t*>(from),
+                                       static_cast<std::int8_t*>(to))
+                              : set_up(xnn_setup_convolution2d_nhwc_f32,
+                                       static_cast<const float*>(from), static_cast<float*>(to)),
+                  "place");
 }
 
-void Convolution::run(const float* x, float* y, Pool& pool) {
+void Convolution::run(const void* x, void* y, Pool& pool) {
   const LoopsOn loops(pool);
   shape(form_.x, form_.images, x, y);
   require_success(xnn_run_operator(operator_.get(), LoopsOn::threads()), "run");

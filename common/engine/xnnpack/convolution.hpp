@@ -13,7 +13,7 @@ struct xnn_operator;
 
 namespace hyps::engine {
 
-// Maps lie with their channels innermost; a stride is the floats from one pixel to the next.
+// Maps lie with their channels innermost; a stride is the elements from one pixel to the next.
 struct ConvolutionForm {
   struct Plane {
     std::int64_t height = 1;
@@ -37,12 +37,22 @@ struct ConvolutionForm {
   [[nodiscard]] bool reads_pixels_as_they_lie() const;
 };
 
+// The parameters of an integer convolution, besides its weights.
+struct Requantisation {
+  int input_zero_point = 0;
+  int output_zero_point = 0;
+  std::vector<std::int32_t> biases;
+  std::vector<float> multipliers;
+};
+
 class Convolution {
  public:
   // Packs the weights, [groups * outputs][kernel][inputs], and the bias, which may be null.
   Convolution(const ConvolutionForm& form, const float* weights, const float* bias);
+  // The same between maps of int8 levels (cnn::IntegerConvKernel). The form's limits do not apply.
+  Convolution(const ConvolutionForm& form, const std::int8_t* weights, const Requantisation& with);
   // Reads up to 16 bytes beyond x.
-  void run(const float* x, float* y, Pool& pool);
+  void run(const void* x, void* y, Pool& pool);
 
   // XNNPACK keeps a table of where each output pixel finds its inputs. Those that are large beside
   // the map are made anew for each run: that takes a hundredth of its time, and many layers' would
@@ -53,12 +63,13 @@ class Convolution {
   static std::string library();
 
  private:
-  void shape(const ConvolutionForm::Plane& x, std::int64_t images, const float* from, float* to);
+  void shape(const ConvolutionForm::Plane& x, std::int64_t images, const void* from, void* to);
 
   struct Delete {
     void operator()(xnn_operator* op) const;
   };
   ConvolutionForm form_;
+  bool is_integer_ = false;
   std::unique_ptr<xnn_operator, Delete> operator_;
   std::vector<std::byte> workspace_;  // sums of depthwise windows that take several passes
 };

@@ -27,9 +27,9 @@ bool emit_last(Builder& builder, const Group& group, const cnn::DeconvKernel& ke
 
   // ONNX stores [input][output][tap], and the convolution needs [tap][output][input].
   const BufferId packed =
-      builder.packed_copy(weights.at(inputs[1]).f32().data(),
-                          strided_desc({taps, channels, shape[1]}, {1, taps, taps * channels}),
-                          plain_desc({taps, channels, shape[1]}));
+      builder.packed(weights.at(inputs[1]), 0,
+                     strided_desc({taps, channels, shape[1]}, {1, taps, taps * channels}),
+                     plain_desc({taps, channels, shape[1]}));
   std::vector<float> bias;
   for (std::int64_t tap = 0; has_bias && tap < taps; ++tap) {
     const auto values = weights.at(inputs[2]).f32();

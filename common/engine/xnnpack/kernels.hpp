@@ -28,6 +28,12 @@ struct Limits {
   float most = 0;
 };
 Limits limits_of(std::span<const PostOp> post);
+// The form of a convolution between these shapes, without strides between pixels or limits.
+ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape& x,
+                                 const cnn::Shape& weights);
+// The places hold int8 levels, so only their buffers and offsets apply.
+void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const Place& x,
+                             const Place& y, BufferId weights, Requantisation with);
 void add_convolution(Builder& builder, const ConvolutionForm& form, const Place& x, const Place& y,
                      BufferId weights, const std::vector<float>& bias);
 // A 1x1 convolution without limits between channels-last maps. The weights are [output][input].

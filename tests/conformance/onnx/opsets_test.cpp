@@ -16,6 +16,10 @@ constexpr int kOldest = 7;
 TEST(OnnxConformance, OperatorsBeginWithTheirOpset) {
   const int latest = ::onnx::OpSchemaRegistry::DomainToVersionRange::Instance().Map().at("").second;
   for (const auto& op : cnn::all_operators()) {
+    if (op.internal) {
+      EXPECT_EQ(::onnx::OpSchemaRegistry::Schema(std::string(op.type)), nullptr) << op.type;
+      continue;
+    }
     if (op.opset_min > latest) continue;  // younger than the installed library
     const auto has = [&](int opset) {
       return ::onnx::OpSchemaRegistry::Schema(std::string(op.type), opset, "") != nullptr;

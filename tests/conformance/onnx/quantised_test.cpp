@@ -16,9 +16,9 @@ Floats through(const std::string& nodes, const Floats& x) {
   return compute(checked(load_text(head + nodes + " y = DequantizeLinear(r, s, z) }")), x);
 }
 
-TEST(Quantised, ActivationsSaturateButAreNotRounded) {
+TEST(Quantised, ActivationsAreRoundedAndSaturate) {
   EXPECT_THAT(through("r = Identity(q)", {-99, 99}), is_near({-13.1F, 12.4F}));
-  EXPECT_THAT(through("r = Transpose(q)", {0.123F, 99}), is_near({0.123F, 12.4F}));
+  EXPECT_THAT(through("r = Transpose(q)", {0.123F, 99}), is_near({0.1F, 12.4F}));
 }
 
 TEST(Quantised, QOperatorsComputeTheirFloatOperators) {
@@ -26,8 +26,8 @@ TEST(Quantised, QOperatorsComputeTheirFloatOperators) {
       {"QLinearAdd(q, s, z, q, s, z, s, z)", {-2, 4}},
       {"QLinearMul(q, s, z, q, s, z, s, z)", {1, 4}},
       {"QLinearLeakyRelu<alpha = 0.5>(q, s, z, s, z)", {-0.5F, 2}},
-      {"QLinearSigmoid(q, s, z, s, z)", {0.26894F, 0.8808F}},
-      {"QLinearSoftmax<opset = 17>(q, s, z, s, z)", {0.04743F, 0.95257F}},
+      {"QLinearSigmoid(q, s, z, s, z)", {0.3F, 0.9F}},
+      {"QLinearSoftmax<opset = 17>(q, s, z, s, z)", {0, 1}},
       {"QLinearConcat<axis = 1>(s, z, q, s, z, q, s, z)", {-1, 2, -1, 2}},
       {"QLinearGlobalAveragePool<channels_last = 0>(p, s, z, s, z)", {0.5F}},
       {"QLinearAveragePool<kernel_shape = [1, 2]>(p, s, z, s, z)", {0.5F}},
@@ -64,7 +64,7 @@ TEST(Quantised, UnsupportedParametersAreRefused) {
   }
 }
 
-// A convolution from {0} to {1} in each format.
+// A convolution from {0} to {1} in each format. Its weights include -128, so it runs in float32.
 const std::map<std::string, const char*> kQuantisedLayers{
     {"Qdq", R"(
     {0}q = QuantizeLinear({0}, s, z)  {0}d = DequantizeLinear({0}q, s, z)
@@ -88,7 +88,12 @@ class QuantisedNetwork : public testing::TestWithParam<std::string> {
   }
   static cnn::Tensor run(const cnn::Graph& graph, const std::unique_ptr<engine::Engine>& engine) {
     Random random(2);
-    return checked(test::run_whole(graph, test::random_inputs(graph, random), *engine))[0];
+    std::vector<cnn::Tensor> inputs = test::random_inputs(graph, random);
+    Floats x(inputs[0].f32().begin(), inputs[0].f32().end());
+    for (float& value : x)
+      value = std::rint(value / 0.05F) * 0.05F;  // Rounding then changes nothing.
+    inputs[0] = cnn::Tensor::floats(inputs[0].shape, x);
+    return checked(test::run_whole(graph, inputs, *engine))[0];
   }
 };
 

@@ -19,6 +19,12 @@ std::vector<const Operator*> every_operator() {
   return operators;
 }
 
+std::vector<const Operator*> onnx_operators() {
+  auto operators = every_operator();
+  std::erase_if(operators, [](const Operator* op) { return op->internal; });
+  return operators;
+}
+
 Graph graph_of(const Case& test) {
   Graph graph;
   graph.name = "case";

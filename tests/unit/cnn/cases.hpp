@@ -27,6 +27,7 @@ struct Case {
 // On a picture "x" of 1x2x4x4.
 Graph graph_with(std::vector<Node> nodes, std::vector<std::string> outputs = {"y"});
 std::vector<const Operator*> every_operator();
+std::vector<const Operator*> onnx_operators();  // without the internal ones
 
 Graph graph_of(const Case& test);                       // shapes not inferred
 std::vector<Tensor> run_inputs(const Case& test);       // for run_reference

@@ -59,6 +59,24 @@ void fit_conv_transpose(Random& random, Case& test) {
   if (random.below(3) == 0) test.attributes["output_shape"] = list_of(random, 2);
 }
 
+void fit_integer_conv(Random& random, Case& test) {
+  const Shape shape{2, 4, random.between(1, 3), 2};
+  std::vector<std::int8_t> weights(static_cast<std::size_t>(element_count(shape)));
+  for (auto& weight : weights) weight = static_cast<std::int8_t>(random.between(-127, 127));
+  test.inputs = {test.inputs[0], Tensor{DType::i8, shape, Blob::of(std::move(weights))},
+                 Tensor::floats({2}, {100, -7}), Tensor::floats({2}, {0.001F, 0.003F})};
+  test.variable = {0};
+  test.attributes = {{"scale", 0.02F}, {"output_zero_point", any_number(random)}};
+  set_window(random, test);
+}
+
+void fit_quantise(Random& random, Case& test) {
+  test.inputs.resize(1);
+  test.attributes = {{"scale", random.uniform(-0.01F, 0.1F)}, {"zero_point", any_number(random)}};
+  if (random.below(2) == 0) return;
+  test.attributes["values"] = values_of(random_tensor(random, {random.between(255, 256)}));
+}
+
 // The list as an attribute before an opset, as an input after.
 void give_list(Case& test, int input_since, const char* attribute, const Ints& list) {
   test.inputs.resize(1);
@@ -350,6 +368,8 @@ std::map<std::string, Fit> windows_and_products() {
       {"AveragePool", fit_pool},
       {"LpPool", fit_pool},
       {"ConvTranspose", fit_conv_transpose},
+      {"IntegerConv", fit_integer_conv},
+      {"Quantise", fit_quantise},
       {"Conv",
        [](Random& random, Case& test) {
          test.inputs = {test.inputs[0], random_tensor(random, {2, 4, random.between(1, 3), 2})};

@@ -133,10 +133,10 @@ TEST(OnnxRuntime, GivesTheSame) {
   std::map<std::string, Case> cases;  // by the stem of their files
   const char* many = std::getenv("HYPS_CASES");
   const std::size_t count = many == nullptr ? 25 : std::strtoul(many, nullptr, 10);
-  for (const Operator& op : all_operators()) {
-    const auto some = cases_of(op, count);
+  for (const Operator* op : onnx_operators()) {
+    const auto some = cases_of(*op, count);
     for (std::size_t i = 0; i < some.size(); ++i) {
-      const std::string stem = std::string(op.type) + "_" + std::to_string(i);
+      const std::string stem = std::string(op->type) + "_" + std::to_string(i);
       Graph graph = graph_of(some[i]);
       ASSERT_TRUE(infer_shapes(graph).ok());
       ASSERT_TRUE(onnx::save(graph, folder.path() / (stem + ".onnx"), stem + ".weights").ok());
@@ -152,8 +152,8 @@ TEST(OnnxRuntime, GivesTheSame) {
     compared[test.op] += refused ? 0 : 1;
     if (!refused) compare(run_all(test), stem);
   }
-  for (const Operator& op : all_operators()) {
-    EXPECT_GT(compared[std::string(op.type)], 0) << op.type << " was never compared";
+  for (const Operator* op : onnx_operators()) {
+    EXPECT_GT(compared[std::string(op->type)], 0) << op->type << " was never compared";
   }
 }
 

@@ -97,7 +97,7 @@ TEST_P(Schema, AgreesWithOnnx) {
   EXPECT_GT(compared, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Operators, Schema, ::testing::ValuesIn(every_operator()),
+INSTANTIATE_TEST_SUITE_P(Operators, Schema, ::testing::ValuesIn(onnx_operators()),
                          [](const auto& op) { return std::string(op.param->type); });
 
 }  // namespace

@@ -15,15 +15,26 @@ namespace {
 const std::filesystem::path kPath = test::source_dir() / "common/cnn/OPERATORS.md";
 
 // In the order of Kernel's alternatives.
-constexpr std::array kKernels{"convolution",  "transposed convolution",
-                              "pooling",      "matrix product",
-                              "unary",        "binary",
-                              "PRelu",        "affine",
-                              "softmax",      "LRN",
-                              "concat",       "view",
-                              "view or copy", "pad",
-                              "resize",       "reduction",
-                              "layer norm",   "reference"};
+constexpr std::array kKernels{"convolution",
+                              "transposed convolution",
+                              "pooling",
+                              "matrix product",
+                              "unary",
+                              "binary",
+                              "PRelu",
+                              "affine",
+                              "softmax",
+                              "LRN",
+                              "concat",
+                              "view",
+                              "view or copy",
+                              "pad",
+                              "resize",
+                              "reduction",
+                              "layer norm",
+                              "quantise",
+                              "integer convolution",
+                              "reference"};
 static_assert(kKernels.size() == std::variant_size_v<Kernel>);
 
 // What an operator said of itself in many cases that fit it.
@@ -88,6 +99,7 @@ std::string table() {
           "\n"
           "The importer also accepts Attention, CastLike, If, Loop, sequences and quantised\n"
           "operators, and [rewrites them](../onnx/README.md#lowering) as the operators below.\n"
+          "IntegerConv and Quantise are internal: ONNX does not have them.\n"
           "\n"
           "- *Layer*: whether the operator starts a layer, or belongs to the previous layer\n"
           "  (follows) or the next one (leads).\n"

@@ -6,7 +6,6 @@
 
 #include "common/base/file.hpp"
 #include "common/base/half.hpp"
-#include "common/base/widened.hpp"
 #include "common/cnn/round_weights.hpp"
 #include "common/engine/packed_file.hpp"
 #include "graphs.hpp"
@@ -273,25 +272,27 @@ INSTANTIATE_TEST_SUITE_P(Both, PackedHalves, ::testing::Values(Kernels::onednn, 
                            return test.param == Kernels::onednn ? "onednn" : "xnnpack";
                          });
 
-// As the files of partitions are loaded: floats are made layer by layer, and forgotten.
-TEST_P(PackedHalves, ArePackedFromFloatsThatAreNotMadeYet) {
+// As the files of partitions are loaded.
+TEST_P(PackedHalves, ArePackedFromFp16Weights) {
   engine_ = make_onednn_engine(2, GetParam());
   Net net(5);
   const auto graph = net_of_halves(net);
   const auto inputs = net.inputs();
   const auto expected = run(graph, {}, inputs);
-  cnn::Graph unmade = graph;
-  std::vector<const cnn::Tensor*> factors;
+  cnn::Graph narrowed = graph;
+  int factors = 0;
   for (const auto& name : cnn::names_of_factors(graph)) {
-    std::vector<std::byte> halves(graph.weights.at(name).data.size() / 2);
-    if (!narrow(graph.weights.at(name).f32(), halves)) continue;
-    factors.push_back(&unmade.weights.at(name));
-    unmade.weights.at(name).data = unmade_floats(Blob::of(std::move(halves)));
+    cnn::Tensor& weight = narrowed.weights.at(name);
+    std::vector<std::byte> halves(weight.data.size() / 2);
+    if (!narrow(weight.f32(), halves)) continue;
+    weight = {cnn::DType::f16, weight.shape, Blob::of(std::move(halves))};
+    ++factors;
   }
-  ASSERT_EQ(factors.size(), 5U);
-  EXPECT_EQ(run(unmade, to_file(), inputs)[0].data, expected[0].data);
-  for (const auto* factor : factors) EXPECT_EQ(factor->f32()[0], 0) << "forgotten";
-  EXPECT_EQ(run(unmade, from_file(), inputs)[0].data, expected[0].data);
+  ASSERT_EQ(factors, 5);
+  EXPECT_EQ(run(narrowed, {}, inputs)[0].data, expected[0].data);
+  EXPECT_EQ(run(narrowed, to_file(), inputs)[0].data, expected[0].data);
+  EXPECT_EQ(run(narrowed, from_file(), inputs)[0].data, expected[0].data);
+  EXPECT_EQ(run(graph, from_file(), inputs)[0].data, expected[0].data);
 }
 
 // 16 layers of 1 MB as floats.

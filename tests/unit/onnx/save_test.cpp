@@ -5,9 +5,9 @@
 #include <numeric>
 
 #include "common/base/random.hpp"
-#include "common/base/widened.hpp"
+#include "common/cnn/fp16.hpp"
 #include "common/cnn/round_weights.hpp"
-#include "common/onnx/load_unmade.hpp"
+#include "common/onnx/onnx.hpp"
 #include "common/zoo/zoo.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
@@ -163,8 +163,7 @@ TEST_F(Saving, HalvesTakeHalfTheRoomAndComeBack) {
   expect_equal(graph, back.value());
 }
 
-// Floats that are only multiplied with come when they are asked for; all else is there.
-TEST_F(Saving, HalvesMayBeLeftUnmade) {
+TEST_F(Saving, OnlyFactorsKeepTheTypeFp16) {
   cnn::Graph graph;
   graph.name = "net";
   graph.inputs = {{"x", cnn::DType::f32, {1, 256}}};
@@ -178,15 +177,21 @@ TEST_F(Saving, HalvesMayBeLeftUnmade) {
                  {"Add", "d", {"d", "term"}, {"y"}, {}}};
   ASSERT_THAT(cnn::infer_shapes(graph), Succeeds());
   ASSERT_THAT(save(graph, path(), "weights.bin", Precision::half), Succeeds());
-  const auto loaded = load_unmade(path());
+  const auto loaded = load_keeping_fp16(path());
   ASSERT_THAT(loaded, Succeeds());
   const cnn::Tensor& factor = loaded->weights.at("factor");
-  EXPECT_EQ(factor.f32()[7], 0);
-  for (const char* name : {"both", "term"}) EXPECT_EQ(loaded->weights.at(name).f32()[7], 0.5F);
-  make_floats(factor.data.bytes());
-  expect_equal(graph, loaded.value());
-  EXPECT_TRUE(forget_floats(factor.data.bytes()));
-  EXPECT_EQ(factor.f32()[7], 0);
+  EXPECT_EQ(factor.type, cnn::DType::f16);
+  EXPECT_THROW((void)factor.f32(), std::logic_error);
+  EXPECT_EQ(cnn::cost_of(*loaded).weight_bytes, cnn::cost_of(graph).weight_bytes);
+  const std::vector x{cnn::Tensor::floats({1, 256}, std::vector<float>(256, 1))};
+  EXPECT_EQ(cnn::run_reference(*loaded, x)->at(0).data, cnn::run_reference(graph, x)->at(0).data);
+  cnn::Graph converted = *loaded;
+  converted.weights.at("factor") = cnn::to_fp32(factor);
+  expect_equal(graph, converted);
+  for (const Precision precision : {Precision::full, Precision::half}) {
+    ASSERT_THAT(save(*loaded, path("again.onnx"), "again.bin", precision), Succeeds());
+    expect_equal(graph, load(path("again.onnx")).value());
+  }
 }
 
 // A file that others wrote: what is folded is read.
@@ -199,7 +204,7 @@ TEST_F(Saving, HalvesThatAreFoldedAreMadeFirst) {
   graph.nodes = {{"Neg", "n", {"w"}, {"v"}, {}}, {"MatMul", "m", {"x", "v"}, {"y"}, {}}};
   ASSERT_THAT(cnn::infer_shapes(graph), Succeeds());
   ASSERT_THAT(save(graph, path(), "weights.bin", Precision::half), Succeeds());
-  const auto loaded = load_unmade(path());
+  const auto loaded = load_keeping_fp16(path());
   ASSERT_THAT(loaded, Succeeds());
   EXPECT_EQ(loaded->weights.at("v").f32()[7], -0.5F);
 }

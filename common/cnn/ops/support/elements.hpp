@@ -63,6 +63,8 @@ auto with_bits(DType type, const Function& f) {
       return f(std::uint64_t{});
     case 4:
       return f(std::uint32_t{});
+    case 2:
+      return f(std::uint16_t{});
     default:
       return f(std::uint8_t{});
   }

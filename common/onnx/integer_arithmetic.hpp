@@ -1,0 +1,20 @@
+// Rounds the activations of a quantised model, and gives it integer convolutions, wherever every
+// processor then computes the same bits. README.md has the rules.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "common/cnn/graph.hpp"
+#include "common/cnn/quantiser.hpp"
+
+namespace hyps::onnx {
+
+// By the name of the value.
+using QuantisedValues = std::map<std::string, cnn::Quantiser>;
+
+// `clamped` has the outputs of the Clip nodes that stand for the model's quantisations. Nodes that
+// become unnecessary are left to cnn::fold_constants().
+Result<cnn::Graph> with_integer_arithmetic(const cnn::Graph& graph, const QuantisedValues& clamped);
+
+}  // namespace hyps::onnx
