@@ -71,7 +71,7 @@ test=(
   clang "${test_versioned[@]}"
 )
 bench=(
-  libopencv-dnn-dev
+  libopencv-dnn-dev python3-opencv qemu-user
 )
 
 fail() {

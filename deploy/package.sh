@@ -23,28 +23,13 @@ if [[ $(id -u) != 0 ]]; then
 fi
 root=build/root-$target-$release
 build=build/package-$target-$release
-cache=${CCACHE_DIR:-${HOME:-/root}/.cache/ccache}
 deploy/cross/root.sh "$target" "$release"
-mkdir -p "$build" "$cache"
-
-# What stands in $1 runs in the root, with this folder as /src; its mounts end with it.
-inside() {
-  # shellcheck disable=SC2016 # expanded by the inner shell
-  unshare --mount --fork --pid --kill-child bash -euc '
-    mkdir -p "$1/src" "$1/ccache"
-    mount --bind . "$1/src"
-    mount --bind "$2" "$1/ccache"
-    mount -t proc proc "$1/proc"
-    exec chroot "$1" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp LC_ALL=C.UTF-8 CCACHE_DIR=/ccache \
-      CCACHE_BASEDIR=/src CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros \
-      CMAKE_CXX_COMPILER_LAUNCHER=ccache HYPS_ROOT=/ DEB_HOST_ARCH="$4" bash -euc "cd /src; $3"
-  ' inside "$root" "$cache" "$1" "$target"
-}
+mkdir -p "$build"
 
 cross=
 [[ $target == "$(dpkg --print-architecture)" ]] || cross=-DCMAKE_TOOLCHAIN_FILE=deploy/cross/$target.cmake
 echo "package.sh: compiling for Debian $release on $target"
-inside "
+deploy/cross/inside.sh "$root" "$target" "
   cmake --preset release -B $build -DHYPS_TESTS=OFF -DHYPS_BENCH=OFF -DHYPS_PACKAGE=$release \
     -DCMAKE_INSTALL_PREFIX=/usr $cross >$build/configure.log || { cat $build/configure.log; exit 1; }
   cmake --build $build --parallel $(nproc)

@@ -1,5 +1,6 @@
 // YOLOv5 and v7 (centre, size, objectness, classes), YOLOv8 and later (no objectness), YOLOX (as
 // v5, but on a grid).
+#include <algorithm>
 #include <cmath>
 
 #include "common/answer/candidates.hpp"
@@ -41,6 +42,18 @@ bool are_decoded(const Outputs& outputs, const Rows& rows, const float* values) 
   return sum > static_cast<double>(rows.count) * outputs.width / 4;
 }
 
+// Each row's highest class score. It reads the tensor in memory order.
+std::vector<float> highest_scores(const Rows& rows, const float* values, std::int64_t begin,
+                                  std::int64_t end) {
+  std::vector<float> highest(values + begin * rows.column_step,
+                             values + (begin + 1) * rows.column_step);
+  for (std::int64_t c = begin + 1; c < end; ++c) {
+    const float* column = values + c * rows.column_step;
+    for (std::size_t r = 0; r < highest.size(); ++r) highest[r] = std::max(highest[r], column[r]);
+  }
+  return highest;
+}
+
 }  // namespace
 
 Rows rows_of(Detector::Layout layout, const cnn::Shape& shape) {
@@ -70,15 +83,19 @@ Candidates read_rows(const Detector& detector, const Outputs& outputs) {
         "the boxes are in pixels, not relative to YOLOX's grid; set 'detector: yolov5' and the "
         "preprocessing keys in the model's YAML file");
   }
+  const std::int64_t first = has_objectness ? 5 : 4;
+  const bool is_turned = rows.column_step > 1;
+  const auto highest =
+      is_turned ? highest_scores(rows, values, first, end_of_classes) : std::vector<float>();
   std::vector<Candidate> found;
   for (std::int64_t r = 0; r < rows.count; ++r) {
+    if (is_turned && !is_candidate(detector, highest[static_cast<std::size_t>(r)])) continue;
     const float* row = values + r * rows.row_step;
     const auto at = [row, &rows](std::int64_t column) {
       return static_cast<double>(row[column * rows.column_step]);
     };
     const double objectness = has_objectness ? at(4) : 1;
     if (!is_candidate(detector, objectness)) continue;  // nor what is no number
-    const std::int64_t first = has_objectness ? 5 : 4;
     std::int64_t best = first;
     for (std::int64_t c = first + 1; c < end_of_classes; ++c) {
       if (at(c) > at(best)) best = c;

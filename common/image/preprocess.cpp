@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "common/image/decoders.hpp"
@@ -16,27 +17,6 @@ std::array<std::uint8_t, 3> padding_of(const Preprocess& settings) {
     colour.at(settings.bgr ? 2 - c : c) = settings.pad[settings.pad.size() == 1 ? 0 : c];
   }
   return colour;
-}
-
-Pixels padded(const Pixels& picture, const Fit& fit, const Target& target,
-              const Preprocess& settings) {
-  Pixels whole{
-      static_cast<int>(target.width), static_cast<int>(target.height), picture.channels, {}};
-  const auto channels = static_cast<std::size_t>(picture.channels);
-  const auto row = static_cast<std::size_t>(target.width) * channels;
-  whole.data.resize(row * static_cast<std::size_t>(target.height));
-  const auto colour = padding_of(settings);
-  for (std::size_t k = 0; k < row; ++k) whole.data[k] = colour.at(k % channels);
-  for (std::size_t k = row; k < whole.data.size(); k += row) {
-    std::copy_n(whole.data.data(), row, whole.data.data() + k);
-  }
-  const std::size_t picture_row = static_cast<std::size_t>(picture.width) * channels;
-  for (std::size_t y = 0; y < static_cast<std::size_t>(picture.height); ++y) {
-    const std::size_t at = (static_cast<std::size_t>(fit.y.before) + y) * row +
-                           static_cast<std::size_t>(fit.x.before) * channels;
-    std::copy_n(picture.data.data() + y * picture_row, picture_row, whole.data.data() + at);
-  }
-  return whole;
 }
 
 // ITU-R 601 in 16-bit fixed point; the three sum to 65536.
@@ -58,19 +38,36 @@ std::array<float, 256> table_of(const Preprocess& settings, std::size_t c) {
   return table;
 }
 
-std::vector<float> normalised(const Pixels& pixels, const Preprocess& settings) {
-  const auto channels = static_cast<std::size_t>(pixels.channels);
-  const std::size_t plane = pixels.data.size() / channels;
-  std::vector<float> values(pixels.data.size());
-  for (std::size_t c = 0; c < channels; ++c) {
-    const std::array<float, 256> table = table_of(settings, c);
-    const std::size_t from = settings.bgr ? 2 - c : c;
-    const std::size_t step = settings.channels_last ? channels : 1;
-    float* target = values.data() + (settings.channels_last ? c : c * plane);
-    for (std::size_t k = 0; k < plane; ++k)
-      target[k * step] = table[pixels.data[k * channels + from]];
+// Writes the whole input: the pixels where the fit places them, and padding around them.
+template <typename Element>
+Blob normalised(const Pixels& pixels, const Fit& fit, const Target& target,
+                const Preprocess& settings) {
+  const std::int64_t channels = pixels.channels;
+  const std::int64_t plane = target.width * target.height;
+  const std::int64_t step = settings.channels_last ? channels : 1;
+  const auto count = static_cast<std::size_t>(plane * channels);
+  const std::shared_ptr<Element[]> values = std::make_unique_for_overwrite<Element[]>(count);
+  for (std::int64_t c = 0; c < channels; ++c) {
+    const std::array<float, 256> table = table_of(settings, static_cast<std::size_t>(c));
+    const std::int64_t from = settings.bgr ? 2 - c : c;
+    const auto padding =
+        static_cast<Element>(table[padding_of(settings).at(static_cast<std::size_t>(from))]);
+    for (std::int64_t y = 0; y < target.height; ++y) {
+      Element* row =
+          values.get() + (settings.channels_last ? c : c * plane) + y * target.width * step;
+      const std::int64_t inside = y - fit.y.before;
+      const bool has_pixels = inside >= 0 && inside < pixels.height;
+      if (!has_pixels || pixels.width < target.width) {
+        for (std::int64_t x = 0; x < target.width; ++x) row[x * step] = padding;
+      }
+      if (!has_pixels) continue;
+      const std::uint8_t* source = pixels.data.data() + inside * pixels.width * channels;
+      for (std::int64_t x = 0, width = pixels.width; x < width; ++x) {
+        row[(fit.x.before + x) * step] = static_cast<Element>(table[source[x * channels + from]]);
+      }
+    }
   }
-  return values;
+  return {values, std::as_bytes(std::span(values.get(), count))};
 }
 
 // The same side of the picture as it is stored: its weights are mirrored, too.
@@ -137,15 +134,9 @@ class Preparation {
 
   // REQUIRES: all rows were added.
   cnn::Tensor take(cnn::DType type, const cnn::Shape& shape) {
-    Pixels pixels = turned(resizer_.take(), turn_);
-    if (settings_.resize == Preprocess::Resize::letterbox) {
-      pixels = padded(pixels, fit_, target_, settings_);
-    }
-    std::vector<float> values = normalised(pixels, settings_);
-    if (type == cnn::DType::f32) return cnn::Tensor::floats(shape, std::move(values));
-    std::transform(values.begin(), values.end(), pixels.data.begin(),
-                   [](float value) { return static_cast<std::uint8_t>(value); });
-    return {type, shape, Blob::copy_of(std::as_bytes(std::span(pixels.data)))};
+    const Pixels pixels = turned(resizer_.take(), turn_);
+    const auto normalise = type == cnn::DType::f32 ? normalised<float> : normalised<std::uint8_t>;
+    return {type, shape, normalise(pixels, fit_, target_, settings_)};
   }
 
  private:

@@ -74,12 +74,14 @@ template <std::size_t taps>
 void filter_pixels(const std::int32_t* source, const Filter& filter, std::size_t channels,
                    std::int32_t* sums) {
   const std::size_t count = taps == 0 ? filter.taps : taps;
+  if constexpr (taps > 0) channels = 3;
   const std::int32_t* weights = filter.weights.data();
   for (const std::size_t first : filter.firsts) {
+    const std::int32_t* window = source + first * channels;
     Lanes sum = Lanes{} + kHalf;
     for (std::size_t k = 0; k < count; ++k) {
       Lanes pixel;
-      std::memcpy(&pixel, source + (first + k) * channels, sizeof(pixel));
+      std::memcpy(&pixel, window + k * channels, sizeof(pixel));
       sum += pixel * weights[k];
     }
     std::memcpy(sums, &sum, sizeof(sum));
@@ -88,12 +90,13 @@ void filter_pixels(const std::int32_t* source, const Filter& filter, std::size_t
   }
 }
 
-// Unrolls the loop over the taps, unless they are many.
+// Unrolls the loop over the taps for colour images, unless the taps are many.
 template <std::size_t taps = 8>
 void filter_row(const std::int32_t* source, const Filter& filter, std::size_t channels,
                 std::int32_t* sums) {
   if constexpr (taps > 0) {
-    if (filter.taps != taps) return filter_row<taps - 1>(source, filter, channels, sums);
+    if (filter.taps != taps || channels != 3)
+      return filter_row<taps - 1>(source, filter, channels, sums);
   }
   filter_pixels<taps>(source, filter, channels, sums);
 }

@@ -41,14 +41,14 @@ struct Series {
 
 // Alternates the baseline with the cluster, which has `count` equal devices.
 Series compare(Bench& b, Site& site, int count, Load load, const std::string& what, double target,
-               const std::function<void()>& repair = {}) {
+               const std::function<void()>& after_round = {}) {
   Series series;
   for (int round = 0; round < b.options.rounds; ++round) {
-    series.baseline.push_back(site.baseline_fps(b.model, "0.2", b.seconds / 5));
+    series.baseline.push_back(site.baseline_fps(b.model, "0.2", b.seconds / 2));
     load.capacity = count * series.baseline.back();
     load.seconds = b.seconds;
     series.runs.push_back(site.measure("net", load));
-    if (repair) repair();
+    if (after_round) after_round();
   }
   b.add(what, "frames/s", series.of(&Measured::fps), Side{"one process", series.baseline},
         ratio_at_least(target));
@@ -65,7 +65,12 @@ void six_devices(Bench& b) {
   Site site(kSixDevices, b.photo);
   site.deploy(b.model, "net");
   compare(b, site, 6, {.cameras = 1}, "six devices, 1 camera", 5.2);
-  Series two = compare(b, site, 6, {}, "six devices, 2 cameras", 5.2);
+  Samples independent;
+  Series two = compare(b, site, 6, {}, "six devices, 2 cameras", 5.2, [&] {
+    independent.push_back(site.independent_fps(b.model, b.seconds / 2));
+  });
+  b.add("the same, against no cluster", "frames/s", two.of(&Measured::fps),
+        Side{"six independent processes", independent}, {});
   for (double& fps : two.baseline) fps = 1000 / fps;
   b.add("age of a result", "ms", two.of(&Measured::age_ms),
         Side{"frame time of one process", two.baseline}, ratio_at_most(1.6));

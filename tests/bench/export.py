@@ -76,7 +76,9 @@ def export(name: str, photo: str) -> None:
     else:
         network, side = timm.create_model(name), 224
     image = calibrated(network, photo, side)
-    torch.onnx.export(network, (image,), name + ".onnx", external_data=False)
+    # The new exporter gives some of the held-out networks biases of the wrong size.
+    torch.onnx.export(network, (image,), name + ".onnx", external_data=False,
+                      dynamo=name not in HELD_OUT)
 
 
 def main() -> None:

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Instructions a multiply-add on a Raspberry Pi's processor, emulated:
+# Counts the instructions of the engine, built for Debian 13, on an emulated Raspberry Pi processor.
 #
-#   tests/bench/instructions.sh [--steps] [NETWORK ...]      resnet18 and mobilenet_v2, unless named
+#   tests/bench/instructions.sh [--steps]               single layers, beside bare XNNPACK
+#   tests/bench/instructions.sh [--steps] NETWORK...    files in HYPS_NETWORKS, beside ONNX Runtime
 #
-# QEMU counts what the program built for arm64 (deploy/README.md) executes. The numbers are exact, and
-# the same on any machine. They are no times: how many instructions a core finishes at once, and how long
-# it waits for memory, only a Raspberry Pi tells.
-# --steps: every step of the networks. QEMU_CPU (cortex-a72) chooses the core. Needs qemu-user.
+# The counts are exact and the same on any machine, but they are not times. --steps lists every step.
+# QEMU_CPU is cortex-a72 (Pi 4, the default) or cortex-a76 (Pi 5). ONNXRUNTIME names an arm64 library, and
+# defaults to the one in the npm package. This needs root's rights and qemu-user.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -15,27 +15,63 @@ if [[ ${1:-} == --steps ]]; then
   steps=1
   shift
 fi
-networks=("$@")
-((${#networks[@]} > 0)) || networks=(resnet18 mobilenet_v2)
+export QEMU_CPU=${QEMU_CPU:-cortex-a72}
+case $QEMU_CPU in
+  cortex-a72) part=0xd08 features='' ;;
+  cortex-a76) part=0xd0b features='atomics fphp asimdhp asimdrdm lrcpc dcpop asimddp' ;;
+  *) echo "instructions.sh: QEMU_CPU must be cortex-a72 or cortex-a76" >&2; exit 2 ;;
+esac
 
-build=build/arm64
-cmake --build $build --target bench_instructions >&2
-root=$(sed -n 's/^HYPS_ROOT:[A-Z]*=//p' $build/CMakeCache.txt)
+root=build/root-arm64-13
+build=build/instructions
+deploy/cross/root.sh arm64 13 >&2
+deploy/cross/inside.sh $root arm64 "
+  cmake --preset release -B $build -DHYPS_TESTS=OFF -DCMAKE_TOOLCHAIN_FILE=deploy/cross/arm64.cmake >/dev/null
+  cmake --build $build --target bench_instructions
+  aarch64-linux-gnu-gcc -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.c" >&2
 cc -O2 -shared -fPIC -o $build/count.so tests/bench/instructions/count.c
 
-QEMU_CPU=${QEMU_CPU:-cortex-a72} qemu-aarch64 -L "$root" -plugin $build/count.so \
-  $build/bin/bench_instructions --networks "${networks[@]}" |
-  awk -F '\t' -v steps=$steps '
+# The libraries choose their kernels from /proc/cpuinfo, which QEMU would take from the host.
+machine=$build/$QEMU_CPU
+mkdir -p "$machine/proc"
+ln -sfn "$PWD/$root/lib" "$PWD/$root/usr" "$machine"
+for ((cpu = 0; cpu < $(nproc --all); ++cpu)); do
+  printf '%s\t: %s\n' processor $cpu Features "fp asimd cpuid $features" 'CPU implementer' 0x41 \
+    'CPU architecture' 8 'CPU variant' 0x0 'CPU part' $part 'CPU revision' 3
+  echo
+done >"$machine/proc/cpuinfo"
+emulate() { qemu-aarch64 -L "$machine" -plugin $build/count.so "$@"; }
+
+# Reads the lines of bench_instructions. $1 is ONNX Runtime's count, if there is one.
+summarise() {
+  awk -F '\t' -v steps=$steps -v peer="${1:-0}" '
     function finish() {
       if (subject == "") return
-      printf "%-26s %8.3f", subject, engine / products
-      if (bare > 0) printf " %8.3f of XNNPACK alone, ratio %.2f", bare / products, engine / bare
-      printf "\n"
+      if (peer > 0) printf "| %s | %.1f | %.1f | %.2f |\n", subject, engine / 1e6, peer / 1e6, engine / peer
+      else printf "| %s | %.2f | %.2f |\n", subject, engine / products, bare / products
     }
     $1 != subject { finish(); subject = $1; products = $3; engine = bare = 0 }
-    steps { printf "  %-60s %12d\n", $2, $4 }
+    steps { printf "  %-70s %12d\n", $2, $4 }
     $2 == "bare" { bare = $4; next }
-    # A layer alone turns its maps; in a network they lie as it wants them.
+    # Only a layer that stands alone has to reorder its maps.
     $2 ~ /^layer: copy/ { next }
     { engine += $4 }
     END { finish() }'
+}
+
+if (($# == 0)); then
+  emulate $build/bin/bench_instructions | summarise
+  exit
+fi
+library=${ONNXRUNTIME:-$(cd tests/bench && node -p "require.resolve('onnxruntime-node')
+  .replace('dist/index.js', 'bin/napi-v6/linux/arm64/libonnxruntime.so.1')")}
+for network; do
+  file=${HYPS_NETWORKS:?set HYPS_NETWORKS to the folder that export.py has filled}/$network.onnx
+  # The extra work of a first run matters only for the short runs of quantised networks.
+  cold=--cold warm=''
+  [[ $network != *_qdq ]] || cold='' warm=warm
+  # ONNX Runtime's count takes minutes, and changes only with these.
+  count=$build/count-$QEMU_CPU-$(cat "$library" "$file" | sha256sum | cut -c 1-16)
+  [[ -s $count ]] || emulate $build/bin/onnxruntime "$library" "$file" $warm >"$count"
+  emulate $build/bin/bench_instructions $cold --networks "$network" | summarise "$(cat "$count")"
+done

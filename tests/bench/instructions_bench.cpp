@@ -39,7 +39,7 @@ class Counter {
   double products_;
 };
 
-void count(const std::string& subject, const cnn::Graph& graph) {
+void count(const std::string& subject, const cnn::Graph& graph, bool warms_up = true) {
   const Counter counter(subject, static_cast<double>(cnn::cost_of(graph).flops) / 2);
   bool warm = false;
   engine::OneDnnOptions options;
@@ -52,6 +52,7 @@ void count(const std::string& subject, const cnn::Graph& graph) {
   if (!executable.ok()) bench::fail(executable.error().message);
   const std::vector inputs{bench::random_input(graph.inputs[0].shape)};
   for (const bool counts : {false, true}) {
+    if (!counts && !warms_up) continue;
     warm = counts;
     counter.begin();
     if (!(*executable)->run(inputs).ok()) bench::fail("a network fails");
@@ -130,13 +131,17 @@ void count_bare(const Layer& layer) {
 int main(int argc, char** argv) {
   const Arguments arguments("Runs what instructions.sh counts the instructions of");
   std::vector<std::string> networks;
-  arguments.option("--networks", &networks, "Built-in networks or files in HYPS_NETWORKS");
+  arguments.option("--networks", &networks,
+                   "Built-in networks or files in HYPS_NETWORKS [single layers]");
+  bool cold = false;
+  arguments.flag("--cold", &cold, "Count the first run of a network, which halves the time");
   if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
   return bench::run([&] {
 #if !defined(__aarch64__)
     throw bench::CannotRunHere("tests/bench/instructions.sh runs it on an emulated processor");
 #endif
     for (const auto& layer : kLayers) {
+      if (!networks.empty()) break;
       count(layer.name, graph_of(layer));
       count_bare(layer);
     }
@@ -146,7 +151,7 @@ int main(int argc, char** argv) {
       if (!file) continue;
       const auto graph = onnx::load(*file);
       if (!graph.ok()) bench::fail(graph.error().message);
-      count(name, *graph);
+      count(name, *graph, !cold);
     }
     return EXIT_SUCCESS;
   });

@@ -5,7 +5,7 @@ const fs = require('fs');
 const readline = require('readline');
 const ort = require('onnxruntime-node');
 
-const runsBefore = 8;
+const runsBefore = 2;
 
 function now(clock) {
   const {user, system} = process.cpuUsage();

@@ -1,8 +1,6 @@
 // Whole networks on the engine against the same networks, as ONNX files, in ONNX Runtime, by turns.
 // Node runs that: its package brings the library, but no headers (tests/README.md).
-#include <sys/stat.h>
-
-#include <fstream>
+#include <deque>
 #include <thread>
 
 #include "common/base/file.hpp"
@@ -10,9 +8,8 @@
 #include "common/onnx/onnx.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"
-#include "tests/bench/support/report.hpp"
+#include "tests/bench/support/peer.hpp"
 #include "tests/support/paths/paths.hpp"
-#include "tests/support/process.hpp"
 
 namespace hyps::bench {
 namespace {
@@ -30,50 +27,6 @@ void require_runtime() {
   throw CannotRunHere(
       "onnxruntime-node is not installed: npm install --ignore-scripts --no-save onnxruntime-node");
 }
-
-void write(const std::filesystem::path& file, const cnn::Tensor& tensor) {
-  std::ofstream(file, std::ios::binary) << tensor.data.text();
-}
-
-// A network in a process of Node, which is asked through one pipe and answers through another.
-class Runtime {
- public:
-  Runtime(const std::filesystem::path& file, const cnn::Tensor& input, int threads, bool cpu) {
-    const auto& at = folder_.path();
-    write(at / "input", input);
-    for (const char* pipe : {"asked", "answered"}) {
-      if (::mkfifo((at / pipe).c_str(), 0600) != 0) fail("cannot make a pipe in " + at.string());
-    }
-    const std::string command =
-        fmt::format("exec node '{}' '{}' {} input output {} {} <asked >answered",
-                    (folder_of_script() / "onnxruntime.js").string(), file.string(),
-                    fmt::join(input.shape, "x"), threads, cpu ? "cpu" : "clock");
-    process_ =
-        test::Process({"sh", "-c", fmt::format("cd '{}' && {}", at.string(), command)}, at / "log");
-    asked_.open(at / "asked");
-    answered_.open(at / "answered");
-  }
-
-  double run_ms() {
-    double ms = 0;
-    asked_ << "run" << std::endl;
-    if (!(answered_ >> ms)) fail("ONNX Runtime does not answer: " + text_of("log"));
-    return ms;
-  }
-  // After the first run.
-  [[nodiscard]] Blob output() const { return Blob::of(text_of("output")); }
-
- private:
-  [[nodiscard]] std::string text_of(const char* file) const {
-    std::ostringstream text;
-    text << std::ifstream(folder_.path() / file, std::ios::binary).rdbuf();
-    return text.str();
-  }
-  const TemporaryFolder folder_{"hyps-onnxruntime"};
-  test::Process process_;
-  std::ofstream asked_;
-  std::ifstream answered_;
-};
 
 cnn::Tensor sorted(const cnn::Tensor& tensor) {
   std::vector values(tensor.f32().begin(), tensor.f32().end());
@@ -98,47 +51,81 @@ double largest_difference(cnn::Tensor ours, const Blob& bytes, bool in_any_order
   return worst / scale;
 }
 
-constexpr int kRunsBefore = 8;  // onnxruntime.js likewise
+constexpr int kRunsBefore = 2;  // onnxruntime.js likewise
 
-void measure(const EngineNetwork& network, int threads, bool cpu, const Options& options,
-             Report& report) {
+// Both runtimes with one number of threads.
+class Pairing {
+ public:
+  Pairing(const std::filesystem::path& file, const cnn::Graph& graph, int threads, bool cpu)
+      : cpu_(cpu),
+        inputs_{random_input(graph.inputs[0].shape)},
+        peer_(fmt::format("node '{}' '{}' {} input output {} {}",
+                          (folder_of_script() / "onnxruntime.js").string(), file.string(),
+                          fmt::join(inputs_[0].shape, "x"), threads, cpu ? "cpu" : "clock"),
+              inputs_[0].data) {
+    auto executable = engine::make_onednn_engine(threads)->compile(graph);
+    if (!executable.ok()) fail(executable.error().message);
+    executable_ = std::move(*executable);
+    (void)peer_.run_ms();
+    // Rounding can reorder rows with nearly equal scores.
+    const bool ranks = std::ranges::count(graph.nodes, "TopK", &cnn::Node::op) > 0;
+    const double difference =
+        largest_difference(executable_->run(inputs_)->front(), peer_.output(), ranks);
+    if (difference > 1e-3)
+      fail(fmt::format("{}: the results differ by {}", file.string(), difference));
+  }
+
+  double our_ms() {
+    rest();
+    for (int i = 0; i < kRunsBefore; ++i) (void)executable_->run(inputs_);
+    const auto begin = now_ms(cpu_);
+    (void)executable_->run(inputs_);
+    return now_ms(cpu_) - begin;
+  }
+  double their_ms() {
+    rest();
+    return peer_.run_ms();
+  }
+
+ private:
+  // The other runtime's threads spin for a while. After this pause, caches are cold and threads
+  // are asleep, so only the last of several runs counts.
+  static void rest() { std::this_thread::sleep_for(std::chrono::milliseconds(100)); }
+
+  const bool cpu_;
+  const std::vector<cnn::Tensor> inputs_;
+  Peer peer_;
+  std::unique_ptr<engine::Executable> executable_;
+};
+
+void measure(const EngineNetwork& network, const std::vector<int>& threads, bool cpu,
+             const Options& options, Report& report) {
   const TemporaryFolder folder("hyps-network");
   const auto file = file_of(network.name, folder.path());
   if (!file) return;
   const auto graph = onnx::load(*file);
   if (!graph.ok()) fail(graph.error().message);
-  const std::vector inputs{random_input(graph->inputs[0].shape)};
-  const auto executable = engine::make_onednn_engine(threads)->compile(*graph);
-  if (!executable.ok()) fail(executable.error().message);
-  Runtime runtime(*file, inputs[0], threads, cpu);
-  (void)runtime.run_ms();
-  const auto run = [&] { return (*executable)->run(inputs); };
-  // Rounding can reorder rows with nearly equal scores.
-  const bool ranks = std::ranges::count(graph->nodes, "TopK", &cnn::Node::op) > 0;
-  if (const auto difference = largest_difference(run()->front(), runtime.output(), ranks);
-      difference > 1e-3) {
-    fail(fmt::format("{}: the answers differ by {}", network.name, difference));
+  std::deque<Pairing> pairings;
+  std::vector<Subject> subjects;
+  for (const int count : threads) {
+    Pairing* pairing = &pairings.emplace_back(*file, *graph, count, cpu);
+    subjects.emplace_back([pairing] { return pairing->our_ms(); });
+    subjects.emplace_back([pairing] { return pairing->their_ms(); });
   }
-  // Threads of the other one turn on the spot for a while, on the cores that are measured here. The
-  // first runs then find caches cold and threads asleep: the last of some is what counts.
-  const auto rest = [] { std::this_thread::sleep_for(std::chrono::milliseconds(100)); };
-  const auto ours = [&] {
-    rest();
-    for (int i = 0; i < kRunsBefore; ++i) (void)run();
-    const auto begin = now_ms(cpu);
-    (void)run();
-    return now_ms(cpu) - begin;
-  };
-  const auto theirs = [&] {
-    rest();
-    return runtime.run_ms();
-  };
-  auto samples = alternate(options.rounds, {ours, theirs});
-  report.add({.name = fmt::format("{}, threads: {}", network.name, threads),
+  const auto samples = alternate(options.rounds, std::move(subjects));
+  for (std::size_t i = 0; i < threads.size(); ++i) {
+    report.add({.name = fmt::format("{}, threads: {}", network.name, threads[i]),
+                .unit = "ms",
+                .a = {"engine", samples[2 * i]},
+                .b = Side{"ONNX Runtime", samples[2 * i + 1]},
+                .aim = ratio_at_most(network.time_target)});
+  }
+  if (threads != std::vector{1, 2}) return;
+  report.add({.name = fmt::format("{}, speedup", network.name),
               .unit = "ms",
-              .a = {"engine", std::move(samples[0])},
-              .b = Side{"ONNX Runtime", std::move(samples[1])},
-              .aim = ratio_at_most(network.time_target)});
+              .a = {"one thread", samples[0]},
+              .b = Side{"two threads", samples[2]},
+              .aim = ratio_at_least(1.7)});
 }
 
 }  // namespace
@@ -162,7 +149,7 @@ int main(int argc, char** argv) {
     Report report("onnxruntime", options);
     for (const auto& network : kEngineNetworks) {
       if (!models.empty() && std::ranges::find(models, network.name) == models.end()) continue;
-      for (const int count : threads) measure(network, count, cpu, options, report);
+      measure(network, threads, cpu, options, report);
     }
     return report.finish();
   });

@@ -72,6 +72,19 @@ class Site {
     return run_role(workers_ + 2, {{"model", model}, {"photo", photo_}, {"seconds", seconds}});
   }
 
+  // The sum of baselines that run on all workers' devices at once: what the host itself allows.
+  double independent_fps(const std::string& model, double seconds) const {
+    std::vector<std::future<double>> loops;
+    for (int device = 1; device <= workers_; ++device) {
+      loops.push_back(std::async(std::launch::async, [&, device]() -> double {
+        return run_role(device, {{"model", model}, {"photo", photo_}, {"seconds", seconds}});
+      }));
+    }
+    double sum = 0;
+    for (auto& loop : loops) sum += loop.get();
+    return sum;
+  }
+
   Measured measure(const std::string& name, const Load& load) const {
     constexpr double kMaxBytesPerSecond = 10e6;
     constexpr double kRecoverySeconds = 5;

@@ -28,6 +28,12 @@ inline constexpr auto kEngineNetworks = std::to_array<EngineNetwork>({
     {"deeplabv3_mobilenet_v3_large", 0.9},
     {"convnext_atto", 1},
     {"vit_tiny_patch16_224", 1},
+    // These five were chosen after the engine had been tuned.
+    {"regnety_004", 1.1},
+    {"ghostnet_100", 1.1},
+    {"mobilevit_xxs", 1.1},
+    {"resnest14d", 1.1},
+    {"hrnet_w18_small", 1.1},
     {"vgg16", 0.6},
     {"resnet50", 0.9},
     {"resnet18", 0.8},
