@@ -99,7 +99,9 @@ class IntegerRewriter {
       return round(node.inputs[0], clamped_.at(node.outputs[0]));
     const Quantiser* input = rounded(node.inputs[0]);
     if (input == nullptr) return std::nullopt;
-    if (node.op == "Softmax") return add_exact_softmax(builder_, node, *input);
+    const Quantiser* output = quantiser_after(node.outputs[0]);
+    // The exact form is less precise than float32, which only an 8-bit result hides.
+    if (node.op == "Softmax" && output != nullptr) return add_exact_softmax(builder_, node, *input);
     if (node.op == "GlobalAveragePool" || node.op == "ReduceMean") {
       return add_exact_mean(builder_, node, *input);
     }
@@ -107,7 +109,6 @@ class IntegerRewriter {
     if (const Quantiser* right = rounded(node.inputs[1]); right != nullptr && node.op == "MatMul") {
       return add_exact_product(builder_, node, *input, *right);
     }
-    const Quantiser* output = quantiser_after(node.outputs[0]);
     if (output == nullptr) return std::nullopt;
     auto y = add_integer_layer(builder_, node, *input, *output);
     if (y) rounded_[*y] = *output;

@@ -223,6 +223,12 @@ TEST(IntegerOperators, ResultsThatDependOnTheProcessorAreNotRounded) {
   EXPECT_THAT(compute(graph, {1, 1}), is_near({0.123F}));
 }
 
+TEST(IntegerOperators, AFinalSoftmaxKeepsSmallProbabilities) {
+  const auto graph = checked(load_text(R"((float[1,2] x) => (float y) <float s = {1}> {
+    q = QuantizeLinear(x, s)  d = DequantizeLinear(q, s)  y = Softmax(d) })"));
+  EXPECT_NEAR(compute(graph, {0, 20})[0], std::exp(-20.0), 1e-12);
+}
+
 TEST(IntegerOperators, TiesGoToEvenAndNanToTheLowestLevel) {
   const auto graph = checked(load_text(R"((float[1,1,1,6] x) => (float y)
     <float s = {1}, int8 z = {3}> { q = QuantizeLinear(x, s, z)  y = DequantizeLinear(q, s, z) })"));
