@@ -52,7 +52,7 @@ std::optional<cnn::Quantiser> Quantisation::quantiser_of(const Parameters& param
     return std::nullopt;
   }
   const float step = scale->f32()[0];
-  const float zero = zero_point->f32()[0] + (type == TensorProto::UINT8 ? INT8_MIN : 0);
+  const float zero = zero_point->f32()[0] + (type == TensorProto::UINT8 ? float{INT8_MIN} : 0);
   const bool is_valid = step > 0 && std::isfinite(step * cnn::Quantiser::kLevels) &&
                         zero >= INT8_MIN && zero <= INT8_MAX;
   return is_valid ? std::optional(cnn::Quantiser{step, static_cast<int>(zero)}) : std::nullopt;

@@ -54,6 +54,10 @@ inline void check_timeline(Client& client, const std::string& job, Figures& figu
     if (what == "stored") {
       EXPECT_TRUE(stored.insert(partition).second) << partition << " is stored twice:" << all;
     }
+    // Another plan reuses the names of slices for other ranges, so the hub drops the stored ones.
+    if (event.value("detail", "").starts_with("continues with plan")) {
+      std::erase_if(stored, [](const std::string& name) { return name.starts_with('h'); });
+    }
     if (what == "recovered") ++figures.recovered;
     if (what == "resumed") ++figures.resumed;
   }
