@@ -34,12 +34,10 @@ cnn::Tensor detections() {
 std::filesystem::path make_frame(const std::string& python, const std::string& photo,
                                  const std::filesystem::path& folder) {
   auto frame = folder / "frame.jpg";
-  const auto outcome = test::run_program({python, "-c",
-                                          "import cv2, sys; cv2.imwrite(sys.argv[2], "
-                                          "cv2.resize(cv2.imread(sys.argv[1]), (1920, 1080)),"
-                                          "[cv2.IMWRITE_JPEG_QUALITY, 85])",
-                                          photo, frame.string()},
-                                         60'000);
+  const std::string script =
+      "import cv2, sys; cv2.imwrite(sys.argv[2], cv2.resize(cv2.imread(sys.argv[1]), (1920, 1080)),"
+      "[cv2.IMWRITE_JPEG_QUALITY, 85])";
+  const auto outcome = test::run_program({python, "-c", script, photo, frame.string()});
   if (outcome.code != 0) throw CannotRunHere("give --photo, and a --python that has OpenCV");
   return frame;
 }

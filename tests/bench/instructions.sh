@@ -28,7 +28,7 @@ deploy/cross/root.sh arm64 13 >&2
 deploy/cross/inside.sh $root arm64 "
   cmake --preset release -B $build -DHYPS_TESTS=OFF -DCMAKE_TOOLCHAIN_FILE=deploy/cross/arm64.cmake >/dev/null
   cmake --build $build --target bench_instructions
-  aarch64-linux-gnu-gcc -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.c" >&2
+  aarch64-linux-gnu-g++ -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.cpp" >&2
 cc -O2 -shared -fPIC -o $build/count.so tests/bench/instructions/count.c
 
 # The libraries choose their kernels from /proc/cpuinfo, which QEMU would take from the host.

@@ -13,7 +13,9 @@ constexpr double kExponentialCost = 48;
 
 template <typename Function>
 LoopKernel mapping(double cost, Function f) {
-  return {"function", cost, by_vectors<2>([f](const auto& at) { at.write(f(at.read(1))); })};
+  LoopKernel kernel{"function", cost, {}};
+  kernel.body = by_vectors<2>([f](const auto& at) { at.write(f(at.read(1))); });
+  return kernel;
 }
 
 template <typename Function>
