@@ -142,16 +142,9 @@ def memory() -> str:
 
 def engine() -> str:
     one, two = (rows("onnxruntime", f"(.*), threads: {count}") for count in (1, 2))
-    speedups = rows("onnxruntime", "(.*), speedup")
-    return figure_table(["Network", "hyps", "ONNX Runtime", "Ratio", "Target", "Speedup with two threads", "ONNX Runtime's speedup"],
-                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{speedups[name]['ratio']:.2f}",
-                          f"{row['b']['median'] / two[name]['b']['median']:.2f}"] for name, row in one.items())) + source("onnxruntime")
-
-
-def frame() -> str:
-    row = rows("frame")["1080p frame"]
-    return (f"Decoding and letterboxing a 1080p JPEG, and postprocessing a YOLO's output, take {median(row)} on one thread. OpenCV takes {median(row, 'b')}."
-            + source("frame"))
+    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Ratio with two threads"],
+                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{two[name]['ratio']:.2f}"]
+                         for name, row in one.items())) + source("onnxruntime")
 
 
 def instructions() -> str:
@@ -266,7 +259,7 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, gateway, recovery, memory, engine, frame, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
+    headline, cameras, gateway, recovery, memory, engine, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:
