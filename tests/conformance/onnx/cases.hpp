@@ -36,7 +36,7 @@ struct DataSet {
 // The suites' cases, sorted; empty when libonnx-testdata is not installed.
 std::vector<Case> all_cases();
 Eligibility eligibility(const Case& test_case);
-// Whether its integer outputs are quantised values, which hyps returns unrounded as float32.
+// Whether its integer outputs are quantised values, which hyps returns as float32.
 bool is_quantised(const Case& test_case);
 std::vector<DataSet> data_sets(const Case& test_case);
 
