@@ -63,7 +63,7 @@ target_compile_definitions(hyps_test_paths PRIVATE
 # The user of a cluster, for what starts one.
 add_library(hyps_test_client STATIC support/client.cpp)
 target_compile_options(hyps_test_client PRIVATE ${compile_fast})
-target_link_libraries(hyps_test_client PUBLIC hyps_bus hyps_protocol GTest::gmock fmt::fmt nlohmann_json::nlohmann_json)
+target_link_libraries(hyps_test_client PUBLIC hyps_messaging hyps_protocol GTest::gmock fmt::fmt nlohmann_json::nlohmann_json)
 # They take longer to read than most tests to compile.
 target_precompile_headers(hyps_test_client PRIVATE <gmock/gmock.h> <nlohmann/json.hpp> <fmt/format.h>)
 
@@ -90,6 +90,9 @@ if(HYPS_TESTS)
   endforeach()
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)
+  add_test(NAME architecture COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/architecture.py)
+  add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/bite.sh --check)
+  set_tests_properties(architecture sim_bugs PROPERTIES LABELS unit)
   add_test(NAME k3s COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/k3s/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME units COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/units.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME compose COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/compose.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

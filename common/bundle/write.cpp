@@ -87,7 +87,7 @@ Result<bool> wants_picture(const cnn::Graph& graph, const Extras& extras) {
   const auto settings =
       image::parse_preprocess(extras.preprocess, image::usual_preprocess(graph.inputs));
   if (!settings) return settings.error().about("preprocess.yaml");
-  return reader.detector || reader.task || !image::is_known_to_0_1_0(*settings);
+  return reader.detector || reader.task || !image::is_basic(*settings);
 }
 
 Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,

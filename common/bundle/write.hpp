@@ -19,7 +19,7 @@ struct Extras {
   bool half_weights = false;  // weights that are halves take half the room (onnx::Precision)
 };
 
-// Whether these want what workers of 0.1.0 do not know; the plan needs partition::add_picture()
+// Whether these need the `picture` capability; the plan needs partition::add_picture()
 // then. Errors: invalid, if they are wrong or do not go with the graph.
 Result<bool> wants_picture(const cnn::Graph& graph, const Extras& extras);
 

@@ -1,1 +1,1 @@
-hyps_component(client USES base protocol bus runtime LINKS nlohmann_json::nlohmann_json fmt::fmt)
+hyps_component(client USES base protocol messaging runtime LINKS nlohmann_json::nlohmann_json fmt::fmt)

@@ -18,11 +18,11 @@
 
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/bus/bus.hpp"
-#include "common/bus/stream.hpp"
-#include "common/bus/topics.hpp"
 #include "common/client/picture_line.hpp"
+#include "common/messaging/stream.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/messages.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::client {
 

@@ -7,7 +7,7 @@
 #include <mutex>
 #include <optional>
 
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 #include "common/protocol/client.hpp"
 #include "common/protocol/codec.hpp"
 

@@ -67,8 +67,8 @@ Preprocess usual_preprocess(const std::vector<cnn::Value>& inputs);
 // What the text does not say is as in `usual`.
 Result<Preprocess> parse_preprocess(const std::string& yaml, const Preprocess& usual = {});
 std::string to_yaml(const Preprocess& preprocess);
-// Whether workers of 0.1.0 read pictures so.
-bool is_known_to_0_1_0(const Preprocess& preprocess);
+// Whether workers without the `picture` capability can preprocess an image this way.
+bool is_basic(const Preprocess& preprocess);
 
 // REQUIRES nothing of the image: any size works. `input` is the model's input ([1,C,H,W] or
 // [1,H,W,C]); an error if the settings cannot give that shape.

@@ -187,7 +187,7 @@ Result<Preprocess> parse_preprocess(const std::string& yaml, const Preprocess& u
   return parse_yaml(yaml, [&usual](const YAML::Node& root) { return read_all(root, usual); });
 }
 
-bool is_known_to_0_1_0(const Preprocess& preprocess) {
+bool is_basic(const Preprocess& preprocess) {
   return preprocess.resize != Preprocess::Resize::letterbox && !preprocess.upright &&
          preprocess.rounding == Preprocess::Rounding::nearest;
 }

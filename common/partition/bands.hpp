@@ -45,20 +45,4 @@ std::vector<cnn::Tensor> join_bands(const std::vector<cnn::Value>& values,
 
 bool gives_bands(const Partition& partition);
 
-// A further message costs the hub and its link about as much as so many bytes.
-inline constexpr std::int64_t kBytesOfMessage = 32 << 10;
-
-// Who can deal with bands; release 0.1.0 cannot.
-struct KnowBands {
-  bool ingest = true;  // workers: that the picture's map is given in bands
-  bool hub = true;     // that a tile is
-};
-
-// Has the maps that only the tiles of one group take travel in bands, where that saves bytes and
-// every partition still fits the plan's threshold: of the tiles of a group before it a tile takes
-// the rows that it needs, or at least no other tiles. Nothing else changes. REQUIRES: the plan is
-// of this graph.
-void add_bands(const cnn::Graph& graph, Plan& plan, KnowBands known = {},
-               std::int64_t bytes_of_message = kBytesOfMessage);
-
 }  // namespace hyps::partition

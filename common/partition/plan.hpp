@@ -22,8 +22,7 @@ inline constexpr std::size_t kMaxPlanJsonBytes = 8 << 20;
 inline constexpr const char* kImageTensor = "@image";    // what a user sent, bytes
 inline constexpr const char* kAnswerTensor = "@answer";  // JSON, bytes
 // Where the picture lies in the network's input; ingest tells it to report. A plan has it where
-// pictures are read or answered in ways that workers of 0.1.0 do not know: they are not given
-// partitions that have it.
+// pictures are read or answered in ways that need the `picture` capability.
 inline constexpr const char* kPictureTensor = "@picture";
 
 enum class Kind {
@@ -88,7 +87,7 @@ bool is_fusable(const Plan& plan);
 // Describes that task. REQUIRES: is_fusable(plan).
 Partition fuse(const Plan& plan);
 
-// Whether the partition is one that workers of 0.1.0 do not know.
+// Whether the partition needs the `picture` capability.
 bool has_picture(const Partition& partition);
 // Has ingest tell report `picture`, if it does not yet. REQUIRES: check() took the plan.
 void add_picture(Plan& plan, const cnn::Value& picture);
@@ -105,10 +104,5 @@ std::string to_json(const Plan& plan);  // schema: README.md
 Result<Plan> plan_from_json(const std::string& text);
 // Partitions in topological order, each input produced exactly once before, names valid and unique.
 Status check(const Plan& plan);
-
-std::string to_table(const Plan& plan);  // for a terminal
-// For a browser: partitions left to right, sizes of weights and feature maps, and who runs what
-// (worker_of[i] belongs to partitions[i]; empty: not assigned).
-std::string to_svg(const Plan& plan, const std::vector<std::string>& worker_of);
 
 }  // namespace hyps::partition

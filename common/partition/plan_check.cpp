@@ -6,8 +6,8 @@
 
 #include "common/cnn/limits.hpp"
 #include "common/partition/bands.hpp"
-#include "common/partition/labels.hpp"
 #include "common/partition/plan.hpp"
+#include "common/partition/printable.hpp"
 
 namespace hyps::partition {
 

@@ -1,5 +1,5 @@
 // Shortcuts: maps that need not travel, because who takes them can make them of what it is given
-// anyway. Release 0.1.0 knows none.
+// anyway.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ bool reads_picture(const Partition& partition);
 // nullopt: none. REQUIRES: reads_picture(partition), of a plan of this graph.
 std::optional<cnn::Value> rows_read(const cnn::Graph& graph, const Partition& partition);
 
-// Whether ingest or report are asked for what 0.1.0 cannot do: the plan needs add_picture() then.
+// Whether ingest or report need the `picture` capability: the plan needs add_picture() then.
 bool has_shortcuts(const Plan& plan);
 
 }  // namespace hyps::partition

@@ -5,7 +5,7 @@ namespace hyps::planning {
 Holdings::Holdings(const std::vector<Device>& devices, std::map<WorkerId, std::int64_t> besides)
     : bytes_(std::move(besides)) {
   for (const Device& device : devices) {
-    if (device.is_of_0_1_0) of_0_1_0_.insert(device.id);
+    if (!device.features.shared_tiles) unshared_.insert(device.id);
   }
 }
 
@@ -15,7 +15,7 @@ std::int64_t Holdings::bytes(const WorkerId& worker) const {
 }
 
 std::int64_t Holdings::more(const partition::Partition& part, const WorkerId& worker) const {
-  const bool has_weights = part.kind == partition::Kind::tile && !of_0_1_0_.contains(worker) &&
+  const bool has_weights = part.kind == partition::Kind::tile && !unshared_.contains(worker) &&
                            tiles_.contains({worker, part.nodes.begin});
   return part.memory_bytes() - (has_weights ? part.cost.weight_bytes : 0);
 }

@@ -1,5 +1,5 @@
 // What devices hold of partitions, in bytes: the tiles of a group have their weights once on a
-// device, but on those of 0.1.0.
+// device that can share them.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class Holdings {
 
  private:
   using Group = std::pair<WorkerId, std::int64_t>;  // its first node
-  std::set<WorkerId> of_0_1_0_;
+  std::set<WorkerId> unshared_;                     // Workers without Features::shared_tiles.
   std::map<WorkerId, std::int64_t> bytes_;
   std::multiset<Group> tiles_;
 };

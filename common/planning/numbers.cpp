@@ -10,6 +10,10 @@
 
 namespace hyps::planning {
 
+std::size_t maker_of(const partition::LayerMap& map) {
+  return static_cast<std::size_t>(std::max(map.maker, 0));  // the first reads the picture
+}
+
 namespace {
 
 using partition::Layer;
@@ -61,10 +65,6 @@ std::int64_t bytes_in(const std::vector<cnn::Value>& values) {
   std::int64_t bytes = 0;
   for (const auto& value : values) bytes += value.bytes();
   return bytes;
-}
-
-std::size_t maker_of(const partition::LayerMap& map) {
-  return static_cast<std::size_t>(std::max(map.maker, 0));  // the first reads the picture
 }
 
 // Every stretch counts a map whole, if it is behind the maker and a reader is in it.
@@ -126,27 +126,6 @@ Network network_of(const cnn::Graph& graph, const std::vector<Layer>& layers,
     if (is_sliced) network.stretches[i].push_back({0, read_bytes[i]});
   }
   return network;
-}
-
-Tiers tiers_of(const cnn::Graph& graph, const std::vector<Layer>& layers, const Crew& crew,
-               std::size_t end, std::size_t edge) {
-  Tiers tiers{crew.layer_s[end], crew.layer_s[edge], {}};
-  const MapParts parts = map_parts_of(graph);
-  const double hop_s = (crew.hop_s[end] + crew.hop_s[edge]) / 2;
-  for (const auto& map : partition::maps_between(graph, layers)) {
-    const double bytes = static_cast<double>(map.bytes) * parts.at(map.name);
-    double there_s = bytes * crew.passing_s(end, edge);
-    double back_s = bytes * crew.passing_s(edge, end);
-    if (map.maker == partition::LayerMap::kInput) {  // is stored first, whoever computes then
-      tiers.end_s[0] += bytes * crew.sending_s[end];
-      tiers.edge_s[0] += bytes * crew.sending_s[edge];
-      there_s -= bytes * crew.sending_s[end];
-      back_s -= bytes * crew.sending_s[edge];
-    }
-    tiers.maps.push_back(
-        {hop_s + there_s, hop_s + back_s, maker_of(map), {map.readers.begin(), map.readers.end()}});
-  }
-  return tiers;
 }
 
 Network network_of(const partition::Plan& plan, const std::vector<Device>& devices) {

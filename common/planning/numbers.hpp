@@ -7,7 +7,6 @@
 #include "common/partition/stretches.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/runs.hpp"
-#include "common/planning/tiers.hpp"
 
 namespace hyps::planning {
 
@@ -26,12 +25,10 @@ enum class Maps { on_their_way, whole };
 Network network_of(const cnn::Graph& graph, const std::vector<partition::Layer>& layers,
                    std::int64_t most_bytes, Maps maps = Maps::on_their_way);
 
-// The same for two of the crew.
-Tiers tiers_of(const cnn::Graph& graph, const std::vector<partition::Layer>& layers,
-               const Crew& crew, std::size_t end, std::size_t edge);
-
 // Whose partitions are chosen: each is a run of its own.
 Network network_of(const partition::Plan& plan, const std::vector<Device>& devices);
 Crew crew_of(const partition::Plan& plan, const std::vector<Device>& devices, const Link& link);
+
+std::size_t maker_of(const partition::LayerMap& map);
 
 }  // namespace hyps::planning

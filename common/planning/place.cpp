@@ -149,8 +149,8 @@ class Placer {
 
   // What p adds to what d holds: another tile of its group has its weights there already.
   [[nodiscard]] std::int64_t more(std::size_t d, std::size_t p) const {
-    const bool has_weights =
-        parts_[p].kind == partition::Kind::tile && !devices_[d].is_of_0_1_0 && siblings(d, p) > 0;
+    const bool has_weights = parts_[p].kind == partition::Kind::tile &&
+                             devices_[d].features.shared_tiles && siblings(d, p) > 0;
     return parts_[p].memory_bytes() - (has_weights ? parts_[p].cost.weight_bytes : 0);
   }
 

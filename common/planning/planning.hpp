@@ -32,6 +32,15 @@ struct Hub {
   double disk_rate = 0;  // 0: unknown, or the model writes nothing.
 };
 
+// What a worker supports beyond the base protocol (common/protocol/compat.hpp).
+struct Features {
+  bool picture = true;       // Partitions with partition::kPictureTensor, and images in bands.
+  bool chaining = true;      // It starts a task on its own outputs without the hub.
+  bool shared_tiles = true;  // The tiles of a group share one copy of their weights.
+  bool operator==(const Features&) const = default;
+};
+inline constexpr Features kNoFeatures{false, false, false};
+
 struct Device {
   WorkerId id;
   std::int64_t memory_bytes = 0;  // budget for partitions
@@ -40,7 +49,7 @@ struct Device {
   double gflops = 0;           // measured speed; 0: not known yet
   std::string machine = {};    // who has the same shares its cores; empty: it has one to itself
   double part_of_machine = 0;  // of its cores, that this device may use
-  bool is_of_0_1_0 = false;
+  Features features = {};
   bool quarantined = false;  // may hold replicas that do not count, and nothing else
   // Where it was profiled (common/profile): [i] for the first i nodes. Empty: gflops tell.
   std::vector<Taken> taken = {};

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "common/partition/bands.hpp"
+#include "common/partition/banding.hpp"
 #include "common/planning/planning.hpp"
 
 namespace hyps::planning {

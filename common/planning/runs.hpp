@@ -59,7 +59,8 @@ struct Runs {
 // nullopt: nothing was found.
 inline constexpr std::size_t kMostSteps = 400'000;  // of the search; some milliseconds
 inline constexpr double kGoingOn = 0.05;            // of a hop
-// Results up to here leave together with what their worker has made of them (common/bus, parcels).
+// Results up to here leave together with what their worker has made of them (common/messaging,
+// parcels).
 inline constexpr std::int64_t kSmallBytes = 16 << 10;
 std::optional<Runs> best_runs(const Network& network, const Crew& crew,
                               std::size_t most_steps = kMostSteps);

@@ -66,7 +66,7 @@ struct Wait {
 // Whether a worker goes on with it by itself: it has made all that it takes since it got an order.
 bool goes_on(const partition::Partition& part, const Device& device,
              const std::vector<const Sent*>& inputs) {
-  return !device.is_of_0_1_0 && !part.replication.votes() && !inputs.empty() &&
+  return device.features.chaining && !part.replication.votes() && !inputs.empty() &&
          inputs.size() == part.inputs.size() &&
          std::all_of(inputs.begin(), inputs.end(), [&](const Sent* input) {
            return input->by == device.id && input->order == inputs.front()->order;

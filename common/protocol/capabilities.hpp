@@ -45,9 +45,4 @@ struct Capabilities {
 Capabilities worker_capabilities();
 Capabilities hub_capabilities();
 
-// Updates what is known about the sender of `message`. Releases before 0.3.0 declare nothing, so
-// this is the one place that infers their capabilities from the messages that they send.
-struct Message;
-void learn_capabilities(const Message& message, Capabilities& known);
-
 }  // namespace hyps::protocol

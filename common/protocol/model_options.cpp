@@ -1,7 +1,6 @@
 #include "common/protocol/model_options.hpp"
 
 #include "common/base/json.hpp"
-#include "common/protocol/client.hpp"
 #include "common/protocol/model_options_json.hpp"
 
 namespace hyps::protocol {
@@ -16,12 +15,6 @@ Result<ModelOptions> decode_options(const std::string& json) {
   } catch (const nlohmann::json::exception& error) {
     return invalid(std::string("the model's options are malformed: ") + error.what());
   }
-}
-
-ModelOptions options_from_markers(const std::vector<FileRef>& files) {
-  return {.keep_newest = has_file(files, kKeepNewestFile),
-          .half_weights = has_file(files, kHalfWeightsFile),
-          .any_zone = has_file(files, kAnyZoneFile)};
 }
 
 }  // namespace hyps::protocol

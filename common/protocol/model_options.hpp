@@ -32,7 +32,4 @@ struct ModelOptions {
 std::string encode_options(const ModelOptions& options);
 Result<ModelOptions> decode_options(const std::string& json);
 
-// Releases before 0.3.0 express the first three options as marker files.
-ModelOptions options_from_markers(const std::vector<FileRef>& files);
-
 }  // namespace hyps::protocol

@@ -18,7 +18,7 @@ struct WorkerInfo {
   std::uint32_t cores = 1;
   bool safe_zone = false;
   std::string isa;
-  std::string arithmetic;       // whose bits are the same; of workers of 0.1.0 "0.1.0"
+  std::string arithmetic;       // The numerics fingerprint: equal ones compute identical bits.
   std::uint32_t max_batch = 1;  // tasks of one partition that it computes in one go
   bool operator==(const WorkerInfo&) const = default;
   template <typename A>
@@ -26,11 +26,6 @@ struct WorkerInfo {
     a(id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic, max_batch);
   }
 };
-
-// Such a worker names no library: the hub has put its ISA before its release.
-inline bool is_of_0_1_0(const WorkerInfo& worker) {
-  return worker.arithmetic == worker.isa + " 0.1.0";
-}
 
 // At each connect. The answer is Assign, and the unfinished tasks are sent again.
 struct Hello {
@@ -209,7 +204,7 @@ struct Forget {
   }
 };
 
-// The answer to Pace: this hub is later than 0.1.0, and reads compressed chunks with palettes.
+// The answer to Pace: this hub reads compressed chunks with palettes.
 struct ReadsPalettes {
   bool operator==(const ReadsPalettes&) const = default;
   template <typename A>

@@ -1,1 +1,1 @@
-hyps_component(service USES base bus runtime LINKS fmt::fmt)
+hyps_component(service USES base messaging runtime LINKS fmt::fmt)

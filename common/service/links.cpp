@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/bus/sealed.hpp"
+#include "common/messaging/sealed.hpp"
 #include "common/runtime/log.hpp"
 #include "common/service/program.hpp"
 

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/bus/bus.hpp"
-#include "common/bus/pulse.hpp"
 #include "common/runtime/config.hpp"
+#include "common/transport/bus.hpp"
+#include "common/transport/pulse.hpp"
 
 namespace hyps::service {
 

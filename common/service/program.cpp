@@ -4,7 +4,7 @@
 
 #include <cstdio>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/runtime/log.hpp"
 #include "common/runtime/process.hpp"
 
@@ -56,6 +56,7 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
   mqtt.tls = bus::tls_of({broker.authority, broker.certificate, broker.key}, connection);
   mqtt.will_topic = bus::status_topic(service, id);
   mqtt.will_payload = bus::kOffline;
+  mqtt.live_filter = bus::kAllInputs;
   mqtt.report = runtime::log_warn;
   return mqtt;
 }

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/bus/bus.hpp"
 #include "common/runtime/config.hpp"
 #include "common/runtime/log.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::service {
 

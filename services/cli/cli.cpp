@@ -4,7 +4,6 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/units.hpp"
-#include "services/cli/client_connection.hpp"
 #include "services/cli/help.hpp"
 
 namespace hyps::cli {

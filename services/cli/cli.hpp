@@ -38,7 +38,7 @@ struct Cli {
 // For options: what is wrong with "64M"; "" if nothing is.
 std::string problem_of_bytes(const std::string& text);
 
-// verb_<name>.cpp each
+// One file each in commands/.
 void add_plan(Cli& cli);
 void add_partition(Cli& cli);
 void add_inspect(Cli& cli);

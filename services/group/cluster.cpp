@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/file.hpp"
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/runtime/process.hpp"
 

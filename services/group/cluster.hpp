@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "common/bus/hub_link.hpp"
+#include "common/messaging/hub_link.hpp"
 #include "common/runtime/file_transfer.hpp"
 #include "services/group/core.hpp"
 #include "services/worker/computer.hpp"

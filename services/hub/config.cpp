@@ -2,7 +2,7 @@
 
 #include <arpa/inet.h>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/service/options.hpp"
 
 namespace hyps::hub {

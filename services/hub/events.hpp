@@ -10,7 +10,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/messages.hpp"
 #include "common/runtime/log.hpp"
 #include "common/store/store.hpp"

@@ -5,10 +5,10 @@
 #include "common/service/links.hpp"
 #include "common/service/options.hpp"
 #include "common/service/program.hpp"
-#include "services/hub/heap.hpp"
-#include "services/hub/seat.hpp"
-#include "services/hub/shell.hpp"
-#include "services/hub/storage.hpp"
+#include "services/hub/driver/heap.hpp"
+#include "services/hub/driver/seat.hpp"
+#include "services/hub/driver/shell.hpp"
+#include "services/hub/storage/open_store.hpp"
 
 namespace {
 

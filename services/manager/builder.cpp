@@ -107,12 +107,12 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
   return BuildFailure{Cause::workers, plan.error().message};
 }
 
-// What plans of 0.1.0, and those made by hand, do not have.
+// Adds the bands and shortcuts that a given plan may lack.
 void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::Capabilities& hub,
                      const std::vector<planning::Device>& devices, partition::Plan& plan) {
-  // A worker of 0.1.0 would take a band for the whole picture; with @picture it is not asked.
+  // Without the feature, a worker would take a band for the whole image; @picture excludes it.
   const bool all_know = std::none_of(devices.begin(), devices.end(), [](const auto& device) {
-    return device.is_of_0_1_0 && device.safe_zone;
+    return !device.features.picture && device.safe_zone;
   });
   planning::finish(graph, plan, devices,
                    {has_picture || all_know, hub.has(protocol::capability::kBands)});

@@ -11,6 +11,7 @@
 #include "common/base/time.hpp"
 #include "common/partition/plan.hpp"
 #include "services/manager/events.hpp"
+#include "services/manager/hub_view.hpp"
 #include "services/manager/improvement.hpp"
 #include "services/manager/routes.hpp"
 
@@ -68,7 +69,6 @@ class Core {
   void on(const Prepared& event);
   void on(const PrepareFailed& event);
   void on(const Tick& event);
-  void on_snapshot(const protocol::Snapshot& snapshot);
 
   void say_hello();
   void begin_session();
@@ -89,8 +89,6 @@ class Core {
   // The objective that was given or, by default, the one that the model's load calls for.
   [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
   [[nodiscard]] bool load_calls_for_new_plan(const protocol::ModelRecord& model);
-  // As they are for that model: what it is sent, and how fast they were with it.
-  [[nodiscard]] std::vector<planning::Device> devices_with(const ModelName& model) const;
   void place_all();
   [[nodiscard]] std::multiset<PartitionName> late_of(const protocol::ModelRecord& model) const;
   // The first that no route has had.
@@ -110,19 +108,7 @@ class Core {
   bool connected_ = false;
   Milliseconds settled_at_{0};
   Milliseconds last_hello_{0};
-  bool any_version_ = true;  // the next snapshot counts whatever its version
-  std::optional<protocol::Snapshot> snapshot_;
-  std::set<PlanId> damaged_;                                      // as the hub said last
-  std::vector<protocol::WorkerPace> paces_;                       // likewise
-  std::vector<protocol::WorkerCondition> conditions_;             // likewise
-  std::vector<WorkerId> draining_;                                // likewise
-  std::vector<protocol::SourceWorker> source_workers_;            // likewise
-  std::map<ModelName, std::uint64_t> picture_bytes_;              // likewise, or earlier
-  std::map<ModelName, std::map<WorkerId, double>> model_gflops_;  // likewise
-  std::vector<planning::Device> devices_;                         // online
-  protocol::Capabilities hub_;
-  std::optional<protocol::HubReport> report_;
-  std::set<ModelName> streaming_;
+  HubView hub_;
   struct Considered {
     std::string objective;
     Milliseconds retry_at = Milliseconds::max();

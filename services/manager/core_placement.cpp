@@ -49,7 +49,7 @@ Routing Core::current_routing(const ModelRecord& model) const {
 }
 
 void Core::place_all() {
-  for (const ModelRecord& model : snapshot_->models) {
+  for (const ModelRecord& model : hub_.snapshot().models) {
     const partition::Plan* plan = model.plan.empty() ? nullptr : plan_of(model);
     if (plan != nullptr) place(model, *plan);
   }
@@ -64,7 +64,7 @@ void Core::place_all() {
 
 std::multiset<PartitionName> Core::late_of(const ModelRecord& model) const {
   std::multiset<PartitionName> late;
-  for (const protocol::LatePartition& which : snapshot_->late) {
+  for (const protocol::LatePartition& which : hub_.snapshot().late) {
     if (which.plan == model.plan) late.insert(which.partition);
   }
   return late;
@@ -78,7 +78,7 @@ Epoch Core::epoch_after(const Routing& routing) const {
 
 Held Core::held_by_others(const ModelRecord& model, Priority lowest) {
   Held held;
-  for (const ModelRecord& other : snapshot_->models) {
+  for (const ModelRecord& other : hub_.snapshot().models) {
     if (other.name == model.name || other.plan.empty()) continue;
     const partition::Plan* plan = plan_of(other);
     if (plan == nullptr) continue;
@@ -86,7 +86,7 @@ Held Core::held_by_others(const ModelRecord& model, Priority lowest) {
     const auto helpers =
         lowest == Priority::helper ? late_of(other) : std::multiset<PartitionName>();
     add_held(*plan, lowest == Priority::copy ? routes : essential_routes(*plan, routes, helpers),
-             devices_, held);
+             hub_.devices(), held);
   }
   return held;
 }
@@ -94,7 +94,7 @@ Held Core::held_by_others(const ModelRecord& model, Priority lowest) {
 void Core::place(const ModelRecord& model, const partition::Plan& plan) {
   const Routing current = current_routing(model);
   const auto devices =
-      devices_for(partition::has_picture(plan.partitions.front()), devices_with(model.name));
+      devices_for(partition::has_picture(plan.partitions.front()), hub_.devices_with(model.name));
   const Held essential = held_by_others(model, Priority::essential);
   Routing wanted = route(plan, current.routes, devices, essential, max_epoch_ + 1);
   add_helpers(plan, late_of(model), current.routes, devices,
@@ -108,7 +108,7 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan) {
     add_copies(plan, current.routes, devices, held, epoch_after(wanted), wanted);
   }
 
-  for (const protocol::SourceWorker& own : source_workers_) {
+  for (const protocol::SourceWorker& own : hub_.source_workers()) {
     if (own.plan != model.plan) continue;
     add_whole_layers(plan, own.worker, current.routes, devices, held, epoch_after(wanted), wanted);
   }

@@ -44,7 +44,7 @@ double speed_of(const planning::Device& device) {
 // The same one, neither much faster nor slower than it was.
 bool is_as_fast(const planning::Device& a, const planning::Device& b) {
   return a.id == b.id && a.memory_bytes == b.memory_bytes && a.safe_zone == b.safe_zone &&
-         a.quarantined == b.quarantined && a.is_of_0_1_0 == b.is_of_0_1_0 &&
+         a.quarantined == b.quarantined && a.features == b.features &&
          are_close(speed_of(a), speed_of(b), kSlower);
 }
 

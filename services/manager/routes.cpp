@@ -161,7 +161,7 @@ void add_routes(const Partition& part, const std::vector<WorkerId>& workers,
 
 std::vector<Device> devices_for(bool has_picture, std::vector<Device> devices) {
   for (Device& device : devices) {
-    if (has_picture && device.is_of_0_1_0) device.safe_zone = false;
+    if (has_picture && !device.features.picture) device.safe_zone = false;
   }
   return devices;
 }

@@ -20,7 +20,7 @@ struct Routing {
 
 using Held = std::map<WorkerId, std::int64_t>;  // bytes of partitions on each worker
 
-// As a plan sees them. Workers of 0.1.0 cannot do what sees the picture in one with
+// As a plan sees them. Workers without Features::picture cannot run what sees the image in one with
 // partition::kPictureTensor: they are outside the safe zone then.
 std::vector<planning::Device> devices_for(bool has_picture, std::vector<planning::Device> devices);
 

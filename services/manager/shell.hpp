@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "common/bus/hub_link.hpp"
+#include "common/messaging/hub_link.hpp"
 #include "services/manager/core.hpp"
 #include "services/manager/preparation.hpp"
 

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/messages.hpp"
 #include "common/runtime/log.hpp"
 

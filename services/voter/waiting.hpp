@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/base/time.hpp"
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/voter.hpp"
 #include "common/voting/tally.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 
 namespace hyps::worker {
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/base/time.hpp"
-#include "common/bus/stream_rate.hpp"
+#include "common/messaging/stream_rate.hpp"
 #include "common/protocol/worker.hpp"
 #include "services/worker/neighbours.hpp"
 

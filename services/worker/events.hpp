@@ -11,7 +11,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/messages.hpp"
 #include "common/runtime/log.hpp"
 

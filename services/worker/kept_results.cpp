@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/bus/parcel.hpp"
+#include "common/messaging/parcel.hpp"
 
 namespace hyps::worker {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/runtime/process.hpp"
 #include "services/worker/compute_thread.hpp"

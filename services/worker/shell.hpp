@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "common/bus/compressor.hpp"
-#include "common/bus/hub_link.hpp"
-#include "common/bus/pulse.hpp"
+#include "common/messaging/compressor.hpp"
+#include "common/messaging/hub_link.hpp"
 #include "common/runtime/file_transfer.hpp"
+#include "common/transport/pulse.hpp"
 #include "services/worker/bundle_cache.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/condition.hpp"

@@ -2,7 +2,7 @@
 #include "common/answer/answer.hpp"
 #include "common/image/image.hpp"
 #include "common/onnx/onnx.hpp"
-#include "services/cli/model_files.hpp"
+#include "services/cli/models/model_files.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"
 #include "tests/bench/support/peer.hpp"

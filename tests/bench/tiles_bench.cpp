@@ -7,8 +7,8 @@
 #include <set>
 
 #include "common/base/json.hpp"
-#include "common/planning/explain.hpp"
 #include "common/planning/refine.hpp"
+#include "common/render/explain.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/job_times.hpp"

@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "common/bus/parcel.hpp"
 #include "common/cnn/npy.hpp"
+#include "common/messaging/parcel.hpp"
 #include "common/protocol/codec.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"

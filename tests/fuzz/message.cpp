@@ -2,7 +2,7 @@
 // which no mutation would get past the first test. What is read is written as exactly its bytes.
 #include <span>
 
-#include "common/bus/parcel.hpp"
+#include "common/messaging/parcel.hpp"
 #include "common/protocol/codec.hpp"
 #include "tests/fuzz/check.hpp"
 

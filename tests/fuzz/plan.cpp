@@ -2,6 +2,7 @@
 // again as the same, and drawn.
 #include "common/partition/plan.hpp"
 
+#include "common/render/plan_views.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

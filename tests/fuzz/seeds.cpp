@@ -3,8 +3,8 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/bus/parcel.hpp"
 #include "common/cnn/npy.hpp"
+#include "common/messaging/parcel.hpp"
 #include "common/npz/npz.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/partition.hpp"

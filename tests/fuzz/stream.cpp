@@ -1,7 +1,7 @@
 // Chunks of a few senders in any order, doubled, missing, lying about their sizes, some compressed,
 // some of these damaged. Every byte of a stream follows from its number and place, so whatever
 // arrives whole can be checked.
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 
 #include <fuzzer/FuzzedDataProvider.h>
 

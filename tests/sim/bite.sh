@@ -3,9 +3,16 @@
 # the simulation needs, and prints the first seed that finds it. Fails if one is not found.
 #
 #   tests/sim/bite.sh [BUG…]          names without .patch; default: all
+#   tests/sim/bite.sh --check         only checks that every patch applies
 #   SEEDS=2000                        how many are tried
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
+if [[ ${1:-} == --check ]]; then
+  for bug in "$root"/tests/sim/bugs/*.patch; do
+    patch --dry-run --quiet --force --strip=1 --directory "$root" <"$bug" || { echo "update $bug" >&2; exit 1; }
+  done
+  exit
+fi
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
 export CMAKE_CXX_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$copy CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 \

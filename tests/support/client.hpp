@@ -11,9 +11,9 @@
 #include <set>
 
 #include "common/base/bounded_queue.hpp"
-#include "common/bus/bus.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/messages.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::test {
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/partition/banding.hpp"
 #include "tests/support/random_plans.hpp"
 
 namespace hyps::test {

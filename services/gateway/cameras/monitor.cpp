@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 
 namespace hyps::gateway {
 namespace {

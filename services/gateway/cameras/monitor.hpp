@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "common/base/time.hpp"
-#include "common/bus/bus.hpp"
 #include "common/home_assistant/messages.hpp"
+#include "common/transport/bus.hpp"
 #include "services/gateway/cameras/camera.hpp"
 
 namespace hyps::gateway {

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -41,13 +40,12 @@ void on_read(State& s, const std::shared_ptr<Reading>& reading, const Result<Blo
 
 void read_on(State& s, const std::shared_ptr<Reading>& reading) {
   if (reading->next >= reading->end) return reading->then(Blob::of(std::move(reading->bytes)));
-  const auto file = s.files.find(reading->file);
-  if (file == s.files.end() || !file->second->record.verified ||
-      reading->end > file->second->record.bytes) {
+  if (!s.files.is_verified(reading->file) ||
+      reading->end > s.files.at(reading->file).record.bytes) {
     return reading->then(Error{ErrorKind::not_found, "the stored file is incomplete"});
   }
-  s.read(file_part_key(reading->file, reading->next / kPartBytes * kPartBytes),
-         [&s, reading](const Result<Blob>& part) { on_read(s, reading, part); });
+  s.io.read(file_part_key(reading->file, reading->next / kPartBytes * kPartBytes),
+            [&s, reading](const Result<Blob>& part) { on_read(s, reading, part); });
 }
 
 }  // namespace

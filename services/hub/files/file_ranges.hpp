@@ -1,7 +1,7 @@
 // Bytes of stored files, read part after part.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "services/hub/files/rot.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/workers/workers.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
 
@@ -14,7 +14,7 @@ using protocol::kPartBytes;
 
 void refuse(State& s, const Peer& peer, const Digest& file, std::uint64_t offset,
             const Error& error) {
-  s.send(peer, protocol::Refused{0, file, offset, to_string(error.kind), error.message});
+  s.io.send(peer, protocol::Refused{0, file, offset, to_string(error.kind), error.message});
 }
 
 std::uint64_t part_size(std::uint64_t file_bytes, std::uint64_t offset) {
@@ -29,125 +29,95 @@ Status check_part(const State& s, const protocol::PartPut& put) {
       put.data.size() != part_size(put.bytes, put.offset)) {
     return Error{ErrorKind::invalid, "the part's offset or size does not match the file"};
   }
-  const auto needed = s.config.disk_reserve_bytes + static_cast<std::int64_t>(put.data.size());
-  if (s.disk_free && *s.disk_free < needed) {
+  if (!s.disk.has_room(std::ssize(put.data.bytes()))) {
     return Error{ErrorKind::overloaded,
                  "disk full: the hub has reached its disk reserve; free some space"};
   }
   return {};
 }
 
-void verify(State& s, const Digest& digest, File& file) {
-  file.record.verified = true;
-  file.parts.clear();
-  store::Batch batch;
-  batch.puts.emplace_back(file_key(digest), encode_file(file.record));
-  // Should this be lost, the file is verified again after a restart.
-  s.persist(std::move(batch), [](const Status&) {});
-  s.log(Log::Level::info, "file.stored", {{"file", digest.hex()}});
-  on_file_whole(s, digest);
-}
-
-void hash_stored_parts(State& s, const Digest& digest, File& file);
+void hash_stored_parts(State& s, const Digest& digest);
 
 // The next part in order is known: it enters the digest. False: the file was wrong and is gone.
-bool hash_part(State& s, const Digest& digest, File& file, const Blob& part) {
-  file.digester.add(part.bytes());
-  file.hashed += part.size();
+bool hash_part(State& s, const Digest& digest, const Blob& part) {
+  s.files.hash_part(digest, part);
+  const File& file = s.files.at(digest);
   if (file.hashed < file.record.bytes) return true;
-  if (file.digester.result() == digest) {
-    verify(s, digest, file);
-    return true;
+  if (!file.record.verified) {
+    s.io.log(Log::Level::error, "file.damaged", {{"file", digest.hex()}});
+    delete_file(s, digest);
+    return false;
   }
-  s.log(Log::Level::error, "file.damaged", {{"file", digest.hex()}});
-  delete_file(s, digest);
-  return false;
+  // Should this be lost, the file is verified again after a restart.
+  s.io.put(file_key(digest), encode_file(file.record));
+  s.io.log(Log::Level::info, "file.stored", {{"file", digest.hex()}});
+  on_file_whole(s, digest);
+  return true;
 }
 
 void on_part_read(State& s, const Digest& digest, std::uint64_t offset, const Result<Blob>& part) {
-  const auto at = s.files.find(digest);
-  if (at == s.files.end() || !at->second->reading || at->second->hashed != offset) return;
-  File& file = *at->second;
-  file.reading = false;
-  if (!part.ok() || part->size() != part_size(file.record.bytes, offset)) {
-    file.parts.erase(offset);  // the peer sends it again
-    return;
+  const File* file = s.files.find(digest);
+  if (file == nullptr || !file->reading || file->hashed != offset) return;
+  s.files.set_reading(digest, false);
+  if (!part.ok() || part->size() != part_size(file->record.bytes, offset)) {
+    return s.files.drop_part(digest, offset);  // the peer sends it again
   }
-  if (hash_part(s, digest, file, *part)) hash_stored_parts(s, digest, file);
+  if (hash_part(s, digest, *part)) hash_stored_parts(s, digest);
 }
 
-void hash_stored_parts(State& s, const Digest& digest, File& file) {
+void hash_stored_parts(State& s, const Digest& digest) {
+  const File& file = s.files.at(digest);
   if (file.record.verified || file.reading || !file.parts.contains(file.hashed)) return;
-  file.reading = true;
+  s.files.set_reading(digest, true);
   const std::uint64_t offset = file.hashed;
-  s.read(file_part_key(digest, offset),
-         [&s, digest, offset](const Result<Blob>& part) { on_part_read(s, digest, offset, part); });
+  s.io.read(file_part_key(digest, offset), [&s, digest, offset](const Result<Blob>& part) {
+    on_part_read(s, digest, offset, part);
+  });
 }
 
 void on_part_written(State& s, const Peer& peer, const protocol::PartPut& put,
                      const Persisted& write) {
   const Status& status = write.status;
-  const auto at = s.files.find(put.file);
-  if (at == s.files.end()) {
+  if (!s.files.contains(put.file)) {
     return refuse(s, peer, put.file, put.offset, {ErrorKind::not_found, "the upload was dropped"});
   }
-  File& file = *at->second;
+  const File& file = s.files.at(put.file);
   if (!status.ok()) {
     // Its record may not be there either: it begins anew.
-    if (!file.record.verified && file.parts.empty()) s.files.erase(at);
+    if (!file.record.verified && file.parts.empty()) s.files.remove(put.file);
     if (status.error().kind == ErrorKind::overloaded) return;  // The peer sends the part again.
     return refuse(s, peer, put.file, put.offset, status.error());
   }
   if (!file.record.verified) {
-    file.parts.insert(put.offset);
+    s.files.add_part(put.file, put.offset);
     if (put.offset == file.hashed && !file.reading) {
-      if (!hash_part(s, put.file, file, put.data)) {
+      if (!hash_part(s, put.file, put.data)) {
         return refuse(s, peer, put.file, put.offset,
                       {ErrorKind::corrupt,
                        "the uploaded parts do not match the file's digest; send it again"});
       }
     }
-    hash_stored_parts(s, put.file, file);
+    hash_stored_parts(s, put.file);
   }
   const protocol::PartStored stored{put.file, put.offset};
-  if (!write.is_buffered) return s.send(peer, stored);
+  if (!write.is_buffered) return s.io.send(peer, stored);
   // Backpressure: the upload must not outrun the disk.
-  s.sync([&s, peer, stored](const Status&) { s.send(peer, stored); });
-}
-
-bool is_referred_to(const State& s, const Digest& digest) {
-  const auto refers = [&](const std::vector<protocol::FileRef>& files) {
-    return std::any_of(files.begin(), files.end(),
-                       [&](const auto& file) { return file.digest == digest; });
-  };
-  for (const auto* models : {&s.models, &s.successors}) {
-    for (const auto& [name, model] : *models) {
-      if (refers(model.files)) return true;
-    }
-  }
-  for (const auto& [id, plan] : s.plans) {
-    for (const auto& bundle : plan.bundles) {
-      if (refers(bundle.files)) return true;
-    }
-  }
-  return false;
+  s.io.sync([&s, peer, stored](const Status&) { s.io.send(peer, stored); });
 }
 
 }  // namespace
 
 void on_part_put(State& s, const Peer& peer, const protocol::PartPut& put) {
   if (put.bytes == 0 && put.data.empty()) {  // nothing to store
-    return s.send(peer, protocol::PartStored{put.file, put.offset});
+    return s.io.send(peer, protocol::PartStored{put.file, put.offset});
   }
   if (const Status status = check_part(s, put); !status.ok()) {
     return refuse(s, peer, put.file, put.offset, status.error());
   }
-  auto& slot = s.files[put.file];
-  const bool fresh = slot == nullptr;
-  if (fresh) slot = std::make_unique<File>();
-  File& file = *slot;
-  file.used = s.last_part = s.now.steady;
-  if (fresh) file.record.bytes = put.bytes;
+  const bool fresh = !s.files.contains(put.file);
+  if (fresh) s.files.add(put.file, {put.bytes}, {}, s.now.steady);
+  s.files.note_upload(put.file, s.now.steady);
+  const File& file = s.files.at(put.file);
   if (file.record.bytes != put.bytes) {
     return refuse(s, peer, put.file, put.offset,
                   {ErrorKind::invalid, "another upload of this file states another size"});
@@ -155,60 +125,47 @@ void on_part_put(State& s, const Peer& peer, const protocol::PartPut& put) {
   // What is on disk and in the digest needs no second write. A part that is on disk only is left
   // unanswered: the peer asks again, and by then its bytes are checked.
   if (file.record.verified || put.offset < file.hashed) {
-    return s.send(peer, protocol::PartStored{put.file, put.offset});
+    return s.io.send(peer, protocol::PartStored{put.file, put.offset});
   }
-  if (file.parts.contains(put.offset)) return hash_stored_parts(s, put.file, file);
+  if (file.parts.contains(put.offset)) return hash_stored_parts(s, put.file);
   store::Batch batch;
   batch.puts.emplace_back(file_part_key(put.file, put.offset), put.data);
   if (fresh) batch.puts.emplace_back(file_key(put.file), encode_file(file.record));
-  s.write(std::move(batch),
-          [&s, peer, put](const Persisted& write) { on_part_written(s, peer, put, write); });
+  s.io.write(std::move(batch),
+             [&s, peer, put](const Persisted& write) { on_part_written(s, peer, put, write); });
 }
 
 void on_part_get(State& s, const Peer& peer, const protocol::PartGet& get) {
   if (get.file == digest_of(std::string_view{})) {
-    return s.send(peer, protocol::Part{get.file, get.offset, {}});
+    return s.io.send(peer, protocol::Part{get.file, get.offset, {}});
   }
-  const auto at = s.files.find(get.file);
-  const bool allowed = peer.role != bus::Role::worker || may_read(s, WorkerId(peer.id), get.file);
-  if (!allowed || at == s.files.end() || !at->second->record.verified ||
-      get.offset >= at->second->record.bytes || get.offset % kPartBytes != 0) {
+  const Worker* worker = s.workers.find(WorkerId(peer.id));
+  const bool allowed =
+      peer.role != bus::Role::worker || (worker != nullptr && may_read(*worker, get.file));
+  if (!allowed || !s.files.is_verified(get.file) ||
+      get.offset >= s.files.at(get.file).record.bytes || get.offset % kPartBytes != 0) {
     if (allowed) note_lack(s, peer, get.file);
     return refuse(s, peer, get.file, get.offset,
                   {ErrorKind::not_found,
                    "the requested file part is missing or not available to this client"});
   }
-  at->second->used = s.now.steady;
-  s.effects.emplace_back(SendPart{peer, get.file, get.offset});
-}
-
-bool is_whole(const State& s, const protocol::FileRef& file) {
-  if (file.bytes == 0) return true;
-  const auto at = s.files.find(file.digest);
-  return at != s.files.end() && at->second->record.verified &&
-         at->second->record.bytes == file.bytes;
-}
-
-const protocol::FileRef* missing_file(const State& s, const std::vector<protocol::FileRef>& files) {
-  for (const auto& file : files) {
-    if (!is_whole(s, file)) return &file;
-  }
-  return nullptr;
+  s.files.note_download(get.file, s.now.steady);
+  s.io.emit(SendPart{peer, get.file, get.offset});
 }
 
 void delete_file(State& s, const Digest& digest) {
   store::Batch batch;
   batch.deletes = {file_key(digest)};
   batch.delete_prefixes = {file_parts_of(digest)};
-  s.files.erase(digest);
+  s.files.remove(digest);
   // Should this fail, a file without owner is left, which expires after the next start.
-  s.persist(std::move(batch), [](const Status&) {});
+  s.io.persist(std::move(batch));
 }
 
 void collect_files(State& s, const std::vector<protocol::FileRef>& candidates) {
   for (const auto& file : candidates) {
-    for (auto& [id, worker] : s.workers) worker.lacks.erase(file.digest);
-    if (s.files.contains(file.digest) && !is_referred_to(s, file.digest)) {
+    s.workers.forget_missing(file.digest);
+    if (s.files.contains(file.digest) && owner_of(s, file.digest).empty()) {
       delete_file(s, file.digest);
     }
   }
@@ -218,11 +175,11 @@ void collect_files(State& s, const std::vector<protocol::FileRef>& candidates) {
 // model's or a plan's files before all of them are there.
 void expire_files(State& s) {
   const Milliseconds grace(s.config.file_grace_ms);
-  if (s.now.steady - s.last_part <= grace) return;
+  if (s.now.steady - s.files.last_upload() <= grace) return;
   std::vector<Digest> expired;
   for (const auto& [digest, file] : s.files) {
-    const bool old = s.now.steady - file->used > grace;
-    if (old && !is_referred_to(s, digest)) expired.push_back(digest);
+    const bool old = s.now.steady - file.used > grace;
+    if (old && owner_of(s, digest).empty()) expired.push_back(digest);
   }
   for (const Digest& digest : expired) delete_file(s, digest);
 }
@@ -233,12 +190,8 @@ void restore_files(State& s, const Restored& restored) {
       delete_file(s, digest);
       continue;
     }
-    auto file = std::make_unique<File>();
-    file->record = found.record;
-    file->parts = found.parts;
-    file->used = s.now.steady;
-    File& here = *s.files.emplace(digest, std::move(file)).first->second;
-    hash_stored_parts(s, digest, here);
+    s.files.add(digest, found.record, found.parts, s.now.steady);
+    hash_stored_parts(s, digest);
   }
 }
 

@@ -1,32 +1,15 @@
 // Files of models and bundles, in parts, by content. Never whole in memory.
 #pragma once
 
-#include <optional>
-#include <set>
 #include <vector>
 
-#include "services/hub/records/restore.hpp"
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
+#include "services/hub/storage/restore.hpp"
 
 namespace hyps::hub {
 
-// While it is uploaded its digest grows with the parts, in order; when all are there and it is
-// right the file is verified, and only then can anything refer to it.
-struct File {
-  FileRecord record;
-  std::set<std::uint64_t> parts;  // offsets on disk; emptied when verified
-  std::uint64_t hashed = 0;       // so many bytes from the beginning are in the digest
-  bool reading = false;           // a part on disk is being read for the digest
-  Digester digester;
-  Milliseconds used{0};
-};
-
 void on_part_put(State& s, const Peer& peer, const protocol::PartPut& put);
 void on_part_get(State& s, const Peer& peer, const protocol::PartGet& get);
-
-bool is_whole(const State& s, const protocol::FileRef& file);
-// The first that is not stored whole.
-const protocol::FileRef* missing_file(const State& s, const std::vector<protocol::FileRef>& files);
 
 // Its record and parts. What refers to it waits until it is uploaded again.
 void delete_file(State& s, const Digest& digest);

@@ -1,13 +1,12 @@
 // Stored files of models and bundles that are damaged: noticed, told, and made again.
 #pragma once
 
-#include <set>
-
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
-struct PartNotSent;
+// "bundle v02 of shapes", "model.onnx of shapes"; empty: nothing refers to it.
+std::string owner_of(const State& s, const Digest& digest);
 
 // Bytes of this file are gone or are not what was stored: it counts as missing from now on, and may
 // be uploaded again.
@@ -20,9 +19,6 @@ void note_lack(State& s, const Peer& peer, const Digest& file);
 // The file is whole (again): whoever waits for it goes on.
 void on_file_whole(State& s, const Digest& file);
 
-// Whether this worker cannot load the partition before a missing file is there again.
-bool lacks_bundle(const State& s, const WorkerId& worker, const PlanState& plan,
-                  const PartitionName& partition);
 // Plans of models whose bundles a manager has to make again, and can.
 std::vector<PlanId> damaged_plans(const State& s);
 // What is missing of a model and what to do; empty: nothing.

@@ -5,45 +5,28 @@
 #include <algorithm>
 
 #include "common/base/units.hpp"
-#include "common/bus/access.hpp"
-#include "services/hub/events.hpp"
 #include "services/hub/jobs/admission.hpp"
 #include "services/hub/jobs/answers.hpp"
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/jobs/newest.hpp"
-#include "services/hub/jobs/picture_sizes.hpp"
+#include "services/hub/jobs/publishing.hpp"
 #include "services/hub/jobs/retained_inputs.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/votes/spot_checks.hpp"
+#include "services/hub/jobs/timeline.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
 
 JobId new_job_id(State& s) {
   for (;;) {
     JobId id(fmt::format("{:016x}", s.random.next()));
-    if (!s.unfinished.contains(id) && !s.finished.contains(id)) return id;
+    if (s.find_summary(id) == nullptr) return id;
   }
 }
 
 namespace {
 
 constexpr std::size_t kMaxPictureName = 100;
-
-}  // namespace
-
-bool is_answer_topic(const Config& config, const std::string& topic) {
-  constexpr std::size_t kMaxTopicBytes = 512;
-  if (topic.empty() || topic.size() > kMaxTopicBytes) return false;
-  if (topic.find_first_of(std::string("+#\0", 3)) != std::string::npos) return false;
-  if (topic.front() == '$') return false;
-  // The access list gives Home Assistant the default prefix, whatever the hub is configured with.
-  for (const std::string& prefix : {std::string("homeassistant"), config.home_assistant}) {
-    if (!prefix.empty() && (topic + "/").starts_with(prefix + "/")) return false;
-  }
-  return !bus::belongs_to_cluster(topic);
-}
-
-namespace {
 
 Asker asker_of(const State& s, const UserInput& input) {
   Asker asker;
@@ -56,8 +39,8 @@ Asker asker_of(const State& s, const UserInput& input) {
 
 void refuse(State& s, const JobSummary& job, const Asker& asker, const std::string& why) {
   ++s.tally.refused;
-  s.log(Log::Level::warn, "job.refused",
-        {{"model", job.model.text}, {"job", job.id.text}, {"error", why}});
+  s.io.log(Log::Level::warn, "job.refused",
+           {{"model", job.model.text}, {"job", job.id.text}, {"error", why}});
   publish_answer(s, {}, job.model, failed_answer(job, "refused", why), asker);
 }
 
@@ -99,12 +82,12 @@ std::string fault_of(const State& s, const UserInput& input) {
     return "durability must be 'full' or 'none'";
   }
   if (!input.outputs.empty() && input.outputs != "keep") return "outputs must be 'keep' or absent";
-  const auto model = s.models.find(input.model);
-  if (model == s.models.end()) {
+  const auto* model = s.models.find(input.model);
+  if (model == nullptr) {
     return fmt::format("no model is called '{}'; deploy it first", input.model.text);
   }
-  if (model->second.state == "failed") {
-    return fmt::format("the model cannot be run: {}", model->second.problem);
+  if (model->state == "failed") {
+    return fmt::format("the model cannot be run: {}", model->problem);
   }
   if (input.payload.empty()) return "the input is empty";
   if (static_cast<std::int64_t>(input.payload.size()) > s.config.max_image_bytes) {
@@ -118,8 +101,8 @@ std::string fault_of(const State& s, const UserInput& input) {
 void answer_again(State& s, const UserInput& input, const Finished& job) {
   UserInput asked = input;
   asked.payload = {};
-  s.read(job_key(job.summary.id), [&s, input = std::move(asked)](const Result<Blob>& record) {
-    const Result<Job> stored = record.ok() ? decode_job(*record) : Result<Job>(record.error());
+  s.io.read(job_key(job.summary.id), [&s, input = std::move(asked)](const Result<Blob>& record) {
+    const Result<Job> stored = decode_job(record);
     if (!stored.ok()) {
       return refuse(s, input, "the stored result cannot be read: " + stored.error().message);
     }
@@ -131,14 +114,14 @@ void answer_again(State& s, const UserInput& input, const Finished& job) {
 // The same job-id is the same job: nothing is computed again. True: it is dealt with.
 bool answer_repeated(State& s, const UserInput& input) {
   const JobId id(input.job_id);
-  Job* const running = s.find_job(id);
-  const auto finished = s.finished.find(id);
-  if (running == nullptr && finished == s.finished.end()) return false;
-  const JobSummary& known = running != nullptr ? running->summary : finished->second.summary;
+  Job* const running = s.jobs.find(id);
+  const auto* finished = s.finished.find(id);
+  if (running == nullptr && finished == nullptr) return false;
+  const JobSummary& known = running != nullptr ? running->summary : finished->summary;
   if (known.model != input.model || known.image != digest_of(input.payload.bytes())) {
     refuse(s, input, "this job-id was used before, for another model or input");
   } else if (running == nullptr) {
-    answer_again(s, input, finished->second);
+    answer_again(s, input, *finished);
   } else {
     auto& askers = running->askers;
     const Asker asker = asker_of(s, input);
@@ -155,7 +138,7 @@ void refuse_unpromised(State& s, const Job& job, const Error& error) {
 }
 
 void on_promised(State& s, const JobId& id, const Status& status) {
-  Job* job = s.find_job(id);
+  Job* job = s.jobs.find(id);
   if (job == nullptr) return;
   if (!status.ok()) {
     refuse_unpromised(s, *job, status.error());
@@ -163,38 +146,37 @@ void on_promised(State& s, const JobId& id, const Status& status) {
   }
   job->summary.is_promised = true;
   ++s.tally.models[job->summary.model].accepted;
-  s.status_due = true;
-  s.log(log_level_of(job->summary), "job.accepted",
-        {{"job", id.text}, {"model", job->summary.model.text}});
+  s.due.status = true;
+  s.io.log(log_level_of(job->summary), "job.accepted",
+           {{"job", id.text}, {"model", job->summary.model.text}});
   // With what has happened since; the outcome is told when it is synced.
   for (const TimelineEvent& event : job->timeline) {
     if (!is_outcome(event) && !job->pending_events.contains(event.n)) tell(s, job->summary, event);
   }
-  maybe_spot_check(s, job->summary.model);
+  s.notices.push_back({Notice::Kind::accepted, id});
 }
 
 using Then = std::function<void(const Status&)>;
 
 // It begins while the disk is still busy with it.
 void on_written(State& s, const JobId& id, const Status& status, const Then& then) {
-  Job* job = s.find_job(id);
+  Job* job = s.jobs.find(id);
   if (job == nullptr) return;
   if (!status.ok()) {
     refuse_unpromised(s, *job, status.error());
-    erase_job(s, id);
+    s.jobs.remove(id);
     if (then) then(status);
     return;
   }
-  s.forgotten.erase(id);
-  job->summary.state = JobState::waiting;
-  s.schedule_due = true;
-  join_line(s, *job);
+  s.jobs.remove_tombstone(id);
+  s.due.schedule = true;
+  enqueue(s, *job);
   const auto promise = [&s, id, then](const Status& synced) {
     on_promised(s, id, synced);
     if (then) then(synced);
   };
   if (!job->summary.is_durable) return promise({});
-  s.sync(promise);
+  s.io.sync(promise);
 }
 
 bool is_durable(const State& s, const UserInput& input) {
@@ -214,7 +196,7 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
   Job job;
   job.summary.id = id;
   job.summary.model = input.model;
-  job.summary.sequence = s.next_sequence++;
+  job.summary.sequence = s.jobs.next_sequence();
   job.summary.accepted_unix_ms = s.now.unix_ms;
   job.summary.image = digest_of(input.payload.bytes());
   job.summary.source = input.source;
@@ -228,25 +210,22 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
   job.askers.push_back(asker_of(s, input));
   const protocol::TensorRef image{partition::kImageTensor, input.payload.size(), job.summary.image};
   job.stored.emplace(image.tensor, image);
-  TimelineEvent accepted;
-  accepted.event = "accepted";
-  accepted.detail = detail;
-  note(s, job, std::move(accepted));
+  note(s, job, {.event = "accepted", .detail = detail});
 
   job.summary.is_promised = false;
-  s.demands[input.model].add_job(s.now.steady);
-  note_picture(s, input.model, input.payload.size());
+  s.models.demand(input.model).add_job(s.now.steady);
+  if (s.models.note_image(input.model, input.payload.size())) s.due.snapshot = true;
 
   store::Batch batch;
-  if (s.forgotten.contains(id)) {
+  if (s.jobs.has_tombstone(id)) {
     batch.delete_prefixes = {feature_maps_of(id), feature_map_refs_of(id)};
   }
   batch.puts.emplace_back(feature_map_key(id, image.tensor), input.payload);
   batch.puts.emplace_back(feature_map_ref_key(id, image.tensor), encode_ref(image));
   batch.puts.emplace_back(job_key(id), encode_job(job));
   add_job(s, std::move(job));
-  s.persist(std::move(batch),
-            [&s, id, then](const Status& status) { on_written(s, id, status, then); });
+  s.io.persist(std::move(batch),
+               [&s, id, then](const Status& status) { on_written(s, id, status, then); });
 }
 
 }  // namespace
@@ -259,7 +238,7 @@ void on_user_input(State& s, const UserInput& input) {
   if (!input.job_id.empty() && answer_repeated(s, input)) return;
   if (const std::string reason = refusal_reason(s, input.model, input.source, is_durable(s, input));
       !reason.empty()) {
-    s.status_due = true;
+    s.due.status = true;
     return refuse(s, input, reason);
   }
   const std::int64_t pace = s.config.user_jobs_per_second;
@@ -290,7 +269,7 @@ JobId add_internal_job(State& s, JobSummary summary, const Blob& image,
   JobId id = job.summary.id = new_job_id(s);
   job.summary.keeps_outputs = true;
   job.summary.state = JobState::waiting;
-  job.summary.sequence = s.next_sequence++;
+  job.summary.sequence = s.jobs.next_sequence();
   job.summary.accepted_unix_ms = s.now.unix_ms;
   job.summary.image = digest_of(image.bytes());
   job.accepted_at = s.now.steady;
@@ -301,12 +280,11 @@ JobId add_internal_job(State& s, JobSummary summary, const Blob& image,
   batch.puts.emplace_back(feature_map_ref_key(id, ref.tensor), encode_ref(ref));
   batch.puts.emplace_back(job_key(id), encode_job(job));
   Job& added = add_job(s, std::move(job));
-  if (const PlanState* plan = s.find_plan(s.models.at(added.summary.model).plan)) {
-    set_state(s, added, JobState::running);
-    bind_plan(added, *plan);
+  if (const PlanState* plan = s.plans.find(s.models.at(added.summary.model).plan)) {
+    s.jobs.start(added, *plan);
   }
-  s.schedule_due = true;
-  s.persist(std::move(batch), [id, on_failure = std::move(on_failure)](const Status& status) {
+  s.due.schedule = true;
+  s.io.persist(std::move(batch), [id, on_failure = std::move(on_failure)](const Status& status) {
     if (!status.ok() && on_failure) on_failure(id);
   });
   return id;

@@ -1,15 +1,9 @@
 // A user's input becomes a job, or is refused.
 #pragma once
 
-#include "services/hub/state.hpp"
-
-namespace hyps::bus {
-struct UserInput;
-}
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
-
-using bus::UserInput;
 
 void on_user_input(State& s, const UserInput& input);
 
@@ -17,10 +11,6 @@ void on_user_input(State& s, const UserInput& input);
 // refused.
 void accept_replay(State& s, const UserInput& input, const std::string& detail,
                    const std::function<void(const Status&)>& then);
-
-// An answer must not reach what listens for something else: our inboxes, or an input topic, where
-// it would come back as a job, or Home Assistant.
-bool is_answer_topic(const Config& config, const std::string& topic);
 
 JobId new_job_id(State& s);  // one that no job has
 

@@ -4,7 +4,7 @@
 
 #include "common/base/json.hpp"
 #include "common/cnn/limits.hpp"
-#include "services/hub/clients/home_assistant.hpp"
+#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 
@@ -54,7 +54,7 @@ Status check_report(const Blob& report) {
   return Error{ErrorKind::invalid, "the result is not a JSON object"};
 }
 
-void write_answer(State& s, Job& job, const Blob& report) {
+void write_answer(Job& job, const Blob& report) {
   json answer = parse_json_or_discard(report.text());
   answer["job"] = job.summary.id.text;
   answer["model"] = job.summary.model.text;
@@ -67,7 +67,6 @@ void write_answer(State& s, Job& job, const Blob& report) {
   answer["votes"] = job.summary.votes;
   job.answer = dump(answer);
   job.summary.best = best_of(answer);
-  job.last_answer = last_answer_of(s, job.summary, answer);
 }
 
 void set_latency(Job& job, std::int64_t ms) {

@@ -4,14 +4,14 @@
 #include <optional>
 #include <string>
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/job.hpp"
 
 namespace hyps::hub {
 
 // Errors: invalid (what the report partition made is no JSON object).
 Status check_report(const Blob& report);
-// Into the job, with what lists and Home Assistant tell of it. REQUIRES: check_report().
-void write_answer(State& s, Job& job, const Blob& report);
+// Into the job, with what lists tell of it. REQUIRES: check_report().
+void write_answer(Job& job, const Blob& report);
 // Updates the summary and the answer.
 void set_latency(Job& job, std::int64_t ms);
 // Of a job without outputs.

@@ -2,10 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "services/hub/events.hpp"
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/models/models.hpp"
-#include "services/hub/votes/spot_checks.hpp"
+#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 
@@ -26,36 +24,35 @@ struct Outcome {
 };
 
 Outcome cancel_all(State& s, const ModelName& model) {
-  std::vector<JobId> jobs;
-  for (const auto& [id, job] : s.unfinished) {
-    if (job->summary.model == model && may_end(*job)) jobs.push_back(id);
-  }
+  std::vector<Job*> jobs = s.jobs.all();
+  std::erase_if(jobs, [&](Job* job) { return job->summary.model != model || !may_end(*job); });
   const std::size_t count = std::min(jobs.size(), kMostAtOnce);
-  for (std::size_t i = 0; i < count; ++i) fail_job(s, *s.find_job(jobs[i]), kCancelled);
+  for (std::size_t i = 0; i < count; ++i) fail_job(s, *jobs[i], kCancelled);
   return {count, jobs.size() - count};
 }
 
 // Cancelled already: the answer to the same request was lost.
 Outcome cancel_one(State& s, const JobId& id) {
-  if (Job* job = s.find_job(id); job != nullptr && may_end(*job)) fail_job(s, *job, kCancelled);
-  return {find_summary(s, id)->error == kCancelled ? 1U : 0U, 0};
+  if (Job* job = s.jobs.find(id); job != nullptr && may_end(*job)) fail_job(s, *job, kCancelled);
+  return {s.find_summary(id)->error == kCancelled ? 1U : 0U, 0};
 }
 
 }  // namespace
 
 void on_cancel(State& s, const Peer& peer, const protocol::Cancel& cancel) {
   const bool is_of_one = !cancel.job.text.empty();
-  if (is_of_one && find_summary(s, cancel.job) == nullptr) {
-    return refuse(s, peer, cancel.request,
-                  {ErrorKind::not_found, "no job is called '" + cancel.job.text + "'"});
+  if (is_of_one && s.find_summary(cancel.job) == nullptr) {
+    return s.io.refuse(peer, cancel.request,
+                       {ErrorKind::not_found, "no job is called '" + cancel.job.text + "'"});
   }
-  if (!is_of_one && s.find_model(cancel.model) == nullptr) {
-    return refuse(s, peer, cancel.request,
-                  {ErrorKind::not_found, "no model is called '" + cancel.model.text + "'"});
+  if (!is_of_one && s.models.find(cancel.model) == nullptr) {
+    return s.io.refuse(peer, cancel.request,
+                       {ErrorKind::not_found, "no model is called '" + cancel.model.text + "'"});
   }
   const Outcome outcome = is_of_one ? cancel_one(s, cancel.job) : cancel_all(s, cancel.model);
   // The reply waits for the disk, so that a power cut cannot bring cancelled jobs back.
-  s.confirm(peer, cancel.request, dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}}));
+  s.io.confirm(peer, cancel.request,
+               dump({{"cancelled", outcome.cancelled}, {"left", outcome.left}}));
 }
 
 }  // namespace hyps::hub

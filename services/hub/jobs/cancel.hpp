@@ -1,7 +1,7 @@
 // Jobs that nobody wants answered any more.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

@@ -1,13 +1,9 @@
 #include "services/hub/jobs/dead_letters.hpp"
 
-#include "common/bus/parcel.hpp"
-#include "services/hub/events.hpp"
+#include "common/messaging/parcel.hpp"
 #include "services/hub/jobs/accept.hpp"
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/models/models.hpp"
-#include "services/hub/records/json_text.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/votes/spot_checks.hpp"
+#include "services/hub/storage/json_text.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -64,18 +60,18 @@ void answer(State& s, const Peer& peer, const protocol::Replay& replay, const Mo
   JsonText told;
   told.open('{').key("job").add(replay.as.text).key("model").add(model.text);
   told.key("replay_of").add(replay.job.text).close('}');
-  s.send(peer, protocol::Reply{replay.request, told.take()});
+  s.io.send(peer, protocol::Reply{replay.request, told.take()});
 }
 
-Status check(State& s, const protocol::Replay& replay) {
-  if (s.find_job(replay.job) != nullptr) {
+Status check(const State& s, const protocol::Replay& replay) {
+  if (s.jobs.find(replay.job) != nullptr) {
     return Error{ErrorKind::invalid, "job " + replay.job.text + " is not finished yet"};
   }
-  const auto job = s.finished.find(replay.job);
-  if (job == s.finished.end()) {
+  const auto* job = s.finished.find(replay.job);
+  if (job == nullptr) {
     return Error{ErrorKind::not_found, "no job is called '" + replay.job.text + "'"};
   }
-  if (!job->second.has_feature_maps) {
+  if (!job->has_feature_maps) {
     return Error{ErrorKind::not_found,
                  "the input of job " + replay.job.text +
                      " is not kept any more (the hub's keep_failed_jobs, keep_feature_maps)"};
@@ -88,15 +84,15 @@ Status check(State& s, const protocol::Replay& replay) {
 
 void accept_input(State& s, const Peer& peer, const protocol::Replay& replay, const JobSummary& old,
                   const Result<Blob>& input) {
-  if (!input.ok()) return refuse(s, peer, replay.request, input.error());
+  if (!input.ok()) return s.io.refuse(peer, replay.request, input.error());
   if (digest_of(input->bytes()) != old.image) {
-    return refuse(s, peer, replay.request,
-                  {ErrorKind::corrupt, "the stored input of job " + replay.job.text +
-                                           " is damaged; send the input again"});
+    return s.io.refuse(peer, replay.request,
+                       {ErrorKind::corrupt, "the stored input of job " + replay.job.text +
+                                                " is damaged; send the input again"});
   }
   const UserInput again{old.model, *input, replay.as.text, {}, {}, old.source, "all"};
   const auto then = [&s, peer, replay, model = old.model](const Status& accepted) {
-    if (!accepted.ok()) return refuse(s, peer, replay.request, accepted.error());
+    if (!accepted.ok()) return s.io.refuse(peer, replay.request, accepted.error());
     answer(s, peer, replay, model);
   };
   accept_replay(s, again, "replay of " + replay.job.text, then);
@@ -106,23 +102,24 @@ void accept_input(State& s, const Peer& peer, const protocol::Replay& replay, co
 
 void on_replay(State& s, const Peer& peer, const protocol::Replay& replay) {
   // The same request again, because its answer is late or was lost.
-  const JobSummary* old = find_summary(s, replay.job);
-  const JobSummary* known = find_summary(s, replay.as);
+  const JobSummary* old = s.find_summary(replay.job);
+  const JobSummary* known = s.find_summary(replay.as);
   if (old != nullptr && known != nullptr && known != old) {
     const bool same = known->model == old->model && known->image == old->image;
     if (same && known->is_promised) return answer(s, peer, replay, old->model);
   }
   if (known != nullptr) {
-    return refuse(s, peer, replay.request,
-                  {ErrorKind::invalid, "there is a job called '" + replay.as.text + "' already"});
+    return s.io.refuse(
+        peer, replay.request,
+        {ErrorKind::invalid, "there is a job called '" + replay.as.text + "' already"});
   }
   if (const Status status = check(s, replay); !status.ok()) {
-    return refuse(s, peer, replay.request, status.error());
+    return s.io.refuse(peer, replay.request, status.error());
   }
-  s.read(feature_map_key(replay.job, partition::kImageTensor),
-         [&s, peer, replay, summary = *old](const Result<Blob>& input) {
-           accept_input(s, peer, replay, summary, input);
-         });
+  s.io.read(feature_map_key(replay.job, partition::kImageTensor),
+            [&s, peer, replay, summary = *old](const Result<Blob>& input) {
+              accept_input(s, peer, replay, summary, input);
+            });
 }
 
 }  // namespace hyps::hub

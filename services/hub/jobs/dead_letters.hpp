@@ -1,7 +1,7 @@
 // Failed jobs: kept with their input, to be looked at and tried once more.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

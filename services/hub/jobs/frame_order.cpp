@@ -3,9 +3,7 @@
 #include <algorithm>
 
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/jobs/newest.hpp"
-#include "services/hub/tasks/estimates.hpp"
-#include "services/hub/tasks/rebalance.hpp"
+#include "services/hub/scheduler/estimates.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -18,12 +16,12 @@ constexpr Milliseconds kMinHold{1000};
 
 // Returns whether any worker is overdue with the frame.
 bool mark_overdue_workers(State& s, Job& frame) {
-  const PlanState& plan = s.plans.at(frame.summary.plan);
+  const PlanState& plan = *frame.plan;
   bool found = false;
   for (std::size_t i = 0; i < frame.tasks.size(); ++i) {
-    for (const Attempt& attempt : frame.tasks[i].dispatches) {
+    for (const Attempt& attempt : frame.tasks[i].attempts()) {
       if (!is_overdue(s, plan, i, attempt, kOverdueFactor, kMinOverdue)) continue;
-      mark_straggler(s, attempt.worker, key_of(frame, plan.plan.partitions[i]));
+      s.workers.mark_straggler(attempt.worker, key_of(frame, plan.plan.partitions[i]));
       found = true;
     }
   }
@@ -54,11 +52,11 @@ void commit_in_order(State& s, Job& job, std::function<void()> commit) {
 
 void supersede_overtaken_frames(State& s) {
   std::map<Line, const JobSummary*> newest;
-  for (const auto& [ended, id] : s.done.jobs) {
+  for (const auto& [ended, id] : s.finished.kept(JobState::done).jobs) {
     const JobSummary& job = s.finished.at(id).summary;
     if (job.keeps_newest) newest[line_of(job)] = &job;
   }
-  for (const auto& [id, job] : s.unfinished) {
+  for (Job* job : s.jobs.all()) {
     const JobSummary& frame = job->summary;
     const JobSummary* result = newest[line_of(frame)];
     if (frame.keeps_newest && frame.state != JobState::closing && result != nullptr &&
@@ -69,18 +67,16 @@ void supersede_overtaken_frames(State& s) {
 }
 
 void release_held_results(State& s) {
-  if (std::ranges::none_of(s.jobs,
-                           [](const auto& job) { return job.second.held_result.has_value(); })) {
-    return;
-  }
+  const auto is_held = [](const auto& job) { return job.second.held_result.has_value(); };
+  if (std::ranges::none_of(s.jobs.active(), is_held)) return;
   std::map<Line, std::map<std::uint64_t, Job*>> cameras;
-  for (auto& [place, job] : s.jobs) {
+  for (auto& [place, job] : s.jobs.active()) {
     if (job.summary.keeps_newest) cameras[line_of(job.summary)][job.summary.sequence] = &job;
   }
   for (auto& [line, frames] : cameras) {
     // A change of plan can send an old frame back to the queue.
-    if (const auto waiting = s.newest.find(line); waiting != s.newest.end()) {
-      Job* job = s.unfinished.at(waiting->second);
+    if (const JobId* waiting = lookup(s.jobs.newest(), line)) {
+      Job* job = s.jobs.find(*waiting);
       frames[job->summary.sequence] = job;
     }
     std::vector<Job*> older;

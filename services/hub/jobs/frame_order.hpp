@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/tasks/objections.hpp"
-#include "services/hub/tasks/recovery.hpp"
-#include "services/hub/votes/ballot_ends.hpp"
+#include "services/hub/jobs/release.hpp"
+#include "services/hub/jobs/timeline.hpp"
+#include "services/hub/scheduler/objections.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -16,7 +16,7 @@ constexpr Milliseconds kGivenUp{30'000};  // a worker may come back in that time
 
 bool is_at_rest(const Job& job) {
   return std::all_of(job.tasks.begin(), job.tasks.end(), [](const Task& task) {
-    return task.state == Task::State::idle || task.state == Task::State::stored;
+    return task.is(Task::State::idle) || task.is(Task::State::stored);
   });
 }
 
@@ -25,7 +25,7 @@ bool is_of_any_plan(const std::string& tensor) { return tensor.find('#') == std:
 
 bool is_image(const std::string& tensor) { return tensor == partition::kImageTensor; }
 
-bool can_run(State& s, const PlanState& plan) {
+bool can_run(const State& s, const PlanState& plan) {
   return std::ranges::all_of(
       plan.declared(), [&](const auto& partition) { return has_workers(s, plan, partition); });
 }
@@ -42,27 +42,18 @@ void migrate(State& s, Job& job, const PlanState& plan, const std::string& how, 
   drop_tasks(s, job);  // verdicts whose result nobody has fetched
   if (!dropped.empty()) delete_feature_maps(s, job.summary.id, std::move(dropped));
   bind_plan(job, plan);
-  TimelineEvent moved;
-  moved.event = "recovered";
-  moved.detail = how + plan.id.text;
-  note_and_tell(s, job, std::move(moved));
-  store::Batch batch;
-  batch.puts.emplace_back(job_key(job.summary.id), encode_job(job));
+  note_and_tell(s, job, {.event = "recovered", .detail = how + plan.id.text});
   // The old plan's record goes later: should this write be lost, so is that.
-  s.persist(std::move(batch), [](const Status&) {});
-  s.plans_due = s.schedule_due = true;
+  s.io.put(job_key(job.summary.id), encode_job(job));
+  s.due.plans = s.due.schedule = true;
 }
 
 // Of plans that jobs began with and that are not their model's any more.
 void note_whether_they_can_run(State& s) {
-  for (auto& [id, plan] : s.plans) {
-    const auto* model = s.find_model(plan.model);
+  for (const auto& [id, plan] : s.plans) {
+    const auto* model = s.models.find(plan.model);
     const bool is_old = model != nullptr && model->plan != id;
-    if (!is_old || can_run(s, plan)) {
-      plan.stands_since.reset();
-    } else if (!plan.stands_since) {
-      plan.stands_since = s.now.steady;
-    }
+    s.plans.note_stalled(id, is_old && !can_run(s, plan), s.now.steady);
   }
 }
 
@@ -70,13 +61,13 @@ void note_whether_they_can_run(State& s) {
 
 void migrate_jobs(State& s) {
   note_whether_they_can_run(s);
-  for (auto& [sequence, job] : s.jobs) {
+  for (auto& [sequence, job] : s.jobs.active()) {
     if (job.summary.state != JobState::running || !is_at_rest(job)) continue;
-    if (has_unconfirmed(s, job.summary.id)) continue;
-    const auto* model = s.find_model(job.summary.model);
+    if (s.ballots.has_unconfirmed(job.summary.id)) continue;
+    const auto* model = s.models.find(job.summary.model);
     if (model == nullptr || model->plan == job.summary.plan) continue;
-    const PlanState* current = s.find_plan(job.summary.plan);
-    const PlanState* next = s.find_plan(model->plan);
+    const PlanState* current = job.plan;
+    const PlanState* next = s.plans.find(model->plan);
     if (current == nullptr || next == nullptr) continue;
     if (model->state != "ready" && !can_run(s, *next)) continue;
     if (current->plan.model_digest == next->plan.model_digest) {

@@ -1,7 +1,7 @@
 // Jobs that began with an earlier plan of their model.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

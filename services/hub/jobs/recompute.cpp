@@ -1,10 +1,8 @@
 #include "services/hub/jobs/recompute.hpp"
 
-#include <algorithm>
-
 #include "services/hub/jobs/accept.hpp"
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -20,7 +18,7 @@ void drop_recomputations_if(State& s, const Error& error, Predicate should_drop)
     const Recomputation& recomputation = entry.second;
     if (!should_drop(recomputation)) return false;
     for (const auto& waiter : recomputation.waiters) waiter(error);
-    if (Job* job = s.find_job(recomputation.job)) forget_job(s, *job);
+    if (Job* job = s.jobs.find(recomputation.job)) forget_job(s, *job);
     return true;
   });
 }
@@ -43,7 +41,7 @@ void start_recomputation(State& s, const JobSummary& original, const Result<Blob
 
 void recompute(State& s, const JobSummary& original,
                std::function<void(const Result<const Job*>&)> then) {
-  if (s.find_model(original.model) == nullptr) {
+  if (s.models.find(original.model) == nullptr) {
     return then(Error{ErrorKind::not_found, "its model was removed; deploy it again"});
   }
   const Error busy{ErrorKind::overloaded, "too many outputs are being recomputed; try again"};
@@ -56,10 +54,10 @@ void recompute(State& s, const JobSummary& original,
   recomputation.last_used = s.now.steady;
   if (recomputation.waiters.size() >= kMaxWaiters) return then(busy);
   recomputation.waiters.push_back(std::move(then));
-  if (recomputation.is_finished) return end_recomputation(s, *s.unfinished.at(recomputation.job));
+  if (recomputation.is_finished) return end_recomputation(s, *s.jobs.find(recomputation.job));
   if (!is_new) return;
-  s.read(feature_map_key(original.id, partition::kImageTensor),
-         [&s, original](const Result<Blob>& image) { start_recomputation(s, original, image); });
+  s.io.read(feature_map_key(original.id, partition::kImageTensor),
+            [&s, original](const Result<Blob>& image) { start_recomputation(s, original, image); });
 }
 
 void end_recomputation(State& s, const Job& job) {
@@ -81,16 +79,16 @@ void expire_recomputations(State& s) {
 void drop_recomputations(State& s, const ModelName& model) {
   drop_recomputations_if(s, {ErrorKind::not_found, "its model was removed"},
                          [&](const Recomputation& r) {
-                           const Job* job = s.find_job(r.job);
+                           const Job* job = s.jobs.find(r.job);
                            return job != nullptr && job->summary.model == model;
                          });
 }
 
 std::string deployment_of(const State& s, const PlanId& plan) {
-  const auto model = s.models.find(s.plans.at(plan).model);
-  if (model == s.models.end() || model->second.plan != plan) return plan.text;
+  const auto* model = s.models.find(s.plans.at(plan).model);
+  if (model == nullptr || model->plan != plan) return plan.text;
   std::string files;
-  for (const auto& file : model->second.files) files += file.digest.hex();
+  for (const auto& file : model->files) files += file.digest.hex();
   return digest_of(std::string_view(files)).hex();
 }
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

@@ -1,6 +1,6 @@
 #include "services/hub/jobs/retained_inputs.hpp"
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -34,7 +34,7 @@ void remember_retained(State& s, const bus::UserInput& input, bool is_durable) {
   }
   digests[source] = digest_of(input.payload.bytes()).hex();
   batch.puts.emplace_back(kRetainedInputs + source, Blob::of(digests[source]));
-  if (is_durable) s.persist(std::move(batch), [](const Status&) {});
+  if (is_durable) s.io.persist(std::move(batch));
 }
 
 }  // namespace hyps::hub

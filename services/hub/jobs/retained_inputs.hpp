@@ -2,8 +2,8 @@
 // hub remembers the digest of each source's latest retained image.
 #pragma once
 
-#include "common/bus/inbox.hpp"
-#include "services/hub/state.hpp"
+#include "common/messaging/inbox.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

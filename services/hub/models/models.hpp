@@ -1,12 +1,13 @@
 // Models: deployed and removed by people.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
-void on_deploy(State& s, const Peer& peer, const protocol::Deploy& deploy,
-               const protocol::ModelOptions& options);
+// Calls `done` once the model is written, or with the reason why it is refused.
+void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOptions& options,
+               const Io::OnStatus& done);
 void on_remove(State& s, const Peer& peer, const protocol::Remove& remove);
 
 // Called on every tick. Tells the managers when a stream starts or ends.
@@ -14,8 +15,6 @@ void update_demands(State& s);
 
 // Names valid and unique, all stored whole.
 Status check_files(const State& s, const std::vector<protocol::FileRef>& files);
-store::Batch model_batch(const protocol::ModelRecord& model);
-void refuse(State& s, const Peer& peer, std::uint64_t request, const Error& error);
 
 // Whether the model has a plan and workers to run it. It stays true during a failover.
 bool is_available(const State& s, const protocol::ModelRecord& model);

@@ -7,10 +7,11 @@
 
 #include "services/hub/files/files.hpp"
 #include "services/hub/jobs/jobs.hpp"
-#include "services/hub/jobs/newest.hpp"
+#include "services/hub/jobs/release.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 #include "services/hub/tasks/recovery.hpp"
 
 namespace hyps::hub {
@@ -34,20 +35,23 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   protocol::ModelRecord record;
   record.name = set.model;
   record.plan_json = set.plan_json;
-  record.files = set.model_files;
+  for (const Place place : {Place::model, Place::successor}) {
+    const auto* planned = s.models.find(place, set.model);
+    if (planned != nullptr && planned->files == set.model_files) record.options = planned->options;
+  }
   record.bundles = set.bundles;
   HYPS_TRY(PlanState plan, make_plan_state(record));
   if (!place_planned(s, set.model, set.model_files, plan.id)) {
     return Error{ErrorKind::invalid, "the plan was made for different model files; plan again"};
   }
   HYPS_CHECK(check_bundles(s, plan));
-  if (const auto known = s.plans.find(plan.id); known != s.plans.end()) {
-    if (known->second.model != set.model) {
-      return Error{ErrorKind::invalid, "the same plan belongs to model " +
-                                           known->second.model.text + "; name the model in it"};
+  if (const auto* known = s.plans.find(plan.id); known != nullptr) {
+    if (known->model != set.model) {
+      return Error{ErrorKind::invalid, "the same plan belongs to model " + known->model.text +
+                                           "; name the model in it"};
     }
-    plan.routes = known->second.routes;
-    plan.runs = known->second.runs;
+    plan.routes = known->routes;
+    plan.runs = known->runs;
   }
   return plan;
 }
@@ -55,32 +59,27 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
 }  // namespace
 
 void unbind_untouched_jobs(State& s, const ModelName& model, const PlanId& plan) {
-  for (auto at = s.jobs.begin(); at != s.jobs.end();) {
-    Job& job = (at++)->second;
+  for (Job* unfinished : s.jobs.all()) {
+    Job& job = *unfinished;
     const bool other = job.summary.state == JobState::running && job.summary.model == model &&
                        job.summary.plan != plan;
     if (!other || job.stored.size() > 1) continue;
-    const bool at_rest = std::all_of(job.tasks.begin(), job.tasks.end(), [](const Task& task) {
-      return task.state == Task::State::idle;
-    });
+    const bool at_rest = std::all_of(job.tasks.begin(), job.tasks.end(),
+                                     [](const Task& task) { return task.is(Task::State::idle); });
     if (!at_rest) continue;
     drop_tasks(s, job);
-    set_state(s, job, JobState::waiting);
-    job.summary.plan = {};
-    job.tasks.clear();
-    job.is_fused = false;
-    join_line(s, job);
+    enqueue(s, job);
   }
 }
 
 namespace {
 
 // Another plan than it had has no workers yet.
-void give_plan(protocol::ModelRecord& model, const PlanId& plan) {
-  if (model.plan == plan) return;
-  model.plan = plan;
+protocol::ModelRecord with_plan(protocol::ModelRecord model, const PlanId& plan) {
+  if (std::exchange(model.plan, plan) == plan) return model;
   model.state = "waiting";
   model.problem = protocol::kWaitsForWorkers;
+  return model;
 }
 
 // Another plan for a model that answers: a better one, which succeeds it.
@@ -91,51 +90,38 @@ bool is_better_plan(Place place, const protocol::ModelRecord& model, const PlanI
 
 void on_plan_written(State& s, Place place, const std::shared_ptr<PlanState>& plan,
                      const std::vector<protocol::FileRef>& model_files, const Status& status) {
-  auto* model = find_record(s, place, plan->model);
+  const auto* model = s.models.find(place, plan->model);
   if (!status.ok() || model == nullptr || model->files != model_files) return;
-  s.log(Log::Level::info, "plan.set", {{"model", plan->model.text}, {"plan", plan->id.text}});
-  give_plan(*model, plan->id);
-  s.plans.insert_or_assign(plan->id, std::move(*plan));
+  s.io.log(Log::Level::info, "plan.set", {{"model", plan->model.text}, {"plan", plan->id.text}});
+  s.models.put(place, with_plan(*model, plan->id));
+  s.plans.put(std::move(*plan));
   if (place == Place::model) unbind_untouched_jobs(s, model->name, model->plan);
-  s.snapshot_due = s.status_due = s.plans_due = s.schedule_due = true;
+  s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
 }
 
 }  // namespace
 
-void on_manager_hello(State& s, const Peer& manager) {
-  constexpr std::size_t kMaxManagers = 16;
-  if (s.managers.size() >= kMaxManagers && !s.managers.contains(manager.id)) return;
-  s.managers.insert(manager.id);
-  s.snapshot_sent = Milliseconds(-1'000'000);  // at once
-  s.snapshot_due = true;
-}
-
-void on_manager_status(State& s, const Peer& manager, bool online) {
-  if (!online) s.managers.erase(manager.id);
-}
-
 void on_set_plan(State& s, const Peer& manager, const protocol::SetPlan& set) {
   auto plan = check_set_plan(s, set);
-  if (!plan.ok()) return refuse(s, manager, 0, plan.error().about("plan of " + set.model.text));
+  if (!plan.ok()) return s.io.refuse(manager, 0, plan.error().about("plan of " + set.model.text));
   Place place = *place_planned(s, set.model, set.model_files, plan->id);
-  const protocol::ModelRecord& model = *find_record(s, place, set.model);
+  const protocol::ModelRecord& model = *s.models.find(place, set.model);
   const bool same = model.plan == plan->id && s.plans.contains(plan->id) &&
                     encode_model(to_record(*plan)) == encode_model(to_record(s.plans.at(plan->id)));
   if (same) return;
-  protocol::ModelRecord updated = model;
   if (is_better_plan(place, model, plan->id)) {
     place = Place::successor;
-    s.successors.emplace(set.model, model);  // it has the model's own plan until this is written
+    // It has the model's own plan until this is written.
+    if (s.models.find(place, set.model) == nullptr) s.models.put(place, model);
   }
-  give_plan(updated, plan->id);
-  store::Batch batch = batch_of(place, updated);
+  store::Batch batch = batch_of(place, with_plan(model, plan->id));
   batch.puts.emplace_back(plan_key(plan->id), encode_model(to_record(*plan)));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
-  s.persist(std::move(batch),
-            [&s, manager, place, shared, files = set.model_files](const Status& status) {
-              if (!status.ok()) refuse(s, manager, 0, status.error());
-              on_plan_written(s, place, shared, files, status);
-            });
+  s.io.persist(std::move(batch),
+               [&s, manager, place, shared, files = set.model_files](const Status& status) {
+                 if (!status.ok()) s.io.refuse(manager, 0, status.error());
+                 on_plan_written(s, place, shared, files, status);
+               });
 }
 
 namespace {
@@ -170,11 +156,11 @@ Status check_routes(const State& s, const PlanState& plan, const protocol::SetRo
       return Error{ErrorKind::invalid,
                    "a route to '" + route.worker.text + "', which is not a valid worker name"};
     }
-    const auto worker = s.workers.find(route.worker);
+    const auto* worker = s.workers.find(route.worker);
     const auto& partition = plan.plan.partitions[*index_of(plan, route.partition)];
     // One that it has already leads nowhere, and must not keep the others from being changed.
     const bool is_new = route_to(plan, route.partition, route.worker) == nullptr;
-    if (is_new && worker != s.workers.end() && !may_see(worker->second.info, partition)) {
+    if (is_new && worker != nullptr && !may_see(worker->info, partition)) {
       return Error{ErrorKind::invalid, "worker " + route.worker.text +
                                            " is not in the safe zone, where " +
                                            route.partition.text + " belongs"};
@@ -191,12 +177,12 @@ bool every_partition_routed(const PlanState& plan, const protocol::SetRoutes& se
 }
 
 // The model as it is with these routes, and its successor; those that have the plan.
-std::map<Place, protocol::ModelRecord> with_routes(State& s, const PlanState& plan,
+std::map<Place, protocol::ModelRecord> with_routes(const State& s, const PlanState& plan,
                                                    const protocol::SetRoutes& set) {
   std::map<Place, protocol::ModelRecord> updated;
   const bool is_routed = every_partition_routed(plan, set);
   for (const Place place : {Place::model, Place::successor}) {
-    const auto* record = find_record(s, place, plan.model);
+    const auto* record = s.models.find(place, plan.model);
     if (record == nullptr || record->plan != set.plan) continue;
     protocol::ModelRecord& model = updated[place] = *record;
     const bool is_ready = place == Place::model && set.problem.empty() && is_routed;
@@ -215,28 +201,26 @@ void append(store::Batch& batch, store::Batch more) {
 void on_routes_written(State& s, const protocol::SetRoutes& set,
                        const std::map<Place, protocol::ModelRecord>& updated,
                        const Status& status) {
-  PlanState* plan = s.find_plan(set.plan);
+  const PlanState* plan = s.plans.find(set.plan);
   if (!status.ok() || plan == nullptr) return;
-  plan->set_routes(set.routes);
+  s.plans.set_routes(set.plan, set.routes);
   for (const auto& [place, now] : updated) {
-    auto* model = find_record(s, place, plan->model);
-    if (model == nullptr || model->plan != set.plan) continue;
-    model->state = now.state;
-    model->problem = now.problem;
+    const auto* model = s.models.find(place, plan->model);
+    if (model != nullptr && model->plan == set.plan) s.models.put(place, now);
   }
   take_moved_tasks(s, *plan);
-  s.snapshot_due = s.status_due = s.plans_due = s.schedule_due = true;
+  s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
 }
 
 }  // namespace
 
 void on_set_routes(State& s, const Peer& manager, const protocol::SetRoutes& set) {
-  const PlanState* plan = s.find_plan(set.plan);
+  const PlanState* plan = s.plans.find(set.plan);
   if (plan == nullptr) {
-    return refuse(s, manager, 0, {ErrorKind::not_found, "no plan is called " + set.plan.text});
+    return s.io.refuse(manager, 0, {ErrorKind::not_found, "no plan is called " + set.plan.text});
   }
   if (const Status status = check_routes(s, *plan, set); !status.ok()) {
-    return refuse(s, manager, 0, status.error());
+    return s.io.refuse(manager, 0, status.error());
   }
   protocol::ModelRecord record = to_record(*plan);
   record.routes = set.routes;
@@ -245,8 +229,8 @@ void on_set_routes(State& s, const Peer& manager, const protocol::SetRoutes& set
   batch.puts.emplace_back(plan_key(set.plan), encode_model(record));
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
-  s.persist(std::move(batch), [&s, manager, set, updated](const Status& status) {
-    if (!status.ok()) refuse(s, manager, 0, status.error());
+  s.io.persist(std::move(batch), [&s, manager, set, updated](const Status& status) {
+    if (!status.ok()) s.io.refuse(manager, 0, status.error());
     on_routes_written(s, set, updated, status);
   });
 }
@@ -255,12 +239,9 @@ namespace {
 
 // Its jobs that wait have nothing left to wait for.
 void fail_waiting_jobs(State& s, const ModelName& model, const std::string& why) {
-  auto& jobs = s.waiting[model];
-  for (auto at = jobs.begin(); at != jobs.end();) {
-    Job& job = (at++)->second;
-    if (job.summary.state == JobState::waiting) {
-      fail_job(s, job, "the model cannot be run: " + why);
-    }
+  for (Job* job : s.jobs.all()) {
+    if (job->summary.model != model || job->summary.state != JobState::waiting) continue;
+    fail_job(s, *job, "the model cannot be run: " + why);
   }
 }
 
@@ -269,9 +250,9 @@ void fail_waiting_jobs(State& s, const ModelName& model, const std::string& why)
 void on_model_failed(State& s, const Peer& manager, const protocol::ModelFailed& failed) {
   const auto place = place_planned(s, failed.model, failed.model_files, {});
   if (!place) {
-    return refuse(s, manager, 0, {ErrorKind::not_found, "no such model: " + failed.model.text});
+    return s.io.refuse(manager, 0, {ErrorKind::not_found, "no such model: " + failed.model.text});
   }
-  const protocol::ModelRecord& model = *find_record(s, *place, failed.model);
+  const protocol::ModelRecord& model = *s.models.find(*place, failed.model);
   if (!model.plan.empty()) return;  // of a former deployment: it came late
   protocol::ModelRecord updated = model;
   updated.state = failed.permanent ? "failed" : "waiting";
@@ -279,16 +260,17 @@ void on_model_failed(State& s, const Peer& manager, const protocol::ModelFailed&
   if (updated.state == model.state && updated.problem == model.problem) return;
   const bool is_over = failed.permanent && place == Place::successor;
   if (is_over) updated.files.clear();
-  s.persist(batch_of(*place, updated), [&s, failed, place, is_over, updated](const Status& status) {
-    auto* found = find_record(s, *place, failed.model);
-    if (!status.ok() || found == nullptr || found->files != failed.model_files) return;
-    *found = updated;
-    s.snapshot_due = s.status_due = true;
-    s.log(Log::Level::warn, "model.problem",
-          {{"model", failed.model.text}, {"problem", failed.problem}});
-    if (is_over) return collect_files(s, failed.model_files);
-    if (failed.permanent) fail_waiting_jobs(s, failed.model, failed.problem);
-  });
+  s.io.persist(batch_of(*place, updated),
+               [&s, failed, place, is_over, updated](const Status& status) {
+                 const auto* found = s.models.find(*place, failed.model);
+                 if (!status.ok() || found == nullptr || found->files != failed.model_files) return;
+                 s.models.put(*place, updated);
+                 s.due.snapshot = s.due.status = true;
+                 s.io.log(Log::Level::warn, "model.problem",
+                          {{"model", failed.model.text}, {"problem", failed.problem}});
+                 if (is_over) return collect_files(s, failed.model_files);
+                 if (failed.permanent) fail_waiting_jobs(s, failed.model, failed.problem);
+               });
 }
 
 }  // namespace hyps::hub

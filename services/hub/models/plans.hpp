@@ -1,12 +1,10 @@
 // Plans and routes, which managers make.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
-void on_manager_hello(State& s, const Peer& manager);
-void on_manager_status(State& s, const Peer& manager, bool online);
 // Jobs that have begun with another plan but have nothing of it yet wait for this one.
 void unbind_untouched_jobs(State& s, const ModelName& model, const PlanId& plan);
 

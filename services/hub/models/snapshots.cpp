@@ -3,16 +3,12 @@
 // What managers are told, and what becomes of plans nobody needs.
 #include <algorithm>
 
-#include "services/hub/events.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/jobs/picture_sizes.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/tasks/sources.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "services/hub/workers/conditions.hpp"
 #include "services/hub/workers/drain.hpp"
 #include "services/hub/workers/model_paces.hpp"
-#include "services/hub/workers/reputations.hpp"
 
 namespace hyps::hub {
 
@@ -22,9 +18,10 @@ constexpr Milliseconds kSnapshotPause{50};
 
 protocol::Snapshot snapshot_of(const State& s) {
   protocol::Snapshot snapshot;
-  snapshot.version = s.snapshot_version;
+  snapshot.version = s.managers.snapshot_version;
   for (const auto& [id, worker] : s.workers) {
-    snapshot.workers.push_back({worker.info, worker.online, worker.known, is_quarantined(s, id)});
+    snapshot.workers.push_back(
+        {worker.info, worker.online, worker.known, s.workers.is_quarantined(id)});
   }
   std::map<std::pair<PlanId, PartitionName>, int> wanted;  // further workers
   for (const auto& [which, crowd] : s.crowds) {
@@ -36,8 +33,8 @@ protocol::Snapshot snapshot_of(const State& s) {
                          {which.first, which.second});
   }
   const auto add = [&](protocol::ModelRecord record) {
-    if (const auto plan = s.plans.find(record.plan); plan != s.plans.end()) {
-      const protocol::ModelRecord of_plan = to_record(plan->second);
+    if (const auto* plan = s.plans.find(record.plan); plan != nullptr) {
+      const protocol::ModelRecord of_plan = to_record(*plan);
       record.plan_json = of_plan.plan_json;
       record.bundles = of_plan.bundles;
       record.routes = of_plan.routes;
@@ -46,10 +43,8 @@ protocol::Snapshot snapshot_of(const State& s) {
   };
   for (const auto& [name, model] : s.models) {
     add(model);
-    const auto successor = s.successors.find(name);
-    if (successor != s.successors.end() && successor->second.state != "failed") {
-      add(successor->second);
-    }
+    const auto* successor = s.models.find(Place::successor, name);
+    if (successor != nullptr && successor->state != "failed") add(*successor);
   }
   return snapshot;
 }
@@ -58,23 +53,22 @@ protocol::HubReport report_of(const State& s, const protocol::Snapshot& snapshot
   protocol::HubReport report{snapshot.version,
                              protocol::hub_capabilities(),
                              static_cast<double>(s.config.link_mbit) * 125e3,
-                             s.disk_usage.sync_rate(),
+                             s.io.disk_usage().sync_rate(),
                              {}};
   for (const auto& model : snapshot.models) {
-    const auto demand = s.demands.find(model.name);
     report.models.push_back({protocol::encode_options(model.options),
-                             demand != s.demands.end() && demand->second.is_streaming()});
+                             s.models.usage(model.name).demand.is_streaming()});
   }
   return report;
 }
 
 bool is_needed(const State& s, const PlanState& plan) {
-  for (const auto* models : {&s.models, &s.successors}) {
-    const auto model = models->find(plan.model);
-    if (model != models->end() && model->second.plan == plan.id) return true;
+  for (const Place place : {Place::model, Place::successor}) {
+    const auto* model = s.models.find(place, plan.model);
+    if (model != nullptr && model->plan == plan.id) return true;
   }
-  return std::any_of(s.jobs.begin(), s.jobs.end(),
-                     [&](const auto& item) { return item.second.summary.plan == plan.id; });
+  return std::ranges::any_of(s.jobs.active(),
+                             [&](const auto& item) { return item.second.summary.plan == plan.id; });
 }
 
 protocol::Paces paces_of(const State& s) {
@@ -86,42 +80,40 @@ protocol::Paces paces_of(const State& s) {
 }
 
 void forget(State& s, const PlanId& id) {
-  store::Batch batch;
-  batch.deletes = {plan_key(id)};
   std::vector<protocol::FileRef> files;
   for (const auto& bundle : s.plans.at(id).bundles) {
     files.insert(files.end(), bundle.files.begin(), bundle.files.end());
   }
-  s.plans.erase(id);
+  s.plans.remove(id);
   // Should this be lost, the plan is forgotten again after a restart.
-  s.persist(std::move(batch), [](const Status&) {});
+  s.io.erase({plan_key(id)});
   collect_files(s, files);
 }
 
 }  // namespace
 
 void send_snapshots(State& s) {
-  if (!s.snapshot_due || s.now.steady - s.snapshot_sent < kSnapshotPause) return;
-  s.snapshot_due = false;
-  s.snapshot_sent = s.now.steady;
+  if (!s.due.snapshot || s.now.steady < s.managers.next_snapshot) return;
+  s.due.snapshot = false;
+  s.managers.next_snapshot = s.now.steady + kSnapshotPause;
   // Rises across restarts too, as long as the wall clock does not go back.
-  s.snapshot_version = std::max(
-      s.snapshot_version + 1, static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.now.unix_ms)));
-  if (s.managers.empty()) return;
+  s.managers.snapshot_version =
+      std::max(s.managers.snapshot_version + 1,
+               static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.now.unix_ms)));
+  if (s.managers.online.empty()) return;
   const protocol::Snapshot snapshot = snapshot_of(s);
-  const protocol::Damaged damaged{damaged_plans(s)};
-  const protocol::Paces paces = paces_of(s);
-  const protocol::Conditions conditions = conditions_of(s);
-  for (const auto& id : s.managers) {
-    s.send({bus::Role::manager, id}, damaged);
-    s.send({bus::Role::manager, id}, paces);
-    s.send({bus::Role::manager, id}, conditions);
-    s.send({bus::Role::manager, id}, draining(s));
-    s.send({bus::Role::manager, id}, source_workers(s));
-    s.send({bus::Role::manager, id}, picture_sizes(s));
-    s.send({bus::Role::manager, id}, model_paces(s));
-    s.send({bus::Role::manager, id}, report_of(s, snapshot));
-    s.send({bus::Role::manager, id}, snapshot);
+  // Frames cannot gain fields, so later additions precede the snapshot as messages of their own.
+  const std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
+                                                paces_of(s),
+                                                conditions_of(s),
+                                                draining(s),
+                                                source_workers(s),
+                                                picture_sizes(s),
+                                                model_paces(s),
+                                                report_of(s, snapshot),
+                                                snapshot};
+  for (const auto& id : s.managers.online) {
+    for (const auto& message : messages) s.io.send({bus::Role::manager, id}, message);
   }
 }
 
@@ -131,6 +123,36 @@ void collect_plans(State& s) {
     if (!is_needed(s, plan)) unneeded.push_back(id);
   }
   for (const PlanId& id : unneeded) forget(s, id);
+}
+
+void on_manager_hello(State& s, const Peer& manager) {
+  constexpr std::size_t kMaxManagers = 16;
+  if (s.managers.online.size() >= kMaxManagers && !s.managers.online.contains(manager.id)) return;
+  s.managers.online.insert(manager.id);
+  s.managers.next_snapshot = s.now.steady;
+  s.due.snapshot = true;
+}
+
+void on_manager_offline(State& s, const Peer& manager) { s.managers.online.erase(manager.id); }
+
+protocol::SourceWorkers source_workers(const State& s) {
+  protocol::SourceWorkers told;
+  for (const auto& [id, plan] : s.plans) {
+    if (plan.plan.objective != partition::Objective::latency) continue;
+    for (const auto& [worker, last] : s.models.usage(plan.model).source_workers) {
+      if (s.now.steady - last <= ModelCatalog::kSourceMemory) told.workers.push_back({id, worker});
+    }
+  }
+  return told;
+}
+
+protocol::PictureSizes picture_sizes(const State& s) {
+  protocol::PictureSizes sizes;
+  for (const auto& [name, model] : s.models) {
+    const auto bytes = static_cast<std::uint64_t>(s.models.usage(name).reported_image_bytes);
+    if (bytes > 0) sizes.models.push_back({name, bytes});
+  }
+  return sizes;
 }
 
 }  // namespace hyps::hub

@@ -1,7 +1,7 @@
 // What managers are told of the cluster, and what of it nobody needs any more.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
@@ -9,5 +9,13 @@ namespace hyps::hub {
 void send_snapshots(State& s);
 // Plans that neither a model nor a job needs are forgotten, with their files.
 void collect_plans(State& s);
+
+void on_manager_hello(State& s, const Peer& manager);
+void on_manager_offline(State& s, const Peer& manager);
+
+// Workers whose sources have sent images lately, with the latency plans of those models.
+protocol::SourceWorkers source_workers(const State& s);
+// The size of each model's images. Over a slow link, it decides where they are decoded.
+protocol::PictureSizes picture_sizes(const State& s);
 
 }  // namespace hyps::hub

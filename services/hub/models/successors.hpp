@@ -6,14 +6,10 @@
 #include <optional>
 #include <vector>
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
-enum class Place { model, successor };  // of a record, under the model's name
-
-// nullptr: there is none.
-protocol::ModelRecord* find_record(State& s, Place place, const ModelName& name);
 store::Batch batch_of(Place place, const protocol::ModelRecord& record);
 
 Place place_of_next(const State& s, const ModelName& name);

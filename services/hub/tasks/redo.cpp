@@ -3,28 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/votes/ballot_ends.hpp"
+#include "services/hub/jobs/release.hpp"
 
 namespace hyps::hub {
 
-namespace {
-
-// As if it had never been given, but for what it has cost already.
-void forget_result(Job& job, std::size_t index) {
-  Task& task = job.tasks[index];
-  if (task.state == Task::State::stored) --job.summary.stored;
-  Task fresh;
-  fresh.attempts = task.attempts;
-  fresh.losses = task.losses;
-  task = std::move(fresh);
-}
-
-}  // namespace
-
 void redo_from(State& s, const TaskPlace& at, const std::string& why, TakeBack how) {
   Job& job = *at.job;
-  const auto& partitions = s.find_plan(job.summary.plan)->plan.partitions;
+  const auto& partitions = job.plan->plan.partitions;
   std::set<std::string> wrong;
   std::vector<protocol::TaskKey> marked;
   for (std::size_t i = at.index; i < partitions.size(); ++i) {
@@ -40,12 +25,13 @@ void redo_from(State& s, const TaskPlace& at, const std::string& why, TakeBack h
     const protocol::TaskKey key = key_of(job, partition);
     marked.push_back(key);
     if (i != at.index) {
-      release_dispatches(s, job.tasks[i], key);
+      release_attempts(s, {&job, i});
       close_ballot(s, key);
-    } else if (Ballot* ballot = find_ballot(s, key)) {
+    } else if (Ballot* ballot = s.ballots.find(key)) {
       ballot->stored = false;
     }
-    forget_result(job, i);
+    if (job.tasks[i].is(Task::State::stored)) --job.summary.stored;
+    job.tasks[i].redo();
   }
   delete_feature_maps(s, job.summary.id, {wrong.begin(), wrong.end()}, std::move(marked));
   job.remade = true;
@@ -56,21 +42,21 @@ void redo_from(State& s, const TaskPlace& at, const std::string& why, TakeBack h
 namespace {
 
 void redo_all_of(State& s, Job& job, const WorkerId& worker) {
-  const auto& partitions = s.find_plan(job.summary.plan)->plan.partitions;
+  const auto& partitions = job.plan->plan.partitions;
   const std::string why = worker.text + ", which computed it, returned a wrong result";
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     if (job.summary.state != JobState::running) return;
     Task& task = job.tasks[i];
     const protocol::TaskKey key = key_of(job, partitions[i]);
-    if (task.state == Task::State::dispatched && task.with(worker) != nullptr) {
-      if (find_ballot(s, key) == nullptr) take_back(s, {&job, i}, worker, why, TakeBack::moved);
+    if (task.running_on(worker) != nullptr) {
+      if (s.ballots.find(key) == nullptr) take_back(s, {&job, i}, worker, why, TakeBack::moved);
       continue;
     }
     const auto maker = job.made_by.find(i);
     const bool is_its = maker != job.made_by.end() && maker->second.worker == worker;
-    const bool is_made = task.state == Task::State::stored || task.state == Task::State::storing;
+    const bool is_made = task.is(Task::State::stored) || task.is(Task::State::storing);
     if (!is_made || !is_its || !maker->second.alone) continue;
-    release_dispatches(s, task, key);
+    release_attempts(s, {&job, i});
     redo_from(s, {&job, i}, why, TakeBack::moved);
   }
 }
@@ -78,8 +64,8 @@ void redo_all_of(State& s, Job& job, const WorkerId& worker) {
 }  // namespace
 
 void redo_all_of_liars(State& s) {
-  for (const WorkerId& worker : std::exchange(s.liars, {})) {
-    for (auto& [sequence, job] : s.jobs) {
+  for (const WorkerId& worker : s.workers.take_newly_quarantined()) {
+    for (auto& [sequence, job] : s.jobs.active()) {
       if (job.summary.state == JobState::running) redo_all_of(s, job, worker);
     }
   }

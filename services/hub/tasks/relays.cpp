@@ -2,12 +2,9 @@
 
 #include <algorithm>
 
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/tasks/ranking.hpp"
-#include "services/hub/tasks/shared_inputs.hpp"
-#include "services/hub/votes/ballot_ends.hpp"
-#include "services/hub/votes/owed_votes.hpp"
-#include "services/hub/workers/reputations.hpp"
+#include "services/hub/scheduler/owed_votes.hpp"
+#include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/scheduler/shared_inputs.hpp"
 
 namespace hyps::hub {
 
@@ -17,17 +14,12 @@ namespace {
 // dropped it (services/worker: 5 s).
 constexpr Milliseconds kKept{2000};
 
-bool has(const std::vector<cnn::Value>& values, const std::string& tensor) {
-  return std::any_of(values.begin(), values.end(),
-                     [&](const auto& value) { return value.name == tensor; });
-}
-
 template <typename Predicate>
 void break_off(State& s, Predicate is_vain) {
-  std::erase_if(s.relays, [&](const auto& entry) {
-    if (!is_vain(entry.second)) return false;
-    if (!entry.second.stays) s.effects.emplace_back(StopRelay{entry.first});
-    s.schedule_due = true;  // a credit is free
+  s.relays.remove_if([&](std::uint64_t id, const Relay& relay) {
+    if (!is_vain(relay)) return false;
+    if (!relay.stays) s.io.emit(StopRelay{id});
+    s.due.schedule = true;  // a credit is free
     return true;
   });
 }
@@ -46,7 +38,7 @@ bool is_made_beside(const Job& job, const PlanState& plan, const std::string& te
   const auto found = plan.producer.find(other);
   if (found == plan.producer.end()) return false;
   const auto& partition = plan.plan.partitions[found->second];
-  const Task::State state = job.tasks[found->second].state;
+  const Task::State state = job.tasks[found->second].state();
   return partition::is_sibling(partition.kind) &&
          partition.nodes == plan.plan.partitions[maker].nodes &&
          (state == Task::State::dispatched || state == Task::State::storing);
@@ -64,15 +56,15 @@ bool lacks_nothing_else(const State& s, const Job& job, const PlanState& plan,
   });
 }
 
-bool is_good_at_taker(State& s, const Relay& relay) {
-  const Worker* worker = s.find_worker(relay.to);
+bool is_good_at_taker(const State& s, const Relay& relay) {
+  const Worker* worker = s.workers.find(relay.to);
   if (worker == nullptr || !worker->online || !worker->assigned ||
-      worker->info.incarnation != relay.incarnation || is_quarantined(s, relay.to)) {
+      worker->info.incarnation != relay.incarnation || s.workers.is_quarantined(relay.to)) {
     return false;
   }
-  const auto at = find_task(s, relay.task);
-  if (!at || at->job->tasks[at->index].state != Task::State::idle) return false;
-  const auto* route = route_to(*s.find_plan(relay.task.plan), relay.task.partition, relay.to);
+  const auto at = s.jobs.find_task(relay.task);
+  if (!at || !at->task().is(Task::State::idle)) return false;
+  const auto* route = route_to(*s.plans.find(relay.task.plan), relay.task.partition, relay.to);
   return route != nullptr && route->epoch == relay.epoch;
 }
 
@@ -86,7 +78,7 @@ bool is_relayed_to(const State& s, const TensorComing& event, const WorkerId& wo
 }
 
 // Who would be given the task if its inputs were stored; nullptr: nobody, or that is not so clear.
-const protocol::Route* next_route(State& s, const Job& job, const PlanState& plan,
+const protocol::Route* next_route(const State& s, const Job& job, const PlanState& plan,
                                   std::size_t index) {
   const auto& partition = plan.plan.partitions[index];
   if (const Relay* other = relay_for(s, key_of(job, partition), {})) {
@@ -100,51 +92,57 @@ const protocol::Route* next_route(State& s, const Job& job, const PlanState& pla
 }
 
 bool has_memory_for(const State& s, std::uint64_t bytes) {
-  std::uint64_t held = 0;
-  for (const auto& [id, size] : s.relayed_bytes) held += size;
   const auto most = static_cast<std::uint64_t>(s.config.max_relay_bytes);
-  return bytes <= most && held <= most - bytes;
+  return bytes <= most && s.relays.held_bytes() <= most - bytes;
 }
 
 void relay_to(State& s, const TensorComing& event, Job& job, const PlanState& plan,
               std::size_t consumer) {
   const auto& partition = plan.plan.partitions[consumer];
   const Task& task = job.tasks[consumer];
-  const bool will_be_given = task.state == Task::State::idle && task.not_before <= s.now.steady &&
-                             !partition.replication.votes() && !has_unconfirmed(s, job.summary.id);
+  const bool will_be_given = task.is(Task::State::idle) && task.is_due(s.now.steady) &&
+                             !partition.replication.votes() &&
+                             !s.ballots.has_unconfirmed(job.summary.id);
   if (!will_be_given || !lacks_nothing_else(s, job, plan, partition, event.tensor)) return;
   const protocol::Route* route = next_route(s, job, plan, consumer);
   if (route == nullptr || is_relayed_to(s, event, route->worker)) return;
   const WorkerId sender(event.peer.id);
-  const Worker& taker = *s.find_worker(route->worker);
+  const Worker& taker = *s.workers.find(route->worker);
   const bool stays = route->worker == sender && keeps_result(s, taker, event.bytes);
   if (!stays && !has_memory_for(s, event.bytes)) return;
-  const std::uint64_t id = s.next_relay++;
   const protocol::TaskKey key = key_of(job, partition);
-  s.relays[id] = {
-      sender,        event.stream,           event.task, event.epoch,  event.tensor, event.bytes,
-      route->worker, taker.info.incarnation, key,        route->epoch, {},           {},
-      stays};
+  const std::uint64_t id = s.relays.add({sender,
+                                         event.stream,
+                                         event.task,
+                                         event.epoch,
+                                         event.tensor,
+                                         event.bytes,
+                                         route->worker,
+                                         taker.info.incarnation,
+                                         key,
+                                         route->epoch,
+                                         {},
+                                         {},
+                                         stays});
   if (stays) return;
-  s.relayed_bytes[id] = event.bytes;
-  s.effects.emplace_back(
+  s.io.emit(
       StartRelay{id, event.peer, event.stream, route->worker, key, route->epoch, event.tensor});
 }
 
 // It is still being sent, stored, or just was, and is what is relayed.
-bool is_good_at_sender(State& s, const Relay& relay) {
-  const auto at = find_task(s, relay.from);
-  if (!at || at->job->summary.state != JobState::running) return false;
-  const Task& task = at->job->tasks[at->index];
-  if (task.state == Task::State::stored) {
+bool is_good_at_sender(const State& s, const Relay& relay) {
+  const auto at = s.jobs.find_task(relay.from);
+  if (!at || !at->is_running()) return false;
+  const Task& task = at->task();
+  if (task.is(Task::State::stored)) {
     const auto stored = at->job->stored.find(relay.tensor);
     return relay.arrived && stored != at->job->stored.end() &&
            stored->second.digest == relay.digest;
   }
-  const bool going_on = task.state == Task::State::dispatched || task.state == Task::State::storing;
+  const bool going_on = task.is(Task::State::dispatched) || task.is(Task::State::storing);
   const Attempt* given = task.with(relay.sender);
   return going_on && given != nullptr && given->epoch == relay.from_epoch &&
-         !is_quarantined(s, relay.sender);
+         !s.workers.is_quarantined(relay.sender);
 }
 
 }  // namespace
@@ -168,20 +166,20 @@ void on_stream_began(State& s, const TensorComing& event) {
         relay.sender == sender && relay.from == event.task && relay.tensor == event.tensor;
     return again || is_of_stream(relay);
   });
-  const auto at = find_task(s, event.task);
-  if (!s.connected || !at || is_quarantined(s, sender)) return;
+  const auto at = s.jobs.find_task(event.task);
+  if (!s.io.is_connected() || !at || s.workers.is_quarantined(sender)) return;
   Job& job = *at->job;
-  const PlanState& plan = *s.find_plan(event.task.plan);
+  const PlanState& plan = *s.plans.find(event.task.plan);
   const auto& partition = plan.plan.partitions[at->index];
   const Task& task = job.tasks[at->index];
   const Attempt* given = task.with(sender);
   const bool is_result = job.summary.state == JobState::running &&
-                         task.state == Task::State::dispatched && given != nullptr &&
-                         given->epoch == event.epoch && has(partition.outputs, event.tensor);
+                         task.is(Task::State::dispatched) && given != nullptr &&
+                         given->epoch == event.epoch && has_tensor(partition.outputs, event.tensor);
   if (!is_result || partition.replication.votes()) return;
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     const auto& consumer = plan.plan.partitions[i];
-    if (!has(consumer.inputs, event.tensor)) continue;
+    if (!has_tensor(consumer.inputs, event.tensor)) continue;
     if (relay_for(s, key_of(job, consumer), event.tensor) != nullptr) continue;
     relay_to(s, event, job, plan, i);
   }
@@ -193,23 +191,17 @@ void on_relayed_arrival(State& s, const WorkerId& sender, const bus::Arrival& ar
                        relay.tensor == arrival.tensor && relay.bytes == arrival.data.size();
     return relay.sender == sender && relay.stream == arrival.stream && !is_it;
   });
-  for (auto& [id, relay] : s.relays) {
-    if (relay.sender != sender || relay.stream != arrival.stream) continue;
-    relay.arrived = s.now.steady;
-    relay.digest = arrival.digest;
-  }
+  s.relays.mark_arrived(sender, arrival, s.now.steady);
 }
 
 void on_relay_ended(State& s, const RelayEnded& event) {
-  s.relayed_bytes.erase(event.id);
-  if (event.whole || s.relays.erase(event.id) == 0) return;
-  s.schedule_due = true;
+  s.relays.release_memory(event.id);
+  if (!event.whole && s.relays.remove(event.id)) s.due.schedule = true;
 }
 
 void forget_relays(State& s) {
-  if (!s.relays.empty()) s.schedule_due = true;
+  if (!s.relays.empty()) s.due.schedule = true;
   s.relays.clear();
-  s.relayed_bytes.clear();
 }
 
 void end_relays_of(State& s, const protocol::TaskKey& task) {
@@ -227,20 +219,10 @@ void drop_vain_relays(State& s) {
   });
 }
 
-std::set<protocol::TaskKey> expected_tasks(const State& s, const WorkerId& worker,
-                                           const protocol::TaskKey& but_for) {
-  std::set<protocol::TaskKey> tasks;
-  for (const auto& [id, relay] : s.relays) {
-    if (relay.to == worker && relay.task != but_for) tasks.insert(relay.task);
-  }
-  return tasks;
-}
-
 std::set<std::string> use_relays(State& s, const Job& job, const protocol::TaskKey& key,
                                  const WorkerId& worker, Epoch epoch) {
   std::set<std::string> sent;
-  std::erase_if(s.relays, [&](const auto& entry) {
-    const Relay& relay = entry.second;
+  s.relays.remove_if([&](std::uint64_t id, const Relay& relay) {
     if (relay.task != key) return false;
     if (relay.stays) return true;
     const auto stored = job.stored.find(relay.tensor);
@@ -248,7 +230,7 @@ std::set<std::string> use_relays(State& s, const Job& job, const protocol::TaskK
         stored->second.digest == relay.digest) {
       sent.insert(relay.tensor);
     } else {
-      s.effects.emplace_back(StopRelay{entry.first});
+      s.io.emit(StopRelay{id});
     }
     return true;
   });

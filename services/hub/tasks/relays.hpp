@@ -10,9 +10,7 @@
 // sent to it again.
 #pragma once
 
-#include "services/hub/events.hpp"
-#include "services/hub/state.hpp"
-#include "services/hub/tasks/recovery.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
@@ -33,9 +31,6 @@ void end_relays_to(State& s, const WorkerId& worker);
 // After each event: breaks off those that have come to nothing.
 void drop_vain_relays(State& s);
 
-// Other tasks than this one whose inputs are being relayed to the worker: each takes a credit.
-std::set<protocol::TaskKey> expected_tasks(const State& s, const WorkerId& worker,
-                                           const protocol::TaskKey& but_for);
 // The task is given to this worker now. Returns the inputs that it need not be sent, and ends all
 // relays for the task.
 std::set<std::string> use_relays(State& s, const Job& job, const protocol::TaskKey& key,

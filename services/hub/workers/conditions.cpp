@@ -2,34 +2,31 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
 
-#include "services/hub/records/keys.hpp"
-#include "services/hub/records/records.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
-void change(State& s, Worker& worker, const protocol::Condition& now) {
+void change(State& s, const Worker& worker, const protocol::Condition& now) {
   if (worker.condition == now) return;
   const protocol::Condition before = worker.condition.value_or(protocol::Condition());
-  worker.condition = now;
-  s.snapshot_due = true;
+  s.workers.set_condition(worker.info.id, now);
+  s.due.snapshot = true;
   const bool same_link = now.sending_rate == before.sending_rate &&
                          now.arriving_rate == before.arriving_rate &&
                          now.round_trip_s == before.round_trip_s;
   if (same_link) return;
-  store::Batch batch;
-  batch.puts.emplace_back(condition_key(worker.info.id), encode_condition(now));
   // Should this be lost, the next feature maps tell again.
-  s.persist(std::move(batch), [](const Status&) {});
+  s.io.put(condition_key(worker.info.id), encode_condition(now));
 }
 
 }  // namespace
 
 void on_condition(State& s, const WorkerId& id, const protocol::Condition& told) {
-  Worker* worker = s.find_worker(id);
+  const Worker* worker = s.workers.find(id);
   const auto is_time = [](double value) { return std::isfinite(value) && value >= 0; };
   if (worker == nullptr || !is_time(told.round_trip_s) || !is_time(told.slowdown)) return;
   // A process that has just begun has seen nothing pass.
@@ -41,9 +38,9 @@ void on_condition(State& s, const WorkerId& id, const protocol::Condition& told)
 }
 
 void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival) {
-  Worker* worker = s.find_worker(id);
+  const Worker* worker = s.workers.find(id);
   if (worker == nullptr) return;
-  worker->sending.came(arrival);
+  s.workers.sending(id).came(arrival);
   protocol::Condition now = worker->condition.value_or(protocol::Condition());
   const std::uint64_t rate = worker->sending.bytes_per_second();
   if (rate > 0) now.sending_rate = rate;

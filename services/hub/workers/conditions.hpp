@@ -2,7 +2,7 @@
 // a hub that was started anew knows them before feature maps have passed.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

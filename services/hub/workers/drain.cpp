@@ -2,31 +2,29 @@
 
 #include <nlohmann/json.hpp>
 
-#include "services/hub/events.hpp"
-#include "services/hub/jobs/job.hpp"
-#include "services/hub/models/models.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/json_text.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
 void apply_drain(State& s, const protocol::Drain& drain) {
-  Worker* worker = s.find_worker(drain.worker);
+  const Worker* worker = s.workers.find(drain.worker);
   if (worker == nullptr || worker->draining != drain.undo) return;
-  worker->draining = !drain.undo;
-  s.snapshot_due = true;
-  s.log(Log::Level::info, drain.undo ? "worker.taken_back" : "worker.draining",
-        {{"worker", drain.worker.text}});
+  s.workers.set_draining(drain.worker, !drain.undo);
+  s.due.snapshot = true;
+  s.io.log(Log::Level::info, drain.undo ? "worker.taken_back" : "worker.draining",
+           {{"worker", drain.worker.text}});
 }
 
 }  // namespace
 
 void on_drain(State& s, const Peer& peer, const protocol::Drain& drain) {
-  Worker* worker = s.find_worker(drain.worker);
+  const Worker* worker = s.workers.find(drain.worker);
   if (worker == nullptr) {
-    return refuse(s, peer, drain.request,
-                  {ErrorKind::not_found, "no worker is called '" + drain.worker.text + "'"});
+    return s.io.refuse(peer, drain.request,
+                       {ErrorKind::not_found, "no worker is called '" + drain.worker.text + "'"});
   }
   store::Batch batch;
   batch.sync = true;
@@ -35,10 +33,10 @@ void on_drain(State& s, const Peer& peer, const protocol::Drain& drain) {
   } else {
     batch.puts = {{drain_key(drain.worker), Blob::of(std::to_string(worker->info.incarnation))}};
   }
-  s.persist(std::move(batch), [&s, peer, drain](const Status& status) {
-    if (!status.ok()) return refuse(s, peer, drain.request, status.error());
+  s.io.persist(std::move(batch), [&s, peer, drain](const Status& status) {
+    if (!status.ok()) return s.io.refuse(peer, drain.request, status.error());
     apply_drain(s, drain);
-    s.confirm(peer, drain.request, dump({{"draining", !drain.undo}}));
+    s.io.confirm(peer, drain.request, dump({{"draining", !drain.undo}}));
   });
 }
 

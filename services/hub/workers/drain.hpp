@@ -1,7 +1,7 @@
 // Workers that are to be updated or switched off: their partitions move before.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

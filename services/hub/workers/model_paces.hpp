@@ -2,7 +2,7 @@
 // others come to half of that speed or less. Managers plan by it.
 #pragma once
 
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 

@@ -1,8 +1,7 @@
 // Workers: who is there, what each was told to hold, what it says it is doing.
 #pragma once
 
-#include "services/hub/events.hpp"
-#include "services/hub/state.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
@@ -19,7 +18,5 @@ void lose_silent_workers(State& s);
 
 // Tells every worker whose work has changed all of its work.
 void assign_all(State& s);
-// Whether the file belongs to something this worker was assigned.
-bool may_read(const State& s, const WorkerId& worker, const Digest& file);
 
 }  // namespace hyps::hub

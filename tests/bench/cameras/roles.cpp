@@ -3,7 +3,7 @@
 #include "common/base/file.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
-#include "services/cli/model_files.hpp"
+#include "services/cli/models/model_files.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/measure.hpp"
 #include "tests/bench/support/testbed.hpp"

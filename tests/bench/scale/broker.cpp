@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "common/bus/pulse.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
+#include "common/transport/pulse.hpp"
 #include "tests/support/mosquitto.hpp"
 
 namespace hyps::bench {

@@ -1,5 +1,5 @@
-#include "common/bus/parcel.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "tests/bench/scale/site.hpp"
 #include "tests/unit/hub/fake_worker.hpp"

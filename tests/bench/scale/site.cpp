@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
-#include "common/bus/parcel.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "tests/bench/support/measure.hpp"
 

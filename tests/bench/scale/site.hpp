@@ -13,10 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "common/bus/bus.hpp"
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/partition/plan.hpp"
-#include "services/hub/rounds/rounds.hpp"
+#include "common/transport/bus.hpp"
+#include "services/hub/driver/rounds.hpp"
 #include "services/manager/core.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/core.hpp"

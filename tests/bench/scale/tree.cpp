@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "common/base/json.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/protocol/isa.hpp"
 

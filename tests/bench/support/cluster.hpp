@@ -7,9 +7,9 @@
 
 #include "common/base/bounded_queue.hpp"
 #include "common/base/json.hpp"
-#include "common/bus/bus.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/transport/bus.hpp"
 #include "common/zoo/zoo.hpp"
 #include "tests/bench/support/report.hpp"
 #include "tests/support/program.hpp"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/bus/bus.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::bus::test {
 

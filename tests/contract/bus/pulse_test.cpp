@@ -1,5 +1,5 @@
 // What every pulse keeps: one suite for both implementations.
-#include "common/bus/pulse.hpp"
+#include "common/transport/pulse.hpp"
 
 #include <gtest/gtest.h>
 

@@ -9,9 +9,9 @@
 #include <mutex>
 #include <set>
 
-#include "common/bus/access.hpp"
-#include "common/bus/bus.hpp"
 #include "common/certs/certs.hpp"
+#include "common/messaging/access.hpp"
+#include "common/transport/bus.hpp"
 #include "tests/support/mosquitto.hpp"
 #include "tests/support/program.hpp"
 

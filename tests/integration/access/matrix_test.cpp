@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "tests/integration/access/guarded.hpp"
 
 namespace hyps::test {

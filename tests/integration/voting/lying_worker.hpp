@@ -10,9 +10,9 @@
 #include <span>
 #include <thread>
 
-#include "common/bus/pulse.hpp"
-#include "common/bus/topics.hpp"
 #include "common/engine/engine.hpp"
+#include "common/messaging/topics.hpp"
+#include "common/transport/pulse.hpp"
 #include "services/worker/shell.hpp"
 #include "tests/support/cluster.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 
 namespace hyps::sim {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/bus/bus.hpp"
-#include "common/bus/lanes.hpp"
+#include "common/transport/bus.hpp"
+#include "common/transport/lanes.hpp"
 #include "network.hpp"
 
 namespace hyps::sim {

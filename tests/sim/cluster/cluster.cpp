@@ -7,7 +7,7 @@
 
 #include "faults.hpp"
 #include "model.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::sim {
 
@@ -134,8 +134,8 @@ void Cluster::run_until(Milliseconds time) {
 std::string Cluster::missing() const {
   if (std::string text = ledger.missing(); !text.empty()) return text;
   if (std::string text = user->missing(); !text.empty()) return text;
-  if (!hub->state().unfinished.empty()) return "the hub has unfinished jobs";
-  if (!hub->state().unannounced.empty()) return "the hub has answers to announce";
+  if (!hub->state().jobs.empty()) return "the hub has unfinished jobs";
+  if (!hub->state().finished.unannounced().empty()) return "the hub has answers to announce";
   return {};
 }
 
@@ -171,8 +171,7 @@ void Cluster::check_kept_feature_maps() {
   (void)world.disk.now().scan_keys(hub::kFeatureMaps, [&](std::string_view key) {
     const std::string job(key.substr(2, key.find('/', 2) - 2));
     const auto known = finished.find(JobId(job));
-    const bool failed =
-        known != finished.end() && known->second.summary.state == hub::JobState::failed;
+    const bool failed = known != nullptr && known->summary.state == hub::JobState::failed;
     if (!failed) jobs.insert(job);
     if (failed && !key.ends_with(partition::kImageTensor)) {
       world.violate("more than the input is kept of job " + job + ", which failed");

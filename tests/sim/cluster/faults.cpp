@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "cluster.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::sim {
 
@@ -141,7 +141,7 @@ void Faults::kill_while_plans_change() {
 
 void Faults::kill_once_plans_change(Milliseconds until) {
   if (is_over() || c_.world.clock.now() > until) return;
-  const bool is_changing = c_.hub->alive() && !c_.hub->state().successors.empty();
+  const bool is_changing = c_.hub->alive() && !c_.hub->state().models.successors().empty();
   if (is_changing) return kill(anybody());
   c_.world.clock.after(Milliseconds(20), [this, until] { kill_once_plans_change(until); });
 }

@@ -3,9 +3,9 @@
 #include <utility>
 #include <variant>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "describe.hpp"
-#include "services/hub/records/restore.hpp"
+#include "services/hub/storage/restore.hpp"
 
 namespace hyps::sim {
 

@@ -6,7 +6,7 @@
 
 #include "ledger.hpp"
 #include "process.hpp"
-#include "services/hub/rounds/rounds.hpp"
+#include "services/hub/driver/rounds.hpp"
 
 namespace hyps::sim {
 

@@ -5,12 +5,12 @@
 #include <variant>
 
 #include "common/base/json.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "model.hpp"
-#include "services/hub/invariants.hpp"
-#include "services/hub/jobs/job.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/records/records.hpp"
+#include "services/hub/driver/invariants.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 
 namespace hyps::sim {
 
@@ -35,10 +35,10 @@ json without_latency(std::string_view answer) {
 }
 
 bool has_voted(const hub::State& state, const protocol::TaskKey& task, const WorkerId& worker) {
-  const auto ballot = state.ballots.find(task);
-  if (ballot == state.ballots.end()) return false;
-  const auto copy = ballot->second.copies.find(worker);
-  return copy != ballot->second.copies.end() && copy->second.done;
+  const auto* ballot = state.ballots.find(task);
+  if (ballot == nullptr) return false;
+  const auto copy = ballot->copies.find(worker);
+  return copy != ballot->copies.end() && copy->second.done;
 }
 
 std::string topic_of(const hub::UserInput& input) {
@@ -63,15 +63,15 @@ void Ledger::on_start(const hub::State& state) {
       job.answer.clear();
     }
     if (!job.accepted) continue;
-    const bool unfinished = state.unfinished.contains(JobId(id));
-    const auto finished = state.finished.find(JobId(id));
-    if (!unfinished && finished == state.finished.end()) {
+    const bool unfinished = state.jobs.contains(JobId(id));
+    const auto* finished = state.finished.find(JobId(id));
+    if (!unfinished && finished == nullptr) {
       world_.violate("job " + id + " was accepted, and the restarted hub does not know it");
     }
     if (job.answer.empty()) continue;
     if (unfinished) world_.violate("job " + id + " was answered, and begins again");
-    if (finished == state.finished.end()) continue;
-    if ((finished->second.summary.state == JobState::done) != job.is_done) {
+    if (finished == nullptr) continue;
+    if ((finished->summary.state == JobState::done) != job.is_done) {
       world_.violate("job " + id + " ended otherwise before the hub was restarted");
     }
   }
@@ -80,11 +80,11 @@ void Ledger::on_start(const hub::State& state) {
 // ---- what comes in ------------------------------------------------------------------------------
 
 const hub::Task* Ledger::find_task(const hub::State& state, const protocol::TaskKey& key) {
-  const auto found = state.unfinished.find(key.job);
-  const auto plan = state.plans.find(key.plan);
-  if (found == state.unfinished.end() || plan == state.plans.end()) return nullptr;
-  const hub::Job& job = *found->second;
-  const auto index = hub::index_of(plan->second, key.partition);
+  const auto* found = state.jobs.find(key.job);
+  const auto* plan = state.plans.find(key.plan);
+  if (found == nullptr || plan == nullptr) return nullptr;
+  const hub::Job& job = *found;
+  const auto index = hub::index_of(*plan, key.partition);
   const bool has = job.summary.plan == key.plan && index && *index < job.tasks.size();
   return has ? &job.tasks[*index] : nullptr;
 }
@@ -108,7 +108,7 @@ void Ledger::before(const hub::State& state, const hub::Event& event) {
 // What workers have said and sent of it.
 std::size_t Ledger::results_of(const hub::Task& task) {
   std::size_t results = 0;
-  for (const hub::Attempt& given : task.dispatches) {
+  for (const hub::Attempt& given : task.attempts()) {
     results += given.received.size() + (given.done ? 1 : 0);
   }
   return results;
@@ -119,17 +119,19 @@ void Ledger::claim(const hub::State& state, const std::string& worker,
   const hub::Task* known = find_task(state, task);
   if (known == nullptr) return;
   const hub::Attempt* with = known->with(WorkerId(worker));
-  const auto ballot = state.ballots.find(task);
+  const auto* ballot = state.ballots.find(task);
   const auto asked = [&](const hub::Ballot& votes) {
     const auto copy = votes.copies.find(WorkerId(worker));
     return copy != votes.copies.end() && copy->second.epoch == epoch;
   };
-  const bool ahead = known->state == TaskState::idle && known->ahead &&
-                     known->ahead->worker == WorkerId(worker) && known->ahead->epoch == epoch;
+  const bool ahead = known->state() == TaskState::idle && known->chained() &&
+                     known->chained()->worker == WorkerId(worker) &&
+                     known->chained()->epoch == epoch;
   const bool given =
-      ahead || (known->state == TaskState::dispatched && with != nullptr && with->epoch == epoch) ||
-      (ballot != state.ballots.end() && asked(ballot->second));
-  claim_ = Claim{task, given, results_of(*known), known->state};
+      ahead ||
+      (known->state() == TaskState::dispatched && with != nullptr && with->epoch == epoch) ||
+      (ballot != nullptr && asked(*ballot));
+  claim_ = Claim{task, given, results_of(*known), known->state()};
 }
 
 // The fence: a result counts only from the worker the task was given to, in the epoch it was given.
@@ -137,7 +139,7 @@ void Ledger::check_claim(const hub::State& state) {
   if (!claim_ || claim_->legitimate) return;
   const hub::Task* task = find_task(state, claim_->task);
   const bool moved_on = task == nullptr || results_of(*task) > claim_->results ||
-                        (task->state != claim_->state && task->state != TaskState::dispatched);
+                        (task->state() != claim_->state && task->state() != TaskState::dispatched);
   if (!moved_on) return;
   world_.violate("a result of " + claim_->task.partition.text + " of " + claim_->task.job.text +
                  " was taken from a worker or epoch it was not given to");
@@ -233,13 +235,13 @@ bool Ledger::is_intact(const JobId& job, const std::string& tensor) {
 // What is stored is never computed again; and only the safe zone sees secrets.
 void Ledger::check_run(const hub::State& state, const WorkerId& worker, const protocol::Run& run) {
   if (has_voted(state, run.task, worker)) return;  // it is asked to show what it has computed
-  const auto ballot = state.ballots.find(run.task);
+  const auto* ballot = state.ballots.find(run.task);
   const partition::Partition* part = partition_of(run.task);
   if (part == nullptr) return world_.violate("a task of no plan is given out");
   const bool stored =
       std::all_of(part->outputs.begin(), part->outputs.end(),
                   [&](const auto& output) { return is_intact(run.task.job, output.name); });
-  const bool undecided = ballot != state.ballots.end() && !ballot->second.decided;
+  const bool undecided = ballot != nullptr && !ballot->decided;
   if (stored && !undecided) {
     world_.violate(part->name.text + " of job " + run.task.job.text +
                    " is stored, and given out again");
@@ -251,8 +253,8 @@ void Ledger::check_zone(const hub::State& state, const WorkerId& worker,
                         const protocol::TaskKey& task) {
   const partition::Partition* part = partition_of(task);
   if (part == nullptr) return world_.violate("a task of no plan is given out");
-  const auto known = state.workers.find(worker);
-  if (part->safe_zone && known != state.workers.end() && !known->second.info.safe_zone) {
+  const auto* known = state.workers.find(worker);
+  if (part->safe_zone && known != nullptr && !known->info.safe_zone) {
     world_.violate(part->name.text + " is given to " + worker.text + ", outside the safe zone");
   }
 }
@@ -262,9 +264,9 @@ void Ledger::check_relay(const hub::State& state, const hub::StartRelay& relay) 
   const partition::Plan* plan = find_plan(relay.task.plan);
   const partition::Partition* taker = plan == nullptr ? nullptr : plan->find(relay.task.partition);
   if (taker == nullptr) return world_.violate("a result is relayed for a task of no plan");
-  const auto known = state.workers.find(relay.to);
-  if (known == state.workers.end()) return world_.violate("a result is relayed to nobody");
-  if (taker->safe_zone && !known->second.info.safe_zone) {
+  const auto* known = state.workers.find(relay.to);
+  if (known == nullptr) return world_.violate("a result is relayed to nobody");
+  if (taker->safe_zone && !known->info.safe_zone) {
     world_.violate(relay.tensor + " is relayed to " + relay.to.text + ", outside the safe zone");
   }
   for (const auto& part : plan->partitions) {
@@ -279,8 +281,8 @@ void Ledger::check_relay(const hub::State& state, const hub::StartRelay& relay) 
 
 void Ledger::check_assign(const hub::State& state, const WorkerId& worker,
                           const protocol::Assign& assign) {
-  const auto known = state.workers.find(worker);
-  if (known == state.workers.end() || known->second.info.safe_zone) return;
+  const auto* known = state.workers.find(worker);
+  if (known == nullptr || known->info.safe_zone) return;
   for (const auto& assigned : assign.partitions) {
     const partition::Plan* plan = find_plan(assigned.plan);
     const auto* part = plan == nullptr ? nullptr : plan->find(assigned.partition);
@@ -295,7 +297,7 @@ void Ledger::check_assign(const hub::State& state, const WorkerId& worker,
 void Ledger::check_forget(const hub::State& state, const WorkerId& worker,
                           const protocol::Forget& forget) {
   const hub::Task* task = find_task(state, forget.task);
-  if (task == nullptr || task->state != TaskState::storing) return;
+  if (task == nullptr || task->state() != TaskState::storing) return;
   if (task->with(worker) == nullptr) return;
   if (is_volatile(forget.task.job.text)) return;
   const auto* part = partition_of(forget.task);

@@ -8,9 +8,9 @@
 #include <set>
 #include <string>
 
-#include "common/bus/bus.hpp"
+#include "common/transport/bus.hpp"
 #include "scrutineer.hpp"
-#include "services/hub/core.hpp"
+#include "services/hub/driver/core.hpp"
 #include "world.hpp"
 
 namespace hyps::sim {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "common/bus/parcel.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "describe.hpp"
 #include "model.hpp"

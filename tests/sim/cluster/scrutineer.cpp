@@ -4,10 +4,9 @@
 #include <variant>
 
 #include "model.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/tasks/estimates.hpp"
+#include "services/hub/scheduler/estimates.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "services/hub/tasks/relays.hpp"
-#include "services/hub/workers/failures.hpp"
 
 namespace hyps::sim {
 
@@ -18,22 +17,22 @@ const partition::Partition* find_partition(const protocol::TaskKey& task) {
   return plan == nullptr ? nullptr : plan->find(task.partition);
 }
 
-const hub::Copy* find_copy(const hub::State& state, const protocol::TaskKey& task,
-                           const WorkerId& worker) {
-  const auto ballot = state.ballots.find(task);
-  if (ballot == state.ballots.end()) return nullptr;
-  const auto copy = ballot->second.copies.find(worker);
-  return copy == ballot->second.copies.end() ? nullptr : &copy->second;
+const hub::Attempt* find_copy(const hub::State& state, const protocol::TaskKey& task,
+                              const WorkerId& worker) {
+  const auto* ballot = state.ballots.find(task);
+  if (ballot == nullptr) return nullptr;
+  const auto copy = ballot->copies.find(worker);
+  return copy == ballot->copies.end() ? nullptr : &copy->second;
 }
 
 bool is_quarantined(const hub::State& state, const WorkerId& worker) {
-  const auto known = state.reputations.find(worker);
-  return known != state.reputations.end() && known->second.quarantined;
+  const auto known = state.workers.reputations().find(worker);
+  return known != state.workers.reputations().end() && known->second.quarantined;
 }
 
 bool has_lied(const hub::State& state, const WorkerId& worker) {
-  const auto known = state.reputations.find(worker);
-  return known != state.reputations.end() && known->second.lies > 0;
+  const auto known = state.workers.reputations().find(worker);
+  return known != state.workers.reputations().end() && known->second.lies > 0;
 }
 
 Scrutineer::Made made_of(const std::vector<protocol::TensorRef>& outputs) {
@@ -57,9 +56,9 @@ void Scrutineer::before(const hub::State& state, const hub::Event& event) {
 std::optional<std::map<std::string, Blob>> Scrutineer::inputs_of(
     const hub::State& state, const protocol::TaskKey& task,
     const partition::Partition& part) const {
-  const auto job = state.unfinished.find(task.job);
-  if (job == state.unfinished.end()) return std::nullopt;
-  const auto& stored = job->second->stored;
+  const auto* job = state.jobs.find(task.job);
+  if (job == nullptr) return std::nullopt;
+  const auto& stored = job->stored;
   std::map<std::string, Blob> inputs;
   for (const auto& input : part.inputs) {
     const auto ref = stored.find(input.name);
@@ -73,17 +72,17 @@ std::optional<std::map<std::string, Blob>> Scrutineer::inputs_of(
 
 // All have voted and a quorum agrees: whoever has announced something else is to be named.
 void Scrutineer::note_verdict(const hub::State& state, const protocol::Verdict& verdict) {
-  const auto ballot = state.ballots.find(verdict.task);
+  const auto* ballot = state.ballots.find(verdict.task);
   const auto* part = find_partition(verdict.task);
   const bool agreed =
       verdict.outcome == static_cast<std::uint32_t>(protocol::Verdict::Outcome::agreed);
-  if (!agreed || part == nullptr || ballot == state.ballots.end()) return;
-  if (ballot->second.number != verdict.number) return;
+  if (!agreed || part == nullptr || ballot == nullptr) return;
+  if (ballot->number != verdict.number) return;
   const auto inputs = inputs_of(state, verdict.task, *part);
   if (!inputs) return;
   std::vector<Vote> votes;
   std::map<WorkerId, Made> honest;
-  for (const auto& [worker, copy] : ballot->second.copies) {
+  for (const auto& [worker, copy] : ballot->copies) {
     if (copy.is_awaited()) return;
     if (!copy.done) continue;
     votes.push_back({worker, copy.done->outputs, !is_quarantined(state, worker)});
@@ -91,7 +90,7 @@ void Scrutineer::note_verdict(const hub::State& state, const protocol::Verdict& 
       honest[worker][name] = digest_of(data.bytes());
     }
   }
-  note_lies(votes, static_cast<std::size_t>(ballot->second.replication.quorum), honest);
+  note_lies(votes, static_cast<std::size_t>(ballot->replication.quorum), honest);
 }
 
 void Scrutineer::note_lies(const std::vector<Vote>& votes, std::size_t quorum,
@@ -117,7 +116,7 @@ void Scrutineer::note_lies(const std::vector<Vote>& votes, std::size_t quorum,
 }
 
 void Scrutineer::after(const hub::State& state) {
-  for (const auto& [worker, reputation] : state.reputations) {
+  for (const auto& [worker, reputation] : state.workers.reputations()) {
     const auto known = workers_.find(worker);
     const bool honest = known == workers_.end() || known->second.lies == 0;
     const bool accused = reputation.lies > 0 || reputation.quarantined;
@@ -132,8 +131,8 @@ void Scrutineer::after(const hub::State& state) {
 
 std::string Scrutineer::unnamed(const hub::State& state) const {
   for (const WorkerId& worker : will_be_named_) {
-    const auto known = state.workers.find(worker);
-    const bool there = known != state.workers.end() && known->second.online;
+    const auto* known = state.workers.find(worker);
+    const bool there = known != nullptr && known->online;
     if (there && !has_lied(state, worker)) return worker.text + " has lied, and is not named";
   }
   return {};
@@ -168,7 +167,7 @@ void Scrutineer::check_ballot(const hub::State& state, const hub::Send& send,
 void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
                               const protocol::Run& run) {
   const partition::Plan* plan = find_plan(run.task.plan);
-  const hub::Copy* here = find_copy(state, run.task, worker);
+  const hub::Attempt* here = find_copy(state, run.task, worker);
   const bool seen_before =
       here != nullptr && here->done;  // it is asked to show what it has made of it
   if (plan == nullptr || seen_before) return;
@@ -176,7 +175,7 @@ void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
     for (const auto& output : part.outputs) {
       const bool shown = std::any_of(run.inputs.begin(), run.inputs.end(),
                                      [&](const auto& ref) { return ref.tensor == output.name; });
-      const hub::Copy* copy = find_copy(state, {run.task.job, run.task.plan, part.name}, worker);
+      const hub::Attempt* copy = find_copy(state, {run.task.job, run.task.plan, part.name}, worker);
       if (!shown || copy == nullptr || !copy->is_awaited()) continue;
       world_.violate(worker.text + " is shown " + output.name + " of job " + run.task.job.text +
                      " before it has voted on it");
@@ -189,32 +188,29 @@ void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
 void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
                                const protocol::Run& run) {
   const auto* part = find_partition(run.task);
-  const auto plan = state.plans.find(run.task.plan);
-  if (part == nullptr || plan == state.plans.end()) return;
+  const auto* plan = state.plans.find(run.task.plan);
+  if (part == nullptr || plan == nullptr) return;
   const bool standby = part->replication.replicas > 1 && !part->replication.votes();
-  const auto routes = plan->second.routes.find(part->name);
+  const auto routes = plan->routes.find(part->name);
   const bool again = given_.contains({run.task, worker});
-  if (!standby || again || routes == plan->second.routes.end()) return;
+  if (!standby || again || routes == plan->routes.end()) return;
   for (const protocol::Route& route : routes->second) {
     if (route.worker == worker) return;
-    const auto known = state.workers.find(route.worker);
-    const bool idle = known != state.workers.end() && known->second.online &&
-                      known->second.assigned && known->second.credits.empty() &&
-                      !known->second.straggles_with &&
-                      hub::expected_tasks(state, route.worker, run.task).empty();
+    const auto* known = state.workers.find(route.worker);
+    const bool idle = known != nullptr && known->online && known->assigned &&
+                      known->credits.empty() && !known->straggles_with &&
+                      state.relays.expected_tasks(route.worker, run.task).empty();
     if (!idle || is_quarantined(state, route.worker)) continue;
-    if (hub::failed_at(state, known->second, plan->second.id, part->name)) continue;
-    if (part->safe_zone && !known->second.info.safe_zone) continue;
+    if (hub::failed_at(*known, {plan->id, part->name}, state.now.steady)) continue;
+    if (part->safe_zone && !known->info.safe_zone) continue;
     // The ranking may prefer a standby that is faster, or to which the camera belongs.
-    const hub::Job& job = *state.unfinished.at(run.task.job);
+    const hub::Job& job = *state.jobs.find(run.task.job);
     const hub::Worker& chosen = state.workers.at(worker);
-    const auto finish_ms = [&, index = *hub::index_of(plan->second, part->name)](const auto& who) {
-      return hub::transfer_ms(plan->second, job, index, who) +
-             hub::compute_ms(state, plan->second, index, who);
+    const auto finish_ms = [&, index = *hub::index_of(*plan, part->name)](const auto& who) {
+      return hub::transfer_ms(*plan, job, index, who) + hub::compute_ms(state, *plan, index, who);
     };
-    if (!hub::has_loaded(known->second, plan->second.id, part->name) ||
-        chosen.sources.contains(job.summary.source) ||
-        finish_ms(chosen) < finish_ms(known->second)) {
+    if (!hub::has_loaded(*known, plan->id, part->name) ||
+        chosen.sources.contains(job.summary.source) || finish_ms(chosen) < finish_ms(*known)) {
       continue;
     }
     world_.violate(part->name.text + " is given to " + worker.text + ", while " +

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "services/hub/core.hpp"
+#include "services/hub/driver/core.hpp"
 #include "worker_process.hpp"
 #include "world.hpp"
 

@@ -7,8 +7,8 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/bus/stream.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/stream.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "model.hpp"
 

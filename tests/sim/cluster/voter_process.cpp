@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "describe.hpp"
 

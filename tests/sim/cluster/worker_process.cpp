@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/bus/parcel.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "describe.hpp"
 #include "model.hpp"

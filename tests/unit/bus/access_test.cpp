@@ -1,9 +1,9 @@
-#include "common/bus/access.hpp"
+#include "common/messaging/access.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/bus/bus.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::bus {
 namespace {

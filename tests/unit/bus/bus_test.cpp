@@ -1,10 +1,10 @@
 // Topic rules, what is reported how often, and the probe.
-#include "common/bus/bus.hpp"
+#include "common/transport/bus.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/bus/probe.hpp"
-#include "common/bus/reporter.hpp"
+#include "common/transport/probe.hpp"
+#include "common/transport/reporter.hpp"
 #include "tests/support/process.hpp"
 
 namespace hyps::bus {

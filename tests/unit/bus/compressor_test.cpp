@@ -1,11 +1,11 @@
-#include "common/bus/compressor.hpp"
+#include "common/messaging/compressor.hpp"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 
 #include "common/base/random.hpp"
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 #include "common/protocol/codec.hpp"
 
 namespace hyps::bus {

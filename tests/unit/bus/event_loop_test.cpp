@@ -1,4 +1,4 @@
-#include "common/bus/event_loop.hpp"
+#include "common/messaging/event_loop.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // What arrives, as things with a meaning.
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/bus/parcel.hpp"
+#include "common/messaging/parcel.hpp"
 #include "common/protocol/codec.hpp"
 
 namespace hyps::bus {

@@ -1,4 +1,4 @@
-#include "common/bus/lanes.hpp"
+#include "common/transport/lanes.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/bus/link_rate.hpp"
+#include "common/transport/link_rate.hpp"
 
 #include <gtest/gtest.h>
 

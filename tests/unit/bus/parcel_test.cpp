@@ -1,4 +1,4 @@
-#include "common/bus/parcel.hpp"
+#include "common/messaging/parcel.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/bus/sealed.hpp"
+#include "common/messaging/sealed.hpp"
 
 #include <gmock/gmock.h>
 

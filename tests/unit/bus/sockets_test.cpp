@@ -1,4 +1,4 @@
-#include "common/bus/sockets.hpp"
+#include "common/transport/sockets.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

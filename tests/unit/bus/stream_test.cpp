@@ -1,4 +1,4 @@
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 
 #include <gtest/gtest.h>
 

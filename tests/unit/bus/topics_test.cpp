@@ -1,8 +1,8 @@
-#include "common/bus/topics.hpp"
+#include "common/messaging/topics.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/bus/bus.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::bus {
 namespace {

@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "common/bus/window.hpp"
+#include "common/transport/window.hpp"
 
 namespace hyps::bus {
 namespace {

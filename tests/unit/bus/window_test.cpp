@@ -1,4 +1,4 @@
-#include "common/bus/window.hpp"
+#include "common/transport/window.hpp"
 
 #include <gtest/gtest.h>
 

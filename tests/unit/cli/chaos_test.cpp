@@ -1,8 +1,9 @@
 // What `hyps chaos` says about answers and events: it must not say that all is well when it is not.
 #include <gmock/gmock.h>
 
-#include "services/cli/chaos_load.hpp"
-#include "services/cli/chaos_timeline.hpp"
+#include "services/cli/chaos/load.hpp"
+#include "services/cli/chaos/timeline.hpp"
+#include "services/cli/models/pictures.hpp"
 
 namespace hyps::cli {
 namespace {

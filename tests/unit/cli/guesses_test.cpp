@@ -1,5 +1,5 @@
 // What is said of pictures that are made holds for photographs: $HYPS_ASSETS/photos.
-#include "services/cli/guesses.hpp"
+#include "services/cli/models/guesses.hpp"
 
 #include <gtest/gtest.h>
 

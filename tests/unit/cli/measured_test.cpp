@@ -1,4 +1,4 @@
-#include "services/cli/measured.hpp"
+#include "services/cli/output/measured.hpp"
 
 #include <gtest/gtest.h>
 

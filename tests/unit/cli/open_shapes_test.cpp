@@ -1,7 +1,7 @@
 // What is run on says how large an input is that leaves its shape open.
 #include "common/cnn/npy.hpp"
 #include "common/npz/npz.hpp"
-#include "services/cli/model_files.hpp"
+#include "services/cli/models/model_files.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
 namespace hyps::cli {

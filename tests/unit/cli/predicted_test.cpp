@@ -1,4 +1,4 @@
-#include "services/cli/predicted.hpp"
+#include "services/cli/output/predicted.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

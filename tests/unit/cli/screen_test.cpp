@@ -1,4 +1,4 @@
-#include "services/cli/screen.hpp"
+#include "services/cli/output/screen.hpp"
 
 #include <gtest/gtest.h>
 

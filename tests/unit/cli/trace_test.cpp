@@ -1,4 +1,4 @@
-#include "services/cli/trace.hpp"
+#include "services/cli/output/trace.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // What a worker does ahead: it makes all inputs of the next partition itself, and goes on.
-#include "services/hub/tasks/ahead.hpp"
+#include "services/hub/dispatch/ahead.hpp"
 
 #include <gtest/gtest.h>
 
@@ -114,9 +114,9 @@ TEST_F(HubAhead, WhoHasNotBeenLetGoOnIsNotHeard) {
   w.infer("job1");
   const PartitionName v01("v01");
   const protocol::TaskKey key{JobId("job1"), w.state().plans.begin()->first, v01};
-  const auto dropped = w.state().stale_results;
+  const auto dropped = w.state().tally.stale_results;
   w.from_worker("w2", protocol::TaskDone{key, 1, {}, 1, 0, {}});
-  EXPECT_EQ(w.state().stale_results, dropped + 1);
+  EXPECT_EQ(w.state().tally.stale_results, dropped + 1);
   expect_right_answer();
 }
 

@@ -1,4 +1,4 @@
-#include "services/hub/workers/aliases.hpp"
+#include "services/hub/driver/aliases.hpp"
 
 #include <gmock/gmock.h>
 

@@ -79,7 +79,7 @@ TEST_F(Backups, LeadNowhereButBelowTheirFolder) {
 TEST_F(Backups, AreNotForWorkersToAskFor) {
   w_.from_worker("w1", protocol::Backup{1, "monday"});
   EXPECT_TRUE(w_.backups.empty());
-  EXPECT_EQ(w_.state().dropped_frames, 1);
+  EXPECT_EQ(w_.state().tally.dropped_frames, 1);
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -21,10 +21,10 @@ class DeadLetters : public testing::Test {
   }
   // The worker that has a task of the job; "" when none has.
   std::string holder(const std::string& job) {
-    const auto found = w_.state().unfinished.find(JobId(job));
-    if (found == w_.state().unfinished.end()) return {};
-    for (const Task& task : found->second->tasks) {
-      if (task.state == Task::State::dispatched) return task.dispatches.front().worker.text;
+    const auto* found = w_.state().jobs.find(JobId(job));
+    if (found == nullptr) return {};
+    for (const Task& task : found->tasks) {
+      if (task.state() == Task::State::dispatched) return task.attempts().front().worker.text;
     }
     return {};
   }
@@ -294,7 +294,7 @@ TEST_F(DeadLetters, ThatCannotBeReplayedAreRefused) {
   EXPECT_NE(replay("running", "x").dump().find("not finished"), std::string::npos);
   w_.disk.full = true;
   EXPECT_NE(replay("bad", "x").dump().find("no space"), std::string::npos);
-  EXPECT_FALSE(w_.state().unfinished.contains(JobId("x")));
+  EXPECT_FALSE(w_.state().jobs.contains(JobId("x")));
 }
 
 TEST_F(DeadLetters, WhoseInputRottedAreRefused) {

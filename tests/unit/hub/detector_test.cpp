@@ -1,4 +1,4 @@
-#include "services/hub/workers/detector.hpp"
+#include "services/hub/state/detector.hpp"
 
 #include <gtest/gtest.h>
 

@@ -77,8 +77,8 @@ class Doubts : public testing::Test {
   }
   [[nodiscard]] const Ballot* ballot() const {
     const protocol::TaskKey key{JobId("job"), w.state().plans.begin()->first, PartitionName("v01")};
-    const auto found = w.state().ballots.find(key);
-    return found == w.state().ballots.end() ? nullptr : &found->second;
+    const auto* found = w.state().ballots.find(key);
+    return found == nullptr ? nullptr : found;
   }
 
   World w;
@@ -91,7 +91,7 @@ TEST_F(Doubts, TheAnswerDoesNotWaitForTheValuesThatTellWhoLies) {
   say(Outcome::agreed, {"w1", "w2"});
   say(Outcome::values, {"w1", "w3"});
   w.run_dry();
-  const Job& job = w.state().jobs.begin()->second;
+  const Job& job = w.state().jobs.active().begin()->second;
   EXPECT_TRUE(job.stored.contains("t")) << "the job goes on";
   ASSERT_EQ(w.values.size(), 2U);
   const auto own = std::find_if(w.values.begin(), w.values.end(), [&](const auto& value) {
@@ -169,7 +169,7 @@ TEST_F(Doubts, ADoubtEndsWhereTheResultIsNotKeptAnyMore) {
   const protocol::Ballot first = *last_of_v01();
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
-  while (!w.state().unfinished.empty()) {
+  while (!w.state().jobs.empty()) {
     const auto answered = w.ballots.size();
     w.step(FromPeer{kVoter, agreement_on(w.ballots.back())});
     w.run_dry();
@@ -194,7 +194,7 @@ TEST_F(Doubts, WhatWasSaidOfOtherInputsIsNoVoteAndNoLie) {
   const protocol::Vote& vote = shown.votes.front();
   const Digest before = digest_of(std::string_view("what it was made of before"));
   for (const char* id : {"w1", "w2", "w3"}) {
-    const Copy& copy = ballot()->copies.at(WorkerId(id));
+    const Attempt& copy = ballot()->copies.at(WorkerId(id));
     w.step(FromPeer{w.workers.at(id).peer(),
                     protocol::TaskDone{shown.task, copy.epoch, {}, 1, 1, before}});
     EXPECT_EQ(reputation(id)["lies"], 0) << id;
@@ -224,13 +224,13 @@ TEST_F(Doubts, AFirstResultThatIsInDoubtGivesWayToTheQuorums) {
   run_until_voted(1);
   w.run_dry();
   for (const char* late : {"w1", "w2"}) w.workers.at(late).mute = false;
-  ASSERT_TRUE(w.state().jobs.begin()->second.stored.contains("t")) << "forwarded";
-  const Digest doubtful = w.state().jobs.begin()->second.stored.at("t").digest;
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t")) << "forwarded";
+  const Digest doubtful = w.state().jobs.active().begin()->second.stored.at("t").digest;
   for (int i = 0; i < 100 && last_of_v01()->votes.size() < 3; ++i) pass(1);
   ASSERT_EQ(last_of_v01()->votes.size(), 3U);
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
-  const auto& stored = w.state().jobs.begin()->second.stored;
+  const auto& stored = w.state().jobs.active().begin()->second.stored;
   ASSERT_TRUE(stored.contains("t"));
   EXPECT_NE(stored.at("t").digest, doubtful);
   EXPECT_EQ(reputation("w3")["lies"], 0);
@@ -272,7 +272,7 @@ TEST_F(Doubts, AVerdictOfAnEarlierRoundMeansNothing) {
   say(Outcome::agreed, {"w1", "w3"}, {"w2"});
   EXPECT_EQ(reputation("w2")["lies"], 0);
   w.run_dry();
-  EXPECT_FALSE(w.state().jobs.begin()->second.stored.contains("t"));
+  EXPECT_FALSE(w.state().jobs.active().begin()->second.stored.contains("t"));
 }
 
 // Who has voted so far, and what they are asked to compute next.
@@ -283,7 +283,7 @@ TEST_F(Doubts, NobodyIsShownAResultBeforeItHasVotedOnIt) {
   run_until_voted(2);
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
-  ASSERT_TRUE(w.state().jobs.begin()->second.stored.contains("t"));
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
   const protocol::TaskKey next{JobId("job"), w.state().plans.begin()->first,
                                PartitionName("h02.0")};
   ASSERT_TRUE(w.state().ballots.contains(next));
@@ -297,7 +297,7 @@ TEST_F(Doubts, WhoIsNeededIsShownTheResultAndLosesItsVoteOnIt) {
   say(Outcome::agreed, {"w1", "w2"});
   w.kill_worker("w2");
   w.run_dry();
-  ASSERT_TRUE(w.state().jobs.begin()->second.stored.contains("t"));
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
   const protocol::TaskKey next{JobId("job"), w.state().plans.begin()->first,
                                PartitionName("h02.0")};
   ASSERT_TRUE(w.state().ballots.contains(next));

@@ -59,7 +59,7 @@ TEST_F(Durability, BadValuesAndTooManyImagesAreRefused) {
   w.settle();
   EXPECT_EQ(w.answers("9").at(0)["state"], "done");
   EXPECT_THAT(w.answers("10").at(0).dump(), testing::HasSubstr("max_volatile_bytes"));
-  EXPECT_LE(w.state().volatile_kept_bytes + w.state().volatile_queued_bytes, 50);
+  EXPECT_LE(w.state().finished.volatile_bytes() + w.state().jobs.volatile_bytes(), 50);
 }
 
 TEST_F(Durability, WorkersContinueDuringASlowSyncAndTheLatencyIncludesIt) {

@@ -1,5 +1,4 @@
 // A worker that fails at a partition is asked last for it.
-#include "services/hub/workers/failures.hpp"
 
 #include <gtest/gtest.h>
 

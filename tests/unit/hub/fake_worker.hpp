@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/bus/stream.hpp"
+#include "common/messaging/stream.hpp"
 #include "common/partition/plan.hpp"
 #include "services/hub/events.hpp"
 

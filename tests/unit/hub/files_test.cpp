@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -30,7 +30,7 @@ class HubFiles : public testing::Test {
     return w.to_client.empty() ? nullptr : std::get_if<T>(&w.to_client.back());
   }
   bool whole(const std::string& file) {
-    return is_whole(w.state(), {"f", file.size(), digest_of(std::string_view(file))});
+    return w.state().files.is_whole({"f", file.size(), digest_of(std::string_view(file))});
   }
   World w;
 };
@@ -139,9 +139,9 @@ TEST_F(HubFiles, WorkersGetOnlyTheFilesOfTheirPartitions) {
   ASSERT_EQ(w.network.size(), 1U);
   EXPECT_NE(std::get_if<protocol::Refused>(&*w.network[0].message), nullptr)
       << "the whole model is not theirs";
-  const auto dropped = w.state().dropped_frames;
+  const auto dropped = w.state().tally.dropped_frames;
   w.from_worker("w1", part("data", 0));
-  EXPECT_EQ(w.state().dropped_frames, dropped + 1) << "and they store none";
+  EXPECT_EQ(w.state().tally.dropped_frames, dropped + 1) << "and they store none";
 }
 
 TEST_F(HubFiles, UploadsThatBelongToNothingAreDroppedInTime) {

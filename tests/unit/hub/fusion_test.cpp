@@ -1,7 +1,7 @@
 // An uncut network runs as one task, and its raw outputs are recomputed on request.
 #include <gmock/gmock.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "tests/unit/hub/copies.hpp"
 
 namespace hyps::hub {
@@ -44,7 +44,7 @@ TEST_F(Fusion, RecomputesAnOutputOnceAndInvisiblyEvenAfterARestart) {
   EXPECT_EQ(w.query("jobs")["jobs"].size(), 1U);
   EXPECT_EQ(w.query("status")["jobs_running"], 0);
   pass(3000);
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
   EXPECT_EQ(w.disk.writes, writes);
 }
 
@@ -60,7 +60,7 @@ TEST_F(Fusion, NeverPassesOffTheOutputOfAnotherModel) {
   EXPECT_THAT(fetch_output("warm"), testing::HasSubstr("its model has changed"));
   w.request(protocol::Remove{3, kNet});
   EXPECT_THAT(fetch_output("warm"), testing::HasSubstr("its model was removed"));
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
 }
 
 TEST_F(Fusion, KeepsOutputsOnRequestAndForArrays) {

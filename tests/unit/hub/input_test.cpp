@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -53,7 +53,7 @@ class HubInputFromDisk : public HubInput {
 TEST_F(HubInput, UnknownModelIsRefusedByName) {
   input("ghost", "image", "job1", "my/answers");
   EXPECT_NE(refusal("my/answers").find("ghost"), std::string::npos);
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
 }
 
 TEST_F(HubInput, RefusalGoesToTheOutputTopicWhenNoOtherIsGiven) {
@@ -65,7 +65,7 @@ TEST_F(HubInput, TooLargeAnImageIsRefused) {
   input("net", std::string(1001, 'x'), "", "my/answers");
   EXPECT_FALSE(refusal("my/answers").empty());
   input("net", std::string(1000, 'x'), "", "my/answers");
-  EXPECT_EQ(w.state().unfinished.size(), 1U);
+  EXPECT_EQ(w.state().jobs.size(), 1U);
 }
 
 TEST_F(HubInput, BadJobIdsAreRefused) {
@@ -75,7 +75,7 @@ TEST_F(HubInput, BadJobIdsAreRefused) {
     input("net", "image", id, "my/answers");
     EXPECT_FALSE(refusal("my/answers").empty()) << id;
   }
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
 }
 
 TEST_F(HubInput, AnswersAreNotPublishedWhereTheyWouldBeOrders) {
@@ -83,7 +83,7 @@ TEST_F(HubInput, AnswersAreNotPublishedWhereTheyWouldBeOrders) {
                             "a/+/b", "a/#", "hyps/worker/w1/status", "$SYS/x", "hyps/c/c1/out"}) {
     w.published.clear();
     input("net", "image", "", topic);
-    EXPECT_TRUE(w.state().unfinished.empty()) << topic;
+    EXPECT_TRUE(w.state().jobs.empty()) << topic;
     for (const auto& message : w.published) EXPECT_NE(message.topic, topic);
   }
 }
@@ -93,7 +93,7 @@ TEST_F(HubInput, AnswersAreNotPublishedAsIfTheyWereTheClusters) {
        {"hyps/net/events", "hyps/other/output", "hyps/v/voter/in", "hyps/c/alice/in",
         "hyps/c/alice/3f2a/in", "hyps/c/alice/3f2a/out", "hyps/query", "hyps/hub/x"}) {
     input("net", "image", "", topic);
-    EXPECT_TRUE(w.state().unfinished.empty()) << topic;
+    EXPECT_TRUE(w.state().jobs.empty()) << topic;
   }
   for (const char* topic : {"hyps/net/output", "hyps/c/alice/3f2a/answer", "hyps/mine", "mine"}) {
     w.published.clear();
@@ -117,13 +117,13 @@ class HubWithAPace : public HubInput {
 
 TEST_F(HubWithAPace, EachUserMaySendSoManyPicturesASecond) {
   const auto taken_of = [&](const std::string& user, int count) {
-    const std::size_t before = w.state().unfinished.size();
+    const std::size_t before = w.state().jobs.size();
     for (int i = 0; i < count; ++i) {
       UserInput picture{ModelName("net"), Blob::copy_of("image"), {}, "my/answers", {}};
       picture.user = user;
       w.step(picture);
     }
-    return w.state().unfinished.size() - before;
+    return w.state().jobs.size() - before;
   };
   EXPECT_EQ(taken_of("alice", 30), 20U) << "of ten seconds";
   EXPECT_EQ(taken_of("bob", 5), 5U);
@@ -148,7 +148,7 @@ TEST_F(HubInput, SameJobIdWhileRunningIsOneJobForAllWhoAsk) {
   input("net", "image", "job1", "my/a");
   input("net", "image", "job1", "my/b");
   input("net", "image", "job1", "my/a");
-  EXPECT_EQ(w.state().unfinished.size(), 1U);
+  EXPECT_EQ(w.state().jobs.size(), 1U);
   w.settle();
   int a = 0;
   int b = 0;
@@ -234,7 +234,7 @@ TEST_F(HubInput, JobThatCannotBeWrittenIsRefusedAndForgotten) {
   w.disk.full = true;
   input("net", "image", "job1", "my/answers");
   EXPECT_NE(refusal("my/answers").find("disk full"), std::string::npos);
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
   EXPECT_FALSE(w.query("status")["accepting"]);
   w.disk.full = false;
   input("net", "image", "job1", "");
@@ -396,7 +396,7 @@ TEST_F(HubInput, ASourceWithABacklogDoesNotStarveAnother) {
 TEST_F(HubInput, InventedSourcesCannotGrowTheQueueWithoutBound) {
   for (int i = 0; i < 30; ++i)
     w.step(UserInput{kNet, Blob::copy_of("image"), "", "", "", std::to_string(i)});
-  EXPECT_EQ(w.state().unfinished.size(), 10U);
+  EXPECT_EQ(w.state().jobs.size(), 10U);
 }
 
 TEST_F(HubInput, MissedResultsAreReadInPagesAfterAPowerCut) {
@@ -443,7 +443,12 @@ TEST_F(HubInput, SequenceNumbersKeepRisingWhenTheStoreIsReplaced) {
   replacement.start_hub();
   w.infer("job1");
   w.settle();
-  EXPECT_GT(replacement.state().next_sequence,
+
+  replacement.add_worker("w1", true);
+  replacement.deploy();
+  replacement.infer("job2");
+  replacement.settle();
+  EXPECT_GT(replacement.answers("job2").at(0)["sequence"].get<std::uint64_t>(),
             w.answers("job1").at(0)["sequence"].get<std::uint64_t>());
 }
 

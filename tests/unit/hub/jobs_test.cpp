@@ -71,12 +71,12 @@ TEST_F(HubJobs, AnswerGoesToTheResponseTopicWithItsCorrelation) {
 TEST_F(HubJobs, OlderJobsGoFirstAndOnlySoManyRun) {
   for (int i = 0; i < 10; ++i) w.infer("job" + std::to_string(i), "image" + std::to_string(i));
   int running = 0;
-  for (const auto& [sequence, job] : w.state().jobs) {
+  for (const auto& [sequence, job] : w.state().jobs.active()) {
     running += job.summary.state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 4);
-  EXPECT_EQ(w.state().jobs.size(), 4U) << "nothing looks at those that wait";
-  EXPECT_EQ(w.state().jobs.begin()->second.summary.state, JobState::running);
+  EXPECT_EQ(w.state().jobs.active().size(), 4U) << "nothing looks at those that wait";
+  EXPECT_EQ(w.state().jobs.active().begin()->second.summary.state, JobState::running);
   w.settle();
   std::vector<std::string> order;
   for (const auto& message : w.published) {
@@ -95,7 +95,7 @@ TEST_F(HubJobs, OlderJobsGoFirstAndOnlySoManyRun) {
 TEST_F(HubJobs, JobsWithoutAnIdGetDifferentOnes) {
   w.infer("", "a");
   w.infer("", "a");
-  EXPECT_EQ(w.state().unfinished.size(), 2U);
+  EXPECT_EQ(w.state().jobs.size(), 2U);
   w.settle();
   EXPECT_EQ(w.state().finished.size(), 2U);
 }
@@ -115,7 +115,7 @@ TEST_F(HubJobs, ThatCannotBeSyncedAreRefusedAndForgotten) {
   ASSERT_EQ(w.answers("job1").size(), 1U);
   EXPECT_EQ(w.answers("job1")[0]["state"], "refused");
   EXPECT_TRUE(w.events("job1", "accepted").empty());
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
   w.disk.fails_to_sync = false;
   w.infer("job1", "another");
   w.settle();
@@ -155,7 +155,7 @@ TEST_F(HubJobs, ResultOfAnotherEpochOrWorkerIsDropped) {
   const auto run = given();
   const std::string lie = "not the truth";
   const protocol::TensorRef ref{"t", lie.size(), digest_of(std::string_view(lie))};
-  const auto stale_before = w.state().stale_results;
+  const auto stale_before = w.state().tally.stale_results;
   const Digest made_of = protocol::digest_of_inputs(run.inputs);
   const auto claim = [&](const char* worker, Epoch epoch) {
     const Peer peer{bus::Role::worker, worker};
@@ -166,7 +166,7 @@ TEST_F(HubJobs, ResultOfAnotherEpochOrWorkerIsDropped) {
   claim("w1", run.epoch - 1);
   claim("w2", run.epoch);
   claim("nobody", run.epoch);
-  EXPECT_EQ(w.state().stale_results, stale_before + 8);
+  EXPECT_EQ(w.state().tally.stale_results, stale_before + 8);
   w.settle();
   EXPECT_EQ(w.answers("job1").at(0)["top"], w.expected_top("image"));
 }
@@ -175,12 +175,12 @@ TEST_F(HubJobs, ResultOfOtherInputsIsDropped) {
   w.infer("job1");
   run_until_given("v01");
   const auto run = given();
-  const auto stale_before = w.state().stale_results;
+  const auto stale_before = w.state().tally.stale_results;
   protocol::TaskDone said{
       run.task, run.epoch, {{"t", 3, digest_of(std::string_view("old"))}},
       1,        1,         digest_of(std::string_view("what it was made of before"))};
   w.step(FromPeer{w.workers.at("w1").peer(), said});
-  EXPECT_EQ(w.state().stale_results, stale_before + 1);
+  EXPECT_EQ(w.state().tally.stale_results, stale_before + 1);
   EXPECT_TRUE(w.events("job1", "recovered").empty());
   w.settle();
   EXPECT_EQ(w.answers("job1").at(0)["top"], w.expected_top("image"));
@@ -301,7 +301,7 @@ TEST_F(HubStream, AsManyJobsRunAsTheWorkersOfThePlanHaveCredits) {
   deploy(kReadsWeights);
   for (int i = 0; i < 20; ++i) w.infer("job" + std::to_string(i), "image" + std::to_string(i));
   int running = 0;
-  for (const auto& [sequence, job] : w.state().jobs) {
+  for (const auto& [sequence, job] : w.state().jobs.active()) {
     running += job.summary.state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 2 * 3 + 2);
@@ -411,10 +411,10 @@ TEST_F(HubJobs, MessageWithBytesThatAreNoUtf8DoesNotBreakTheAnswer) {
 TEST_F(HubJobs, MemoryOfResultsIsGivenBackWhenStored) {
   w.infer("job1");
   while (w.deliver_next()) {
-    for (const auto& [sequence, job] : w.state().jobs) {
+    for (const auto& [sequence, job] : w.state().jobs.active()) {
       for (const auto& task : job.tasks) {
-        for (const auto& given : task.dispatches) {
-          EXPECT_TRUE(task.state == Task::State::dispatched || given.received.empty());
+        for (const auto& given : task.attempts()) {
+          EXPECT_TRUE(task.state() == Task::State::dispatched || given.received.empty());
         }
       }
     }

@@ -1,5 +1,5 @@
 // Which of the things that a round publishes share a message.
-#include "services/hub/rounds/lines.hpp"
+#include "services/hub/driver/lines.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -170,6 +170,8 @@ TEST_F(HubLiveness, ADrainAndItsEndSurviveAHubRestart) {
   w.start_worker("w1");
   w.run_dry();
   EXPECT_FALSE(is_draining_after_restart());
+  w.request(protocol::Drain{4, WorkerId("w1")});
+  EXPECT_TRUE(is_draining_after_restart()) << "the worker's second process is stored too";
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // What Prometheus is told, and that deploy/grafana/README.md lists all of it.
-#include "services/hub/metrics/metrics.hpp"
+#include "services/hub/api/metrics.hpp"
 
 #include <gmock/gmock.h>
 

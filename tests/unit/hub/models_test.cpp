@@ -1,7 +1,7 @@
 // Deploying, planning, routing, removing.
 #include <gtest/gtest.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -123,11 +123,11 @@ TEST_F(HubModels, PlanThatIsNoneOrWhoseBundlesAreMissingIsRefused) {
 
 TEST_F(HubModels, OnlyManagersMaySetPlansAndRoutes) {
   w.deploy();
-  const auto before = w.state().dropped_frames;
+  const auto before = w.state().tally.dropped_frames;
   w.request(routes("w1", 9));
   w.from_worker("w2", routes("w2", 9));
   w.from_worker("w2", protocol::Remove{1, kNet});
-  EXPECT_EQ(w.state().dropped_frames, before + 3);
+  EXPECT_EQ(w.state().tally.dropped_frames, before + 3);
   EXPECT_TRUE(w.state().models.contains(kNet));
 }
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -130,7 +130,7 @@ TEST_F(Cameras, AreToldWhatIsWrong) {
   photo("c", "status");
   for (const char* job : {"a", "b", "c"}) EXPECT_EQ(state_of(job), "refused") << job;
   EXPECT_EQ(w_.answers("a")[0]["error"], "keep must be 'all' or 'newest'");
-  EXPECT_TRUE(w_.state().unfinished.empty());
+  EXPECT_TRUE(w_.state().jobs.empty());
 }
 
 class CamerasInALine : public Cameras {

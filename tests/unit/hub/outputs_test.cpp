@@ -2,7 +2,8 @@
 #include <gmock/gmock.h>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {

@@ -1,9 +1,8 @@
 // Managers are told how large the pictures are that models are sent.
-#include "services/hub/jobs/picture_sizes.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "services/hub/models/snapshots.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {

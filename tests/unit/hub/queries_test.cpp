@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -76,7 +76,7 @@ TEST(HubReleases, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
   w.infer("job1", "image");
   w.run_dry();
   EXPECT_EQ(w.query("job", "job1")["waits_for"],
-            json::array({"ingest: w1 runs hyps 0.1.0, which cannot compute it"}));
+            json::array({"ingest: w1 runs an earlier release, which cannot compute it"}));
 }
 
 // Workers of 0.1.0 say nothing but that beside their ISA; two of them may differ in it.
@@ -250,7 +250,7 @@ TEST_F(HubQueries, FeatureMapsWithoutAJobAreRemovedAtStart) {
 }
 
 TEST_F(HubQueries, ForeignMessagesAreCountedAndChangeNothing) {
-  const auto before = w.state().dropped_frames;
+  const auto before = w.state().tally.dropped_frames;
   w.from_worker("w1", protocol::Deploy{});
   w.from_worker("w1", protocol::Snapshot{});
   w.request(protocol::Hello{});
@@ -259,7 +259,7 @@ TEST_F(HubQueries, ForeignMessagesAreCountedAndChangeNothing) {
   protocol::Hello other;
   other.info.id = WorkerId("w9");
   w.from_worker("w1", other);
-  EXPECT_EQ(w.state().dropped_frames, before + 6);
+  EXPECT_EQ(w.state().tally.dropped_frames, before + 6);
   finish("job1");
   EXPECT_EQ(w.query("job", "job1")["state"], "done");
 }

@@ -21,7 +21,7 @@ class HubQuick : public testing::Test {
   }
   std::int64_t running() const {
     std::int64_t count = 0;
-    for (const auto& [sequence, job] : w.state().jobs) {
+    for (const auto& [sequence, job] : w.state().jobs.active()) {
       count += job.summary.state == JobState::running ? 1 : 0;
     }
     return count;
@@ -71,7 +71,7 @@ TEST(HubInFlight, IsBoundedByBytes) {
   w.deploy();
   for (int i = 0; i < 8; ++i) w.infer("job" + std::to_string(i));
   std::int64_t running = 0;
-  for (const auto& [sequence, job] : w.state().jobs) {
+  for (const auto& [sequence, job] : w.state().jobs.active()) {
     running += job.summary.state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 5);
@@ -87,7 +87,7 @@ TEST(HubInFlight, IsBoundedByNumber) {
   w.deploy();
   for (int i = 0; i < 300; ++i) w.infer("job" + std::to_string(i));
   std::int64_t running = 0;
-  for (const auto& [sequence, job] : w.state().jobs) {
+  for (const auto& [sequence, job] : w.state().jobs.active()) {
     running += job.summary.state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 256);

@@ -1,10 +1,8 @@
 // Records of jobs: what comes back is what was written.
 
-#include "services/hub/records/records.hpp"
+#include "services/hub/storage/records.hpp"
 
 #include <gtest/gtest.h>
-
-#include "services/hub/jobs/job.hpp"
 
 namespace hyps::hub {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -61,9 +61,9 @@ TEST(HubRecovery, WorkerThatDiesAtAnyPointAndReturnsIsMadeUpFor) {
 TEST(HubRecovery, TheTimelineKnowsOfAWorkerThatDiedAlsoWhenTheHubDiesNext) {
   auto w = ready_world();
   w->infer("job1");
-  const Task& first = w->state().unfinished.at(JobId("job1"))->tasks.at(0);
-  ASSERT_EQ(first.state, Task::State::dispatched);
-  const std::string victim = first.dispatches.front().worker.text;
+  const Task& first = w->state().jobs.find(JobId("job1"))->tasks.at(0);
+  ASSERT_EQ(first.state(), Task::State::dispatched);
+  const std::string victim = first.attempts().front().worker.text;
   w->kill_worker(victim);
   w->crash_hub(w->disk.unsynced());
   w->start_hub();
@@ -214,8 +214,8 @@ TEST(HubRecovery, ABusThatIsFullFailsNoJob) {
     w->advance(300);
     if (i % 3 == 0) w->beat();
   }
-  ASSERT_EQ(w->state().unfinished.size(), 1U);
-  EXPECT_GT(w->state().jobs.begin()->second.summary.recoveries, 60);
+  ASSERT_EQ(w->state().jobs.size(), 1U);
+  EXPECT_GT(w->state().jobs.active().begin()->second.summary.recoveries, 60);
   w->settle();
   EXPECT_EQ(w->answers("job1").at(0)["state"], "done");
 }

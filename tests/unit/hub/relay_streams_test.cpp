@@ -1,5 +1,5 @@
 // The bytes of a relay, as the bus asks for them.
-#include "services/hub/rounds/relay_streams.hpp"
+#include "services/hub/driver/relay_streams.hpp"
 
 #include <gtest/gtest.h>
 

@@ -55,7 +55,7 @@ TEST_F(HubRelays, ResultsGoToAllWhoNeedThemNextAndAreNotSentAgain) {
     EXPECT_EQ(w->times_sent(slice), 0U);
   }
   EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_TRUE(w->state().relayed_bytes.empty());
+  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
 }
 
 TEST_F(HubRelays, RunComesOnlyWhenTheResultIsStored) {
@@ -183,11 +183,11 @@ TEST_F(HubRelays, ConnectionThatComesBackAtOnceForgetsThem) {
   w->infer("job1");
   (void)run_until_sent("x");
   w->deliver_next();
-  ASSERT_FALSE(w->state().relayed_bytes.empty());
+  ASSERT_GT(w->state().relays.held_bytes(), 0U);
   w->step_unsettled(BusDisconnected{});
   w->step_unsettled(BusConnected{});
   EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_TRUE(w->state().relayed_bytes.empty());
+  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
   finish();
 }
 
@@ -217,8 +217,8 @@ TEST_F(HubRelays, ExpectedTaskTakesACreditOfItsWorker) {
   w->deliver_next();
   for (const auto& [id, relay] : w->state().relays) {
     const protocol::TaskKey other{JobId("another"), relay.task.plan, relay.task.partition};
-    EXPECT_EQ(expected_tasks(w->state(), relay.to, other).size(), 1U);
-    EXPECT_TRUE(expected_tasks(w->state(), relay.to, relay.task).empty());
+    EXPECT_EQ(w->state().relays.expected_tasks(relay.to, other).size(), 1U);
+    EXPECT_TRUE(w->state().relays.expected_tasks(relay.to, relay.task).empty());
     EXPECT_EQ(w->state().workers.at(relay.to).credits.size(), 0U);
   }
   finish();
@@ -247,7 +247,7 @@ TEST_F(HubRelays, RelayThatCannotBeginIsForgotten) {
   w->deliver_next();
   w->step(RelayEnded{w->relays_begun.at(0).id, false});
   EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_TRUE(w->state().relayed_bytes.empty());
+  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
   w->relays.clear();
   finish();
   EXPECT_EQ(w->times_sent("x"), 1U);

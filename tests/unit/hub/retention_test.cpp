@@ -1,7 +1,7 @@
 // What is kept of finished jobs: by count, age, share of the disk.
 #include <gtest/gtest.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {

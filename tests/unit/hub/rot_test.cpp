@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "services/hub/files/files.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -78,7 +78,7 @@ TEST_F(HubRot, APartThatCannotBeReadMakesItsFileMissing) {
   w.from_worker("w1", protocol::PartGet{file_of("v01").digest, protocol::kPartBytes});
   ASSERT_EQ(w.network.size(), 1U);
   EXPECT_NE(std::get_if<protocol::Refused>(&*w.network[0].message), nullptr);
-  EXPECT_FALSE(is_whole(w.state(), file_of("v01")));
+  EXPECT_FALSE(w.state().files.is_whole(file_of("v01")));
   EXPECT_THAT(problem(), HasSubstr("bundle of v01 is damaged"));
   EXPECT_THAT(w.query("status")["problem"].get<std::string>(), HasSubstr("net: the stored bundle"));
   EXPECT_TRUE(w.query("status")["accepting"].get<bool>()) << "jobs that can be computed go on";
@@ -113,7 +113,7 @@ TEST_F(HubRot, AManagerIsToldAndJobsThatWaitGoOnOnceItIsMadeAgain) {
 TEST_F(HubRot, AWorkerThatHasItsOwnCopyGoesOn) {
   lose_part(file_of("v01"), 0);
   scrub_all();
-  EXPECT_FALSE(is_whole(w.state(), file_of("v01")));
+  EXPECT_FALSE(w.state().files.is_whole(file_of("v01")));
   w.infer("job1");
   w.settle();
   EXPECT_EQ(w.answers("job1").size(), 1U);
@@ -122,10 +122,10 @@ TEST_F(HubRot, AWorkerThatHasItsOwnCopyGoesOn) {
 TEST_F(HubRot, ScrubbingFindsWhatNobodyReads) {
   lose_part(file_of("report"), protocol::kPartBytes);
   scrub_all();
-  EXPECT_FALSE(is_whole(w.state(), file_of("report")));
+  EXPECT_FALSE(w.state().files.is_whole(file_of("report")));
   for (const auto& bundle : bundles) {
     if (bundle.partition.text == "report") continue;
-    EXPECT_TRUE(is_whole(w.state(), bundle.files[0])) << bundle.partition.text;
+    EXPECT_TRUE(w.state().files.is_whole(bundle.files[0])) << bundle.partition.text;
   }
 }
 
@@ -134,13 +134,13 @@ TEST_F(HubRot, ScrubbingFindsBytesThatReadWellAndAreOthers) {
   other[1000] ^= 1;
   w.disk.rot(file_part_key(file_of("v03").digest, 0), Blob::copy_of(other));
   scrub_all();
-  EXPECT_FALSE(is_whole(w.state(), file_of("v03")));
+  EXPECT_FALSE(w.state().files.is_whole(file_of("v03")));
 }
 
 TEST_F(HubRot, ScrubbingLeavesWhatIsWhole) {
   scrub_all();
   scrub_all();
-  for (const auto& bundle : bundles) EXPECT_TRUE(is_whole(w.state(), bundle.files[0]));
+  for (const auto& bundle : bundles) EXPECT_TRUE(w.state().files.is_whole(bundle.files[0]));
   EXPECT_EQ(problem(), "");
 }
 
@@ -185,7 +185,7 @@ TEST_F(HubRot, WhatIsMissingIsKnownAfterARestart) {
 TEST_F(HubRot, AReadThatMayPassCostsNothing) {
   const Peer client{bus::Role::client, "c1"};
   w.step(PartNotSent{client, file_of("v01").digest, 0, {ErrorKind::io, "too many open files"}});
-  EXPECT_TRUE(is_whole(w.state(), file_of("v01")));
+  EXPECT_TRUE(w.state().files.is_whole(file_of("v01")));
 }
 
 TEST_F(HubRot, AskingForFilesThatAreNobodysLeavesNoTrace) {
@@ -206,7 +206,7 @@ class HubWithoutScrubbing : public HubRot {
 TEST_F(HubWithoutScrubbing, ReadsNothing) {
   lose_part(file_of("report"), 0);
   scrub_all();
-  EXPECT_TRUE(is_whole(w.state(), file_of("report")));
+  EXPECT_TRUE(w.state().files.is_whole(file_of("report")));
 }
 
 }  // namespace

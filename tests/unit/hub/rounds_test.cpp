@@ -1,7 +1,7 @@
 // Events that are handed in together: their writes are done as one and answered afterwards.
 #include <gtest/gtest.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -93,7 +93,7 @@ TEST_F(HubRounds, WhatCannotBeWrittenIsRefusedAndNothingIsPromised) {
     EXPECT_TRUE(w.events(id, "accepted").empty());
     EXPECT_EQ(w.answers(id).at(0)["state"], "refused");
   }
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
   w.step_together(inputs(3));
   w.settle();
   EXPECT_EQ(w.state().finished.size(), 3U);

@@ -1,5 +1,5 @@
 // Inputs that several tasks of a job take on one worker.
-#include "services/hub/tasks/shared_inputs.hpp"
+#include "services/hub/scheduler/shared_inputs.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,7 @@
 // Pictures of a source that belongs to a worker are computed there first.
-#include "services/hub/tasks/sources.hpp"
-
 #include <gtest/gtest.h>
 
+#include "services/hub/models/snapshots.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {

@@ -5,7 +5,7 @@
 #include "common/base/json.hpp"
 #include "common/protocol/isa.hpp"
 #include "common/voting/known.hpp"
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -66,7 +66,7 @@ class SpotWorld : public World {
   json checks() { return query("votes")["spot_checks"]; }
   std::set<std::string> accused() const {
     std::set<std::string> names;
-    for (const auto& [id, reputation] : state().reputations) {
+    for (const auto& [id, reputation] : state().workers.reputations()) {
       if (reputation.lies > 0) names.insert(id.text);
     }
     return names;
@@ -111,7 +111,7 @@ TEST(HubSpotChecks, DoNotWaitBehindAllThatWaits) {
   wait_for_checks(1);
   w.infer("late");
   wait_for_checks(2);
-  EXPECT_GT(w.state().unfinished.size(), 20U);
+  EXPECT_GT(w.state().jobs.size(), 20U);
   w.settle();
 }
 
@@ -227,7 +227,7 @@ TEST(HubSpotChecks, EndWithTheHubAndBeginAgain) {
   for (int i = 0; i < 6; ++i) w.deliver_next();
   w.crash_hub(1000);
   w.start_hub();
-  EXPECT_LE(w.state().unfinished.size(), 1U) << "the user's, if it is not done";
+  EXPECT_LE(w.state().jobs.size(), 1U) << "the user's, if it is not done";
   w.settle();
   ASSERT_EQ(w.answers("user0").size(), 1U);
   w.asked = 1;
@@ -258,10 +258,10 @@ TEST(HubSpotChecks, DoNotKeepAModelFromBeingRemoved) {
   w.infer("user0");
   const auto users_job_runs = [&] { return w.query("jobs")["jobs"][0]["state"] != "done"; };
   while (users_job_runs()) w.deliver_next();
-  ASSERT_FALSE(w.state().unfinished.empty()) << "the check goes on";
+  ASSERT_FALSE(w.state().jobs.empty()) << "the check goes on";
   w.request(protocol::Remove{5, ModelName("net")});
   EXPECT_NE(std::get_if<protocol::Reply>(&w.to_client.back()), nullptr);
-  EXPECT_TRUE(w.state().unfinished.empty());
+  EXPECT_TRUE(w.state().jobs.empty());
 }
 
 TEST(HubSpotChecks, RottenFeatureMapsAccuseNobody) {
@@ -269,7 +269,7 @@ TEST(HubSpotChecks, RottenFeatureMapsAccuseNobody) {
     SpotWorld w;
     w.infer("user0");
     for (int i = 0; i < point; ++i) w.deliver_next();
-    for (const auto& [sequence, job] : w.state().jobs) {
+    for (const auto& [sequence, job] : w.state().jobs.active()) {
       for (const auto& [tensor, ref] : job.stored) {
         if (tensor == partition::kImageTensor) continue;
         w.disk.rot(feature_map_key(job.summary.id, tensor), Blob::copy_of("rotten"));

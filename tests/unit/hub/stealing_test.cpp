@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "services/hub/tasks/rebalance.hpp"
+#include "services/hub/dispatch/rebalance.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -36,12 +36,12 @@ class Stealing : public testing::Test {
   }
   // Who has this partition of a job now; empty: nobody.
   [[nodiscard]] std::string holder(const std::string& job, std::size_t index) const {
-    const auto found = w.state().unfinished.find(JobId(job));
-    if (found == w.state().unfinished.end()) return {};
-    const auto& tasks = found->second->tasks;
-    return tasks.size() <= index || tasks[index].dispatches.empty()
+    const auto* found = w.state().jobs.find(JobId(job));
+    if (found == nullptr) return {};
+    const auto& tasks = found->tasks;
+    return tasks.size() <= index || tasks[index].attempts().empty()
                ? ""
-               : tasks[index].dispatches.front().worker.text;
+               : tasks[index].attempts().front().worker.text;
   }
   // The job comes as far as its v01, whose worker keeps the result to itself.
   std::string stop_at_v01(const std::string& job) {
@@ -100,7 +100,8 @@ TEST_F(Stealing, WhereTilesHaveTheirWorkerInAdvanceOneJobRunsAtATime) {
     return entry.second.summary.state == JobState::running;
   };
   do {
-    EXPECT_LE(std::count_if(w.state().jobs.begin(), w.state().jobs.end(), running), 1);
+    EXPECT_LE(
+        std::count_if(w.state().jobs.active().begin(), w.state().jobs.active().end(), running), 1);
   } while (w.deliver_next());
   EXPECT_EQ(w.answers("third").size(), 1U);
 }

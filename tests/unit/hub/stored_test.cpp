@@ -4,9 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "services/hub/records/hex.hpp"
-#include "services/hub/records/records.hpp"
-#include "services/hub/records/restore.hpp"
+#include "services/hub/storage/hex.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/records.hpp"
+#include "services/hub/storage/restore.hpp"
 #include "tests/unit/protocol/samples.hpp"
 
 namespace hyps::hub {

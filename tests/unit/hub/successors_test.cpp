@@ -1,7 +1,7 @@
 // What is deployed over a model that runs: it goes on until the new one is ready.
 #include <gtest/gtest.h>
 
-#include "services/hub/records/keys.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -135,7 +135,7 @@ TEST_F(Successors, GoWithTheModel) {
   plan_next();
   w_.request(protocol::Remove{4, kNet});
   w_.run_dry();
-  EXPECT_TRUE(w_.state().successors.empty());
+  EXPECT_TRUE(w_.state().models.successors().empty());
   EXPECT_TRUE(w_.state().files.empty());
   for (const char* kind : {kModels, kSuccessors, kPlans}) EXPECT_EQ(w_.disk.keys(kind), 0U) << kind;
 }

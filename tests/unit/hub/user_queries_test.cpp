@@ -107,7 +107,7 @@ TEST_F(HubUserQueries, RepliesComeInPiecesThatSayHowManyAreLeft) {
 TEST_F(HubUserQueries, NobodyWritesElsewhereInTheHubsName) {
   const std::string query = R"({"what": "workers"})";
   EXPECT_EQ(replies(query, "my/own").size(), 1U);
-  const auto dropped = w.state().dropped_frames;
+  const auto dropped = w.state().tally.dropped_frames;
   const std::vector<std::string> topics = {"",
                                            "hyps/w/w1/in",
                                            "hyps/m/m1/in",
@@ -125,7 +125,7 @@ TEST_F(HubUserQueries, NobodyWritesElsewhereInTheHubsName) {
                                            std::string(600, 't')};
   for (const std::string& topic : topics) EXPECT_TRUE(replies(query, topic).empty()) << topic;
   w.step(UserQuery{Blob::copy_of(query), kReplyTopic, std::string(2000, 'c')});
-  EXPECT_EQ(w.state().dropped_frames, dropped + std::ssize(topics) + 1);
+  EXPECT_EQ(w.state().tally.dropped_frames, dropped + std::ssize(topics) + 1);
 }
 
 TEST_F(HubUserQueries, PartitionsSayOfHowManyJobsTheyAreBeingComputed) {

@@ -34,7 +34,7 @@ class Voting : public testing::Test {
   }
   // A worker in quarantine loses what it has alone.
   void settle_with_manager() {
-    for (int i = 0; i < 5 && !w.state().unfinished.empty(); ++i) {
+    for (int i = 0; i < 5 && !w.state().jobs.empty(); ++i) {
       w.settle(1000);
       w.route_all();
     }
@@ -61,7 +61,7 @@ TEST_F(Voting, ThreeThatAgreeGiveTheAnswerAndSendItOnce) {
   begin(Mode::majority, 3, 2, 3);
   std::map<std::string, int> sent;
   w.infer("job");
-  for (int i = 0; i < 10'000 && !w.state().unfinished.empty(); ++i) {
+  for (int i = 0; i < 10'000 && !w.state().jobs.empty(); ++i) {
     if (w.network.empty()) w.advance(10);
     if (w.network.empty()) continue;
     if (w.network.front().to_hub) {
@@ -88,9 +88,9 @@ TEST_F(Voting, TheMemberWhoseOutputsAreAskedIsNotGivenTheTaskAgainByTheNextHeart
   const auto asked = [&]() -> const Attempt* {
     for (const auto& [key, ballot] : w.state().ballots) {
       if (ballot.forwarded.empty() || ballot.stored) continue;
-      for (const auto& [sequence, job] : w.state().jobs) {
+      for (const auto& [sequence, job] : w.state().jobs.active()) {
         for (const Task& task : job.tasks) {
-          if (task.state == Task::State::dispatched && task.with(ballot.forwarded) != nullptr) {
+          if (task.state() == Task::State::dispatched && task.with(ballot.forwarded) != nullptr) {
             return task.with(ballot.forwarded);
           }
         }
@@ -142,7 +142,7 @@ TEST_F(Voting, ALiarIsNamedAndChangesNoAnswer) {
         return layers ? lie(right) : right;
       };
       fresh.infer("job");
-      for (int i = 0; i < 5 && !fresh.state().unfinished.empty(); ++i) {
+      for (int i = 0; i < 5 && !fresh.state().jobs.empty(); ++i) {
         fresh.settle(1000);
         fresh.route_all();
       }
@@ -276,7 +276,7 @@ TEST_F(Voting, ReplicasThatDieWhileTheyComputeAreReplaced) {
 TEST_F(Voting, AHubThatIsKilledMidVoteAsksAgain) {
   begin(Mode::majority, 3, 2, 3);
   w.infer("job");
-  for (int i = 0; i < 200 && !w.state().unfinished.empty(); ++i) {
+  for (int i = 0; i < 200 && !w.state().jobs.empty(); ++i) {
     w.deliver_next();
     if (i % 7 != 6) continue;
     w.crash_hub();
@@ -452,8 +452,8 @@ TEST_F(Voting, TheFirstResultIsForwardedAtOnceAndRedoneWhenItProvesWrong) {
     w.run_dry();
     w.advance(10);
   }
-  ASSERT_FALSE(w.state().unfinished.empty());
-  EXPECT_TRUE(w.state().jobs.begin()->second.stored.contains("y")) << "it did not wait";
+  ASSERT_FALSE(w.state().jobs.empty());
+  EXPECT_TRUE(w.state().jobs.active().begin()->second.stored.contains("y")) << "it did not wait";
   EXPECT_TRUE(w.answers("job").empty()) << "but nothing is answered before it is confirmed";
   for (auto& packet : held) w.deliver(std::move(packet));
   settle_with_manager();
@@ -477,8 +477,8 @@ TEST_F(Voting, WhatWasForwardedUnconfirmedIsVotedOnAgainAfterAHubIsKilled) {
     w.run_dry();
     w.advance(10);
   }
-  ASSERT_FALSE(w.state().unfinished.empty());
-  EXPECT_TRUE(w.state().jobs.begin()->second.stored.contains("t"));
+  ASSERT_FALSE(w.state().jobs.empty());
+  EXPECT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
   w.crash_hub();
   w.voter_alive = true;
   w.start_hub();
@@ -511,7 +511,7 @@ TEST_F(Voting, WhatIsToBeCheckedWaitsForItsReplicas) {
   for (const char* id : {"w2", "w3"}) w.kill_worker(id);
   for (int i = 20; i < 40; ++i) w.infer("job" + std::to_string(i), "image");
   w.settle();
-  EXPECT_FALSE(w.state().unfinished.empty());
+  EXPECT_FALSE(w.state().jobs.empty());
   for (const char* id : {"w2", "w3"}) w.start_worker(id);
   w.settle();
   for (int i = 20; i < 40; ++i) expect_right("job" + std::to_string(i), "image");

@@ -3,12 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <sstream>
 
 #include "common/base/json.hpp"
-#include "services/hub/invariants.hpp"
-#include "services/hub/records/keys.hpp"
-#include "services/hub/records/restore.hpp"
-#include "services/hub/workers/reputations.hpp"
+#include "services/hub/driver/invariants.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/restore.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 
@@ -45,6 +46,12 @@ partition::Partition slice(int index) {
 
 const Peer kClient{bus::Role::client, "c1"};
 const Peer kManager{bus::Role::manager, "m1"};
+
+std::optional<Peer> receiver_of(const std::string& topic) {
+  if (!topic.ends_with("/in")) return std::nullopt;
+  return bus::peer_of_outbox(topic.substr(0, topic.size() - 2) + "out");
+}
+
 // A plain count of equal digests; right as long as all workers have the same arithmetic.
 protocol::Verdict count_votes(const protocol::Ballot& ballot) {
   protocol::Verdict verdict{ballot.task, ballot.number, 0, {}, {}, {}};
@@ -98,69 +105,102 @@ World::~World() {
   for (const auto& violation : violations) ADD_FAILURE() << violation;
 }
 
-struct Perform {
-  World& w;
+Rounds::Ports World::ports() {
+  return {.bus = *this,
+          .inbox = *inbox_,
+          .store = std::make_shared<TestStore>(disk, disk_buffers),
+          .now = [this] { return now; },
+          .encoder =
+              [](const auto&, const auto&) {
+                return [](protocol::Chunk chunk) { return protocol::encode(std::move(chunk)); };
+              },
+          // Tests complete the other kinds of background work themselves.
+          .aside =
+              [this](std::string_view kind, std::function<Event()> work) {
+                const bool runs =
+                    kind == "read" || kind == "parts" || (kind == "sync" && disk_syncs);
+                if (runs) background_.push_back(std::move(work));
+              },
+          .log = [this](const Log& line) { logs.push_back(line); },
+          .witness = this,
+          .small_tensor_bytes = 0};
+}
 
-  void operator()(const Send& e) const {
-    if (e.to.role == bus::Role::client) return w.to_client.push_back(e.message);
-    if (e.to.role == bus::Role::manager) return w.to_manager.push_back(e.message);
-    if (e.to.role == bus::Role::voter) return vote(e.to, e.message);
-    if (const auto* run = std::get_if<protocol::Run>(&e.message)) w.check_run(*run);
-    w.network.push_back({false, Tick{}, e.to.id, e.message, {}});
+// Only takes notes for the tests. The driver executes the effect.
+void World::before(const Effect& effect) {
+  if (const auto* e = std::get_if<Send>(&effect)) {
+    if (const auto* run = std::get_if<protocol::Run>(&e->message)) check_run(*run);
   }
-  void operator()(const StartRelay& e) const {
-    w.relays_begun.push_back(e);
-    w.relays[e.id] = e;
+  if (const auto* e = std::get_if<SendCheckpoint>(&effect)) {
+    checkpoints.push_back(*e);
+    streams_.push_back(effect);
   }
-  void operator()(const StopRelay& e) const { w.relays.erase(e.id); }
-  void operator()(const SendCheckpoint& e) const {
-    w.checkpoints.push_back(e);
-    w.network.push_back({false, Tick{}, e.to.text, {}, e});
+  if (const auto* e = std::get_if<StartRelay>(&effect)) {
+    relays_begun.push_back(relays[e->id] = *e);
+    if (inbox_->find(e->from, e->stream)) streams_.push_back(effect);
   }
-  void operator()(const SendValue& e) const { w.values.push_back(e.value); }
-  void operator()(const SendStoredValue& e) const {
-    auto data = w.disk.now().get(feature_map_key(e.task.job, e.tensor.tensor));
-    ASSERT_TRUE(data.ok());
-    w.values.push_back({e.task, e.epoch, e.tensor.tensor, *data});
-  }
-  void vote(const Peer& voter, const protocol::Message& message) const {
-    w.asked_voters.push_back(voter.id);
-    w.ballots.push_back(std::get<protocol::Ballot>(message));
-    if (!w.voter_alive) return;
-    const Event verdict = FromPeer{kVoter, count_votes(std::get<protocol::Ballot>(message))};
-    w.network.push_back({true, verdict, "the voter", {}, {}});
-  }
-  void operator()(const StopValues& e) const { w.values_stopped.push_back(e.task); }
-  void operator()(const SendPart& e) const {
-    auto data = w.disk.now().get(file_part_key(e.file, e.offset));
-    if (data.ok()) return (*this)(Send{e.to, protocol::Part{e.file, e.offset, *data}});
-    w.inside_.emplace_back(PartNotSent{e.to, e.file, e.offset, data.error()});
-  }
-  void operator()(const Publish& e) const {
-    w.published.push_back(e);
-    if (e.answer_of.empty() || !w.broker_acknowledges) return;
-    w.network.push_back({true, AnswerSent{e.answer_of}, "the broker", {}, {}});
-  }
-  void operator()(const Sync&) const {
-    ++w.syncs;
-    if (w.disk_syncs) w.inside_.emplace_back(Synced{w.disk.sync()});
-  }
-  void operator()(const KeepInMemory& e) const { w.memory->add_job(e.job); }
-  void operator()(const Persist& e) const {
-    const store::Batch batch = w.memory->absorb(e.batch);
-    w.inside_.emplace_back(batch.empty() ? Persisted{e.token, {}}
-                                         : Persisted{e.token, w.disk.write(batch), w.disk_buffers});
-  }
-  void operator()(const ReadRecord& e) const {
-    w.inside_.emplace_back(RecordRead{e.token, w.memory->get(e.key, w.disk.now())});
-  }
-  void operator()(const WriteBackup& e) const { w.backups.push_back(e.name); }
-  void operator()(const ShrinkPicture& e) const { w.shrinking.push_back(e.file); }
-  void operator()(const ReclaimSpace&) const { ++w.reclaims; }
-  void operator()(const Log& e) const { w.logs.push_back(e); }
-};
+  if (const auto* e = std::get_if<StopRelay>(&effect)) relays.erase(e->id);
+  if (const auto* e = std::get_if<StopValues>(&effect)) values_stopped.push_back(e->task);
+  if (const auto* e = std::get_if<WriteBackup>(&effect)) backups.push_back(e->name);
+  if (const auto* e = std::get_if<ShrinkPicture>(&effect)) shrinking.push_back(e->file);
+  syncs += std::holds_alternative<Sync>(effect) ? 1 : 0;
+  reclaims += std::holds_alternative<ReclaimSpace>(effect) ? 1 : 0;
+}
 
-void World::perform(const Effect& effect) { std::visit(Perform{*this}, effect); }
+void World::after(const Event& /*event*/, bool /*had_effects*/) {
+  if (std::string broken = broken_invariant(state()); !broken.empty()) violations.push_back(broken);
+}
+
+Status World::publish(bus::Message message) {
+  if (const auto to = receiver_of(message.topic)) {
+    bus::unpack(message.payload, [&](const Result<protocol::Message>& one) { receive(*to, *one); });
+  } else {
+    note_publication(message);
+  }
+  return {};
+}
+
+void World::receive(const Peer& to, const protocol::Message& message) {
+  if (to.role == bus::Role::client) return to_client.push_back(message);
+  if (to.role == bus::Role::manager) return to_manager.push_back(message);
+  if (to.role == bus::Role::worker) return network.push_back({false, Tick{}, to.id, message, {}});
+  asked_voters.push_back(to.id);
+  ballots.push_back(std::get<protocol::Ballot>(message));
+  if (!voter_alive) return;
+  network.push_back({true, FromPeer{kVoter, count_votes(ballots.back())}, "the voter", {}, {}});
+}
+
+// Events count as one message each.
+void World::note_publication(const bus::Message& message) {
+  Publish seen{message.topic, std::string(message.payload.text()), message.retained,
+               message.correlation};
+  seen.properties = message.properties;
+  if (message.topic.ends_with("/events")) {
+    std::istringstream lines(seen.payload);
+    while (std::getline(lines, seen.payload)) published.push_back(seen);
+    return;
+  }
+  if (message.settled) seen.answer_of = JobId(parse_json(seen.payload)["job"].get<std::string>());
+  published.push_back(seen);
+  if (!message.settled || !broker_acknowledges) return;
+  network.push_back({true, AnswerSent{seen.answer_of}, "the broker", {}, {}});
+}
+
+Status World::send(std::string topic, bus::Source source) {
+  const Peer to = *receiver_of(topic);
+  if (to.role != bus::Role::worker) {
+    if (const auto value = drain(source)) values.push_back(*value);
+    return {};
+  }
+  if (const auto* relay = std::get_if<StartRelay>(&streams_.front())) {
+    relay_sources_[relay->id] = std::move(source);
+  } else {
+    network.push_back(
+        {false, Tick{}, to.id, {}, std::get<SendCheckpoint>(streams_.front()), std::move(source)});
+  }
+  streams_.pop_front();
+  return {};
+}
 
 // What is stored, and is still what was stored.
 bool World::is_stored(const JobId& job, const std::string& tensor) {
@@ -182,62 +222,65 @@ void World::check_run(const protocol::Run& run) {
   if (stored) violations.push_back("stored, but given again: " + run.task.partition.text);
 }
 
-// As the shell does it: what has arrived goes on before the core hears of it.
-void World::relay(const TensorArrived& arrived) {
-  std::erase_if(relays, [&](const auto& entry) {
-    const StartRelay& relay = entry.second;
-    if (relay.from != arrived.peer || relay.stream != arrived.arrival.stream) return false;
-    network.push_back(
-        {false, Tick{}, relay.to.text, {}, {}, std::pair(relay, arrived.arrival.data)});
-    inside_.push_back(RelayEnded{relay.id, true});
+// Relays read from the inbox, so it gets a stream's chunks before the hub gets the event.
+void World::assemble(const Event& event) {
+  const auto feed = [&](const Peer& from, const protocol::Chunk& chunk) {
+    inbox_->take({.topic = bus::outbox(from), .payload = protocol::encode(chunk)}, now.steady);
+  };
+  if (const auto* e = std::get_if<TensorComing>(&event)) {
+    feed(e->peer, {.stream = e->stream,
+                   .task = e->task,
+                   .epoch = e->epoch,
+                   .tensor = e->tensor,
+                   .total = e->bytes,
+                   .data = {}});
+  }
+  const auto* e = std::get_if<TensorArrived>(&event);
+  if (e == nullptr) return;
+  const bus::Arrival& map = e->arrival;
+  feed(e->peer, *bus::StreamWriter(map.stream, map.task, map.epoch, map.tensor, map.data)
+                     .next(map.data.size()));
+  // The bus asks each relay for its chunks now, and they travel like any other packet.
+  std::erase_if(relay_sources_, [&](const auto& entry) {
+    const StartRelay* relay = lookup(relays, entry.first);
+    if (relay != nullptr && (relay->from != e->peer || relay->stream != map.stream)) return false;
+    if (const auto relayed = drain(entry.second); relayed && relay != nullptr) {
+      network.push_back({false, Tick{}, relay->to.text, {}, {}, source_of(*relayed)});
+    }
+    relays.erase(entry.first);
     return true;
   });
 }
 
 void World::step(const Event& event) {
-  if (!core_) return;
-  if (const auto* arrived = std::get_if<TensorArrived>(&event)) relay(*arrived);
-  if (std::holds_alternative<BusDisconnected>(event)) relays.clear();
-  inside_.push_back(event);
-  run_core();
+  if (!rounds_) return;
+  step_unsettled(event);
+  end_round();
 }
 
 void World::step_unsettled(const Event& event) {
-  if (std::holds_alternative<BusDisconnected>(event)) relays.clear();
-  for (const Effect& effect : core_->step(event, now)) perform(effect);
+  assemble(event);
+  if (!std::holds_alternative<BusDisconnected>(event)) return rounds_->take(event);
+  relays.clear();
+  rounds_->disconnected();
 }
 
 void World::step_together(const std::vector<Event>& events) {
-  std::vector<store::Batch> batches;
-  std::vector<std::uint64_t> tokens;
   for (const Event& event : events) {
     ASSERT_TRUE(Core::overlaps(event));
-    if (const auto* arrived = std::get_if<TensorArrived>(&event)) relay(*arrived);
-    for (const Effect& effect : core_->step(event, now)) {
-      if (const auto* write = std::get_if<Persist>(&effect)) {
-        batches.push_back(write->batch);
-        tokens.push_back(write->token);
-      } else {
-        perform(effect);
-      }
-    }
+    step_unsettled(event);
   }
-  const Status written = disk.write(batches);
-  for (const auto token : tokens) inside_.emplace_back(Persisted{token, written});
-  run_core();
+  end_round();
 }
 
-void World::run_core() {
-  while (!inside_.empty()) {
-    const Event next = std::move(inside_.front());
-    inside_.pop_front();
-    for (const Effect& effect : core_->step(next, now)) perform(effect);
-    if (inside_.empty()) {
-      for (const Effect& effect : core_->settle(now)) perform(effect);
-    }
-    const std::string broken = broken_invariant(core_->state());
-    if (!broken.empty()) violations.push_back(broken);
+void World::end_round() {
+  rounds_->take_mail();
+  for (rounds_->end(); !background_.empty(); rounds_->end()) {
+    const Event done = background_.front()();
+    background_.pop_front();
+    rounds_->take(done);
   }
+  after(Tick{}, false);
 }
 
 void World::advance(int ms) {
@@ -247,18 +290,20 @@ void World::advance(int ms) {
 }
 
 void World::crash_hub(std::size_t unsynced_kept) {
-  core_.reset();
-  inside_.clear();
+  rounds_.reset();
+  background_.clear();
+  streams_.clear();
+  relay_sources_.clear();
   relays.clear();
   disk.crash(unsynced_kept);
   std::erase_if(network, [](const Packet& packet) { return packet.to_hub; });
 }
 
 void World::start_hub() {
-  memory = std::make_unique<VolatileRecords>();
+  inbox_ = std::make_unique<bus::Inbox>("", Rounds::arriving(config), [](const bus::News&) {});
   auto restored = read_records(disk.now());
   ASSERT_TRUE(restored.ok());
-  core_ = std::make_unique<Core>(config, std::move(restored).value(), seed_++, now);
+  rounds_ = std::make_unique<Rounds>(config, std::move(restored).value(), seed_++, ports());
   step(BusConnected{});
   // Workers and managers see the hub's status and say who they are.
   for (const auto& id : alive) send_to_hub(id, workers.at(id).hello());
@@ -306,19 +351,18 @@ void World::deploy() {
   run_dry();
   route_all();
   run_dry();
-  if (!state().successors.empty()) load_next();
+  if (!state().models.successors().empty()) load_next();
 }
 
 void World::route_all() {
   std::vector<std::string> safe;
   std::vector<std::string> all(alive.begin(), alive.end());
-  std::erase_if(all, [&](const auto& id) { return is_quarantined(state(), WorkerId(id)); });
+  std::erase_if(all, [&](const auto& id) { return state().workers.is_quarantined(WorkerId(id)); });
   for (const auto& id : all) {
     if (zones.at(id)) safe.push_back(id);
   }
-  const auto latest = state().plans.find(plan.id());
-  const PlanState& current =
-      latest != state().plans.end() ? latest->second : state().plans.begin()->second;
+  const PlanState* latest = state().plans.find(plan.id());
+  const PlanState& current = latest != nullptr ? *latest : state().plans.begin()->second;
   protocol::SetRoutes set{current.id, {}, ""};
   std::size_t turn = 0;
   for (const auto& partition : plan.partitions) {
@@ -326,7 +370,7 @@ void World::route_all() {
     if (const auto old = current.routes.find(partition.name); old != current.routes.end()) {
       for (const auto& route : old->second) {
         const bool trusted =
-            !is_quarantined(state(), route.worker) || partition.replication.votes();
+            !state().workers.is_quarantined(route.worker) || partition.replication.votes();
         if (alive.contains(route.worker.text) && trusted) routes.push_back(route);
       }
     }
@@ -383,21 +427,13 @@ void World::deliver(Packet packet) {
   if (packet.message) {
     return send_to_hub(packet.worker, worker.on_message(*packet.message, now.steady));
   }
-  if (packet.relayed) {
-    const auto& [relay, data] = *packet.relayed;
-    return send_to_hub(packet.worker,
-                       worker.on_input(relay.task, relay.epoch, relay.tensor, data, now.steady));
+  // The driver reads a checkpoint only now, and reports if it cannot.
+  if (const auto input = drain(packet.stream)) {
+    send_to_hub(packet.worker,
+                worker.on_input(input->task, input->epoch, input->tensor, input->data, now.steady));
+  } else if (rounds_) {
+    end_round();
   }
-  const SendCheckpoint& send = *packet.checkpoint;
-  auto data = memory->get(feature_map_key(send.task.job, send.tensor.tensor), disk.now());
-  if (data.ok() && digest_of(data->bytes()) != send.tensor.digest) {
-    data = Error{ErrorKind::corrupt, "rotten"};
-  }
-  if (!data.ok()) {
-    return step(InputNotSent{send.to, send.task, send.epoch, send.tensor.tensor, data.error()});
-  }
-  send_to_hub(packet.worker,
-              worker.on_input(send.task, send.epoch, send.tensor.tensor, *data, now.steady));
 }
 
 void World::run_dry() {
@@ -418,7 +454,7 @@ void World::beat() {
 void World::settle(int max_ms) {
   for (int ms = 0; ms < max_ms; ms += 100) {
     run_dry();
-    if (core_ && state().unfinished.empty() && state().unannounced.empty()) return;
+    if (rounds_ && state().jobs.empty() && state().finished.unannounced().empty()) return;
     advance(100);
     if (ms % 1000 == 0) beat();
   }

@@ -1,4 +1,5 @@
-// A hub's core with a disk, workers, a manager and users, in one thread and with its own clock.
+// A hub's core and real driver with a disk, workers, a manager and users, in one thread and with
+// its own clock.
 #pragma once
 
 #include <deque>
@@ -10,8 +11,7 @@
 #include <vector>
 
 #include "fake_worker.hpp"
-#include "services/hub/core.hpp"
-#include "services/hub/records/volatile_records.hpp"
+#include "test_ports.hpp"
 #include "tests/support/disk.hpp"
 
 namespace hyps::hub {
@@ -36,11 +36,11 @@ inline Config counted_config() {
   return config;
 }
 
-class World {
+class World : bus::Outlet, Rounds::Witness {
  public:
   World();
   explicit World(Config configuration);
-  ~World();
+  ~World() override;
 
   // ---- the hub ----
   void step(const Event& event);  // and all that follows from it inside the hub
@@ -51,8 +51,8 @@ class World {
   void advance(int ms);  // and tick
   void crash_hub(std::size_t unsynced_kept = 0);
   void start_hub();  // connected
-  [[nodiscard]] bool hub_alive() const { return core_ != nullptr; }
-  [[nodiscard]] const State& state() const { return core_->state(); }
+  [[nodiscard]] bool hub_alive() const { return rounds_ != nullptr; }
+  [[nodiscard]] const State& state() const { return rounds_->state(); }
 
   // ---- the others ----
   void deploy();  // files, model, plan, routes over the workers
@@ -76,8 +76,8 @@ class World {
     std::string worker;  // to or from
     // to a worker:
     std::optional<protocol::Message> message;
-    std::optional<SendCheckpoint> checkpoint;
-    std::optional<std::pair<StartRelay, Blob>> relayed = {};  // with its last chunk
+    std::optional<SendCheckpoint> checkpoint;  // What the stream is, unless it is a relay.
+    bus::Source stream = {};
   };
   bool deliver_next();               // false: nothing under way
   void deliver(Packet packet);       // any one
@@ -105,7 +105,7 @@ class World {
   std::vector<bus::Arrival> values;       // the same
   std::vector<protocol::TaskKey> values_stopped;
   test::Disk disk;
-  std::unique_ptr<VolatileRecords> memory;
+
   bool disk_buffers = false;  // Writes are reported as still waiting for a slow disk.
   int syncs = 0;
   Now now{Milliseconds(1'000'000), 1'700'000'000'000};
@@ -126,16 +126,27 @@ class World {
   std::vector<std::string> violations;
 
  private:
-  friend struct Perform;
-  void perform(const Effect& effect);
-  void run_core();
-  void relay(const TensorArrived& arrived);
+  Status publish(bus::Message message) override;
+  Status send(std::string topic, bus::Source source) override;
+  void wake() override {}
+  void before(const Event& /*event*/) override {}
+  void before(const Effect& effect) override;
+  void after(const Event& event, bool had_effects) override;
+
+  Rounds::Ports ports();
+  void end_round();
+  void receive(const Peer& to, const protocol::Message& message);
+  void assemble(const Event& event);
+  void note_publication(const bus::Message& message);
   bool is_stored(const JobId& job, const std::string& tensor);
   void check_run(const protocol::Run& run);
   void send_to_hub(const std::string& worker, std::vector<Event> events);
 
-  std::unique_ptr<Core> core_;
-  std::deque<Event> inside_;
+  std::unique_ptr<bus::Inbox> inbox_;
+  std::unique_ptr<Rounds> rounds_;
+  std::deque<std::function<Event()>> background_;
+  std::deque<Effect> streams_;  // The effects whose streams the bus has not been given yet.
+  std::map<std::uint64_t, bus::Source> relay_sources_;
   std::uint64_t seed_ = 1;
   Epoch epoch_ = 1;
 };

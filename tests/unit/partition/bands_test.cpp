@@ -1,10 +1,9 @@
 // Tiles that are given the rows they need, and no others.
-#include "common/partition/bands.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 
+#include "common/partition/banding.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

@@ -3,6 +3,7 @@
 
 #include <sstream>
 
+#include "common/render/plan_views.hpp"
 #include "common/zoo/zoo.hpp"
 #include "graphs.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/partition/bands.hpp"
+#include "common/partition/banding.hpp"
 #include "common/partition/shortcuts.hpp"
 #include "graphs.hpp"
 #include "tests/support/random_plans.hpp"

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/partition/bands.hpp"
+#include "common/partition/banding.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

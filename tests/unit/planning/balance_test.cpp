@@ -1,4 +1,4 @@
-#include "common/planning/balance.hpp"
+#include "common/planning/search/balance.hpp"
 
 #include <gtest/gtest.h>
 

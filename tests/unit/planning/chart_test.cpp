@@ -1,4 +1,4 @@
-#include "common/planning/chart.hpp"
+#include "common/render/chart.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // A plan in words.
-#include "common/planning/explain.hpp"
+#include "common/render/explain.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,7 +7,7 @@
 #include <set>
 #include <stdexcept>
 
-#include "common/partition/bands.hpp"
+#include "common/partition/banding.hpp"
 #include "common/planning/planning.hpp"
 #include "networks.hpp"
 #include "tests/support/in_pieces.hpp"

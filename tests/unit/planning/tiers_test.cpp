@@ -1,4 +1,4 @@
-#include "common/planning/tiers.hpp"
+#include "common/planning/baselines/tiers.hpp"
 
 #include <gtest/gtest.h>
 

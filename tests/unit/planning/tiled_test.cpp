@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "common/partition/bands.hpp"
+#include "common/partition/banding.hpp"
 #include "common/planning/planning.hpp"
 #include "networks.hpp"
 

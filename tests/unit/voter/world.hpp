@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/codec.hpp"
 #include "services/voter/core.hpp"
 

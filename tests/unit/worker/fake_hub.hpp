@@ -13,11 +13,11 @@
 
 #include "common/base/bounded_queue.hpp"
 #include "common/base/file.hpp"
-#include "common/bus/bus.hpp"
-#include "common/bus/parcel.hpp"
-#include "common/bus/stream.hpp"
-#include "common/bus/topics.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/messaging/stream.hpp"
+#include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
+#include "common/transport/bus.hpp"
 
 namespace hyps::testing {
 

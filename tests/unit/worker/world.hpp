@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/base/digest.hpp"
-#include "common/bus/inbox.hpp"
+#include "common/messaging/inbox.hpp"
 #include "common/protocol/codec.hpp"
 #include "services/worker/core.hpp"
 

@@ -1,3 +1,0 @@
-hyps_component(bus USES base compression protocol runtime seal LINKS paho-mqttpp3 paho-mqtt3as mosquitto ssl crypto fmt::fmt Threads::Threads)
-# Nobody of ours calls it, so the linker must be told that it is wanted.
-target_link_options(hyps_bus INTERFACE LINKER:--undefined=usleep)

@@ -1,0 +1,45 @@
+#include "common/protocol/compat.hpp"
+
+namespace hyps::protocol {
+
+bool has_base_protocol_only(const std::string& arithmetic) {
+  return arithmetic == "0.1.0" || arithmetic.ends_with(" 0.1.0");
+}
+
+void learn_capabilities(const Message& message, Capabilities& known) {
+  if (const auto* declared = std::get_if<Capabilities>(&message)) {
+    known = worker_capabilities();
+    std::erase_if(known.names, [&](const std::string& name) { return !declared->has(name); });
+  } else if (const auto* report = std::get_if<HubReport>(&message)) {
+    known = report->capabilities;
+  } else if (const auto* hello = std::get_if<Hello>(&message)) {
+    if (has_base_protocol_only(hello->info.arithmetic)) return;
+    known.add(capability::kPicture);
+    known.add(capability::kKeptResults);
+  } else if (std::holds_alternative<Pace>(message)) {
+    known.add(capability::kPalettes);
+  } else if (std::holds_alternative<GoesOn>(message)) {
+    known.add(capability::kChaining);
+  } else if (std::holds_alternative<Paces>(message)) {
+    known.add(capability::kBands);
+    known.add(capability::kLiveReplanning);
+  }
+}
+
+ModelOptions options_from_markers(const std::vector<FileRef>& files) {
+  return {.keep_newest = has_file(files, kKeepNewestFile),
+          .half_weights = has_file(files, kHalfWeightsFile),
+          .any_zone = has_file(files, kAnyZoneFile)};
+}
+
+DeployWithOptions upgraded(const Deploy& deploy) {
+  return {deploy, encode_options(options_from_markers(deploy.files))};
+}
+
+Hello upgraded(Hello hello) {
+  const std::string prefix = hello.info.isa + " ";
+  if (!hello.info.arithmetic.starts_with(prefix)) hello.info.arithmetic.insert(0, prefix);
+  return hello;
+}
+
+}  // namespace hyps::protocol

@@ -1,0 +1,24 @@
+// Translates the messages of releases 0.1.0 and 0.2.0. Services call these functions where messages
+// and records arrive, so that their cores know one protocol.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/protocol/messages.hpp"
+
+namespace hyps::protocol {
+
+// Whether a worker with this numerics fingerprint runs 0.1.0, which has no capabilities.
+bool has_base_protocol_only(const std::string& arithmetic);
+// Updates what is known about the sender of `message`. Releases before 0.3.0 declare nothing, so
+// this is the one place that infers their capabilities from the messages that they send.
+void learn_capabilities(const Message& message, Capabilities& known);
+
+// Releases before 0.3.0 express the first three options as marker files.
+ModelOptions options_from_markers(const std::vector<FileRef>& files);
+DeployWithOptions upgraded(const Deploy& deploy);
+// Workers of 0.1.0 leave the instruction set out of their fingerprint.
+Hello upgraded(Hello hello);
+
+}  // namespace hyps::protocol

@@ -1,0 +1,1 @@
+hyps_component(render USES base cnn partition planning LINKS fmt::fmt)

@@ -1,0 +1,74 @@
+#include "services/cli/chaos/load.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/voting/audit.hpp"
+
+namespace hyps::cli {
+
+bool same_answer(const nlohmann::json& a, const nlohmann::json& b) {
+  const nlohmann::json none;
+  if (a.value("outputs", none) == b.value("outputs", none)) return true;
+  const Blob made = Blob::of(a.dump());
+  return voting::likeness_of_answers(made, Blob::of(b.dump())) == voting::Likeness::near;
+}
+
+Question ChaosLoad::next(const std::string& job, double ms) {
+  const std::size_t payload = counts_.asked++ % payloads_.size();
+  open_[job] = {payload, ms};
+  return {job, payloads_[payload]};
+}
+
+std::vector<Question> ChaosLoad::open() const {
+  std::vector<Question> questions;
+  for (const auto& [job, asked] : open_) questions.push_back({job, payloads_[asked.payload]});
+  return questions;
+}
+
+bool ChaosLoad::take_answer(const std::string& job, const nlohmann::json& answer, double ms) {
+  const auto question = open_.find(job);
+  if (question == open_.end()) return false;
+  const Asked asked = question->second;
+  open_.erase(question);
+  answers_.push_back({asked.ms, ms});
+  ++counts_.answered;
+  if (answer.value("state", "") == "done") {
+    accepted_.insert(job);
+    const auto [known, first] = learned_.emplace(asked.payload, answer);
+    if (!first && !same_answer(known->second, answer)) ++counts_.wrong;
+  } else {
+    ++counts_.failed;
+    if (first_error_.empty()) first_error_ = answer.value("error", answer.dump());
+  }
+  return true;
+}
+
+void ChaosLoad::take_accepted(const std::string& job) {
+  if (open_.contains(job)) accepted_.insert(job);
+}
+
+ChaosLoad::Counts ChaosLoad::counts() const {
+  Counts counts = counts_;
+  counts.accepted = accepted_.size();
+  return counts;
+}
+
+double ChaosLoad::longest_pause(double begin_ms, double now_ms) const {
+  double longest = 0;
+  double last = begin_ms;
+  for (const Answered& answer : answers_) {
+    if (answer.ms < begin_ms) continue;
+    longest = std::max(longest, answer.ms - last);
+    last = answer.ms;
+  }
+  return std::max(longest, now_ms - last);
+}
+
+double ChaosLoad::first_answer_after(double ms) const {
+  const auto first = std::find_if(answers_.begin(), answers_.end(),
+                                  [&](const Answered& answer) { return answer.asked_ms >= ms; });
+  return first == answers_.end() ? -1 : first->ms;
+}
+
+}  // namespace hyps::cli

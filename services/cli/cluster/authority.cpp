@@ -1,0 +1,105 @@
+#include "services/cli/cluster/authority.hpp"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "common/base/file.hpp"
+#include "common/base/ids.hpp"
+#include "common/messaging/access.hpp"
+#include "services/cli/local/host_names.hpp"
+#include "services/cli/output/output_files.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+using certs::Authority;
+using certs::kBroker;
+
+// Of "worker-3", "hub", "alice".
+std::string kind_by_name(const std::string& name) {
+  if (name == kBroker) return kBroker;
+  const auto& kinds = bus::kinds_of_clients();
+  const auto kind =
+      std::find_if(kinds.begin(), kinds.end(),
+                   [&](const std::string& one) {  // Earlier releases made a name such as gateway2 a
+                                                  // user, which must not gain rights.
+                     return one != "gateway" && name.starts_with(one);
+                   });
+  return kind == kinds.end() ? "user" : *kind;
+}
+
+Status write_access_list(const Authority& authority) {
+  std::vector<bus::Holder> holders;
+  for (const auto& [name, one] : authority.identities()) {
+    if (one.kind != kBroker) holders.push_back({name, one.kind, one.models});
+  }
+  return write_file(authority.folder() / "acl", bus::access_list(holders));
+}
+
+// The given hosts, those in the broker's current certificate, and this machine's; sorted.
+std::vector<std::string> broker_hosts(const Authority& authority,
+                                      const std::vector<std::string>& given) {
+  std::set<std::string> hosts{"localhost", "127.0.0.1", "mosquitto", "broker"};
+  hosts.insert(given.begin(), given.end());
+  for (const std::string& host : own_host_names()) hosts.insert(host);
+  if (const auto old = authority.identities().find(kBroker); old != authority.identities().end()) {
+    hosts.insert(old->second.hosts.begin(), old->second.hosts.end());
+  }
+  return {hosts.begin(), hosts.end()};
+}
+
+}  // namespace
+
+Status make_authority(const fs::path& folder, std::vector<std::string> hosts, int days) {
+  HYPS_TRY(Authority authority, Authority::create(folder));
+  hosts = broker_hosts(authority, hosts);
+  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
+  for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"}) {
+    HYPS_CHECK(authority.issue({kind, kind, bus::connections_of(kind)}, days));
+  }
+  // Of those who come to the page; `mosquitto_passwd` fills it.
+  HYPS_CHECK(write_private_file(folder / "passwords", ""));
+  return write_access_list(authority);
+}
+
+Status check_holder(const std::string& name) {
+  constexpr std::array<std::string_view, 4> levels{"in", "out", "beat", "status"};
+  const bool is_level = std::find(levels.begin(), levels.end(), name) != levels.end();
+  // Clients of people are called hyps-… (settings.cpp).
+  if (is_valid_name(name) && !is_level && !name.starts_with("hyps-")) return {};
+  return Error{ErrorKind::invalid, "invalid name '" + name +
+                                       "': use 1 to 64 of A-Z a-z 0-9 . _ -, and avoid the prefix "
+                                       "hyps- and the topic levels in, out, beat and status"};
+}
+
+Result<std::string> issue_certificate(const fs::path& folder, certs::Identity identity, int days) {
+  HYPS_CHECK(check_holder(identity.name));
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
+  if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
+  identity.connections = bus::connections_of(identity.kind);
+  HYPS_CHECK(authority.issue(identity, days));
+  HYPS_CHECK(write_access_list(authority));
+  return identity.kind;
+}
+
+Result<bool> renew_broker_certificate(const fs::path& folder) {
+  if (!fs::exists(folder / "ca.key")) return false;  // The operator keeps it elsewhere.
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  const auto hosts = broker_hosts(authority, {});
+  const auto old = authority.identities().find(kBroker);
+  if (old != authority.identities().end() && old->second.hosts == hosts) return false;
+  HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, kCertificateDays));
+  return true;
+}
+
+Status revoke_certificates(const fs::path& folder, const std::string& name) {
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  HYPS_CHECK(authority.revoke(name));
+  return write_access_list(authority);
+}
+
+}  // namespace hyps::cli

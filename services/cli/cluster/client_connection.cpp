@@ -1,0 +1,141 @@
+// How a client comes to its cluster, and who it is there.
+#include "services/cli/cluster/client_connection.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+
+#include "common/base/file.hpp"
+#include "common/base/text.hpp"
+#include "common/certs/certs.hpp"
+#include "common/messaging/sealed.hpp"
+#include "common/transport/probe.hpp"
+#include "common/transport/tls_diagnosis.hpp"
+#include "services/cli/cluster/authority.hpp"
+#include "services/cli/local/cluster_note.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+constexpr Milliseconds kLookAgain{100};
+constexpr int kProbeMs = 1000;
+
+// This user's, unless another one is said.
+Result<std::string> own_certificate() {
+  if (auto said = environment("HYPS_BROKER_CERTIFICATE"); !said.empty()) return said;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(certificates_folder(), error)) {
+    const auto& path = entry.path();
+    if (path.extension() == ".crt" && path.filename() != "ca.crt") return path.string();
+  }
+  // Root's, on the first machine.
+  const std::string machines = std::string(kCertificates) + "/operator/operator.crt";
+  if (std::filesystem::exists(machines, error)) return machines;
+  return Error{ErrorKind::not_found,
+               fmt::format("this broker asks for a certificate, and there is none in {}; "
+                           "create one with `hyps certs issue` on the hub's machine",
+                           certificates_folder().string())};
+}
+
+// Only operators may write to the hub where it can answer a greeting.
+std::shared_ptr<seal::PeerSide> side_of(const bus::Tls& tls) {
+  if (tls.certificate.empty()) return nullptr;
+  auto own = seal::Credentials::load({tls.authority, tls.certificate, tls.key});
+  if (!own.ok() || !seal::is_a("operator", (*own)->holder())) return nullptr;
+  const bool is_required = environment("HYPS_BROKER_SEALING") == "required";
+  return std::make_shared<seal::PeerSide>(std::move(*own), is_required);
+}
+
+Result<Client::Options> client_options(const BrokerAddress& broker) {
+  Client::Options options;
+  bus::MqttOptions& mqtt = options.mqtt;
+  mqtt.host = broker.host;
+  mqtt.port = broker.port;
+  // Of the people's clients; a service's is its name (docs/security.md).
+  mqtt.client_id = "hyps-cli-" + random_name();
+  options.user = mqtt.username = environment("HYPS_BROKER_USERNAME");
+  mqtt.password = environment("HYPS_BROKER_PASSWORD");
+  if (const auto file = environment("HYPS_BROKER_PASSWORD_FILE"); !file.empty()) {
+    HYPS_TRY(const std::string text, read_text_file(file, 4096));
+    mqtt.password = text.substr(0, text.find_first_of("\r\n"));
+  }
+  if (broker.has_tls) {
+    HYPS_TRY(const std::string certificate, own_certificate());
+    HYPS_TRY(options.user, certs::name_in(certificate));
+    mqtt.tls = bus::tls_of({{}, certificate, {}});
+  }
+  options.make_bus = [](const bus::MqttOptions& settings, const bus::Peer& self) {
+    auto plain = bus::make_mqtt_bus(settings);
+    auto side = side_of(settings.tls);
+    return side ? bus::sealed(std::move(plain), std::move(side), self, settings.report)
+                : std::move(plain);
+  };
+  return options;
+}
+
+Error no_broker(const BrokerAddress& broker, const std::string& reason) {
+  if (reason.starts_with(bus::kTlsFailure)) return {ErrorKind::disconnected, reason};
+  // As Paho writes MQTT 5's reason codes: bad user name or password, not authorized.
+  if (reason.find("[134]") != std::string::npos || reason.find("[135]") != std::string::npos) {
+    return {ErrorKind::disconnected,
+            fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
+                        "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",
+                        broker.host, broker.port)};
+  }
+  if (broker.has_tls && bus::probe(broker.host, broker.port, kProbeMs).ok()) {
+    return {ErrorKind::disconnected, fmt::format("no hub answers at broker {}:{}{}{}", broker.host,
+                                                 broker.port, reason.empty() ? "" : ": ", reason)};
+  }
+  return {ErrorKind::disconnected,
+          fmt::format("no MQTT broker at {}:{}; is the cluster up? (hyps up, or --broker)",
+                      broker.host, broker.port)};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
+                                               const std::vector<std::string>& watched) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  for (;;) {
+    HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
+    HYPS_TRY(Client::Options options, client_options(broker));
+    options.watched = watched;
+    HYPS_TRY(auto client, Client::start(std::move(options)));
+    // A `hyps up` that was begun just before says only now where its broker is.
+    for (bool is_elsewhere = false; !is_elsewhere;) {
+      const Status connected = client->wait_for_broker(kLookAgain);
+      if (connected) return client;
+      const std::string& reason = connected.error().message;
+      if (reason.starts_with(bus::kTlsFailure) || std::chrono::steady_clock::now() >= deadline) {
+        return no_broker(broker, reason);
+      }
+      const auto found = find_broker(cli.broker);
+      is_elsewhere = found.ok() && *found != broker;
+    }
+  }
+}
+
+Result<std::string> choose_model(Client& client, const std::string& given) {
+  if (!given.empty()) {
+    // Who may only ask models has to know them.
+    const Status known = client.check_model(given);
+    return known.ok() || is_refusal(known.error()) ? Result(given) : known.error();
+  }
+  const auto reply = client.query("models");
+  if (!reply && is_refusal(reply.error())) {
+    return Error{ErrorKind::unsupported, "this role may not list models; name one with --model"};
+  }
+  if (!reply) return reply.error();
+  const auto& models = reply->at("models");
+  if (models.size() == 1) return models[0].value("name", "");
+  std::string names;
+  for (const auto& model : models) names += " " + model.value("name", "");
+  return Error{ErrorKind::invalid,
+               models.empty() ? "no model is deployed; see hyps deploy"
+                              : "several models are deployed; use --model with one of:" + names};
+}
+
+}  // namespace hyps::cli

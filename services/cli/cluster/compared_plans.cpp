@@ -1,0 +1,111 @@
+#include "services/cli/cluster/compared_plans.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+#include <optional>
+
+#include "common/base/units.hpp"
+#include "common/planning/copies.hpp"
+#include "common/planning/refine.hpp"
+#include "services/cli/cluster/trial.hpp"
+#include "services/cli/output/progress.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+using nlohmann::json;
+
+// What there is of it; "problem" where that ends.
+json judged(const Model& model, const CutOptions& cut, const std::vector<planning::Device>& devices,
+            Client* client, const Blob& picture) {
+  json row{{"strategy", cut.strategy}};
+  auto plan = plan_with(model, cut);
+  if (!plan) {
+    row["problem"] = plan.error().message;
+    return row;
+  }
+  const partition::Plan as_made = *plan;  // managers refine by themselves
+  planning::refine(model.graph, *plan, devices);
+  const auto placement = cut.is_automatic() ? planning::place_automatic(*plan, devices)
+                                            : planning::place(*plan, devices, {}, {});
+  const auto forecast = planning::forecast_of(*plan, placement, devices, {});
+  row["partitions"] = plan->partitions.size();
+  if (!std::isfinite(forecast.latency_s)) {
+    row["problem"] = "does not fit";
+    return row;
+  }
+  row["devices"] = static_cast<int>(forecast.devices);
+  row["held_bytes"] = static_cast<std::int64_t>(forecast.held_bytes);
+  row["moved_bytes"] = static_cast<std::int64_t>(forecast.moved_bytes);
+  row["predicted_ms"] = forecast.latency_s * 1000;
+  row["predicted_interval_ms"] = forecast.interval_s * 1000;
+  if (client == nullptr) return row;
+  const auto latency_s = try_latency_s(*client, model, as_made, picture);
+  if (latency_s) {
+    row["measured_ms"] = *latency_s * 1000;
+  } else {
+    row["problem"] = latency_s.error().message;
+  }
+  return row;
+}
+
+std::string ms_in(const json& row, const char* key) {
+  return row.contains(key) ? fmt::format("{:.1f}", row.at(key).get<double>()) : "";
+}
+
+std::string table_of(const json& rows) {
+  Table table({"STRATEGY", "PARTITIONS", "DEVICES", "MOST HELD", "MOVED", "PREDICTED MS",
+               "INTERVAL MS", "MEASURED MS", "PROBLEM"});
+  for (const json& row : rows) {
+    const auto bytes = [&](const char* key) {
+      return row.contains(key) ? format_bytes(row.at(key).get<std::int64_t>()) : std::string();
+    };
+    const auto count = [&](const char* key) {
+      return row.contains(key) ? std::to_string(row.at(key).get<int>()) : std::string();
+    };
+    table.add({row.value("strategy", ""), count("partitions"), count("devices"),
+               bytes("held_bytes"), bytes("moved_bytes"), ms_in(row, "predicted_ms"),
+               ms_in(row, "predicted_interval_ms"), ms_in(row, "measured_ms"),
+               row.value("problem", "")});
+  }
+  table.drop_if_empty("MEASURED MS");
+  table.drop_if_empty("PROBLEM");
+  return table.text();
+}
+
+}  // namespace
+
+Status compare_plans(const Model& model, const CutOptions& cut, bool as_json, Client* client,
+                     const Blob& picture) {
+  HYPS_TRY(const auto devices, devices_for(cut));
+  if (devices.empty()) {
+    return Error{ErrorKind::invalid, "--compare needs devices: give --workers or --cluster"};
+  }
+  HYPS_TRY(const auto wishes, wishes_of(cut));
+  json rows = json::array();
+  {
+    Progress progress("comparing");
+    CutOptions one = cut;
+    for (const std::string& name : planning::strategy_names()) {
+      progress.show(rows.size(), planning::strategy_names().size());
+      one.strategy = name;
+      rows.push_back(judged(model, one, devices, client, picture));
+    }
+  }
+  if (as_json) {
+    fmt::print("{}\n", rows.dump(1));
+    return {};
+  }
+  fmt::print("{}", table_of(rows));
+  const auto distance = planning::distance_of_runs(model.graph, devices, wishes);
+  if (distance) {
+    fmt::print("\nNo other assignment of whole layers is more than {:.1f} % faster than runs.\n",
+               *distance * 100);
+  }
+  return {};
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,152 @@
+#include "services/cli/cluster/deploy.hpp"
+
+#include <fmt/format.h>
+#include <malloc.h>
+
+#include "common/base/file.hpp"
+#include "common/base/printable.hpp"
+#include "common/onnx/onnx.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/devices.hpp"
+#include "services/cli/cluster/known_images.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/local/scratch_folder.hpp"
+#include "services/cli/models/smoke_test.hpp"
+#include "services/cli/output/progress.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+// Rounds fp16 weights into `scratch` instead of into memory, unless --known has to run the model.
+Result<Model> load_for_deployment(const DeployOptions& options,
+                                  const std::filesystem::path& scratch) {
+  if (options.files.weights != "half" || !options.known.empty()) return load_model(options.files);
+  ModelFiles original = options.files;
+  original.weights = "full";
+  HYPS_TRY(Model model, load_model(original));
+  model.file = scratch / "model.onnx";
+  model.half_weights = true;
+  HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
+  HYPS_TRY(model.graph, onnx::load_keeping_fp16(model.file));
+  return model;
+}
+
+protocol::ModelOptions model_options(const DeployOptions& given) {
+  const CutOptions& cut = given.cut;
+  protocol::ModelOptions options{
+      .keep_newest = given.keep == "newest",
+      .half_weights = given.files.weights == "half",
+      .durable = given.durability != "none",
+      .fixed_objective = cut.objective == "latency",
+      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic()};
+  // The manager plans again only what was planned for the real workers.
+  if (cut.workers > 0 || !cut.plan_file.empty()) return options;
+  if (cut.strategy != "auto") options.strategy = cut.strategy;
+  options.pins = cut.pins;
+  options.forbidden = cut.forbidden;
+  options.tiers = cut.tiers;
+  return options;
+}
+
+Status test_before_upload(const Model& model, ModelFiles files) {
+  Status status;
+  if (model.half_weights) {  // The original weights are mapped, and so take no memory.
+    files.weights = "full";
+    HYPS_TRY(const Model original, load_model(files));
+    status = smoke_test(original);
+  } else {
+    status = smoke_test(model);
+  }
+  ::malloc_trim(0);
+  if (status) return {};
+  return status.error().about("the model fails on a test image (--no-test deploys it anyway)");
+}
+
+void print_advice(Client& client) {
+  const auto status = client.query("status");
+  if (!status) return;
+  for (const auto& line : status->value("advice", std::vector<std::string>())) {
+    fmt::print(stderr, "{}\n", printable(line));
+  }
+}
+
+}  // namespace
+
+Result<int> deploy(const Cli& cli, const DeployOptions& options) {
+  const partition::Replication& replication = options.replication;
+  const ScratchFolder scratch("hyps-deploy");
+  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
+  HYPS_CHECK(check_no_payload(model));
+  const std::string name = options.name.empty() ? model.name : options.name;
+  if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
+    return Error{
+        ErrorKind::invalid,
+        fmt::format("'{}' cannot be a model's name: 1 to 64 of A-Z a-z 0-9 . _ -, and none "
+                    "of the reserved words: w m c v hub manager worker client voter status"
+                    "{}",
+                    name, options.name.empty() ? "; give it one with --name" : "")};
+  }
+  const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
+    Model named = model;
+    named.name = name;
+    HYPS_TRY(auto plan, plan_with(named, cut));
+    if (replication.replicas > 1) partition::replicate(plan, replication);
+    return partition::to_json(plan);
+  };
+  const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
+  std::string plan_json;
+  if (options.cut.given() && !for_cluster) {
+    HYPS_TRY(plan_json, wanted_plan(options.cut));
+  }
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  if (for_cluster) {
+    CutOptions cut = options.cut;
+    HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
+    HYPS_TRY(plan_json, wanted_plan(cut));
+  }
+  HYPS_TRY(const bool takes_options, hub_takes_options(*client, options.durability));
+  HYPS_CHECK(ask_no_more_than_known(*client, model));
+  const auto& inputs = model.graph.inputs;
+  if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
+  if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
+  HYPS_TRY(Files paths, files_of(model, scratch.path()));
+  HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
+  if (options.keep == "newest") {
+    const auto file = scratch.path() / protocol::kKeepNewestFile;
+    HYPS_CHECK(write_file(file, options.keep));
+    paths.emplace_back(file, protocol::kKeepNewestFile);
+  }
+  HYPS_TRY(const auto references, [&] {
+    Progress progress("uploading");
+    return client->upload(
+        paths, [&](std::uint64_t done, std::uint64_t total) { progress.show(done, total); });
+  }());
+  const protocol::Deploy order{
+      0,
+      ModelName(name),
+      references,
+      plan_json,
+      replication.replicas > 1 ? partition::to_json(replication) : std::string(),
+      options.cut.objective.empty() ? "latency" : options.cut.objective};
+  const protocol::DeployWithOptions extended{order,
+                                             protocol::encode_options(model_options(options))};
+  HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
+  if (options.keep == "newest" && !reply.contains("keep")) {
+    fmt::print(stderr,
+               "the hub runs an older release that ignores --keep newest and processes every "
+               "image; upgrade it\n");
+  }
+  if (options.no_wait) {
+    fmt::print("{} is deployed; `hyps get models` tells when it is ready\n", name);
+    return kOk;
+  }
+  HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s));
+  fmt::print("{} is ready: {} partitions; publish images to hyps/{}/input\n", name,
+             ready.value("partitions", 0), name);
+  (void)std::fflush(stdout);
+  print_advice(*client);
+  return kOk;
+}
+
+}  // namespace hyps::cli

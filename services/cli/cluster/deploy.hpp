@@ -1,0 +1,30 @@
+// What `hyps deploy` does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/partition/replication.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/deployment.hpp"
+#include "services/cli/models/model_files.hpp"
+
+namespace hyps::cli {
+
+struct DeployOptions {
+  ModelFiles files;
+  CutOptions cut;
+  std::string name;
+  partition::Replication replication{partition::Replication::Mode::majority, 1, 0};
+  std::string replica_mode = "majority";
+  std::vector<std::string> known;  // images
+  std::string keep = "all";
+  std::string durability = "full";
+  int timeout_s = kUntilKnown;
+  bool no_wait = false;
+  bool no_test = false;
+};
+
+Result<int> deploy(const Cli& cli, const DeployOptions& options);
+
+}  // namespace hyps::cli

@@ -1,0 +1,122 @@
+#include "services/cli/cluster/deployment.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <thread>
+
+#include "common/base/file.hpp"
+#include "common/onnx/onnx.hpp"
+#include "common/protocol/client.hpp"
+#include "common/runtime/process.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/output/progress.hpp"
+#include "services/manager/given_inputs.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+constexpr int kUsualTimeout = 120;
+
+// Who is there, as long as nobody comes or goes: a cluster that starts has more workers soon.
+class Crowd {
+ public:
+  explicit Crowd(Client& client) : client_(client) {}
+
+  Result<bool> stays() {
+    constexpr std::chrono::seconds kLong{5};
+    HYPS_TRY(const auto reply, client_.query("workers", ""));
+    std::string names;
+    for (const auto& worker : reply.value("workers", nlohmann::json::array())) {
+      if (worker.value("online", false)) names += worker.value("id", "") + " ";
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (names != names_) since_ = now;
+    names_ = names;
+    return now - since_ >= kLong;
+  }
+
+ private:
+  Client& client_;
+  std::string names_;
+  std::chrono::steady_clock::time_point since_ = std::chrono::steady_clock::now();
+};
+
+// The model as its file has it, with what it is told of its inputs.
+Result<Files> files_of_original(const Model& model, const std::filesystem::path& scratch) {
+  Files files{{model.file, "model.onnx"}};
+  HYPS_TRY(const auto weights, onnx::external_files(model.file));
+  for (const std::string& name : weights) files.emplace_back(model.file.parent_path() / name, name);
+  if (!model.given.empty()) {
+    HYPS_TRY(const auto names, manager::write_given_inputs(model.given, scratch));
+    for (const std::string& name : names) files.emplace_back(scratch / name, name);
+  }
+  return files;
+}
+
+// The model as it is computed. Whoever plans it, of whatever release, has the rounded weights.
+Result<Files> files_of_rounded(const Model& model, const std::filesystem::path& scratch) {
+  const char* weights = "weights.bin";
+  if (model.file != scratch / "model.onnx") {
+    HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights, onnx::Precision::half));
+  }
+  HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
+  Files files;
+  for (const char* name : {"model.onnx", weights, protocol::kHalfWeightsFile}) {
+    if (std::filesystem::exists(scratch / name)) files.emplace_back(scratch / name, name);
+  }
+  return files;
+}
+
+}  // namespace
+
+Result<Files> files_of(const Model& model, const std::filesystem::path& scratch) {
+  HYPS_TRY(Files files, model.half_weights ? files_of_rounded(model, scratch)
+                                           : files_of_original(model, scratch));
+  // A manager of 0.1.0 reads the first one only: it refuses what was asked for, and does not know
+  // of the rest.
+  const std::string reading = reading_of(model);
+  const std::string once = reading_of(as_of_0_1_0(model));
+  HYPS_CHECK(write_file(scratch / "preprocess.yaml", once));
+  files.emplace_back(scratch / "preprocess.yaml", "preprocess.yaml");
+  if (reading != once) {
+    HYPS_CHECK(write_file(scratch / "reading.yaml", reading));
+    files.emplace_back(scratch / "reading.yaml", "reading.yaml");
+  }
+  if (!model.labels_text.empty()) {
+    HYPS_CHECK(write_file(scratch / "labels.txt", model.labels_text));
+    files.emplace_back(scratch / "labels.txt", "labels.txt");
+  }
+  return files;
+}
+
+Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int given_s) {
+  const int timeout_s = given_s == kUntilKnown ? kUsualTimeout : given_s;
+  Progress progress("planning " + name);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  Crowd crowd(client);
+  std::string problem = "no manager has answered yet";
+  while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
+    HYPS_TRY(auto model, client.query("model", name));
+    const std::string state = model.value("state", "");
+    if (!model.value("problem", "").empty()) problem = model.value("problem", "");
+    if (state == "failed") return Error{ErrorKind::invalid, name + ": " + problem};
+    if (state == "ready") return model;
+    if (given_s == kUntilKnown && model.value("fits_nowhere", false)) {
+      HYPS_TRY(const bool is_known, crowd.stays());
+      if (is_known) {
+        return Error{ErrorKind::overloaded,
+                     fmt::format("{} is deployed, but not ready: {}. It starts when suitable "
+                                 "workers join; pass --timeout to wait for them",
+                                 name, problem)};
+      }
+    }
+    progress.note(problem);
+    std::this_thread::sleep_for(Milliseconds(200));
+  }
+  return Error{ErrorKind::overloaded, fmt::format("{} is deployed but not ready after {} s: {}",
+                                                  name, timeout_s, problem)};
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,65 @@
+#include "services/cli/cluster/job_beside_plan.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/file.hpp"
+#include "common/partition/plan.hpp"
+#include "common/profile/node_times.hpp"
+#include "common/render/chart.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/devices.hpp"
+#include "services/cli/models/model_files.hpp"
+#include "services/cli/output/measured.hpp"
+#include "services/cli/output/predicted.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+Result<partition::Plan> plan_of_job(Client& client, const nlohmann::json& job) {
+  if (job.value("plan", "").empty()) {
+    return Error{ErrorKind::not_found, "the job has not started, so there is nothing to draw"};
+  }
+  HYPS_TRY(const auto model, client.query("model", job.value("model", "")));
+  HYPS_TRY(auto plan, partition::plan_from_json(model.at("plan_json").dump()));
+  if (plan.id().text != job.value("plan", "")) {
+    return Error{ErrorKind::not_found, "the model's plan has changed since this job ran"};
+  }
+  return plan;
+}
+
+}  // namespace
+
+Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
+                                    const std::string& model_file) {
+  const auto plan = plan_of_job(client, job);
+  auto devices = workers_there(client, job.value("model", ""));
+  if (!plan || !devices) return std::string();
+  if (!model_file.empty()) {
+    ModelFiles files;
+    files.model = model_file;
+    HYPS_TRY(const Model model, load_model(files));
+    if (partition::digest_of(model.graph) != plan->model_digest) {
+      return invalid(model_file + " is not the model that ran this job");
+    }
+    HYPS_CHECK(take_kept_profiles(client, model.graph, *devices));
+    planning::take_map_parts(model.graph, *devices);
+  }
+  const std::string text = forecast_text(job.at("timeline"), *plan, *devices);
+  return text.empty() ? text : "\n" + text;
+}
+
+Status draw_job(Client& client, const nlohmann::json& job, const std::string& file) {
+  HYPS_TRY(const auto plan, plan_of_job(client, job));
+  const auto measured = measured_slots(job.at("timeline"), plan);
+  planning::Placement placement;
+  for (const auto& slot : measured) placement.worker_of[slot.partition] = slot.worker;
+  std::vector<planning::Lane> lanes{{"measured", measured}};
+  if (const auto devices = workers_there(client, job.value("model", "")); devices.ok()) {
+    auto predicted = planning::schedule_of(plan, placement, *devices, {});
+    if (!predicted.empty()) lanes.push_back({"predicted", std::move(predicted)});
+  }
+  return write_file(file, planning::to_svg("Job " + job.value("job", ""), lanes));
+}
+
+}  // namespace hyps::cli

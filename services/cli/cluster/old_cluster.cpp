@@ -1,0 +1,101 @@
+#include "services/cli/cluster/old_cluster.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "common/protocol/compat.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+using nlohmann::json;
+
+// "the hub", "w1, w2"; empty: nobody who would have to know more.
+Result<std::string> those_of_0_1_0(Client& client) {
+  HYPS_TRY(const json status, client.query("status"));
+  if (!status.contains("release")) return std::string("the hub");
+  HYPS_TRY(const json reply, client.query("workers"));
+  std::string old;
+  for (const json& worker : reply.at("workers")) {
+    const bool is_old = protocol::has_base_protocol_only(worker.value("arithmetic", ""));
+    if (!is_old || worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
+    old += (old.empty() ? "" : ", ") + worker.value("id", "");
+  }
+  return old;
+}
+
+// The hub or a safe-zone worker that runs a release before 0.3.0; empty if there is none.
+Result<std::string> node_before_0_3_0(Client& client) {
+  HYPS_TRY(const json status, client.query("status"));
+  if (!status.contains("capabilities")) return std::string("the hub");
+  HYPS_TRY(const json reply, client.query("workers"));
+  for (const json& worker : reply.at("workers")) {
+    if (worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
+    const protocol::Capabilities known{worker.value("capabilities", std::vector<std::string>())};
+    // Fusion and the tasks belong to the same release.
+    if (!known.has(protocol::capability::kFusion)) return worker.value("id", "");
+  }
+  return std::string();
+}
+
+Status limit_to_0_2_0(Client& client, Model& model) {
+  if (answer::is_known_to_0_2_0(model.reader)) return {};
+  HYPS_TRY(const std::string old, node_before_0_3_0(client));
+  if (old.empty()) return {};
+  const bool is_table = model.reader.task == answer::Task::tensors;
+  if (!model.recognised && !is_table) {
+    return Error{
+        ErrorKind::unsupported,
+        fmt::format("the settings in {} need hyps 0.3.0; upgrade {} first", model.yaml_name, old)};
+  }
+  fmt::print(stderr,
+             "{} runs a release before 0.3.0, so results hold {}; upgrade it and deploy this model "
+             "again\n",
+             old, is_table ? "a meaningless 'top'" : "only tensors");
+  model.reader.detector.reset();
+  model.reader.task.reset();
+  return {};
+}
+
+}  // namespace
+
+Model as_of_0_1_0(Model model) {
+  if (model.recognised) model.reader.detector.reset();
+  if (model.recognised || model.reader.task == answer::Task::tensors) model.reader.task.reset();
+  const auto stated =
+      image::parse_preprocess(model.yaml, image::usual_preprocess(model.graph.inputs));
+  if (stated && !model.reader.detector) {
+    model.preprocess.rounding = stated->rounding;
+    if (model.recognised || model.preprocess.resize != stated->resize) model.preprocess = *stated;
+  }
+  if (model.turns_unasked) model.preprocess.upright = false;
+  model.recognised = model.turns_unasked = false;
+  return model;
+}
+
+Status ask_no_more_than_known(Client& client, Model& model) {
+  HYPS_CHECK(limit_to_0_2_0(client, model));
+  if (reading_of(model) == reading_of(as_of_0_1_0(model))) return {};
+  HYPS_TRY(const std::string old, those_of_0_1_0(client));
+  if (old.empty()) return {};
+  fmt::print(stderr,
+             "{} still run{} hyps 0.1.0: photos are not turned upright{} until this model is "
+             "deployed again\n",
+             old, old.find(',') == std::string::npos ? "s" : "",
+             model.recognised ? ", and detectors return only tensors," : "");
+  model = as_of_0_1_0(std::move(model));
+  return {};
+}
+
+Result<bool> hub_takes_options(Client& client, const std::string& durability) {
+  HYPS_TRY(const json status, client.query("status"));
+  const protocol::Capabilities hub{status.value("capabilities", std::vector<std::string>())};
+  if (hub.has(protocol::capability::kModelOptions)) return true;
+  if (durability != "none") return false;
+  return Error{ErrorKind::unsupported,
+               "--durability none needs hyps 0.3.0 on the hub; upgrade the hub first"};
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,190 @@
+// hyps bench: how fast this machine computes models, in one process; which steps hold it up.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "common/base/random.hpp"
+#include "common/base/units.hpp"
+#include "common/engine/onednn/onednn_engine.hpp"
+#include "common/zoo/zoo.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/models/model_files.hpp"
+#include "services/cli/output/progress.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+
+using nlohmann::json;
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+struct BenchOptions {
+  std::vector<std::string> models{"squeezenet1_1", "mobilenet_v2", "resnet18"};
+  int runs = 10;
+  int threads = 0;
+  std::string engine = "auto";
+  bool steps = false;
+};
+
+struct StepTime {
+  std::string name;
+  double ms = 0;
+  // By the operator's reference or a library's: dozens of times slower than a step need be.
+  [[nodiscard]] bool is_scalar() const {
+    const auto last_word = name.substr(name.rfind(' ') + 1);
+    return last_word.starts_with("ref") || last_word.starts_with("simple_");
+  }
+};
+
+struct Measured {
+  std::string model;
+  double products = 0;  // multiply-adds
+  std::vector<double> ms;
+  std::vector<StepTime> steps;  // of the fastest run
+  std::size_t bytes = 0;
+};
+
+cnn::Tensor random_tensor(const cnn::Value& input) {
+  if (input.type != cnn::DType::f32) {
+    const std::vector<std::byte> zeros(static_cast<std::size_t>(input.bytes()));
+    return {input.type, input.shape, Blob::copy_of(zeros)};
+  }
+  Random random(1);
+  std::vector<float> values(static_cast<std::size_t>(cnn::element_count(input.shape)));
+  for (float& value : values) value = random.uniform(-1, 1);
+  return cnn::Tensor::floats(input.shape, std::move(values));
+}
+
+Result<cnn::Graph> graph_of(const std::string& model) {
+  const auto names = zoo::names();
+  if (std::ranges::find(names, model) != names.end()) return zoo::make(model, 1);
+  ModelFiles files;
+  files.model = model;
+  HYPS_TRY(const Model loaded, load_model(files));
+  return loaded.graph;
+}
+
+double since(Clock::time_point begin) {
+  return std::chrono::duration<double, std::milli>(Clock::now() - begin).count();
+}
+
+Result<Measured> measure(const std::string& model, const BenchOptions& options) {
+  HYPS_TRY(const cnn::Graph graph, graph_of(model));
+  std::vector<StepTime> steps;
+  Clock::time_point step_begin;
+  engine::OneDnnOptions engine_options;
+  engine_options.threads = options.threads;
+  engine_options.kernels = engine::kernels_named(options.engine);
+  engine_options.after_step = [&](const std::string& step) {
+    steps.push_back({step, since(step_begin)});
+    step_begin = Clock::now();
+  };
+  const auto engine = engine::make_onednn_engine(engine_options);
+  HYPS_TRY(const auto executable, engine->compile(graph));
+
+  std::vector<cnn::Tensor> inputs;
+  for (const auto& input : graph.inputs) inputs.push_back(random_tensor(input));
+  HYPS_CHECK(executable->run(inputs));  // its first run touches all memory
+  Measured measured;
+  measured.model = model;
+  measured.products = static_cast<double>(cnn::cost_of(graph).flops) / 2;
+  measured.bytes = executable->resident_bytes();
+  for (int i = 0; i < options.runs; ++i) {
+    steps.clear();
+    const auto begin = step_begin = Clock::now();
+    HYPS_CHECK(executable->run(inputs));
+    const double ms = since(begin);
+    if (measured.ms.empty() || ms < *std::ranges::min_element(measured.ms)) measured.steps = steps;
+    measured.ms.push_back(ms);
+  }
+  std::ranges::sort(measured.ms);
+  return measured;
+}
+
+double median_of(const Measured& measured) { return measured.ms[measured.ms.size() / 2]; }
+
+// Part of the time, 0 to 1, that goes into steps of scalar form.
+double scalar_part(const Measured& measured) {
+  double scalar = 0;
+  double all = 0;
+  for (const auto& step : measured.steps) {
+    all += step.ms;
+    if (step.is_scalar()) scalar += step.ms;
+  }
+  return all > 0 ? scalar / all : 0;
+}
+
+json to_json(const Measured& measured) {
+  json steps = json::array();
+  for (const auto& step : measured.steps) {
+    steps.push_back({{"step", step.name}, {"ms", step.ms}, {"scalar", step.is_scalar()}});
+  }
+  return {{"model", measured.model},          {"multiply_adds", measured.products},
+          {"median_ms", median_of(measured)}, {"least_ms", measured.ms.front()},
+          {"memory_bytes", measured.bytes},   {"scalar_part", scalar_part(measured)},
+          {"steps", std::move(steps)}};
+}
+
+void print_steps(const Measured& measured) {
+  Table table({"ms", "step", ""});
+  for (const auto& step : measured.steps) {
+    table.add({fmt::format("{:.3f}", step.ms), step.name, step.is_scalar() ? "scalar" : ""});
+  }
+  fmt::print("\n{}\n{}", measured.model, table.text());
+}
+
+Result<int> run(const Cli& cli, const BenchOptions& options) {
+  std::vector<Measured> all;
+  for (const auto& model : options.models) {
+    Progress progress("measuring " + model);
+    HYPS_TRY(auto measured, measure(model, options));
+    all.push_back(std::move(measured));
+  }
+  if (cli.json()) {
+    json list = json::array();
+    for (const auto& measured : all) list.push_back(to_json(measured));
+    fmt::print("{}\n", list.dump(2));
+    return kOk;
+  }
+  Table table({"model", "multiply-adds", "median ms", "least ms", "G/s", "memory", "scalar steps"});
+  for (const auto& measured : all) {
+    table.add({measured.model, format_count(static_cast<std::int64_t>(measured.products)),
+               fmt::format("{:.1f}", median_of(measured)),
+               fmt::format("{:.1f}", measured.ms.front()),
+               fmt::format("{:.1f}", measured.products / median_of(measured) / 1e6),
+               format_bytes(static_cast<std::int64_t>(measured.bytes)),
+               fmt::format("{:.0f} %", 100 * scalar_part(measured))});
+  }
+  fmt::print("{}", table.text());
+  if (!options.steps) return kOk;
+  for (const auto& measured : all) print_steps(measured);
+  return kOk;
+}
+
+}  // namespace
+
+void add_bench(Cli& cli) {
+  auto options = std::make_shared<BenchOptions>();
+  const Arguments verb = cli.add_verb("bench", "Measure how fast this machine computes", true);
+  verb.option("models", &options->models,
+              "MODEL.onnx, or names of `hyps make-model` [squeezenet1_1, mobilenet_v2, resnet18]");
+  verb.option("--runs", &options->runs, "Number of runs per model")
+      .between(1, 10'000)
+      .show_default();
+  verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
+      .between(0, 256);
+  verb.option("--engine", &options->engine,
+              "Convolution library; auto picks the fastest for this CPU")
+      .one_of(engine::kernel_names())
+      .show_default();
+  verb.flag("--steps", &options->steps,
+            "Print the time of each step; steps marked scalar use a slow reference implementation");
+  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,202 @@
+// hyps camera: adds, lists and removes cameras.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <filesystem>
+#include <iostream>
+
+#include "common/base/printable.hpp"
+#include "common/runtime/process.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/table.hpp"
+#include "services/gateway/records.hpp"
+
+namespace hyps::cli {
+namespace {
+
+using Cameras = std::map<std::string, gateway::Camera>;
+using CameraStates = std::map<std::string, nlohmann::json>;
+
+struct CameraOptions {
+  gateway::Camera camera;
+  std::vector<std::string> zones;
+  std::vector<std::string> thresholds;
+  bool no_wait = false;
+};
+
+Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
+  return connect_client(cli, Milliseconds(5000), {gateway::camera_topic("+", "state")});
+}
+
+// Copies the keys that a gateway measures, if they have the right type.
+void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
+  for (const char* key : {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms"}) {
+    const auto value = reported.find(key);
+    if (value == reported.end()) continue;
+    if (!state.contains(key) || value->type() == state[key].type()) state[key] = *value;
+  }
+}
+
+// Gateways report every second.
+CameraStates listen_to(Client& client, const Cameras& cameras) {
+  CameraStates states;
+  std::map<std::string, std::string> silent;  // Names by topic.
+  for (const auto& [name, camera] : cameras) {
+    states[name] = gateway::public_json(camera);
+    states[name].update({{"state", "unknown"},
+                         {"problem",
+                          "no gateway reports this camera; start one with `sudo hyps init` or "
+                          "`sudo hyps join --safe`"},
+                         {"runs_on", ""},
+                         {"warnings", nlohmann::json::array()},
+                         {"measured_fps", 0.0}});
+    silent[gateway::camera_topic(name, "state")] = name;
+  }
+  const Milliseconds deadline = runtime::now().steady + Milliseconds(5000);
+  while (!silent.empty() && runtime::now().steady < deadline) {
+    const auto message = client.next_message(Milliseconds(200));
+    if (!message || !silent.contains(message->topic)) continue;
+    nlohmann::json& state = states[silent[message->topic]];
+    const auto reported = parse_json_or_discard(message->payload.text());
+    if (!reported.contains("revision") || reported["revision"] != state["revision"]) continue;
+    merge_state(reported, state);
+    silent.erase(message->topic);
+  }
+  return states;
+}
+
+void print_camera_states(const Cli& cli, const CameraStates& states) {
+  Table table({"CAMERA", "NAME", "MODEL", "GATEWAY", "STATE", "FPS", "ADDRESS"});
+  auto all = nlohmann::json::array();
+  std::string notes;
+  for (const auto& [name, state] : states) {
+    all.push_back(state);
+    table.add({name, state["display_name"], state["model"], state["runs_on"], state["state"],
+               fmt::format("{:.1f}", state["measured_fps"].get<double>()), state["url"]});
+    auto lines = state["warnings"];
+    lines.push_back(state["problem"]);
+    for (const auto& line : lines) {
+      const std::string text = line.is_string() ? line.get<std::string>() : "";
+      if (!text.empty()) notes += fmt::format("{}: {}\n", name, printable(text));
+    }
+  }
+  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text() + notes);
+}
+
+Result<gateway::Camera> camera_of(const CameraOptions& options) {
+  gateway::Camera camera = options.camera;
+  if (camera.url == "-") std::getline(std::cin, camera.url);
+  std::error_code ignored;
+  if (std::filesystem::exists(camera.url, ignored)) {
+    camera.url = std::filesystem::absolute(camera.url);
+  }
+  if (camera.display_name.empty()) camera.display_name = camera.name;
+  for (const std::string& zone : options.zones) HYPS_CHECK(add_zone(camera, zone));
+  for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
+  camera.revision = random_name();
+  HYPS_CHECK(check(camera));
+  return camera;
+}
+
+// A file or device exists on one machine only.
+Result<std::string> only_gateway(const Cli& cli) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000), {"hyps/gateway/+/beat"}));
+  std::set<std::string> ids;
+  const Milliseconds start = runtime::now().steady;
+  while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 1500)) {
+    const auto message = client->next_message(Milliseconds(100));
+    const auto beat = parse_json_or_discard(message ? message->payload.text() : "");
+    if (beat.contains("id") && beat["id"].is_string()) ids.insert(beat["id"].get<std::string>());
+  }
+  if (ids.size() == 1) return *ids.begin();
+  return invalid(
+      fmt::format("use --on to name the gateway that has this file or device; online are [{}]",
+                  fmt::join(ids, ", ")));
+}
+
+Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
+  HYPS_TRY(gateway::Camera camera, camera_of(options));
+  HYPS_TRY(const auto client, watch_cameras(cli));
+  HYPS_CHECK(gateway::fetch_records(*client));  // An earlier hub would not reply to PutRecord.
+  HYPS_TRY(camera.model, choose_model(*client, camera.model));
+  if (camera.url.starts_with('/') && camera.gateway.empty()) {
+    HYPS_TRY(camera.gateway, only_gateway(cli));
+  }
+  HYPS_CHECK(check(camera));
+  HYPS_CHECK(client->request(
+      protocol::PutRecord{0, gateway::kCameraRecords + camera.name, gateway::to_text(camera)}));
+  fmt::print(stderr, "{} is added; its results appear on {}\n", camera.name,
+             gateway::camera_topic(camera.name, "result"));
+  if (options.no_wait) return kOk;
+  CameraStates states;
+  do {
+    states = listen_to(*client, {{camera.name, camera}});
+  } while (states[camera.name]["state"] == "starting");
+  print_camera_states(cli, states);
+  return states[camera.name]["state"] == "online" ? kOk : kBadResult;
+}
+
+Result<int> list_cameras(const Cli& cli) {
+  HYPS_TRY(const auto client, watch_cameras(cli));
+  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  print_camera_states(cli, listen_to(*client, records.cameras));
+  return kOk;
+}
+
+Result<int> remove_camera(const Cli& cli, const std::string& name) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  const std::string key = gateway::kCameraRecords + name;
+  if (!records.cameras.contains(name) && std::ranges::count(records.unreadable, key) == 0) {
+    return Error{ErrorKind::not_found, "no camera is called '" + name + "'"};
+  }
+  HYPS_CHECK(client->request(protocol::PutRecord{0, key, {}}));
+  fmt::print("{} is removed\n", name);
+  return kOk;
+}
+
+}  // namespace
+
+void add_camera(Cli& cli) {
+  auto options = std::make_shared<CameraOptions>();
+  gateway::Camera& camera = options->camera;
+  const Arguments verb = cli.add_verb("camera", "Manage the cameras that the cluster reads", true);
+  verb.require_verb();
+  verb.global_options();
+
+  const Arguments adding =
+      verb.verb("add", "Add or replace a camera, and wait for its first result");
+  adding.option("name", &camera.name, "Name in topics and results").required();
+  adding
+      .option(
+          "address", &camera.url,
+          "RTSP, MJPEG or snapshot URL, V4L2 device or video file; - reads it from standard input")
+      .required();
+  adding.option("--model", &camera.model, "Model to use; required if several are deployed");
+  adding.option("--fps", &camera.fps, "Maximum frames per second").show_default();
+  adding.option("--on", &camera.gateway, "Gateway that decodes the video [any that has ffmpeg]");
+  adding.option("--display-name", &camera.display_name,
+                "Name on the dashboard and in Home Assistant");
+  adding.option("--rotate", &camera.rotation, "Clockwise rotation: 0, 90, 180 or 270");
+  adding
+      .option("--size", &camera.max_side, "Scale frames down to at most this many pixels per side")
+      .show_default();
+  adding
+      .option("--zone", &options->zones,
+              "Report only objects inside this polygon: NAME=X,Y,X,Y,X,Y, from 0 to 1 (repeatable)")
+      .one_at_a_time();
+  adding
+      .option("--threshold", &options->thresholds,
+              "Minimum score of a label: person=0.6 (repeatable)")
+      .one_at_a_time();
+  adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
+  cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
+
+  cli.when_given(verb.verb("list", "Show the cameras and their problems"),
+                 [&cli] { return list_cameras(cli); });
+  const Arguments removing = verb.verb("remove", "Remove a camera");
+  removing.option("name", &camera.name, "Name of the camera").required();
+  cli.when_given(removing, [&cli, options] { return remove_camera(cli, options->camera.name); });
+}
+
+}  // namespace hyps::cli

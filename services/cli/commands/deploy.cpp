@@ -1,0 +1,92 @@
+// hyps deploy: a model for a cluster.
+#include "services/cli/cluster/deploy.hpp"
+
+#include <filesystem>
+#include <memory>
+
+#include "services/cli/models/networks.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+// What the options ask for; a quorum that is not given is the smallest one that is a majority.
+Result<partition::Replication> replication_of(const DeployOptions& options) {
+  using Mode = partition::Replication::Mode;
+  partition::Replication replication = options.replication;
+  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
+    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
+  }
+  if (replication.quorum == 0) {
+    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
+  }
+  HYPS_CHECK(partition::check(replication));
+  return replication;
+}
+
+// A file, or a network that is fetched by its name.
+Result<ModelFiles> files_of_model(ModelFiles files) {
+  if (std::filesystem::exists(files.model)) return files;
+  const auto known = networks();
+  if (!known) return files;
+  for (const Network& network : *known) {
+    if (network.name != files.model) continue;
+    HYPS_TRY(const auto file, fetched(network));
+    files.model = file.string();
+  }
+  return files;
+}
+
+}  // namespace
+
+void add_deploy(Cli& cli) {
+  auto options = std::make_shared<DeployOptions>();
+  const Arguments verb = cli.add_verb("deploy", "Install a model on the cluster", false);
+  verb.option("model", &options->files.model, "MODEL.onnx, or a name from `hyps models`")
+      .required();
+  verb.option("--name", &options->name, "Name of the model in the cluster [the file name]");
+  options->files.add_options(verb);
+  options->files.add_input(verb);
+  options->cut.add_options(verb, false);
+  verb.option("--replicas", &options->replication.replicas,
+              "Number of workers that compute each partition")
+      .between(1, partition::kMaxReplicas)
+      .show_default();
+  verb.option("--quorum", &options->replication.quorum,
+              "Number of replicas that must agree [a majority]");
+  verb.option("--replica-mode", &options->replica_mode,
+              "majority waits for a quorum; first forwards the first result and checks it "
+              "afterwards; standby keeps replicas for failover, without voting")
+      .one_of({"majority", "first", "standby"})
+      .show_default();
+  verb.option(
+          "--known", &options->known,
+          "Test image for spot checks, which find workers that return wrong results (repeatable)")
+      .existing_path();
+  verb.option("--keep", &options->keep,
+              "all processes every image; newest, for cameras, replaces a waiting image with the "
+              "next one from the same source")
+      .one_of({"all", "newest"})
+      .show_default();
+  verb.option("--durability", &options->durability,
+              "full stores every job on disk; none, for live frames, writes nothing and loses the "
+              "frames in flight if the hub crashes")
+      .one_of({"full", "none"})
+      .show_default();
+  verb.option("--timeout", &options->timeout_s,
+              "Seconds to wait until the model is ready [120, or less if it fits no worker]");
+  verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");
+  verb.flag("--no-test", &options->no_test,
+            "Do not run a test input through the model before the upload");
+  verb.group("Redundancy", {"--replicas", "--quorum", "--replica-mode", "--known"});
+  verb.group("Research and manual partitioning",
+             {"--threshold", "--memory", "--workers", "--cut-after", "--slices", "--tiles",
+              "--plan", "--strategy", "--pin", "--forbid", "--tiers"});
+  cli.when_given(verb, [&cli, options]() -> Result<int> {
+    HYPS_TRY(options->replication, replication_of(*options));
+    HYPS_TRY(options->files, files_of_model(options->files));
+    return deploy(cli, *options);
+  });
+}
+
+}  // namespace hyps::cli

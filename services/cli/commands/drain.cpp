@@ -1,0 +1,72 @@
+// hyps drain: a worker that is to be updated, rebooted or taken away.
+#include <fmt/format.h>
+
+#include <chrono>
+#include <memory>
+#include <thread>
+
+#include "common/runtime/process.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/progress.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+struct DrainOptions {
+  std::string worker;
+  bool undo = false;
+  int timeout_s = 60;
+};
+
+// Why its partitions stay, as the models tell it; empty: nothing is known.
+Result<std::string> problems(Client& client) {
+  HYPS_TRY(const auto reply, client.query("models"));
+  std::string all;
+  for (const auto& model : reply.at("models")) {
+    const std::string problem = model.value("problem", "");
+    if (problem.empty()) continue;
+    all += (all.empty() ? "" : "; ") + model.value("name", "") + ": " + problem;
+  }
+  return all;
+}
+
+Result<int> drain(const Cli& cli, const DrainOptions& options) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto reply,
+           client->request(protocol::Drain{0, WorkerId(options.worker), options.undo}));
+  if (options.undo) {
+    fmt::print("{} may hold partitions again\n", options.worker);
+    return kOk;
+  }
+  Progress progress("moving the partitions that " + options.worker + " holds");
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.timeout_s);
+  while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
+    HYPS_TRY(const auto worker, client->query("worker", options.worker));
+    if (worker.at("assigned").empty() && worker.value("tasks", 0) == 0) {
+      fmt::print("{} holds nothing and can be stopped. It takes work again after a restart\n",
+                 options.worker);
+      return kOk;
+    }
+    std::this_thread::sleep_for(Milliseconds(200));
+  }
+  HYPS_TRY(const std::string why, problems(*client));
+  return Error{ErrorKind::overloaded,
+               fmt::format("{} still holds partitions after {} s{}; --undo lets it keep them",
+                           options.worker, options.timeout_s, why.empty() ? "" : ": " + why)};
+}
+
+}  // namespace
+
+void add_drain(Cli& cli) {
+  auto options = std::make_shared<DrainOptions>();
+  const Arguments verb =
+      cli.add_verb("drain", "Move all partitions off a worker before maintenance", false);
+  verb.option("worker", &options->worker, "Name in the cluster").required();
+  verb.flag("--undo", &options->undo, "Return the worker to service");
+  verb.option("--timeout", &options->timeout_s, "Seconds to wait").show_default();
+  cli.when_given(verb, [&cli, options] { return drain(cli, *options); });
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,74 @@
+// hyps get: lists from the hub.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/base/units.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/outputs.hpp"
+#include "services/cli/output/lists.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+struct GetOptions {
+  std::string what;
+  std::string job;
+  std::string folder = ".";
+  std::string name;
+  bool failed = false;
+  bool draw = false;
+};
+
+// What is wrong with words that do not go together.
+std::string problem_of(const GetOptions& options) {
+  if (options.failed && options.what != "jobs") {
+    return "--failed applies only to jobs: hyps get jobs --failed";
+  }
+  const bool wants_output = options.what == "output";
+  if (options.draw && !wants_output)
+    return "--draw applies only to output: hyps get output JOB --draw";
+  if (wants_output != options.job.empty()) return "";
+  return wants_output ? "a job ID is required: hyps get output JOB"
+                      : "only `hyps get output JOB` takes a name; for details, use `hyps describe`";
+}
+
+Result<int> run(const Cli& cli, const GetOptions& options) {
+  const bool wants_output = options.what == "output";
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  if (options.draw) return draw_output(cli, *client, options.job, options.folder);
+  if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
+  const std::string what = options.failed ? "failed_jobs" : options.what;
+  HYPS_TRY(const auto reply, client->query(what, options.name));
+  // Jobs outlive their model; an empty list may be a slip of the pen.
+  if (!options.name.empty() && reply.contains(options.what) && reply.at(options.what).empty()) {
+    HYPS_CHECK(client->check_model(options.name));
+  }
+  fmt::print("{}", cli.json() ? reply.dump(2) + "\n" : list_text(what, reply));
+  return kOk;
+}
+
+}  // namespace
+
+void add_get(Cli& cli) {
+  auto options = std::make_shared<GetOptions>();
+  const Arguments verb = cli.add_verb(
+      "get", "List workers, models, jobs, partitions or votes; fetch a job's output", true);
+  verb.option("what", &options->what, "What to list or fetch")
+      .required()
+      .one_of({"workers", "models", "jobs", "partitions", "votes", "status", "output"});
+  verb.option("job", &options->job, "For `get output`: the ID of a finished job");
+  verb.option("--dir", &options->folder, "For `get output`: the folder for the NAME.npy files")
+      .show_default();
+  verb.flag("--draw", &options->draw,
+            "For `get output`: write the annotated image as JOB.jpg instead");
+  verb.option("--model", &options->name, "Only jobs or partitions of this model");
+  verb.flag("--failed", &options->failed,
+            "Only failed jobs; their input is kept (hyps describe job, hyps replay)");
+  verb.check([options] { return problem_of(*options); });
+  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,165 @@
+// hyps infer: images in, answers out.
+#include <fmt/format.h>
+
+#include <memory>
+#include <utility>
+
+#include "common/image/image.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/drawn.hpp"
+#include "services/cli/cluster/interview.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/models/pictures.hpp"
+#include "services/cli/output/findings.hpp"
+#include "services/cli/output/output_files.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+struct InferOptions {
+  std::vector<std::string> images;
+  Interview::Manner manner;
+  int timeout_s = 60;
+  double fps = 0;
+  int top = 0;       // one class, ten detections
+  std::string draw;  // folder; empty: nothing is drawn
+};
+
+void add_rows(Table& table, const std::string& image, const nlohmann::json& answer, int top) {
+  if (answer.value("state", "") != "done") {
+    table.add({image, answer.value("state", "?"), "", "", "", answer.value("job", ""),
+               answer.value("error", "")});
+    return;
+  }
+  const int recoveries = answer.value("recoveries", 0);
+  std::vector<std::string> rest{fmt::format("{:.1f}", answer.value("latency_ms", 0.0)),
+                                answer.value("job", ""),
+                                recoveries > 0 ? fmt::format("{} recoveries", recoveries) : ""};
+  std::string name = image;
+  for (const Finding& found : findings_of(answer, top)) {
+    table.add(
+        {std::exchange(name, ""), found.what, found.score, found.box, rest[0], rest[1], rest[2]});
+    rest.assign(rest.size(), "");
+  }
+}
+
+// Why nothing is computed, if the hub knows it.
+std::string problem_of(Client& client, const std::string& model) {
+  const auto reply = client.query("model", model, Milliseconds(2000));
+  const std::string problem = reply.ok() ? reply->value("problem", "") : "";
+  return problem.empty() ? "" : "; " + model + ": " + problem;
+}
+
+// In an answer's place.
+nlohmann::json no_answer(const std::string& job, int timeout_s, const std::string& problem) {
+  nlohmann::json answer{{"state", "unanswered"},
+                        {"error", fmt::format("no result for {} s{}", timeout_s, problem)}};
+  if (!job.empty()) answer["job"] = job;  // else it was not even asked
+  return answer;
+}
+
+// Those that were answered; what was sent may be a tensor.
+Status draw_all(const std::vector<std::string>& files, const nlohmann::json& answers,
+                const InferOptions& options) {
+  const auto names = drawn_names(files, options.draw);
+  Frames frames(files, options.fps);
+  for (const auto& answer : answers) {
+    const auto frame = frames.next();
+    if (!frame || answer.value("state", "") != "done") continue;
+    HYPS_TRY(const Blob picture, frame->data);
+    std::string name = names[frame->file];
+    if (frame->number > 0) {
+      name.insert(name.rfind('.'), fmt::format("-{:06}", frame->number));
+      HYPS_CHECK(check_outputs({name}, files));
+    }
+    if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, answer, name));
+  }
+  return {};
+}
+
+Result<int> run(const Cli& cli, const InferOptions& options) {
+  HYPS_TRY(const auto files, pictures_of(options.images));
+  if (!options.draw.empty()) HYPS_CHECK(check_outputs(drawn_names(files, options.draw), files));
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  Interview::Manner manner = options.manner;
+  HYPS_TRY(manner.model, choose_model(*client, manner.model));
+  if (manner.durability == "none") {
+    const auto supported = hub_takes_options(*client, manner.durability);
+    // A role that may not query the hub cannot find out.
+    if (!supported && client->query("status").ok()) return supported.error();
+  }
+  Interview interview(*client, manner);
+  Frames frames(files, options.fps);
+  HYPS_TRY(const auto answers, interview.run(frames, options.timeout_s));
+  std::vector<std::string> images = interview.names();
+  for (const std::string& file : frames.unread()) images.push_back(file);
+  auto unanswered = interview.unanswered();
+  const std::string problem =
+      answers.size() < images.size() ? problem_of(*client, manner.model) : "";
+  Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "MS", "JOB", ""});
+  nlohmann::json all = nlohmann::json::array();
+  int code = kOk;
+  for (std::size_t i = 0; i < images.size(); ++i) {
+    const std::string key = std::to_string(i);
+    const auto found = answers.find(key);
+    const nlohmann::json answer = found != answers.end()
+                                      ? found->second
+                                      : no_answer(unanswered[key], options.timeout_s, problem);
+    if (found == answers.end()) code = kDisconnected;
+    const std::string state = answer.value("state", "");
+    if (code == kOk && state != "done" && state != "superseded") code = kBadResult;
+    add_rows(table, images[i], answer, options.top);
+    all.push_back(answer);
+    all.back()["image"] = images[i];
+  }
+  table.drop_if_empty("BOX");
+  fmt::print("{}", cli.json()
+                       ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
+                       : table.text());
+  if (!options.draw.empty()) HYPS_CHECK(draw_all(files, all, options));
+  return code;
+}
+
+}  // namespace
+
+void add_infer(Cli& cli) {
+  auto options = std::make_shared<InferOptions>();
+  const Arguments verb =
+      cli.add_verb("infer", "Send images to the cluster and print the results", true);
+  verb.option("images", &options->images,
+              "JPEG, PNG, WebP, HEIC, PPM, TensorProto, .npy or .npz files, folders of them, "
+              "videos, or - for "
+              "standard input")
+      .required();
+  verb.option("--model", &options->manner.model, "Model to use; required if several are deployed");
+  verb.option("--top", &options->top,
+              "How many classes, or detections, to print [1 class, 10 detections]")
+      .between(1, 100);
+  verb.option("--draw", &options->draw,
+              "Write annotated JPEG copies of the images into this folder");
+  verb.option("--fps", &options->fps, "Frames to take from each second of a video [all]")
+      .between(0.01, 1000.0);
+  verb.option("--batch", &options->manner.batch,
+              "Send images in batches of this size, and wait for each batch's results")
+      .between(std::size_t{1}, Interview::kInFlight);
+  verb.option("--keep", &options->manner.keep,
+              "newest replaces a waiting image with the next one from the same source; this "
+              "overrides the model's setting")
+      .one_of({"all", "newest"})
+      .show_default();
+  verb.option("--durability", &options->manner.durability,
+              "none writes nothing to the hub's disk; this overrides the model's setting")
+      .one_of({"full", "none"});
+  verb.flag("--keep-outputs", &options->manner.keep_outputs,
+            "Store the raw outputs, so that `hyps get output` need not recompute them");
+  verb.option("--source", &options->manner.source,
+              "Name of the source, such as `door`; it is included in the results");
+  verb.option("--timeout", &options->timeout_s, "Give up after this many seconds without a result")
+      .show_default();
+  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,138 @@
+// hyps inspect: how hyps understands a model, and where each setting comes from.
+#include <fmt/format.h>
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
+#include "common/base/units.hpp"
+#include "common/onnx/metadata.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/models/model_files.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+namespace {
+
+using Inspection = nlohmann::ordered_json;
+
+std::string source_of_setting(const std::string& key, const Model& model) {
+  const YAML::Node stated = YAML::Load(model.yaml);  // load_model() has validated it.
+  if (stated[key].IsDefined()) return model.yaml_name;
+  const bool is_declared =
+      model.metadata.task == answer::task_of(model.reader, model.graph.outputs);
+  if (key == "task" && !is_declared && stated["detector"].IsDefined()) return model.yaml_name;
+  if (key == "task" || key == "detector") return is_declared ? "metadata" : "output shapes";
+  if (key == "keypoints" && model.metadata.keypoints.is_valid()) return "metadata";
+  if (key == "layout" || (key == "channels" && model.preprocess.gray)) return "input shape";
+  return model.family + " defaults";
+}
+
+Inspection inspect_settings(const Model& model) {
+  const std::string yaml = fmt::format(
+      "task: {}\n{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
+      answer::to_yaml(model.reader), image::to_yaml(model.preprocess));
+  Inspection settings;
+  for (const std::string& line : split(yaml, '\n')) {
+    const std::size_t colon = line.find(": ");
+    if (line.starts_with('#') || colon == std::string::npos) continue;
+    const std::string key = line.substr(0, colon);
+    settings[key] = {{"value", line.substr(colon + 2)}, {"source", source_of_setting(key, model)}};
+  }
+  settings["labels"] = {{"value", std::to_string(model.reader.labels.size())},
+                        {"source", model.labels_source}};
+  return settings;
+}
+
+Inspection inspect_signature(const onnx::Signature& signature) {
+  const auto list = [](const std::vector<onnx::DeclaredValue>& values) {
+    auto all = Inspection::array();
+    for (const auto& value : values) {
+      all.push_back({{"name", value.name}, {"type", value.type}, {"shape", value.shape}});
+    }
+    return all;
+  };
+  return {{"inputs", list(signature.inputs)}, {"outputs", list(signature.outputs)}};
+}
+
+Result<Inspection> inspect_model(const ModelFiles& files) {
+  HYPS_TRY(const Model model, load_model(files));
+  HYPS_CHECK(check_no_payload(model));
+  HYPS_TRY(const partition::Plan plan, plan_with(model, {}));
+  const auto declared = [](const std::vector<cnn::Value>& values) {
+    std::vector<onnx::DeclaredValue> all;
+    all.reserve(values.size());
+    for (const auto& value : values) {
+      all.push_back({value.name, cnn::to_string(value.type), value.shape});
+    }
+    return all;
+  };
+  std::int64_t memory = 0;
+  for (const auto& part : plan.partitions) memory = std::max(memory, part.memory_bytes());
+  Inspection found =
+      inspect_signature({declared(model.graph.inputs), declared(model.graph.outputs)});
+  found["settings"] = inspect_settings(model);
+  found["weight_bytes"] = cnn::cost_of(model.graph).weight_bytes;
+  found["memory_bytes"] = memory;
+  found["warnings"] = model.warnings;
+  return found;
+}
+
+void print_inspection(const Cli& cli, const Inspection& found) {
+  if (cli.json()) {
+    fmt::print("{}\n", found.dump(2, ' ', false, Inspection::error_handler_t::replace));
+    return;
+  }
+  Table tensors({"TENSOR", "NAME", "TYPE", "SHAPE"});
+  for (const std::string kind : {"input", "output"}) {
+    for (const auto& value : found.at(kind + "s")) {
+      tensors.add({kind, value.value("name", ""), value.value("type", ""),
+                   cnn::to_string(value.at("shape").get<cnn::Shape>())});
+    }
+  }
+  fmt::print("{}\n", tensors.text());
+  if (found.contains("error")) return;
+  Table settings({"SETTING", "VALUE", "SOURCE"});
+  for (const auto& [key, setting] : found.at("settings").items()) {
+    settings.add({key, setting.value("value", ""), setting.value("source", "")});
+  }
+  fmt::print(
+      "{}\nAll operators are supported.\nIn one partition, the model needs {} of memory, including "
+      "{} of weights.\n",
+      settings.text(), format_bytes(found.at("memory_bytes").get<std::int64_t>()),
+      format_bytes(found.at("weight_bytes").get<std::int64_t>()));
+  for (const auto& warning : found.at("warnings")) {
+    fmt::print("{}\n", printable(warning.get<std::string>()));
+  }
+}
+
+Result<int> run_inspect(const Cli& cli, const ModelFiles& files) {
+  const auto found = inspect_model(files);
+  if (found) {
+    print_inspection(cli, *found);
+    return kOk;
+  }
+  if (const auto signature = onnx::read_signature(files.model)) {
+    Inspection partial = inspect_signature(*signature);
+    partial["error"] = found.error().message;
+    print_inspection(cli, partial);
+  }
+  return found.error();
+}
+
+}  // namespace
+
+void add_inspect(Cli& cli) {
+  auto files = std::make_shared<ModelFiles>();
+  const Arguments verb =
+      cli.add_verb("inspect", "Show a model's inputs, outputs, settings and memory needs", true);
+  verb.option("model", &files->model, "MODEL.onnx").required();
+  files->add_options(verb);
+  files->add_input(verb);
+  cli.when_given(verb, [&cli, files] { return run_inspect(cli, *files); });
+}
+
+}  // namespace hyps::cli

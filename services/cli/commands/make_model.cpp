@@ -1,0 +1,49 @@
+// hyps make-model: well-known topologies with seeded weights.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/base/units.hpp"
+#include "common/onnx/onnx.hpp"
+#include "common/zoo/zoo.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/output/progress.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+struct MakeModelOptions {
+  std::string name;
+  std::string file;
+  std::uint64_t seed = 1;
+};
+
+Result<int> run(const MakeModelOptions& options) {
+  const std::filesystem::path file = options.file;
+  HYPS_TRY(const cnn::Graph graph, [&] {
+    Progress progress("making " + options.name);
+    progress.note("generating weights");
+    return zoo::make(options.name, options.seed);
+  }());
+  HYPS_CHECK(onnx::save(graph, file, file.stem().string() + ".weights"));
+  const cnn::Cost cost = cnn::cost_of(graph);
+  fmt::print("{}: {} parameters, {} of weights, {} flop per image\n", options.file,
+             format_count(cost.parameters), format_bytes(cost.weight_bytes),
+             format_count(cost.flops));
+  return kOk;
+}
+
+}  // namespace
+
+void add_make_model(Cli& cli) {
+  auto options = std::make_shared<MakeModelOptions>();
+  const Arguments verb =
+      cli.add_verb("make-model", "Write a well-known architecture with random weights", false);
+  verb.option("name", &options->name, "Name").required().one_of(zoo::names());
+  verb.option("-o,--output", &options->file, "File to write; weights go beside it").required();
+  verb.option("--seed", &options->seed, "Random seed for the weights").show_default();
+  cli.when_given(verb, [options] { return run(*options); });
+}
+
+}  // namespace hyps::cli

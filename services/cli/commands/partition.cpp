@@ -1,0 +1,87 @@
+// hyps partition: writes every partition as an ONNX bundle, without any cluster.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/base/file.hpp"
+#include "common/bundle/write.hpp"
+#include "common/render/plan_views.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/models/model_files.hpp"
+#include "services/cli/output/output_files.hpp"
+#include "services/cli/output/progress.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+struct PartitionOptions {
+  ModelFiles files;
+  CutOptions cut;
+  std::string folder;
+};
+
+Status check_bundle_outputs(const PartitionOptions& options, const partition::Plan& plan) {
+  const std::filesystem::path folder = options.folder;
+  std::vector<std::string> outputs;
+  // Writing a folder again from its own plan does not change that file.
+  const auto old_plan = map_file(folder / "plan.json");
+  if (old_plan && old_plan->text() != partition::to_json(plan))
+    outputs.push_back(folder / "plan.json");
+  for (const partition::Partition& part : plan.partitions) {
+    std::error_code absent;
+    for (const auto& file : std::filesystem::directory_iterator(folder / part.name.text, absent)) {
+      outputs.push_back(file.path());
+    }
+  }
+  return outputs.empty() ? Status()
+                         : check_outputs(outputs, options.files.paths({options.cut.plan_file}));
+}
+
+Result<int> run(const PartitionOptions& options) {
+  HYPS_TRY(const Model model, load_model(options.files));
+  HYPS_CHECK(check_no_payload(model));
+  HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
+  const std::filesystem::path folder = options.folder;
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error) {
+    return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
+  }
+  const bundle::Extras inputs{.labels = model.labels_text,
+                              .preprocess = reading_of(model),
+                              .half_weights = model.half_weights};
+  HYPS_TRY(const bool has_picture, bundle::wants_picture(model.graph, inputs));
+  if (has_picture) {
+    partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
+  }
+  HYPS_CHECK(check_bundle_outputs(options, plan));
+  {
+    Progress progress("writing");
+    for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
+      progress.show(i, plan.partitions.size());
+      const partition::Partition& part = plan.partitions[i];
+      HYPS_CHECK(bundle::write(model.graph, plan, part, inputs, folder / part.name.text));
+    }
+  }
+  HYPS_CHECK(write_file(folder / "plan.json", partition::to_json(plan)));
+  fmt::print("{}\nwritten to {}; run it with: hyps run {} --input IMAGE\n",
+             partition::to_table(plan), folder.string(), folder.string());
+  return kOk;
+}
+
+}  // namespace
+
+void add_partition(Cli& cli) {
+  auto options = std::make_shared<PartitionOptions>();
+  const Arguments verb =
+      cli.add_verb("partition", "Write each partition of a model as an ONNX file", false);
+  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option("-o,--output", &options->folder, "Folder to write to").required();
+  options->files.add_options(verb);
+  options->files.add_input(verb);
+  options->cut.add_options(verb, false);
+  cli.when_given(verb, [options] { return run(*options); });
+}
+
+}  // namespace hyps::cli

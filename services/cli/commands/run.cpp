@@ -1,0 +1,211 @@
+// hyps run: a model or a folder of bundles in this process; the smallest form of the product.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <limits>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "common/base/file.hpp"
+#include "common/base/json.hpp"
+#include "common/cnn/measured.hpp"
+#include "common/cnn/npy.hpp"
+#include "common/npz/npz.hpp"
+#include "common/onnx/onnx.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/drawn.hpp"
+#include "services/cli/models/inputs.hpp"
+#include "services/cli/models/local_run.hpp"
+#include "services/cli/models/model_files.hpp"
+#include "services/cli/output/findings.hpp"
+#include "services/cli/output/output_files.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kMaxPayloadBytes = 256U << 20U;
+
+struct RunOptions {
+  ModelFiles files;
+  std::string output;
+  int threads = 0;
+  std::string engine = "auto";
+  int top = 5;
+  std::string draw;
+};
+
+Status write_outputs(const std::string& path, const FolderResult& result) {
+  const std::string_view name = path;
+  if (name.ends_with(".npz")) {
+    npz::Arrays arrays;
+    for (std::size_t i = 0; i < result.outputs.size(); ++i) {
+      arrays.emplace(result.output_values[i].name, result.outputs[i]);
+    }
+    HYPS_TRY(const std::string archive, npz::to_npz(arrays));
+    return write_file(path, archive);
+  }
+  const bool is_npy = name.ends_with(".npy");
+  if (!is_npy && !name.ends_with(".pb")) {
+    return Error{ErrorKind::invalid, path + ": write to a file named .npy, .pb or .npz"};
+  }
+  if (result.outputs.size() > 1) {
+    return Error{ErrorKind::invalid,
+                 fmt::format("{} holds one tensor and the model has {} outputs: "
+                             "write them to a file named .npz",
+                             path, result.outputs.size())};
+  }
+  return write_file(
+      path, is_npy ? cnn::to_npy(result.outputs[0])
+                   : onnx::to_tensor_proto(result.outputs[0], result.output_values[0].name));
+}
+
+Error nothing_to_run_on() {
+  return {
+      ErrorKind::invalid,
+      "an input is required: --input FILE, a JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy "
+      "or .npz"};
+}
+
+Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
+  HYPS_TRY(const Model model, load_model(options.files));
+  if (model.payload.empty()) return nothing_to_run_on();
+  HYPS_TRY(const auto made, load_inputs(model.payload, model));
+  FolderResult result;
+  HYPS_TRY(result.outputs, run_whole(model.graph, made.tensors, engine));
+  result.output_values = model.graph.outputs;
+  HYPS_TRY(result.answer, answer::report(result.output_values, result.outputs, model.reader,
+                                         options.top, made.placement));
+  return result;
+}
+
+Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engine) {
+  HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
+  if (!inputs.given.empty()) {
+    return Error{
+        ErrorKind::invalid,
+        "a folder of partitions has fixed inputs; pass shapes and constants to `hyps partition`"};
+  }
+  if (options.files.weights != "full") {
+    return Error{ErrorKind::invalid,
+                 "a folder of partitions has fixed weights; pass --weights to `hyps partition`"};
+  }
+  if (inputs.payload.empty()) return nothing_to_run_on();
+  HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
+  return run_folder(options.files.model, payload, engine);
+}
+
+void print_classes(const json& classes, int top) {
+  Table table({"score", "id", "label"});
+  int rows = 0;
+  for (const auto& entry : classes) {
+    if (rows++ == top) break;
+    const auto& score = entry.at("score");
+    table.add({score.is_number() ? fmt::format("{:.6f}", score.get<double>()) : "nan",
+               fmt::format("{}", entry.at("id").get<int>()), entry.value("label", "")});
+  }
+  fmt::print("{}", table.text());
+}
+
+void print_detections(const json& answer) {
+  Table table({answer.contains("segments") ? "area" : "score", "label", "box"});
+  for (const Finding& found : findings_of(answer, std::numeric_limits<int>::max())) {
+    table.add({found.score, found.what, found.box});
+  }
+  if (answer.contains("segments")) table.drop_if_empty("box");
+  fmt::print("{}", table.text());
+}
+
+// The first values of an output; how many there are is in its shape.
+std::string first_values(const json& output) {
+  constexpr std::size_t kShown = 6;
+  std::string text;
+  const json values = output.value("values", json::array());
+  for (std::size_t i = 0; i < std::min(values.size(), kShown); ++i) text += values[i].dump() + " ";
+  return values.size() > kShown || !output.contains("values") ? text + "…" : text;
+}
+
+void print_outputs(const json& outputs) {
+  Table table({"output", "type", "shape", "values"});
+  for (const json& output : outputs) {
+    table.add({output.value("name", ""), output.value("type", ""),
+               cnn::to_string(output.at("shape").get<cnn::Shape>()), first_values(output)});
+  }
+  fmt::print("{}", table.text());
+}
+
+void print_answer(const Cli& cli, const RunOptions& options, const std::string& text,
+                  const json& answer) {
+  if (cli.json()) {
+    fmt::print("{}\n", text);
+  } else if (answer.contains("detections") || answer.contains("segments")) {
+    print_detections(answer);
+  } else if (answer.contains("top")) {
+    print_classes(answer.at("top"), options.top);
+  } else {
+    print_outputs(answer.at("outputs"));
+  }
+}
+
+Status draw_answer(const RunOptions& options, const json& answer) {
+  HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
+  HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
+  return write_drawn(payload, answer, drawn_names({inputs.payload}, options.draw)[0]);
+}
+
+Status check_run_outputs(const RunOptions& options) {
+  if (options.output.empty() && options.draw.empty()) return {};
+  HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
+  const std::string image =
+      options.draw.empty() ? "" : drawn_names({inputs.payload}, options.draw)[0];
+  return check_outputs({options.output, image}, options.files.paths());
+}
+
+Result<int> run(const Cli& cli, const RunOptions& options) {
+  HYPS_CHECK(check_run_outputs(options));
+  const auto engine =
+      engine::make_onednn_engine(options.threads, engine::kernels_named(options.engine));
+  const bool is_folder = std::filesystem::is_directory(options.files.model);
+  HYPS_TRY(FolderResult result,
+           is_folder ? run_bundles(options, *engine) : run_model(options, *engine));
+  for (cnn::Tensor& output : result.outputs) output = cnn::without_filling(output);
+  if (!options.output.empty()) HYPS_CHECK(write_outputs(options.output, result));
+  const json answer = parse_json(result.answer);
+  print_answer(cli, options, result.answer, answer);
+  if (!options.draw.empty()) HYPS_CHECK(draw_answer(options, answer));
+  return kOk;
+}
+
+}  // namespace
+
+void add_run(Cli& cli) {
+  auto options = std::make_shared<RunOptions>();
+  const Arguments verb =
+      cli.add_verb("run", "Run a model or a folder of partitions in one process", true);
+  verb.option("model", &options->files.model, "MODEL.onnx, or a folder from `hyps partition`")
+      .required()
+      .existing_path();
+  options->files.add_input(
+      verb,
+      "FILE to run on: JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with "
+      "an array for each input");
+  verb.option("--output", &options->output,
+              "Write the output to this .npy or .pb, or all outputs to this .npz");
+  verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
+      .between(0, 256);
+  verb.option("--engine", &options->engine,
+              "Convolution library; auto picks the fastest for this CPU")
+      .one_of(engine::kernel_names())
+      .show_default();
+  verb.option("--top", &options->top, "How many classes to print").show_default();
+  verb.option("--draw", &options->draw,
+              "Write an annotated JPEG copy of the image into this folder");
+  options->files.add_options(verb);
+  options->files.as_sent = true;
+  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,294 @@
+// hyps up: a cluster of real processes on this machine, in the foreground.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <set>
+#include <thread>
+
+#include "common/base/file.hpp"
+#include "common/base/port.hpp"
+#include "common/base/units.hpp"
+#include "common/runtime/process.hpp"
+#include "common/transport/probe.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/local/children.hpp"
+#include "services/cli/local/cluster_note.hpp"
+#include "services/cli/local/scratch_folder.hpp"
+#include "services/cli/local/supervise.hpp"
+#include "services/cli/local/taken_port.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+struct UpOptions {
+  int workers = 4;
+  std::string memory = "256M";
+  int threads = 1;
+  int open_workers = 0;
+  int port = 0;
+  int page_port = 0;
+  int metrics_port = 0;
+  int http_port = 0;
+  std::string folder;
+  std::string parent;  // HOST:PORT
+  std::string as;
+  bool restart_workers = false;
+};
+
+struct Ports {  // of 127.0.0.1
+  int broker = 0;
+  int page = 0;
+  int metrics = 0;
+  int http = 0;
+};
+
+// Settings as in deploy/mosquitto.conf, which explains them. Started by root it would become
+// another user, at which the kernel forgets the death signal: it would outlive a killed `hyps up`.
+std::string mosquitto_config(const Ports& ports, const fs::path& page) {
+  // Without socket_domain, Mosquitto 2.0.11 ignores the address of a websocket listener.
+  const std::string browsers =
+      fmt::format("listener {} 127.0.0.1\nprotocol websockets\nsocket_domain ipv4\nhttp_dir {}\n",
+                  ports.page, page.string());
+  return fmt::format(
+      "listener {} 127.0.0.1\nallow_anonymous true\npersistence false\nset_tcp_nodelay true\n"
+      "max_packet_size 17825792\nmax_inflight_messages 100\nmax_inflight_bytes 8388608\n"
+      "max_queued_messages 20000\nmax_queued_bytes 134217728\n"
+      "log_dest stderr\nlog_type error\nlog_type warning\n{}{}",
+      ports.broker, ::geteuid() == 0 ? "user root\n" : "", page.empty() ? "" : browsers);
+}
+
+Result<std::string> find_mosquitto() {
+  for (const char* path :
+       {"/usr/sbin/mosquitto", "/usr/local/sbin/mosquitto", "/usr/bin/mosquitto"}) {
+    if (fs::exists(path)) return std::string(path);
+  }
+  return Error{ErrorKind::not_found, "no mosquitto on this machine; run deploy/install.sh run"};
+}
+
+// The services' programs stand beside this one.
+std::string program(const char* name) {
+  std::error_code error;
+  const fs::path self = fs::read_symlink("/proc/self/exe", error);
+  return (self.parent_path() / name).string();
+}
+
+// The cluster's page, which is installed beside the programs; empty: it is not.
+fs::path page_folder() {
+  std::error_code error;
+  const fs::path page = fs::canonical(program("../share/hyps/page"), error);
+  return error ? fs::path() : page;
+}
+
+// A port that was asked for, or a free one that is none of `taken`.
+Result<int> choose_port(int wanted, const char* option, const std::set<int>& taken) {
+  if (wanted != 0) {
+    HYPS_CHECK(
+        check_port(wanted, "127.0.0.1", fmt::format("omit {} to use any free port", option)));
+    return wanted;
+  }
+  while (true) {
+    HYPS_TRY(const int port, free_port());
+    if (!taken.contains(port)) return port;
+  }
+}
+
+Result<Ports> choose_ports(const UpOptions& options) {
+  Ports ports;
+  const std::set<int> wanted{options.port, options.page_port, options.metrics_port,
+                             options.http_port};
+  HYPS_TRY(ports.broker, choose_port(options.port, "--port", wanted));
+  std::set<int> taken = wanted;
+  taken.insert(ports.broker);
+  HYPS_TRY(ports.page, choose_port(options.page_port, "--page-port", taken));
+  taken.insert(ports.page);
+  HYPS_TRY(ports.metrics, choose_port(options.metrics_port, "--metrics-port", taken));
+  taken.insert(ports.metrics);
+  HYPS_TRY(ports.http, choose_port(options.http_port, "--http-port", taken));
+  return ports;
+}
+
+// What a manager is told whose cluster is one worker of a larger one.
+Result<std::vector<std::string>> parent_settings(const UpOptions& options) {
+  if (options.parent.empty()) return std::vector<std::string>{};
+  HYPS_TRY(const BrokerAddress parent, find_broker(options.parent));
+  std::vector<std::string> settings{"--set", "parent_host=" + parent.host, "--set",
+                                    fmt::format("parent_port={}", parent.port)};
+  if (!options.as.empty()) settings.insert(settings.end(), {"--set", "parent_id=" + options.as});
+  return settings;
+}
+
+Status start_services(Children& children, const UpOptions& options, const fs::path& folder,
+                      const Ports& ports) {
+  HYPS_TRY(const std::string mosquitto, find_mosquitto());
+  HYPS_CHECK(write_file(folder / "mosquitto.conf", mosquitto_config(ports, page_folder())));
+  HYPS_CHECK(
+      children.start("mosquitto", {mosquitto, "-c", (folder / "mosquitto.conf").string()}, true));
+  const std::string broker = fmt::format("broker_port={}", ports.broker);
+  const auto setting = [](const std::string& key, const fs::path& value) {
+    return key + "=" + value.string();
+  };
+  // Not as --set, which a hub of an earlier release would refuse, and one may stand beside this.
+  ::setenv("HYPS_METRICS_PORT", std::to_string(ports.metrics).c_str(), 1);
+  HYPS_CHECK(children.start(
+      "hub",
+      {program("hyps-hub"), "--set", broker, "--set", setting("data_folder", folder / "hub")},
+      true));
+  std::vector<std::string> manager{program("hyps-manager"), "--set", broker, "--set",
+                                   setting("cache_dir", folder / "manager")};
+  HYPS_TRY(const auto parent, parent_settings(options));
+  manager.insert(manager.end(), parent.begin(), parent.end());
+  HYPS_CHECK(children.start("manager", manager, true));
+  HYPS_CHECK(children.start("voter", {program("hyps-voter"), "--set", broker}, true));
+  HYPS_CHECK(
+      children.start("gateway",
+                     {program("hyps-gateway"), "--set", broker, "--set", "http_address=127.0.0.1",
+                      "--set", fmt::format("http_port={}", ports.http), "--set",
+                      fmt::format("websocket_port={}", ports.page)},
+                     true));
+  for (int i = 1; i <= options.workers; ++i) {
+    const std::string name = fmt::format("w{}", i);
+    const bool safe = i <= options.workers - options.open_workers;
+    HYPS_CHECK(children.start(
+        name,
+        {program("hyps-worker"), "--set", broker, "--set", "id=" + name, "--set",
+         "memory=" + options.memory, "--set", fmt::format("threads={}", options.threads), "--set",
+         safe ? "zone=safe" : "zone=open", "--set", setting("cache_dir", folder / name)},
+        options.restart_workers));
+  }
+  return {};
+}
+
+constexpr std::chrono::seconds kStartPatience{60};  // a slow machine may be busy besides
+
+// An error's end: what `name` said last. Logs that are kept are named too.
+std::string log_text(const Children& children, const UpOptions& options, const std::string& name,
+                     std::string last_words) {
+  if (!last_words.empty()) last_words.pop_back();  // the line's end
+  std::string text = last_words.empty() ? "; its log is empty" : "; its log ends:\n" + last_words;
+  std::error_code error;
+  const fs::path folder = children.log_of(name).parent_path();
+  if (fs::space(folder, error).available == 0 && !error) {
+    text = "; the disk of " + folder.string() + " is full";
+  }
+  if (!options.folder.empty()) text += "\nfull log: " + children.log_of(name).string();
+  return text;
+}
+
+Status check_alive(Children& children, const UpOptions& options) {
+  for (const auto& death : children.reap(runtime::now().steady)) {
+    return Error{ErrorKind::invalid,
+                 fmt::format("{} does not start ({}){}", death.name, death.how,
+                             log_text(children, options, death.name, death.last_words))};
+  }
+  return {};
+}
+
+// Waits until hub and workers are there; the cluster is of use from then on.
+Status wait_until_up(const Cli& cli, Children& children, const UpOptions& options,
+                     const Ports& ports) {
+  const auto deadline = std::chrono::steady_clock::now() + kStartPatience;
+  std::unique_ptr<Client> client;
+  while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
+    HYPS_CHECK(check_alive(children, options));
+    if (!client) {
+      auto connected = connect_client(cli, Milliseconds(2000));
+      if (connected.ok()) client = std::move(*connected);
+      continue;
+    }
+    const auto status = client->query("status", {}, Milliseconds(2000));
+    if (status.ok() && status->value("workers_online", 0) >= options.workers &&
+        bus::probe("127.0.0.1", ports.http, 1000)) {
+      return check_alive(children, options);
+    }
+    std::this_thread::sleep_for(Milliseconds(100));
+  }
+  return Error{
+      ErrorKind::disconnected,
+      fmt::format("the hub and workers are not online after {} s{}", kStartPatience.count(),
+                  log_text(children, options, "hub", children.last_words_of("hub")))};
+}
+
+Result<int> run(Cli& cli, const UpOptions& options) {
+  HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
+  std::unique_ptr<ScratchFolder> temporary;
+  if (options.folder.empty()) temporary = std::make_unique<ScratchFolder>("hyps-up");
+  const fs::path folder = options.folder.empty() ? temporary->path() : fs::absolute(options.folder);
+  std::error_code error;
+  fs::create_directories(folder / "logs", error);
+  if (error)
+    return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
+  HYPS_TRY(const Ports ports, choose_ports(options));
+  runtime::install_signal_handlers();
+  install_revive_handler();
+  Children children(folder / "logs");
+  HYPS_CHECK(start_services(children, options, folder, ports));
+  cli.broker = fmt::format("127.0.0.1:{}", ports.broker);
+  ClusterNote note(cli.broker, children.pids());  // a command that is typed now waits for it
+  HYPS_CHECK(wait_until_up(cli, children, options, ports));
+  if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
+  fmt::print("http     http://127.0.0.1:{}\n", ports.http);
+  fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
+  fmt::print(
+      "broker   {}\ndata     {}{}\nlogs     {}\nworkers  {} with {} and {} thread(s) each\n"
+      "pids     mosquitto {}, hub {}, manager {}, voter {}",
+      cli.broker, folder.string(), temporary ? " (removed at the end; --dir keeps it)" : "",
+      (folder / "logs").string(), options.workers, format_bytes(memory), options.threads,
+      children.pid_of("mosquitto"), children.pid_of("hub"), children.pid_of("manager"),
+      children.pid_of("voter"));
+  for (int i = 1; i <= options.workers; ++i) {
+    fmt::print(", w{} {}", i, children.pid_of(fmt::format("w{}", i)));
+  }
+  fmt::print(", gateway {}", children.pid_of("gateway"));
+  fmt::print(
+      "\n\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
+      "  hyps deploy MODEL.onnx\n  hyps infer IMAGE\n  hyps watch\n");
+  (void)std::fflush(stdout);
+  supervise(children, note);
+  fmt::print("stopping\n");
+  return kOk;
+}
+
+}  // namespace
+
+void add_up(Cli& cli) {
+  auto options = std::make_shared<UpOptions>();
+  const Arguments verb = cli.add_verb("up", "Start a local cluster in the foreground", false);
+  verb.option("--workers", &options->workers, "Number of workers").between(1, 64).show_default();
+  verb.option("--memory", &options->memory,
+              "Memory budget of each worker for partitions, inputs and results")
+      .check(problem_of_bytes, "BYTES")
+      .show_default();
+  verb.option("--threads", &options->threads, "Threads per worker; 0 uses all cores")
+      .between(0, 256)
+      .show_default();
+  verb.option("--open", &options->open_workers, "Number of workers outside the safe zone")
+      .between(0, 64);
+  verb.option("--port", &options->port, "Port of the broker; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--page-port", &options->page_port, "Port of the dashboard; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--metrics-port", &options->metrics_port,
+              "Port of the Prometheus metrics; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--http-port", &options->http_port,
+              "Port of the HTTP API, which also serves the dashboard; 0 picks a free port")
+      .between(0, 65535);
+  verb.option("--dir", &options->folder,
+              "Keep data and logs here [a temporary folder in $TMPDIR or /var/tmp]");
+  verb.option("--parent", &options->parent,
+              "Join the cluster at HOST:PORT, with this whole cluster acting as one worker");
+  verb.option("--as", &options->as, "Worker name in the parent cluster [the host name]");
+  verb.flag("--restart-workers", &options->restart_workers,
+            "Restart crashed workers; the other services are always restarted");
+  cli.when_given(verb, [&cli, options] { return run(cli, *options); });
+}
+
+}  // namespace hyps::cli

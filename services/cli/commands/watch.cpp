@@ -1,0 +1,74 @@
+// hyps watch: workers, partitions and jobs, live in the terminal.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <thread>
+
+#include "services/cli/cli.hpp"
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/output/lists.hpp"
+#include "services/cli/output/screen.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+constexpr std::size_t kJobsShown = 10;
+
+Result<std::vector<std::string>> tables(Client& client) {
+  HYPS_TRY(const auto status, client.query("status"));
+  HYPS_TRY(const auto workers, client.query("workers"));
+  HYPS_TRY(const auto partitions, client.query("partitions"));
+  HYPS_TRY(auto jobs, client.query("jobs"));
+  auto& rows = jobs.at("jobs");
+  if (rows.size() > kJobsShown) rows.erase(rows.begin() + kJobsShown, rows.end());
+  return std::vector{list_text("status", status), list_text("workers", workers),
+                     list_text("partitions", partitions), list_text("jobs", jobs)};
+}
+
+ScreenSize screen_size() {
+  constexpr std::size_t kBelow = 2;  // what is written below, and the cursor's line
+  winsize size{};
+  if (::ioctl(1, TIOCGWINSZ, &size) != 0 || size.ws_row <= kBelow || size.ws_col == 0) return {};
+  return {size.ws_row - kBelow, size.ws_col};
+}
+
+// Nothing is left to be done: no need to wait for a hub that is silent.
+void end_now(int /*signal*/) { ::_exit(kOk); }
+
+Result<int> run(const Cli& cli, int period_ms) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  const bool terminal = ::isatty(1) == 1;
+  if (terminal) (void)std::signal(SIGINT, end_now);
+  while (true) {
+    const auto all = tables(*client);
+    if (!terminal) {  // one picture, for a script or a file
+      if (!all) return all.error();
+      fmt::print("{}", fmt::join(*all, "\n"));
+      return kOk;
+    }
+    // The hub may be restarting: say so and go on looking.
+    const std::string text = all ? fitted(*all, screen_size()) : all.error().message + "\n";
+    fmt::print("\x1b[H\x1b[J{}(Ctrl-C ends)", text);
+    (void)std::fflush(stdout);
+    std::this_thread::sleep_for(Milliseconds(period_ms));
+  }
+}
+
+}  // namespace
+
+void add_watch(Cli& cli) {
+  auto period_ms = std::make_shared<int>(500);
+  const Arguments verb = cli.add_verb("watch", "Watch workers, partitions and jobs live", false);
+  verb.option("--period-ms", period_ms.get(), "Refresh interval in milliseconds")
+      .between(50, 60'000)
+      .show_default();
+  cli.when_given(verb, [&cli, period_ms] { return run(cli, *period_ms); });
+}
+
+}  // namespace hyps::cli

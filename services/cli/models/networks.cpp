@@ -1,0 +1,129 @@
+#include "services/cli/models/networks.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdio>
+#include <cstdlib>
+#include <sstream>
+
+#include "common/base/file.hpp"
+#include "common/base/units.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxListBytes = 1U << 20U;
+
+std::string environment_or(const char* name, const std::string& otherwise) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
+  return value == nullptr || *value == '\0' ? otherwise : value;
+}
+
+// HYPS_MODELS; else beside an installed program, or in the source folder of one that was built.
+Result<fs::path> folder() {
+  std::error_code unknown;
+  const fs::path programs = fs::read_symlink("/proc/self/exe", unknown).parent_path();
+  const std::array<fs::path, 3> places{environment_or("HYPS_MODELS", ""),
+                                       programs / "../share/hyps/models",
+                                       programs / "../../../models"};
+  for (const fs::path& place : places) {
+    if (!place.empty() && fs::exists(place / "networks.txt", unknown)) {
+      return fs::weakly_canonical(place, unknown);
+    }
+  }
+  return Error{ErrorKind::not_found,
+               "the list of pretrained models is missing; set HYPS_MODELS to its folder"};
+}
+
+std::string trimmed(const std::string& text) {
+  const auto first = text.find_first_not_of(" \t");
+  if (first == std::string::npos) return "";
+  return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
+}
+
+Result<std::vector<std::string>> lines_of(const fs::path& file) {
+  HYPS_TRY(const Blob text, read_file(file, kMaxListBytes));
+  std::vector<std::string> lines;
+  std::istringstream stream{std::string(text.text())};
+  for (std::string line; std::getline(stream, line);) {
+    if (!line.empty() && line[0] != '#') lines.push_back(line);
+  }
+  return lines;
+}
+
+// "sha256:<hex>:<bytes>", of the .onnx.
+void add_source(const std::string& line, std::vector<Network>& networks) {
+  std::istringstream words(line);
+  std::string name;
+  std::string file;
+  std::string check;
+  words >> name >> file >> check;
+  const auto network = std::find_if(networks.begin(), networks.end(),
+                                    [&](const Network& each) { return each.name == name; });
+  const std::size_t last = check.rfind(':');
+  if (network == networks.end() || !file.ends_with(".onnx") || last == std::string::npos) return;
+  network->sha256 = check.substr(check.find(':') + 1, last - check.find(':') - 1);
+  std::from_chars(check.data() + last + 1, check.data() + check.size(), network->bytes);
+}
+
+// The script's exit code; what it says of a fault goes to this process's standard error.
+int run_fetch(const fs::path& script, const std::string& name, const std::string& target) {
+  std::array<std::string, 3> words{script.string(), name, target};
+  std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
+  posix_spawn_file_actions_t actions{};
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+  pid_t child = 0;
+  const int failed =
+      ::posix_spawn(&child, words[0].c_str(), &actions, nullptr, arguments.data(), environ);
+  posix_spawn_file_actions_destroy(&actions);
+  int status = 0;
+  if (failed != 0 || ::waitpid(child, &status, 0) != child) return -1;
+  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+}  // namespace
+
+Result<std::vector<Network>> networks() {
+  HYPS_TRY(const fs::path models, folder());
+  HYPS_TRY(const auto descriptions, lines_of(models / "networks.txt"));
+  HYPS_TRY(const auto sources, lines_of(models / "sources.txt"));
+  std::vector<Network> all;
+  for (const std::string& line : descriptions) {
+    const std::size_t first = line.find('|');
+    const std::size_t second = line.find('|', first + 1);
+    if (second == std::string::npos) continue;
+    all.push_back({.name = trimmed(line.substr(0, first)),
+                   .licence = trimmed(line.substr(first + 1, second - first - 1)),
+                   .what = trimmed(line.substr(second + 1))});
+  }
+  for (const std::string& line : sources) add_source(line, all);
+  return all;
+}
+
+Result<fs::path> fetched(const Network& network) {
+  HYPS_TRY(const fs::path models, folder());
+  const fs::path cache =
+      environment_or("XDG_CACHE_HOME", environment_or("HOME", "/tmp") + "/.cache");
+  const fs::path target = cache / "hyps" / "models";
+  const fs::path file = target / (network.name + ".onnx");
+  if (!fs::exists(file)) {
+    fmt::print(stderr, "fetching {}, {}, {}\n", network.name, format_bytes(network.bytes),
+               network.licence);
+  }
+  // What is there and right is not fetched again.
+  if (run_fetch(models / "fetch.sh", network.name, target.string()) == 0) return file;
+  return Error{ErrorKind::io, network.name + " could not be fetched; the lines above say why"};
+}
+
+}  // namespace hyps::cli

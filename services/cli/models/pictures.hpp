@@ -1,0 +1,22 @@
+// What a user wants answered: files, folders and standard input.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/base/blob.hpp"
+#include "common/base/result.hpp"
+
+namespace hyps::cli {
+
+// Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is
+// there is left out, and told. "-" stands for standard input; several JPEGs there become
+// "stdin#1", "stdin#2" and so on. Errors: not_found.
+Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths);
+
+Result<Blob> read_picture(const std::string& path);
+
+// Small pictures of noise: any model that takes images takes them.
+std::vector<Blob> noise_pictures(int count);
+
+}  // namespace hyps::cli

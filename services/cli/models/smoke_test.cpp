@@ -1,0 +1,56 @@
+#include "services/cli/models/smoke_test.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/engine/engine.hpp"
+#include "common/onnx/onnx.hpp"
+#include "services/cli/models/local_run.hpp"
+#include "services/cli/models/pictures.hpp"
+
+namespace hyps::cli {
+namespace {
+
+Result<partition::Plan> frugal_plan(const Model& model) {
+  for (const char* memory : {"48M", "96M", "192M", "384M"}) {
+    CutOptions cut;
+    cut.memory = memory;
+    if (auto plan = plan_with(model, cut)) return plan;
+  }
+  return plan_with(model, {});
+}
+
+Status run_once(const Model& model, const image::Ingested& input) {
+  HYPS_TRY(const partition::Plan plan, frugal_plan(model));
+  const auto engine = engine::make_onednn_engine(1);
+  HYPS_TRY(const auto outputs, run_partitioned(model.graph, plan, input.tensors, *engine));
+  HYPS_CHECK(answer::report(model.graph.outputs, outputs, model.reader, 1, input.placement));
+  return {};
+}
+
+}  // namespace
+
+Status smoke_test(const Model& model) {
+  const auto& inputs = model.graph.inputs;
+  const auto image =
+      image::ingest(noise_pictures(1).front(), model.preprocess, inputs, &onnx::parse_tensor);
+  if (image) return run_once(model, *image);
+
+  image::Ingested zeros;
+  for (const cnn::Value& input : inputs) {
+    zeros.tensors.push_back(
+        {input.type, input.shape,
+         Blob::of(std::vector<std::byte>(static_cast<std::size_t>(input.bytes())))});
+  }
+  if (inputs.size() == 1 && inputs[0].shape.size() == 4) {
+    fmt::print(stderr, "this model accepts only tensors: {}\n", image.error().message);
+  }
+  // Zeros may be invalid for this model, for example as sizes, so a failure proves nothing.
+  if (const Status status = run_once(model, zeros); !status) {
+    fmt::print(stderr, "the model fails on inputs of zeros: {}\n", status.error().message);
+  }
+  return {};
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,57 @@
+#include "services/cli/output/measured.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace hyps::cli {
+
+namespace {
+
+using nlohmann::json;
+
+double bytes_in(const std::vector<cnn::Value>& values) {
+  double bytes = 0;
+  for (const cnn::Value& value : values) {
+    if (!value.shape.empty()) bytes += static_cast<double>(value.bytes());  // not the picture
+  }
+  return bytes;
+}
+
+double seconds_in(const json& event, const char* key) { return event.value(key, 0.0) / 1000; }
+
+}  // namespace
+
+std::vector<planning::Slot> measured_slots(const json& timeline, const partition::Plan& plan) {
+  std::map<std::pair<std::string, std::string>, double> given_s;  // last, by partition and worker
+  std::map<std::string, planning::Slot> stored;
+  for (const json& event : timeline) {
+    const std::string what = event.value("event", "");
+    const std::string name = event.value("partition", "");
+    const std::string worker = event.value("worker", "");
+    const double at_s = seconds_in(event, "ms");
+    if (what == "started") given_s[{name, worker}] = at_s;
+    const partition::Partition* part = plan.find(PartitionName(name));
+    const auto given = given_s.find({name, worker});
+    if (what != "stored" || part == nullptr || given == given_s.end()) continue;
+    const double in = bytes_in(part->inputs);
+    const double out = bytes_in(part->outputs);
+    const double busy_s = seconds_in(event, "compute_ms") + seconds_in(event, "load_ms");
+    const double moving_s = std::max(0.0, at_s - given->second - busy_s);
+    planning::Slot slot{.partition = part->name, .worker = WorkerId(worker)};
+    slot.given_s = given->second;
+    slot.arrived_s = slot.begin_s =
+        given->second + (in + out > 0 ? moving_s * in / (in + out) : moving_s / 2);
+    slot.end_s = std::min(at_s, slot.begin_s + busy_s);
+    slot.sent_s = at_s;
+    stored[name] = slot;
+  }
+  std::vector<planning::Slot> slots;
+  for (const auto& part : plan.partitions) {
+    const auto slot = stored.find(part.name.text);
+    if (slot != stored.end()) slots.push_back(slot->second);
+  }
+  return slots;
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,51 @@
+#include "services/cli/output/output_files.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <map>
+#include <optional>
+
+#include "common/base/file.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+using FileId = std::pair<dev_t, ino_t>;
+
+std::optional<FileId> file_id(const std::string& path) {
+  // This also resolves "new/../photo.jpg", where the command has yet to create the folder.
+  std::error_code error;
+  const auto resolved = std::filesystem::weakly_canonical(path, error);
+  struct stat info {};
+  if (path.empty() || ::stat(resolved.c_str(), &info) != 0) return std::nullopt;
+  return FileId(info.st_dev, info.st_ino);
+}
+
+}  // namespace
+
+Status check_outputs(const std::vector<std::string>& outputs,
+                     const std::vector<std::string>& inputs) {
+  std::map<FileId, std::string> existing;
+  for (const std::string& output : outputs) {
+    if (const auto id = file_id(output)) existing[*id] = output;
+  }
+  for (const std::string& input : inputs) {
+    const auto id = file_id(input);
+    if (!id || !existing.contains(*id)) continue;
+    return invalid(
+        fmt::format("writing {} would overwrite the input {}; choose another output file or folder",
+                    existing[*id], input));
+  }
+  return {};
+}
+
+Status write_private_file(const std::filesystem::path& path, std::string_view text) {
+  const mode_t before = ::umask(027);
+  Status written = write_file(path, text);
+  ::umask(before);
+  return written;
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,66 @@
+#include "services/cli/output/table.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "common/base/printable.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+// Columns of a terminal that a UTF-8 text takes (one for each code point; nothing wider is
+// printed).
+std::size_t width(const std::string& text) {
+  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
+    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
+  }));
+}
+
+bool is_number(const std::string& text) {
+  return !text.empty() && (std::isdigit(static_cast<unsigned char>(text[0])) != 0 || text == "-");
+}
+
+}  // namespace
+
+void Table::add(std::vector<std::string> row) {
+  for (std::string& cell : row) cell = printable(cell);
+  rows_.push_back(std::move(row));
+}
+
+void Table::drop_if_empty(const std::string& column) {
+  const auto& header = rows_.front();
+  const auto at = std::find(header.begin(), header.end(), column) - header.begin();
+  const auto cell = static_cast<std::size_t>(at);
+  if (cell == header.size()) return;
+  const bool is_empty = std::all_of(rows_.begin() + 1, rows_.end(),
+                                    [cell](const auto& row) { return row[cell].empty(); });
+  if (!is_empty) return;
+  for (auto& row : rows_) row.erase(row.begin() + at);
+}
+
+std::string Table::text() const {
+  const std::size_t columns = rows_.front().size();
+  std::vector<std::size_t> widths(columns, 0);
+  std::vector<bool> right(columns, rows_.size() > 1);
+  for (std::size_t row = 0; row < rows_.size(); ++row) {
+    for (std::size_t column = 0; column < columns; ++column) {
+      widths[column] = std::max(widths[column], width(rows_[row][column]));
+      if (row > 0 && !is_number(rows_[row][column])) right[column] = false;
+    }
+  }
+  std::string out;
+  for (const auto& row : rows_) {
+    std::string line;
+    for (std::size_t column = 0; column < columns; ++column) {
+      const std::string padding(widths[column] - width(row[column]), ' ');
+      line += right[column] ? padding + row[column] : row[column] + padding;
+      line += "  ";
+    }
+    line.erase(line.find_last_not_of(' ') + 1);
+    out += line + "\n";
+  }
+  return out;
+}
+
+}  // namespace hyps::cli

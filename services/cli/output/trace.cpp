@@ -1,0 +1,187 @@
+#include "services/cli/output/trace.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace hyps::cli {
+
+namespace {
+
+using nlohmann::json;
+
+constexpr int kProcess = 1;
+constexpr int kHub = 1;  // its track
+
+struct Stage {
+  const char* name;
+  double begin;
+  double end;
+};
+
+// A partition in the hands of a worker. Times are milliseconds since acceptance.
+struct Stay {
+  std::string partition;
+  double begin = 0;
+  double end = 0;
+  std::vector<Stage> stages = {};  // one after another
+  std::string detail = {};         // what came of it, if it was not stored
+};
+
+// Whole ones: readers add up when a slice ends, and nested ones must end with their parent.
+std::int64_t microseconds(double ms) { return std::llround(ms * 1000.0); }
+
+json slice(int track, const std::string& name, double begin, double end) {
+  return {{"ph", "X"},
+          {"pid", kProcess},
+          {"tid", track},
+          {"name", name},
+          {"ts", microseconds(begin)},
+          {"dur", microseconds(end) - microseconds(begin)}};
+}
+
+// Some readers end what takes no time before it begins.
+void write_stage(json& events, int track, const Stage& stage) {
+  if (stage.end <= stage.begin) return;
+  events.push_back(slice(track, stage.name, stage.begin, stage.end));
+}
+
+json track_name(int track, const std::string& name) {
+  return {{"ph", "M"},
+          {"pid", kProcess},
+          {"tid", track},
+          {"name", "thread_name"},
+          {"args", {{"name", name}}}};
+}
+
+// What the hub saw of it, in order; where two clocks disagree by a little, none overlaps.
+Stay stored_stay(const json& event, double begin) {
+  const double here = event.at("ms");  // its outputs
+  const double computed = std::clamp(event.value("computed_at_ms", here), begin, here);
+  const double sent = std::clamp(event.value("sent_at_ms", begin), begin, computed);
+  const double computing = std::max(sent, computed - event.value("compute_ms", 0.0));
+  const double loading = std::max(sent, computing - event.value("load_ms", 0.0));
+  return {event.at("partition"),
+          begin,
+          here,
+          {{"receiving", begin, sent},
+           {"waiting", sent, loading},
+           {"loading", loading, computing},
+           {"computing", computing, computed},
+           {"sending", computed, here}}};
+}
+
+class Tracks {
+ public:
+  explicit Tracks(const json& job) {
+    for (const json& event : job.at("timeline")) take(event);
+    for (const auto& [place, begin] : open_) {
+      // Of replicas whose outputs were not asked for, the vote is the last that is known.
+      const auto vote = votes_.find(place.second);
+      const bool is_replica = vote != votes_.end() && vote->second >= begin;
+      stays_[place.first].push_back({place.second,
+                                     begin,
+                                     is_replica ? vote->second : std::max(begin, last_),
+                                     {},
+                                     is_replica ? "a replica: it voted" : "not done"});
+    }
+  }
+
+  // Slices on one track may be nested, but not overlap otherwise: a worker that has several
+  // partitions at a time gets further tracks.
+  void write(json& events) {
+    int track = kHub;
+    for (auto& [worker, stays] : stays_) {
+      std::stable_sort(stays.begin(), stays.end(),
+                       [](const Stay& a, const Stay& b) { return a.begin < b.begin; });
+      std::vector<double> ends;  // by track
+      for (const Stay& stay : stays) {
+        const auto free =
+            std::find_if(ends.begin(), ends.end(), [&](double end) { return end <= stay.begin; });
+        const auto index = static_cast<int>(free - ends.begin());
+        if (free == ends.end()) {
+          ends.push_back(0);
+          events.push_back(track_name(track + 1 + index, worker));
+        }
+        ends[static_cast<std::size_t>(index)] = stay.end;
+        write(events, track + 1 + index, stay);
+      }
+      track += static_cast<int>(ends.size());
+    }
+  }
+  [[nodiscard]] double last() const { return last_; }
+  [[nodiscard]] double first_start() const { return first_start_.value_or(last_); }
+
+ private:
+  void take(const json& event) {
+    const std::string what = event.at("event");
+    const double ms = event.at("ms");
+    last_ = std::max(last_, ms);
+    const std::pair place(event.value("worker", ""), event.value("partition", ""));
+    if (what == "started") {
+      open_.insert_or_assign(place, ms);
+      if (!first_start_) first_start_ = ms;
+    }
+    if (what == "vote") votes_[place.second] = ms;
+    if (what != "stored" && what != "recovered") return;
+    const auto started = open_.find(place);
+    if (started == open_.end()) return;  // its beginning made room in a long timeline
+    const double begin = started->second;
+    open_.erase(started);
+    stays_[place.first].push_back(
+        what == "stored"
+            ? stored_stay(event, begin)
+            : Stay{place.second, begin, ms, {}, "taken back: " + event.value("detail", "")});
+  }
+
+  static void write(json& events, int track, const Stay& stay) {
+    json whole = slice(track, stay.partition, stay.begin, stay.end);
+    if (!stay.detail.empty()) whole["args"] = {{"detail", stay.detail}};
+    events.push_back(std::move(whole));
+    for (const Stage& stage : stay.stages) write_stage(events, track, stage);
+  }
+
+  std::map<std::pair<std::string, std::string>, double> open_;  // worker, partition → given
+  std::map<std::string, double> votes_;                         // partition → the latest
+  std::map<std::string, std::vector<Stay>> stays_;              // by worker
+  double last_ = 0;
+  std::optional<double> first_start_;
+};
+
+// What is no stay of a partition: a mark on the hub's track.
+json mark(const json& event) {
+  std::string name = event.at("event");
+  if (event.contains("partition")) name += " " + event.at("partition").get<std::string>();
+  json out = {{"ph", "i"},   {"s", "t"},     {"pid", kProcess},
+              {"tid", kHub}, {"name", name}, {"ts", microseconds(event.at("ms"))}};
+  if (event.contains("detail")) out["args"] = {{"detail", event.at("detail")}};
+  return out;
+}
+
+}  // namespace
+
+json trace_of(const json& job) {
+  Tracks tracks(job);
+  const std::string id = job.at("job");
+  json events = json::array();
+  events.push_back({{"ph", "M"},
+                    {"pid", kProcess},
+                    {"name", "process_name"},
+                    {"args", {{"name", job.value("model", "") + ", job " + id}}}});
+  events.push_back(track_name(kHub, "hub"));
+  events.push_back(slice(kHub, "job " + id, 0, tracks.last()));
+  write_stage(events, kHub, {"waiting", 0, tracks.first_start()});
+  for (const json& event : job.at("timeline")) {
+    const std::string what = event.at("event");
+    if (what != "started" && what != "stored") events.push_back(mark(event));
+  }
+  tracks.write(events);
+  return {{"traceEvents", std::move(events)}, {"displayTimeUnit", "ms"}};
+}
+
+}  // namespace hyps::cli

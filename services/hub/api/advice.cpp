@@ -1,0 +1,54 @@
+#include "services/hub/api/advice.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+namespace hyps::hub {
+namespace {
+
+// Returns an empty string if the worker holds a partition.
+std::string why_unused(const State& s, const Worker& worker) {
+  if (!worker.assigned || !worker.assigned->partitions.empty()) return {};
+  if (worker.draining) return "drained. Run `hyps drain --undo WORKER` to use one again.";
+  if (s.workers.is_quarantined(worker.info.id)) {
+    return "quarantined for wrong results. See `hyps get votes`.";
+  }
+  if (!worker.info.safe_zone) {
+    return "outside the safe zone. If you trust a device with images, run `sudo hyps join HUB "
+           "--safe` on it, or set `zone: safe`.";
+  }
+  const bool could_help = std::any_of(s.plans.begin(), s.plans.end(), [&](const auto& plan) {
+    return std::ranges::any_of(plan.second.declared(), [&](const auto& part) {
+      return partition::has_layers(part.kind) && may_run(worker, part);
+    });
+  });
+  if (!could_help) return "no partition fits. Raise the worker's `memory`, or upgrade it.";
+  return "not needed by the current plans. By default, a backlog of images brings more workers in; "
+         "`hyps deploy --objective throughput` does so immediately.";
+}
+
+}  // namespace
+
+std::vector<std::string> advice_of(const State& s) {
+  std::map<std::string, int> unused;
+  if (std::any_of(s.models.begin(), s.models.end(),
+                  [](const auto& model) { return model.second.state == "ready"; })) {
+    for (const auto& [id, worker] : s.workers) ++unused[why_unused(s, worker)];
+  }
+  std::vector<std::string> advice;
+  for (const auto& [reason, count] : unused) {
+    if (reason.empty()) continue;
+    advice.push_back(fmt::format("{} worker{} unused: {}", count, count == 1 ? "" : "s", reason));
+  }
+  if (const double bytes = s.io.disk_usage().bytes_per_day(); bytes > DiskUsage::kCardBytesPerDay) {
+    advice.push_back(fmt::format(
+        "The hub writes {:.0f} GB per day, which can wear out an SD card within a year. Deploy "
+        "camera models with `--durability none`, or keep the store on an SSD.",
+        bytes / 1e9));
+  }
+  return advice;
+}
+
+}  // namespace hyps::hub

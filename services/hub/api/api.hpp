@@ -1,0 +1,19 @@
+// What the API's handlers share. They read the core's state, and cannot change it.
+#pragma once
+
+#include "services/hub/api/backup.hpp"
+#include "services/hub/api/client_records.hpp"
+#include "services/hub/api/home_assistant.hpp"
+
+namespace hyps::hub {
+
+struct Api {
+  const State& state;
+  Io& io;
+  HomeAssistant home_assistant;
+  Backups backups{io};
+  ClientRecords records{io};
+  Milliseconds next_status{0};
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,167 @@
+#include "services/hub/api/model_answers.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <nlohmann/json.hpp>
+
+#include "common/base/json.hpp"
+#include "services/hub/api/status.hpp"
+#include "services/hub/models/models.hpp"
+#include "services/hub/models/successors.hpp"
+#include "services/hub/storage/json_text.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+namespace {
+
+// Of its plan; of the plan it waits for.
+std::string objective_of(const State& s, const protocol::ModelRecord& model) {
+  const auto* plan = s.plans.find(model.plan);
+  if (plan != nullptr) return partition::to_string(plan->plan.objective);
+  return model.wanted_objective.empty() ? to_string(partition::Objective::latency)
+                                        : model.wanted_objective;
+}
+
+std::string partition_state(const State& s, const PlanState& plan, const PartitionName& name,
+                            const WorkerId& holder) {
+  const auto* worker = s.workers.find(holder);
+  if (worker == nullptr) return "assigned";
+  const PartitionName full(plan.id.text + "/" + name.text);
+  const auto& loaded = worker->loaded;
+  const bool is_loaded = std::find(loaded.begin(), loaded.end(), full) != loaded.end();
+  return is_loaded ? "loaded" : "assigned";
+}
+
+// How many jobs each partition of the plan is being computed of.
+std::vector<int> count_running(const State& s, const PlanId& plan) {
+  std::vector<int> counts(s.plans.at(plan).plan.partitions.size());
+  for (const auto& [place, job] : s.jobs.active()) {
+    if (job.summary.plan != plan) continue;
+    for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+      const Task::State state = job.tasks[i].state();
+      if (state != Task::State::idle && state != Task::State::stored)
+        ++counts[job.is_fused ? 1 : i];
+    }
+  }
+  return counts;
+}
+
+json file_json(const protocol::FileRef& file) {
+  return {{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}};
+}
+
+json traffic_json(const PlanState& plan) {
+  json list = json::array();
+  for (const auto& [key, traffic] : plan.traffic) {
+    const auto& [partition, tensor, way] = key;
+    list.push_back({{"tensor", tensor},
+                    {"way", way == Way::result ? "result" : "input"},
+                    {"partition", partition.text},
+                    {"worker", traffic.worker.text},
+                    {"bytes", traffic.bytes},
+                    {"wire_bytes", traffic.wire_bytes},
+                    {"compressed", traffic.wire_bytes < traffic.bytes}});
+  }
+  return list;
+}
+
+json ingest_files(const PlanState& plan) {
+  json files = json::array();
+  for (const auto& bundle : plan.bundles) {
+    if (bundle.partition != plan.plan.partitions.front().name) continue;
+    for (const auto& file : bundle.files) files.push_back(file_json(file));
+  }
+  return files;
+}
+
+json partition_json(const PlanState& plan, std::size_t index, int running) {
+  const auto& partition = plan.plan.partitions[index];
+  const auto& replication = partition.replication;
+  return {{"model", plan.model.text},
+          {"plan", plan.id.text},
+          {"partition", partition.name.text},
+          {"kind", partition::to_string(partition.kind)},
+          {"safe_zone", partition.safe_zone},
+          {"replicas", replication.replicas},
+          {"quorum", replication.quorum},
+          {"replica_mode", partition::to_string(replication.mode)},
+          {"worker", ""},
+          {"epoch", 0},
+          {"memory_bytes", partition.memory_bytes()},
+          {"runs", plan.runs[index] + (plan.fused ? plan.runs[*plan.fused] : 0)},
+          {"running", running},
+          {"state", "unassigned"}};
+}
+
+}  // namespace
+
+json short_model_json(const State& s, const protocol::ModelRecord& model) {
+  const JobCounts jobs = s.jobs.count(model.name);
+  const Totals& counted = s.models.usage(model.name).totals;
+  const auto* plan = s.plans.find(model.plan);
+  const protocol::ModelRecord& last = last_deployed(s, model);
+  json out = {{"name", model.name.text},
+              {"state", last.state},
+              {"problem", problem_of(s, last)},
+              {"plan", model.plan.text},
+              {"objective", objective_of(s, model)},
+              {"partitions", plan == nullptr ? 0 : plan->declared().size()},
+              {"jobs_waiting", jobs.waiting},
+              {"jobs_running", jobs.running},
+              {"jobs_done", counted.done},
+              {"jobs_failed", counted.failed},
+              {"jobs_superseded", counted.superseded},
+              {"keep", model.options.keep_newest ? kNewest : "all"},
+              {"weights", model.options.half_weights ? "half" : "full"},
+              {"durability", model.options.durable ? "full" : "none"},
+              {"available", is_available(s, model)},
+              {"submit", true}};
+  if (fits_nowhere(last)) out["fits_nowhere"] = true;
+  if (&last != &model) out["replaces"] = model.plan.text;
+  return out;
+}
+
+json model_json(const State& s, const ModelName& name) {
+  const protocol::ModelRecord& model = s.models.at(name);
+  json out = short_model_json(s, model);
+  const auto* plan = s.plans.find(model.plan);
+  out["plan_json"] = plan == nullptr ? json(nullptr) : parse_json_or_discard(plan->json);
+  json files = json::array();
+  for (const auto& file : model.files) {
+    files.push_back(file_json(file));
+  }
+  out["files"] = std::move(files);
+  out["ingest_files"] = plan == nullptr ? json::array() : ingest_files(*plan);
+  out["image_bytes"] = std::llround(s.models.usage(name).reported_image_bytes);
+  out["feature_maps"] = plan == nullptr ? json::array() : traffic_json(*plan);
+  return out;
+}
+
+std::string model_text(const State& s, const ModelName& name) { return dump(model_json(s, name)); }
+
+json partitions_json(const State& s, const std::string& model) {
+  json list = json::array();
+  for (const auto& [id, plan] : s.plans) {
+    if (!model.empty() && plan.model.text != model) continue;
+    const std::vector<int> running = count_running(s, id);
+    for (std::size_t i = 0; i < plan.declared().size(); ++i) {
+      const json entry = partition_json(plan, i, running[i]);
+      const auto& name = plan.plan.partitions[i].name;
+      const auto routes = plan.routes.find(name);
+      if (routes == plan.routes.end()) list.push_back(entry);
+      if (routes == plan.routes.end()) continue;
+      for (const auto& route : routes->second) {
+        json copy = entry;
+        copy["worker"] = route.worker.text;
+        copy["epoch"] = route.epoch;
+        copy["state"] = partition_state(s, plan, name, route.worker);
+        list.push_back(std::move(copy));
+      }
+    }
+  }
+  return {{"partitions", list}};
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,96 @@
+#include "services/hub/api/pictures.hpp"
+
+#include <nlohmann/json.hpp>
+#include <string_view>
+#include <utility>
+
+#include "common/base/json.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/json_text.hpp"
+#include "services/hub/storage/keys.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+namespace {
+
+// RFC 4648, section 4.
+std::string to_base64(std::string_view bytes) {
+  constexpr std::string_view kDigits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  std::string text;
+  for (std::size_t at = 0; at < bytes.size(); at += 3) {
+    const std::string_view group = bytes.substr(at, 3);
+    std::uint32_t bits = 0;
+    for (std::size_t i = 0; i < 3; ++i) {
+      bits = bits << 8U | (i < group.size() ? static_cast<std::uint8_t>(group[i]) : 0U);
+    }
+    for (std::size_t i = 0; i < 4; ++i) {
+      text += i <= group.size() ? kDigits[bits >> (18U - 6U * i) & 63U] : '=';
+    }
+  }
+  return text;
+}
+
+Status check_allowed(const State& s) {
+  if (s.config.show_pictures) return {};
+  return Error{ErrorKind::unsupported,
+               "thumbnails are disabled; set show_pictures on the hub to enable them"};
+}
+
+void make_small(Io& io, const Replier& reply, const json& answer, const Result<Blob>& picture,
+                std::size_t pixels) {
+  if (!picture.ok()) return reply(picture.error());
+  if (io.is_shrinking()) {
+    return reply(Error{ErrorKind::overloaded, "another thumbnail is being created; try again"});
+  }
+  json shown = json::object();
+  for (const char* key :
+       {"job", "model", "source", "latency_ms", "picture", "top", "detections", "segments"}) {
+    if (const auto value = answer.find(key); value != answer.end()) shown[key] = *value;
+  }
+  io.shrink(*picture, pixels, [reply, shown = std::move(shown)](const Result<std::string>& jpeg) {
+    if (!jpeg.ok()) return reply(jpeg.error());
+    json whole = shown;
+    whole["jpeg"] = to_base64(*jpeg);
+    reply(dump(whole));
+  });
+}
+
+}  // namespace
+
+void answer_of_pictures(const State& s, const Question& question, const Replier& reply) {
+  if (const Status allowed = check_allowed(s); !allowed.ok()) return reply(allowed.error());
+  std::set<Line> seen;
+  json list = json::array();
+  const auto& kept = s.finished.kept(JobState::done).with_feature_maps;
+  for (auto at = kept.rbegin(); at != kept.rend(); ++at) {
+    const JobSummary& job = s.finished.at(at->second).summary;
+    if (!question.name.empty() && job.model.text != question.name) continue;
+    if (seen.emplace(job.model, job.source).second) list.push_back(to_json(job));
+  }
+  reply(dump({{"pictures", list}}));
+}
+
+void answer_of_picture(const State& s, Io& io, const Question& question, const Replier& reply) {
+  if (const Status allowed = check_allowed(s); !allowed.ok()) return reply(allowed.error());
+  const JobId id(question.name);
+  const auto* finished = s.finished.find(id);
+  if (finished == nullptr || finished->summary.state != JobState::done ||
+      !finished->has_feature_maps) {
+    return reply(Error{ErrorKind::not_found,
+                       "no image of job '" + question.name + "' is kept (keep_feature_maps)"});
+  }
+  io.read(job_key(id), [&io, id, reply, pixels = question.pixels](const Result<Blob>& record) {
+    const Result<Job> job = decode_job(record);
+    if (!job.ok()) return reply(job.error());
+    const json answer = parse_json_or_discard(job->answer);
+    io.read(feature_map_key(id, partition::kImageTensor),
+            [&io, reply, answer, pixels](const Result<Blob>& picture) {
+              make_small(io, reply, answer, picture, pixels);
+            });
+  });
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,102 @@
+#include "services/hub/api/queries.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "services/hub/api/api.hpp"
+#include "services/hub/api/home_assistant.hpp"
+#include "services/hub/api/job_answers.hpp"
+#include "services/hub/api/model_answers.hpp"
+#include "services/hub/api/pictures.hpp"
+#include "services/hub/api/profiles.hpp"
+#include "services/hub/api/status.hpp"
+#include "services/hub/api/worker_answers.hpp"
+#include "services/hub/scheduler/objections.hpp"
+#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/json_text.hpp"
+#include "services/hub/storage/keys.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+namespace {
+
+Error unknown(const Question& question) {
+  return {ErrorKind::not_found, "no " + question.what + " is called '" + question.name + "'"};
+}
+
+void answer_of_job(const State& s, Io& io, const Question& question, const Replier& reply) {
+  const JobId id(question.name);
+  if (const Job* job = s.jobs.find(id)) {
+    return reply(dump(job_json(*job, true, hindrances(s, *job))));
+  }
+  if (!s.finished.contains(id)) return reply(unknown(question));
+  io.read(job_key(id), [&s, reply](const Result<Blob>& record) {
+    const Result<Job> job = decode_job(record);
+    if (!job.ok()) return reply(job.error());
+    reply(dump(job_json(*job, s.finished.has_feature_maps(job->summary.id), {})));
+  });
+}
+
+// What `what` lists; null: it asks for no list.
+json list_json(const State& s, const Question& question) {
+  const std::string& what = question.what;
+  if (what == "jobs") return jobs_json(s, question);
+  if (what == "failed_jobs") return jobs_json(s, {what, question.name, "failed", question.most});
+  if (what == "partitions") return partitions_json(s, question.name);
+  if (what == "votes") return votes_json(s);
+  if (what == "hour") return hour_json(s);
+  json list = json::array();
+  if (what == "workers") {
+    for (const auto& [id, worker] : s.workers) list.push_back(worker_json(s, worker));
+    return {{"workers", list}};
+  }
+  if (what == "models") {
+    for (const auto& [id, model] : s.models) list.push_back(short_model_json(s, model));
+    return {{"models", list}};
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+void answer_question(const Api& api, const Question& question, const Replier& reply) {
+  const State& s = api.state;
+  if (question.what == "status") return reply(dump(status_json(api)));
+  if (const json list = list_json(s, question); !list.is_null()) return reply(dump(list));
+  if (question.what == "job") return answer_of_job(s, api.io, question, reply);
+  if (question.what == "profile" || question.what == "samples") {
+    return answer_of_profile(api.io, question, reply);
+  }
+  if (question.what == "pictures") return answer_of_pictures(s, question, reply);
+  if (question.what == "picture") return answer_of_picture(s, api.io, question, reply);
+  if (question.what == "worker") {
+    const Worker* worker = s.workers.find(WorkerId(question.name));
+    return reply(worker == nullptr ? Result<std::string>(unknown(question))
+                                   : dump(worker_json(s, *worker)));
+  }
+  if (question.what == "model") {
+    const ModelName name(question.name);
+    return reply(s.models.find(name) == nullptr ? Result<std::string>(unknown(question))
+                                                : dump(model_json(s, name)));
+  }
+  reply(Error{ErrorKind::invalid,
+              "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
+              "status, or one worker, profile, model, job or picture by name"});
+}
+
+void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
+  Io& io = api.io;
+  if (query.what == "records") {
+    const json records{{"records", api.records.all()},
+                       {"home_assistant", sensor_settings(api.state.config)}};
+    return io.send(peer, protocol::Reply{query.request, dump(records)});
+  }
+  answer_question(api, {query.what, query.name},
+                  [&io, peer, request = query.request](const Result<std::string>& reply) {
+                    if (!reply.ok()) return io.refuse(peer, request, reply.error());
+                    io.send(peer, protocol::Reply{request, *reply});
+                  });
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,25 @@
+// What people ask (API.md).
+#pragma once
+
+#include <functional>
+
+namespace hyps::hub {
+
+struct Api;
+
+inline constexpr std::size_t kMaxJobsListed = 200;
+inline constexpr std::size_t kThumbnailPixels = 320;
+struct Question {
+  std::string what;
+  std::string name = {};
+  std::string state = {};             // of jobs in a list; empty: any
+  std::size_t most = kMaxJobsListed;  // of them
+  std::size_t pixels = kThumbnailPixels;
+};
+// Takes the JSON, or why there is none: at once, or when it has been read.
+using Replier = std::function<void(const Result<std::string>&)>;
+void answer_question(const Api& api, const Question& question, const Replier& reply);
+
+void on_query(const Api& api, const Peer& peer, const protocol::Query& query);
+
+}  // namespace hyps::hub

@@ -1,0 +1,106 @@
+#include "services/hub/api/status.hpp"
+
+// The summary on hyps/status.
+#include <cmath>
+#include <nlohmann/json.hpp>
+
+#include "common/messaging/topics.hpp"
+#include "services/hub/api/advice.hpp"
+#include "services/hub/files/rot.hpp"
+#include "services/hub/jobs/admission.hpp"
+#include "services/hub/models/successors.hpp"
+#include "services/hub/storage/json_text.hpp"
+#include "services/hub/verification/spot_checks.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+namespace {
+
+constexpr Milliseconds kStatusPause{500};
+
+}  // namespace
+
+std::string problem_of(const State& s) {
+  if (std::string reason = overload_reason(s); !reason.empty()) return reason;
+  if (!s.io.write_problem().empty()) {
+    return "the store cannot be written (disk full?): " + s.io.write_problem();
+  }
+  return {};
+}
+
+std::string problem_of(const State& s, const protocol::ModelRecord& model) {
+  const bool loads = model.state == "waiting" && model.problem.empty();
+  std::string problem = loads ? "workers are loading the model" : model.problem;
+  for (const std::string& more :
+       {damage_of(s, model), spot_check_problem(s, model.name), queue_problem(s, model.name)}) {
+    if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
+  }
+  return problem;
+}
+
+json status_json(const Api& api) {
+  const State& s = api.state;
+  std::int64_t online = 0;
+  for (const auto& [id, worker] : s.workers) online += worker.online ? 1 : 0;
+  json models = json::array();
+  Totals totals;
+  JobCounts jobs;
+  for (const auto& [name, model] : s.models) {
+    const protocol::ModelRecord& last = last_deployed(s, model);
+    models.push_back(
+        {{"name", name.text}, {"state", last.state}, {"problem", problem_of(s, last)}});
+    const Totals& counted = s.models.usage(name).totals;
+    totals.done += counted.done;
+    totals.failed += counted.failed;
+    totals.superseded += counted.superseded;
+    const JobCounts unfinished = s.jobs.count(name);
+    jobs.waiting += unfinished.waiting;
+    jobs.running += unfinished.running;
+  }
+  const std::string problem = problem_of(s);
+  std::string trouble;  // that jobs go on with
+  for (const auto& [name, model] : s.models) {
+    for (const std::string& found : {damage_of(s, model), spot_check_problem(s, name)}) {
+      if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
+    }
+  }
+  auto advice = advice_of(s);
+  for (const std::string& warning : api.home_assistant.label_warnings()) advice.push_back(warning);
+  json quarantined = json::array();
+  for (const auto& [id, reputation] : s.workers.reputations()) {
+    if (reputation.quarantined) quarantined.push_back(id.text);
+  }
+  return {{"unix_ms", s.now.unix_ms},
+          {"release", HYPS_VERSION},
+          {"capabilities", protocol::hub_capabilities().names},
+          {"advice", advice},
+          {"disk_written_bytes_per_day", std::llround(s.io.disk_usage().bytes_per_day())},
+          {"disk_bytes_per_s", std::llround(s.io.disk_usage().sync_rate())},
+          {"link_bytes_per_s", s.config.link_mbit * 125'000},
+          {"workers_online", online},
+          {"workers_quarantined", quarantined},
+          {"votes_open", s.ballots.size()},
+          {"voters", s.ballots.voters().size()},
+          {"workers_offline", static_cast<std::int64_t>(s.workers.size()) - online},
+          {"models", models},
+          {"jobs_waiting", jobs.waiting},
+          {"jobs_running", jobs.running},
+          {"jobs_done", totals.done},
+          {"jobs_failed", totals.failed},
+          {"jobs_superseded", totals.superseded},
+          {"accepting", problem.empty()},
+          {"problem", problem.empty() ? trouble : problem},
+          {"dropped_frames", s.tally.dropped_frames}};
+}
+
+bool publish_status(Api& api) {
+  const Milliseconds now = api.state.now.steady;
+  if (!api.io.is_connected() || now < api.next_status) return false;
+  api.next_status = now + kStatusPause;
+  api.io.publish(bus::kClusterStatus, dump(status_json(api)), true);
+  return true;
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,18 @@
+// How the cluster stands, for people (API.md).
+#pragma once
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "services/hub/api/api.hpp"
+
+namespace hyps::hub {
+
+// What keeps the hub from taking jobs; empty: nothing.
+std::string problem_of(const State& s);
+// Of a model; empty: all is well.
+std::string problem_of(const State& s, const protocol::ModelRecord& model);
+nlohmann::json status_json(const Api& api);
+// Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
+bool publish_status(Api& api);
+
+}  // namespace hyps::hub

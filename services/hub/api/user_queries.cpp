@@ -1,0 +1,76 @@
+#include "services/hub/api/user_queries.hpp"
+
+#include <utility>
+
+#include "services/hub/api/history.hpp"
+#include "services/hub/api/parsed_question.hpp"
+#include "services/hub/api/queries.hpp"
+#include "services/hub/jobs/publishing.hpp"
+#include "services/hub/storage/json_text.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+// Below hyps/ a client's own topics only, and not the one where it is sent frames: nobody gets to
+// write anywhere else in the hub's name.
+bool is_reply_topic(const Config& config, const std::string& topic) {
+  if (!is_answer_topic(config, topic)) return false;
+  return !topic.starts_with("hyps/") || (topic.starts_with("hyps/c/") && !topic.ends_with("/in"));
+}
+
+// What keeps it from being answered at all; empty: nothing.
+std::string fault_of(const Config& config, const UserQuery& query) {
+  if (query.response_topic.empty()) return "a query needs an MQTT 5 response topic";
+  if (!is_reply_topic(config, query.response_topic)) {
+    return "this response topic is reserved; use hyps/c/NAME/reply, or one outside hyps/ and "
+           "the Home Assistant prefix";
+  }
+  if (query.correlation.size() > kMaxCorrelationBytes) return "its correlation data is too long";
+  return {};
+}
+
+std::string text_of(const Error& error) {
+  JsonText text;
+  text.open('{').key("error").add(error.message).key("kind").add(to_string(error.kind)).close('}');
+  return text.take();
+}
+
+void publish(Io& io, const UserQuery& query, std::string text) {
+  io.emit(Publish{query.response_topic, std::move(text), false, query.correlation});
+}
+
+// Each piece says how many are left after it.
+void publish_in_pieces(Io& io, const UserQuery& query, const std::string& text, std::size_t bytes) {
+  std::size_t left = (text.size() + bytes - 1) / bytes;
+  for (std::size_t at = 0; at < text.size(); at += bytes) {
+    Publish piece{query.response_topic, text.substr(at, bytes), false, query.correlation};
+    piece.properties = {{"left", std::to_string(--left)}};
+    io.emit(std::move(piece));
+  }
+}
+
+}  // namespace
+
+Status on_user_query(const Api& api, const UserQuery& query) {
+  if (const std::string fault = fault_of(api.state.config, query); !fault.empty())
+    return invalid(fault);
+  const auto parsed = query.history ? ParsedQuestion() : parse_question(query.text);
+  const std::size_t piece_bytes = parsed.ok() ? parsed->piece_bytes : 0;
+  UserQuery asker{{}, query.response_topic, query.correlation};
+  const Replier reply = [&io = api.io, asker, piece_bytes](const Result<std::string>& answer) {
+    const std::string text = answer.ok() ? *answer : text_of(answer.error());
+    if (piece_bytes == 0) return publish(io, asker, text);
+    publish_in_pieces(io, asker, text, piece_bytes);
+  };
+  if (query.history) {
+    read_history(api.state, api.io, *query.history, reply);
+  } else if (parsed.ok()) {
+    answer_question(api, parsed->question, reply);
+  } else {
+    reply(parsed.error());
+  }
+  return {};
+}
+
+}  // namespace hyps::hub

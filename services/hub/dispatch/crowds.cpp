@@ -1,0 +1,106 @@
+#include "services/hub/dispatch/crowds.hpp"
+
+#include <algorithm>
+
+#include "services/hub/dispatch/rebalance.hpp"
+#include "services/hub/scheduler/fusion.hpp"
+#include "services/hub/scheduler/quick.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+// Not where the plan says who has a partition, or that devices are to have little.
+bool may_have_more(const partition::Plan& plan, const partition::Partition& partition) {
+  const bool wants_speed = plan.objective == partition::Objective::latency ||
+                           plan.objective == partition::Objective::throughput;
+  return wants_speed && partition.worker.text.empty() && partition.replication.replicas <= 1 &&
+         partition.kind != partition::Kind::report;
+}
+
+bool waits(const State& s, const PlanState& plan, const TaskPlace& at) {
+  const Task& task = at.task();
+  const auto& partition = plan.plan.partitions[at.index];
+  if (!may_have_more(plan.plan, partition)) return false;
+  if (task.is(Task::State::idle)) {
+    return task.is_due(s.now.steady) && is_ready(plan, *at.job, at.index);
+  }
+  const Attempt* attempt = movable_attempt(s, at);
+  if (attempt == nullptr) return false;
+  const Worker& worker = s.workers.at(attempt->worker);
+  return !is_soon_done(s, plan, at.index, worker) &&
+         worker.credits.backlog_ms(s.now.steady, key_of(*at.job, partition)) > 0;
+}
+
+// Workers of one machine share its cores.
+bool has_free_cores(const State& s, const Worker& worker) {
+  if (!worker.pace || worker.pace->machine.empty() || worker.pace->machine_cores == 0) return true;
+  double busy = 0;
+  for (const auto& [id, other] : s.workers) {
+    const bool is_beside =
+        other.online && other.pace && other.pace->machine == worker.pace->machine;
+    if (is_beside && !other.credits.empty()) busy += std::max(other.pace->cores, 0.0);
+  }
+  return busy < worker.pace->machine_cores;
+}
+
+// Whether all that were asked for are there, and somebody else could help.
+bool may_have_another(const State& s, const PlanState& plan, const partition::Partition& partition,
+                      const Crowd& crowd) {
+  const auto routes = plan.routes.find(partition.name);
+  if (routes == plan.routes.end()) return false;
+  const bool all_there =
+      std::all_of(routes->second.begin(), routes->second.end(), [&](const protocol::Route& route) {
+        const Worker* worker = s.workers.find(route.worker);
+        return worker != nullptr && has_loaded(*worker, plan.id, partition.name);
+      });
+  if (!all_there || static_cast<std::int64_t>(routes->second.size()) <= crowd.wanted) return false;
+  return std::any_of(s.workers.begin(), s.workers.end(), [&](const auto& entry) {
+    const auto& [id, worker] = entry;
+    return worker.online && worker.credits.empty() && !worker.draining &&
+           !s.workers.is_quarantined(id) && may_run(worker, partition) &&
+           has_free_cores(s, worker) && route_to(plan, partition.name, id) == nullptr;
+  });
+}
+
+void note_crowd(State& s, const PlanState& plan, const partition::Partition& partition) {
+  const PartitionKey key{plan.id, partition.name};
+  if (s.crowds.note_backlog(key, s.now.steady) < Milliseconds(s.config.help_after_ms)) return;
+  if (!may_have_another(s, plan, partition, s.crowds.at(key))) return;
+  const int wanted = s.crowds.add_worker(key, s.now.steady);
+  s.due.snapshot = true;
+  s.io.log(Log::Level::info, "partition.crowded",
+           {{"model", plan.model.text},
+            {"partition", partition.name.text},
+            {"more_workers", std::to_string(wanted)}});
+}
+
+}  // namespace
+
+void note_crowds(State& s) {
+  if (!s.io.is_connected()) return;
+  for (auto& [place, job] : s.jobs.active()) {
+    const PlanState* plan = job.plan;
+    if (plan == nullptr || job.summary.state != JobState::running) continue;
+    for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+      if (s.config.help_after_ms == 0) break;
+      if (waits(s, *plan, {&job, i})) note_crowd(s, *plan, plan->plan.partitions[i]);
+    }
+  }
+  // Fused camera frames wait before they start, so they have no task yet.
+  for (const auto& [line, frame] : s.jobs.newest()) {
+    const auto* model = s.models.find(line.first);
+    const PlanState* plan = model == nullptr ? nullptr : s.plans.find(model->plan);
+    if (s.config.help_after_ms > 0 && plan != nullptr &&
+        should_fuse(s, *plan, *s.jobs.find(frame)) &&
+        may_have_more(plan->plan, plan->plan.partitions.back())) {
+      note_crowd(s, *plan, plan->plan.partitions.back());
+    }
+  }
+  const bool is_over = s.crowds.remove_if([&](const PartitionKey& which, const Crowd& crowd) {
+    return s.plans.find(which.first) == nullptr || s.now.steady > crowd.until;
+  });
+  s.due.snapshot = s.due.snapshot || is_over;
+}
+
+}  // namespace hyps::hub

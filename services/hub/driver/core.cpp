@@ -1,0 +1,324 @@
+#include "services/hub/driver/core.hpp"
+
+#include <cassert>
+
+#include "common/protocol/compat.hpp"
+#include "services/hub/api/model_answers.hpp"
+#include "services/hub/api/profiles.hpp"
+#include "services/hub/api/queries.hpp"
+#include "services/hub/api/status.hpp"
+#include "services/hub/api/user_queries.hpp"
+#include "services/hub/dispatch/crowds.hpp"
+#include "services/hub/dispatch/dispatch.hpp"
+#include "services/hub/dispatch/rebalance.hpp"
+#include "services/hub/dispatch/results.hpp"
+#include "services/hub/driver/begin.hpp"
+#include "services/hub/driver/invariants.hpp"
+#include "services/hub/files/files.hpp"
+#include "services/hub/files/rot.hpp"
+#include "services/hub/jobs/accept.hpp"
+#include "services/hub/jobs/cancel.hpp"
+#include "services/hub/jobs/dead_letters.hpp"
+#include "services/hub/jobs/frame_order.hpp"
+#include "services/hub/jobs/migration.hpp"
+#include "services/hub/jobs/outputs.hpp"
+#include "services/hub/jobs/publishing.hpp"
+#include "services/hub/jobs/recompute.hpp"
+#include "services/hub/jobs/retention.hpp"
+#include "services/hub/jobs/timeline.hpp"
+#include "services/hub/models/models.hpp"
+#include "services/hub/models/plans.hpp"
+#include "services/hub/models/snapshots.hpp"
+#include "services/hub/models/successors.hpp"
+#include "services/hub/tasks/delivery.hpp"
+#include "services/hub/tasks/recovery.hpp"
+#include "services/hub/tasks/redo.hpp"
+#include "services/hub/tasks/relays.hpp"
+#include "services/hub/verification/ballots.hpp"
+#include "services/hub/verification/spot_checks.hpp"
+#include "services/hub/workers/conditions.hpp"
+#include "services/hub/workers/drain.hpp"
+#include "services/hub/workers/workers.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+using bus::Role;
+
+void count_dropped(State& s, const char* event, runtime::Fields fields) {
+  ++s.tally.dropped_frames;
+  s.due.status = true;
+  s.io.log(Log::Level::warn, event, std::move(fields));
+}
+
+// A message nobody of this role has to send.
+void drop(State& s, const Peer& peer) {
+  count_dropped(
+      s, "message.dropped",
+      {{"peer", bus::to_string(peer)}, {"why", "the sender's role may not send this message"}});
+}
+
+struct FromWorker {
+  State& s;
+  const Peer& peer;
+  WorkerId id{peer.id};
+  void operator()(const protocol::Hello& m) const { on_hello(s, id, protocol::upgraded(m)); }
+  void operator()(const protocol::Pace& m) const { on_pace(s, id, m); }
+  void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
+  void operator()(const protocol::Sources& m) const {
+    if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
+  }
+  void operator()(const protocol::GoesOn&) const {}  // These two only declare capabilities.
+  void operator()(const protocol::Capabilities&) const {}
+  void operator()(const protocol::Heartbeat& m) const { on_heartbeat(s, id, m); }
+  void operator()(const protocol::TaskDone& m) const { on_task_done(s, id, m); }
+  void operator()(const protocol::TaskFailed& m) const { on_task_failed(s, id, m); }
+  void operator()(const protocol::Lacking& m) const { on_lacking(s, id, m); }
+  void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
+  template <typename Other>
+  void operator()(const Other&) const {
+    drop(s, peer);
+  }
+};
+
+// Clients, and managers, who may do all that clients may.
+struct FromClient {
+  State& s;
+  Api& api;
+  const Peer& peer;
+  void operator()(const protocol::Deploy& m) const { (*this)(protocol::upgraded(m)); }
+  void operator()(const protocol::DeployWithOptions& m) const {
+    const auto options = protocol::decode_options(m.options);
+    if (!options.ok()) return s.io.refuse(peer, m.deploy.request, options.error());
+    on_deploy(s, m.deploy, *options,
+              [&state = s, to = peer, deploy = m.deploy](const Status& status) {
+                if (!status.ok()) return state.io.refuse(to, deploy.request, status.error());
+                state.io.confirm(to, deploy.request, model_text(state, deploy.model));
+              });
+  }
+  void operator()(const protocol::Remove& m) const {
+    on_remove(s, peer, m);
+    api.home_assistant.forget_last_answers();
+  }
+  void operator()(const protocol::Query& m) const { on_query(api, peer, m); }
+  void operator()(const protocol::Replay& m) const { on_replay(s, peer, m); }
+  void operator()(const protocol::Cancel& m) const { on_cancel(s, peer, m); }
+  void operator()(const protocol::Drain& m) const { on_drain(s, peer, m); }
+  void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s.io, peer, m); }
+  void operator()(const protocol::OutputGet& m) const { on_output_get(s, peer, m); }
+  void operator()(const protocol::PutRecord& m) const { api.records.put(peer, m); }
+  void operator()(const protocol::Backup& m) const { api.backups.begin(peer, m); }
+  void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
+  void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
+  void operator()(const protocol::ManagerHello&) const {
+    if (!is_manager()) return drop(s, peer);
+    on_manager_hello(s, peer);
+  }
+  void operator()(const protocol::SetPlan& m) const {
+    if (!is_manager()) return drop(s, peer);
+    on_set_plan(s, peer, m);
+  }
+  void operator()(const protocol::SetRoutes& m) const {
+    if (!is_manager()) return drop(s, peer);
+    on_set_routes(s, peer, m);
+  }
+  void operator()(const protocol::ModelFailed& m) const {
+    if (!is_manager()) return drop(s, peer);
+    on_model_failed(s, peer, m);
+  }
+  template <typename Other>
+  void operator()(const Other&) const {
+    drop(s, peer);
+  }
+  [[nodiscard]] bool is_manager() const { return peer.role == Role::manager; }
+};
+
+struct FromVoter {
+  State& s;
+  const Peer& peer;
+  void operator()(const protocol::VoterHello& m) const { on_voter_hello(s, peer, m.again); }
+  void operator()(const protocol::Verdict& m) const { on_verdict(s, m); }
+  template <typename Other>
+  void operator()(const Other&) const {
+    drop(s, peer);
+  }
+};
+
+}  // namespace
+
+// Routes each event to the rules that handle it.
+struct Handle {
+  Core& core;
+  State& s = core.state_;
+  Api& api = core.api_;
+
+  void operator()(const BusConnected&) const {
+    s.io.set_connected(true);
+    s.due.status = true;
+    api.next_status = s.now.steady;
+    if (!std::exchange(core.has_connected_, true)) tell_resumed(s);
+    on_bus_connected_again(s);
+    api.home_assistant.tell_last_answers();
+  }
+  void operator()(const BusDisconnected&) const {
+    s.io.set_connected(false);
+    forget_relays(s);  // it may be there again before the round ends
+  }
+  void operator()(const FromPeer& e) const {
+    if (e.peer.role == Role::worker) {
+      std::visit(FromWorker{s, e.peer}, e.message);
+      s.workers.learn_capabilities(WorkerId(e.peer.id), e.message);
+    } else if (e.peer.role == Role::voter) {
+      std::visit(FromVoter{s, e.peer}, e.message);
+    } else {
+      std::visit(FromClient{s, api, e.peer}, e.message);
+    }
+  }
+  void operator()(const Beat& e) const { on_beat(s, e); }
+  void operator()(const TensorArrived& e) const {
+    if (e.peer.role != Role::worker) return drop(s, e.peer);
+    note_stream(s, WorkerId(e.peer.id), e.arrival);
+    on_tensor(s, WorkerId(e.peer.id), e.arrival);
+  }
+  void operator()(const InputSent& e) const { on_input_sent(s, e); }
+  void operator()(const TensorComing& e) const { on_stream_began(s, e); }
+  void operator()(const RelayEnded& e) const { on_relay_ended(s, e); }
+  void operator()(const TensorLost& e) const {
+    end_relays_of(s, e.tensor.task);
+    on_tensor_lost(s, e);
+  }
+  void operator()(const UserInput& e) const { on_user_input(s, e); }
+  void operator()(const UserQuery& e) const {
+    const Status answered = on_user_query(api, e);
+    if (answered.ok()) return;
+    count_dropped(s, "query.dropped",
+                  {{"response_topic", e.response_topic}, {"why", answered.error().message}});
+  }
+  void operator()(const ForeignMessage& e) const {
+    api.home_assistant.on_message(e.topic, e.payload);
+  }
+  void operator()(const PeerStatus& e) const {
+    if (e.peer.role == Role::worker) on_worker_status(s, WorkerId(e.peer.id), e.online);
+    if (e.peer.role == Role::manager && !e.online) on_manager_offline(s, e.peer);
+    if (e.peer.role == Role::voter) on_voter_status(s, e.peer, e.online);
+  }
+  void operator()(const Persisted& e) const { s.io.complete(e); }
+  void operator()(const Synced& e) const { s.io.complete(e); }
+  void operator()(const RecordRead& e) const { s.io.complete(e); }
+  void operator()(const InputNotSent& e) const { on_input_not_sent(s, e); }
+  void operator()(const PartsRead& e) const {
+    for (const auto& [peer, file, offset, data] : e.parts) {
+      if (data.ok()) {
+        s.io.send(peer, protocol::Part{file, offset, *data});
+      } else {
+        on_part_not_sent(s, {peer, file, offset, data.error()});
+      }
+    }
+  }
+  void operator()(const PartNotSent& e) const { on_part_not_sent(s, e); }
+  void operator()(const AnswerNotSent& e) const { s.finished.end_message(e.job, false); }
+  void operator()(const AnswerSent& e) const { s.finished.end_message(e.job, true); }
+  void operator()(const BackupWritten& e) const { api.backups.complete(e); }
+  void operator()(const PictureShrunk& e) const { s.io.complete(e); }
+  void operator()(const FrameDropped& e) const {
+    count_dropped(s, "frame.dropped", {{"from", e.from}, {"why", e.reason}});
+  }
+  void operator()(const DiskFree& e) const {
+    constexpr Milliseconds kUploadSettles{3'000};
+    s.io.sample_disk(e.written, s.now.steady - s.files.last_upload() < kUploadSettles);
+    if (s.disk.measure(e.bytes, e.total, s.finished.bytes() > 0)) s.due.status = s.due.prune = true;
+    if (!s.disk.has_room(0)) s.due.prune = true;
+  }
+  void operator()(const SpaceReclaimed& e) const {
+    if (s.disk.end_reclaim(e.disk.bytes, e.disk.total, s.now.steady))
+      s.due.status = s.due.prune = true;
+  }
+  void operator()(const Tick&) const { core.tick(); }
+};
+
+Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
+    : state_(std::move(config), seed) {
+  state_.now = now;
+  api_.home_assistant.restore(std::move(restored.last_answers));
+  api_.records.restore(std::move(restored.client_records));
+  begin(state_, std::move(restored));
+}
+
+std::vector<Effect> Core::step(const Event& event, Now now) {
+  state_.now = now;
+  std::visit(Handle{*this}, event);
+  deliver_notices();
+  assert(broken_invariant(state_).empty());
+  return state_.io.take_effects();
+}
+
+// What follows from a round of events, once for all its causes.
+std::vector<Effect> Core::settle(Now now) {
+  State& s = state_;
+  s.now = now;
+  redo_all_of_liars(s);
+  release_held_results(s);
+  deliver_notices();
+  if (std::exchange(s.due.plans, false)) {
+    collect_plans(s);
+    assign_all(s);  // before the tasks that need it
+  }
+  drop_vain_relays(s);  // they take credits
+  if (std::exchange(s.due.schedule, false)) schedule(s);
+  save_timelines(s);
+  prune(s);
+  s.io.end_round();
+  if (s.disk.begin_reclaim(now.steady)) s.io.emit(ReclaimSpace{});
+  send_snapshots(s);
+  if (s.due.status && publish_status(api_)) s.due.status = false;
+  assert(broken_invariant(s).empty());
+  return s.io.take_effects();
+}
+
+void Core::tick() {
+  constexpr Milliseconds kPrunePeriod{60'000};
+  State& s = state_;
+  lose_silent_workers(s);
+  expire_tasks(s);
+  double_stragglers(s);
+  note_crowds(s);
+  update_demands(s);
+  expire_recomputations(s);
+  promote_successors(s);
+  migrate_jobs(s);
+  s.io.tick();
+  announce(s);
+  api_.home_assistant.tick();
+  expire_files(s);
+  scrubber_.tick(s);
+  if (s.now.steady >= next_prune_) {
+    next_prune_ = s.now.steady + kPrunePeriod;
+    s.due.prune = true;
+  }
+  s.due.schedule = true;  // a pause before another try may be over
+}
+
+void Core::deliver_notices() {
+  State& s = state_;
+  for (; !s.notices.empty(); s.notices.pop_front()) {
+    const auto& [kind, id] = s.notices.front();
+    const JobSummary* job = s.find_summary(id);
+    if (job == nullptr) continue;  // It has been refused or dropped since.
+    if (kind == Notice::Kind::accepted) maybe_spot_check(s, job->model);
+    if (kind == Notice::Kind::answered) api_.home_assistant.on_answered(*s.jobs.find(id));
+    if (kind == Notice::Kind::finished) api_.home_assistant.on_finished(s.finished.at(id));
+    if (kind == Notice::Kind::spot_check_ended) end_spot_check(s, id);
+  }
+}
+
+bool Core::overlaps(const Event& event) {
+  if (const auto* message = std::get_if<FromPeer>(&event)) {
+    return message->peer.role == Role::worker &&
+           std::holds_alternative<protocol::TaskDone>(message->message);
+  }
+  return std::holds_alternative<UserInput>(event) || std::holds_alternative<TensorArrived>(event) ||
+         std::holds_alternative<AnswerSent>(event) || std::holds_alternative<InputSent>(event);
+}
+
+}  // namespace hyps::hub

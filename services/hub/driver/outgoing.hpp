@@ -1,0 +1,48 @@
+// Outgoing: what a round has to say, until all that it writes is written. Then everybody is sent
+// his messages as one packet, after them the feature maps, so that an order is there before what it
+// is about, and at last what is published.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/transport/bus.hpp"
+#include "services/hub/events.hpp"
+
+namespace hyps::hub {
+
+class Outgoing {
+ public:
+  using Refused = std::function<void(const Error&)>;  // by the bus
+  // `told` is called once for each answer that the bus has taken: the broker has it, or never will.
+  // Any thread may call it.
+  Outgoing(bus::Outlet& bus, std::function<void(const JobId&)> told)
+      : bus_(bus), told_(std::move(told)) {}
+
+  // What is held of them takes a bounded amount of memory; beyond it the bus has it, which has a
+  // bound of its own.
+  void add_frame(const Peer& to, Blob frame);
+  void add_stream(Peer to, bus::Source source, Refused refused);
+  void add(Publish publication) { publications_.push_back(std::move(publication)); }
+  // `not_published` is given the jobs whose answers the bus has refused.
+  void leave(const std::function<void(const JobId&)>& not_published);
+
+ private:
+  struct Stream {
+    Peer to;
+    bus::Source source;
+    Refused refused;
+  };
+  void send_frames();
+
+  bus::Outlet& bus_;
+  const std::function<void(const JobId&)> told_;
+  std::map<Peer, std::vector<Blob>> frames_;
+  std::size_t frame_bytes_ = 0;  // in them
+  std::vector<Stream> streams_;
+  std::vector<Publish> publications_;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,116 @@
+// Rounds: runs the core on what arrives, and does what it wants done (README.md, "Rounds"). All
+// writes of a round are one, and what is to be said leaves after it. No thread, clock or random
+// number of its own: tests/sim runs it as it is.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/messaging/compressor.hpp"
+#include "common/messaging/inbox.hpp"
+#include "common/messaging/parcel.hpp"
+#include "common/store/store.hpp"
+#include "common/transport/bus.hpp"
+#include "services/hub/driver/aliases.hpp"
+#include "services/hub/driver/core.hpp"
+#include "services/hub/driver/mailbox.hpp"
+#include "services/hub/driver/outgoing.hpp"
+#include "services/hub/driver/pulses.hpp"
+#include "services/hub/driver/relay_streams.hpp"
+#include "services/hub/storage/restore.hpp"
+#include "services/hub/storage/volatile_records.hpp"
+
+namespace hyps::hub {
+
+class Rounds {
+ public:
+  // Sees what happens, as it happens.
+  class Witness {
+   public:
+    virtual ~Witness() = default;
+    virtual void before(const Event& event) = 0;
+    virtual void after(const Event& event, bool had_effects) = 0;
+    virtual void before(const Effect& effect) = 0;
+  };
+  struct Ports {
+    bus::Outlet& bus;
+    const bus::Inbox& inbox;  // in front of this
+    std::shared_ptr<store::Store> store;
+    std::function<Now()> now;
+    // How the chunks of a large feature map leave: Compressor::encoder.
+    std::function<bus::Compressor::Encoder(const bus::Compressor::Way& way,
+                                           std::function<void(bus::Sent)> sent)>
+        encoder;
+    // Does slow work beside the hub's thread, and has it take() what comes of it. There is one of a
+    // kind at a time.
+    std::function<void(const char* kind, std::function<Event()> work)> aside;
+    std::function<void(const Log&)> log;
+    Witness* witness = nullptr;
+    // Feature maps up to this size travel among the messages.
+    std::uint64_t small_tensor_bytes = bus::kSmallTensorBytes;
+    std::string alias_key = {};  // see Aliases
+  };
+
+  // `seed` should differ at each start: streams are numbered from there on.
+  Rounds(const Config& config, Restored restored, std::uint64_t seed, Ports ports);
+
+  // Of the inbox in front.
+  static bus::Inbox::Bounds arriving(const Config& config);
+
+  void connected();
+  void disconnected();
+  void take_news(bus::News news);
+  void take_beat(const std::string& topic, Blob frame);  // any thread may call it
+  static constexpr Milliseconds kTick{50};
+  void tick();
+  void take_mail();  // Takes what the bus's threads have reported. tick() does this too.
+  // Runs the core on the event, once all before it is answered that has to be.
+  void take(const Event& event);
+  // Ends the round: what its effects answer, until nothing is left to answer; then all that is to
+  // be said leaves.
+  void end();
+
+  [[nodiscard]] const State& state() const { return core_.state(); }
+
+ private:
+  friend struct Act;
+
+  void answer_all();
+  void step(const Event& event);
+  void perform(std::vector<Effect> effects);
+  void write_all();
+  void read_parts();
+  [[nodiscard]] DiskFree disk() const;
+  [[nodiscard]] bool is_safe(const WorkerId& worker) const;
+  void log(Log::Level level, std::string event, runtime::Fields fields = {}) const;
+
+  const Ports ports_;
+  const std::filesystem::path backup_folder_;
+  Core core_;
+  std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();  // taken with the next tick
+  std::shared_ptr<VolatileRecords> volatile_ = std::make_shared<VolatileRecords>();
+  Aliases aliases_;
+  Outgoing outgoing_;
+  RelayStreams relays_;
+  Pulses pulses_;
+  // Whether the values of a task that voters are sent are wanted no more.
+  std::map<protocol::TaskKey, std::shared_ptr<std::atomic<bool>>> values_;
+  std::uint64_t next_stream_;
+  int ticks_ = 0;
+  std::deque<PartsRead::Part> wanted_parts_;
+  bool is_reading_parts_ = false;
+  // Of the round going on.
+  std::vector<Persist> writes_;  // put off, to be done as one
+  std::size_t write_bytes_ = 0;  // in them
+  std::deque<Event> answers_;    // to Persist and ReadRecord
+  std::deque<Event> failures_;   // of effects that could not be carried out
+};
+
+}  // namespace hyps::hub

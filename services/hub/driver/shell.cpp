@@ -1,0 +1,153 @@
+#include "services/hub/driver/shell.hpp"
+
+#include <utility>
+
+#include "common/base/random.hpp"
+#include "common/runtime/log.hpp"
+#include "common/runtime/process.hpp"
+#include "common/seal/pseudonym.hpp"
+#include "services/hub/api/home_assistant.hpp"
+#include "services/hub/api/metrics.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+constexpr std::size_t kQueuedEvents = 128;  // a chunk each, at most
+constexpr int kStopMs = 2000;
+constexpr const char* kClaimTopic = "hyps/hub/claim";
+
+bus::HostOptions host_options(const Config& config) {
+  bus::HostOptions options;
+  options.status_topic = bus::status_topic("hub", config.id);
+  options.max_waiting = kQueuedEvents;
+  options.tick = Rounds::kTick;
+  options.goodbye_ms = kStopMs;
+  options.arriving = Rounds::arriving(config);
+  return options;
+}
+
+// Kept, for workers go on while the hub starts anew.
+Result<std::string> alias_key_in(store::Store& store) {
+  constexpr const char* kAliasKey = "aliases";
+  const auto kept = store.get(kAliasKey);
+  if (kept.ok()) return std::string(kept->text());
+  if (kept.error().kind != ErrorKind::not_found) return kept.error();
+  std::string made = seal::new_key();
+  store::Batch batch;
+  batch.puts.emplace_back(kAliasKey, Blob::of(made));
+  HYPS_CHECK(store.write(batch));
+  return made;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Shell>> Shell::make(Config config, std::unique_ptr<bus::Bus> bus,
+                                           std::unique_ptr<bus::Pulse> pulse,
+                                           std::shared_ptr<store::Store> store) {
+  HYPS_TRY(Restored restored, read_records(*store));
+  HYPS_TRY(std::string alias_key, alias_key_in(*store));
+  return std::unique_ptr<Shell>(new Shell(std::move(config), std::move(bus), std::move(pulse),
+                                          std::move(store), std::move(restored),
+                                          std::move(alias_key)));
+}
+
+Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::Pulse> pulse,
+             std::shared_ptr<store::Store> store, Restored restored, std::string alias_key)
+    : config_(std::move(config)),
+      host_(host_options(config_), std::move(bus)),
+      store_(std::move(store)),
+      compressor_(config_.compression, [this] { return host_.link_rates().sending; }),
+      rounds_(config_, std::move(restored), random_number(), ports(std::move(alias_key))),
+      claim_(config_.id + " " + std::to_string(random_number())),
+      pulse_(std::move(pulse)),
+      endpoint_(
+          config_.metrics_address, static_cast<int>(config_.metrics_port),
+          [this](auto work) { host_.post(std::move(work)); },
+          [this](const auto& path) { return reply_to(rounds_.state(), host_.load(), path); }) {}
+
+Rounds::Ports Shell::ports(std::string alias_key) {
+  return {.bus = host_,
+          .inbox = host_.inbox(),
+          .store = store_,
+          .now = runtime::now,
+          .encoder = std::bind_front(&bus::Compressor::encoder, &compressor_),
+          .aside = [this](const char* kind, auto work) { aside(kind, std::move(work)); },
+          .log = runtime::log,
+          .alias_key = std::move(alias_key)};
+}
+
+Status Shell::run(const std::atomic<bool>& stopped) {
+  for (const auto role :
+       {bus::Role::worker, bus::Role::manager, bus::Role::client, bus::Role::voter}) {
+    host_.subscribe(bus::all_outboxes(role));
+  }
+  host_.subscribe(bus::kAllNamedClients);
+  host_.subscribe(bus::kAllStatus);
+  host_.subscribe(kClaimTopic);
+  host_.subscribe(bus::kAllInputs);
+  host_.subscribe(bus::kQueries);
+  if (!config_.home_assistant.empty()) {
+    host_.subscribe(birth_topic(config_));
+    host_.subscribe(bridge_topic(sensor_settings(config_)));
+  }
+  bus::Host::Handlers handlers;
+  handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
+  handlers.hub = std::bind_front(&Shell::look_for_others, this);
+  handlers.intercept = std::bind_front(&Shell::take_claim, this);
+  handlers.connected = std::bind_front(&Rounds::connected, &rounds_);
+  handlers.disconnected = [this] {
+    is_seated_ = false;
+    rounds_.disconnected();
+  };
+  handlers.tick = [this] {
+    rounds_.tick();
+    endpoint_.open(runtime::now().steady);
+  };
+  handlers.end_round = std::bind_front(&Rounds::end, &rounds_);
+  pulse_->start(bus::kAllBeats, [this](const std::string& topic, Blob frame) {
+    rounds_.take_beat(topic, std::move(frame));
+  });
+  host_.run(std::move(handlers), stopped);
+  pulse_.reset();
+  if (other_hub_.empty()) return {};
+  return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' is already using this broker"};
+}
+
+// Two that come at once (seat.hpp) both hear the broker's order: the first one stays.
+void Shell::look_for_others(const bus::PeerStatus& hub) {
+  if (!other_hub_.empty()) return;
+  const bool is_own = hub.peer.id == config_.id;
+  if (is_seated_) {
+    // A standby of release 0.2.0 marks the serving hub offline when it is stopped.
+    if (is_own && !hub.online) host_.publish_status(bus::kOnline);
+  } else if (hub.online && !is_own) {
+    other_hub_ = hub.peer.id;
+    host_.stop();
+  } else if (hub.online && !hub.retained) {
+    is_seated_ = true;
+    (void)host_.publish({.topic = kClaimTopic, .payload = Blob::of(claim_), .retained = true});
+  }
+}
+
+// A claim that follows our own means that another process has taken over.
+bool Shell::take_claim(const bus::Message& message) {
+  if (message.topic != kClaimTopic) return false;
+  const std::string_view claim = message.payload.text();
+  const std::string id(claim.substr(0, claim.find(' ')));
+  if (claim == claim_) {
+    has_claimed_ = true;
+  } else if (has_claimed_ && is_valid_name(id)) {
+    other_hub_ = id;
+    host_.stop();
+  }
+  return true;
+}
+
+void Shell::aside(const char* kind, std::function<Event()> work) {
+  aside_[kind] = std::jthread([this, work = std::move(work)] {
+    host_.post([this, news = work()] { rounds_.take(news); });
+  });
+}
+
+}  // namespace hyps::hub

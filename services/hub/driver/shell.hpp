@@ -1,0 +1,56 @@
+// Shell: the hub as a process: threads, clock and connections around its rounds; decides nothing.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "common/messaging/compressor.hpp"
+#include "common/messaging/host.hpp"
+#include "common/store/store.hpp"
+#include "common/transport/bus.hpp"
+#include "common/transport/pulse.hpp"
+#include "services/hub/driver/endpoint.hpp"
+#include "services/hub/driver/rounds.hpp"
+#include "services/hub/storage/restore.hpp"
+
+namespace hyps::hub {
+
+class Shell {
+ public:
+  // Errors: the store cannot be read.
+  static Result<std::unique_ptr<Shell>> make(Config config, std::unique_ptr<bus::Bus> bus,
+                                             std::unique_ptr<bus::Pulse> pulse,
+                                             std::shared_ptr<store::Store> store);
+
+  // Until `stopped`; then says goodbye and closes the bus. Errors: overloaded (another hub was
+  // there first).
+  Status run(const std::atomic<bool>& stopped);
+
+ private:
+  Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::Pulse> pulse,
+        std::shared_ptr<store::Store> store, Restored restored, std::string alias_key);
+  [[nodiscard]] Rounds::Ports ports(std::string alias_key);
+  void look_for_others(const bus::PeerStatus& hub);
+  bool take_claim(const bus::Message& message);
+  void aside(const char* kind, std::function<Event()> work);
+
+  const Config config_;
+  bus::Host host_;
+  std::shared_ptr<store::Store> store_;
+  bus::Compressor compressor_;
+  Rounds rounds_;
+  bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
+  const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
+  bool has_claimed_ = false;           // The broker has echoed claim_.
+  std::string other_hub_;              // that is there instead of us
+  std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats
+  // The latest of each kind; they post to host_, so they go first.
+  std::map<std::string, std::jthread> aside_;
+  Endpoint endpoint_;  // likewise
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,190 @@
+#include "services/hub/scheduler/ranking.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "services/hub/scheduler/estimates.hpp"
+#include "services/hub/scheduler/objections.hpp"
+
+namespace hyps::hub {
+namespace {
+
+using Health = Candidate::Health;
+
+// An idle preferred worker wins unless another is twice as fast. This keeps measurement noise from
+// moving a tile onto a worker whose own tile is about to arrive.
+constexpr double kPreference = 0.5;
+// A worker that is this many times slower than the fastest is used only for a long backlog.
+constexpr double kMaxSlowdown = 8;
+// A slow worker delays all later results of its camera. Beyond this slowdown, it gets camera frames
+// only if it adds this share of the throughput.
+constexpr double kHarmlessSlowdown = 3;
+constexpr double kMinShare = 0.08;
+// A camera frame leaves this much earlier than its transfer requires.
+constexpr double kPrefetchMs = 25;
+
+const std::vector<protocol::Route>& routes_of(const PlanState& plan, std::size_t index) {
+  return plan.routes_of(plan.plan.partitions[index].name);
+}
+
+// The worker to which the image's source belongs, or else the one that the planner chose.
+const protocol::Route* preferred_route(const State& s, const PlanState& plan, const Job& job,
+                                       std::size_t index) {
+  const auto& routes = routes_of(plan, index);
+  const auto owner = std::ranges::find_if(routes, [&](const protocol::Route& route) {
+    const auto* worker = s.workers.find(route.worker);
+    return worker != nullptr && worker->sources.contains(job.summary.source);
+  });
+  const bool follows_source =
+      owner != routes.end() && !partition::is_sibling(plan.plan.partitions[index].kind);
+  return follows_source ? &*owner : routes.data();
+}
+
+Candidate assess(const State& s, const PlanState& plan, std::size_t index,
+                 const protocol::Route& route) {
+  const Worker& worker = s.workers.at(route.worker);
+  const PartitionName& name = plan.plan.partitions[index].name;
+  Candidate candidate{.route = &route, .compute_ms = compute_ms(s, plan, index, worker)};
+  if (const auto failed = failed_at(worker, {plan.id, name}, s.now.steady)) {
+    candidate.health = Health::failed;
+    candidate.failed_at = *failed;
+  } else if (worker.straggles_with) {
+    candidate.health = Health::straggling;
+  } else if (routes_of(plan, index).size() > 1 && !has_loaded(worker, plan.id, name)) {
+    candidate.health = Health::loading;
+  }
+  return candidate;
+}
+
+// Every worker that may run the partition, without regard to its queue.
+std::vector<Candidate> assess_all(const State& s, const PlanState& plan, std::size_t index) {
+  std::vector<Candidate> candidates;
+  for (const protocol::Route& route : routes_of(plan, index)) {
+    if (objection_to_partition(s, plan, plan.plan.partitions[index], route.worker, As::alone) ==
+        Objection::none) {
+      candidates.push_back(assess(s, plan, index, route));
+    }
+  }
+  return candidates;
+}
+
+void sort_best_first(std::vector<Candidate>& candidates) {
+  std::ranges::stable_sort(candidates, {}, [](const Candidate& c) {
+    return std::tuple(c.health, c.failed_at, c.finish_ms);
+  });
+}
+
+// Drops the workers that are worse than waiting for the best one.
+void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
+  if (candidates.empty()) return;
+  const Candidate best = std::ranges::min(
+      candidates, {}, [](const Candidate& c) { return std::pair(c.health, c.compute_ms); });
+  std::erase_if(candidates, [&](const Candidate& c) {
+    if (best.health > Health::loading) return false;
+    return c.health > best.health || c.compute_ms > best.compute_ms * max_slowdown;
+  });
+}
+
+// The workers that are worth giving camera frames.
+std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
+  std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
+  keep_worthwhile(candidates, kMaxSlowdown);
+  double total_rate = 0;
+  double best_rate = 0;
+  for (const Candidate& c : candidates) {
+    total_rate += 1 / c.compute_ms;
+    best_rate = std::max(best_rate, 1 / c.compute_ms);
+  }
+  const double min_rate = std::min(best_rate / kHarmlessSlowdown, total_rate * kMinShare);
+  std::erase_if(candidates, [&](const Candidate& c) { return 1 / c.compute_ms < min_rate; });
+  return candidates;
+}
+
+// Frames wait in the hub, where a newer one can still replace them, and not in a worker's queue.
+bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
+               const Candidate& candidate) {
+  const Worker& worker = s.workers.at(candidate.route->worker);
+  const bool has_frame = std::ranges::any_of(worker.credits.queue(), [&](const auto& queued) {
+    return queued.is_live && queued.task.plan == plan.id;
+  });
+  return !has_frame || worker.credits.backlog_ms(s.now.steady) <=
+                           transfer_ms(plan, frame, *plan.fused, worker) + kPrefetchMs;
+}
+
+// Includes the tasks whose inputs are being relayed to the worker.
+double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey& except) {
+  double ms = worker.credits.backlog_ms(s.now.steady);
+  for (const protocol::TaskKey& task : s.relays.expected_tasks(worker.info.id, except)) {
+    const auto* plan = s.plans.find(task.plan);
+    if (plan != nullptr) {
+      ms += compute_ms(s, *plan, *index_of(*plan, task.partition), worker);
+    }
+  }
+  return ms;
+}
+
+}  // namespace
+
+std::vector<Candidate> rank(const State& s, const PlanState& plan, const Job& job,
+                            std::size_t index) {
+  const protocol::Route* preferred = preferred_route(s, plan, job, index);
+  const protocol::TaskKey key = key_of(job, plan.plan.partitions[index]);
+  std::vector<Candidate> candidates;
+  for (const protocol::Route& route : routes_of(plan, index)) {
+    if (job.tasks[index].with(route.worker) != nullptr) continue;
+    const Objection objection = objection_to_task(s, plan, job, index, route.worker, As::alone);
+    if (!passes_by_itself(objection)) continue;
+    const Worker& worker = s.workers.at(route.worker);
+    const double backlog = backlog_ms(s, worker, key);
+    Candidate& candidate = candidates.emplace_back(assess(s, plan, index, route));
+    candidate.has_credit = objection == Objection::none;
+    candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
+    candidate.finish_ms =
+        std::max(backlog, transfer_ms(plan, job, index, worker)) + candidate.compute_ms;
+    if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
+  }
+  sort_best_first(candidates);
+  return candidates;
+}
+
+const protocol::Route* choose_route(const State& s, const PlanState& plan, const Job& job,
+                                    std::size_t index) {
+  std::vector<Candidate> candidates = rank(s, plan, job, index);
+  if (candidates.empty()) return nullptr;
+  if (job.summary.keeps_newest && job.is_fused) {
+    const std::vector<Candidate> usable = camera_workers(s, plan);
+    std::erase_if(candidates, [&](const Candidate& c) {
+      return std::ranges::count(usable, c.route, &Candidate::route) == 0 ||
+             !is_hungry(s, plan, job, c);
+    });
+  } else if (!candidates.front().has_credit) {
+    const std::size_t jobs_per_worker = s.jobs.waiting(plan.model).size() / candidates.size();
+    keep_worthwhile(candidates, std::max(kMaxSlowdown, static_cast<double>(jobs_per_worker)));
+  }
+  const auto chosen = std::ranges::find_if(candidates, &Candidate::has_credit);
+  return chosen == candidates.end() ? nullptr : chosen->route;
+}
+
+bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, std::size_t index,
+                         const WorkerId& worker) {
+  if (routes_of(plan, index).size() == 1) return true;
+  std::vector<Candidate> candidates = rank(s, plan, job, index);
+  // No worker can start before the inputs exist.
+  const double inputs_ms = s.workers.at(worker).credits.backlog_ms(s.now.steady);
+  const protocol::Route* preferred = preferred_route(s, plan, job, index);
+  for (Candidate& c : candidates) {
+    const double own_ms = c.compute_ms * (c.route == preferred ? kPreference : 1);
+    const double transfer = transfer_ms(plan, job, index, s.workers.at(c.route->worker));
+    c.finish_ms = c.route->worker == worker ? inputs_ms + own_ms
+                                            : std::max(c.finish_ms, inputs_ms + transfer + own_ms);
+  }
+  sort_best_first(candidates);
+  return !candidates.empty() && candidates.front().route->worker == worker;
+}
+
+std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame) {
+  return std::ranges::count_if(camera_workers(s, plan),
+                               [&](const Candidate& c) { return is_hungry(s, plan, frame, c); });
+}
+
+}  // namespace hyps::hub

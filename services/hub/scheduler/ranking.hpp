@@ -1,0 +1,38 @@
+// Decides which worker gets a task, by expected finish time (README.md, "Scheduling").
+#pragma once
+
+#include <vector>
+
+#include "services/hub/state/state.hpp"
+
+namespace hyps::hub {
+
+struct Candidate {
+  enum class Health : std::uint8_t { good, loading, straggling, failed };
+
+  const protocol::Route* route = nullptr;
+  Health health = Health::good;
+  Milliseconds failed_at{0};
+  double compute_ms = 0;
+  double finish_ms = 0;  // From now: waiting or transfer, and then computing.
+  bool is_idle = false;
+  bool has_credit = false;
+};
+
+// The workers that may run the task and do not have it yet, best first.
+std::vector<Candidate> rank(const State& s, const PlanState& plan, const Job& job,
+                            std::size_t index);
+
+// The worker that should get the task now, or nullptr if the task should wait.
+const protocol::Route* choose_route(const State& s, const PlanState& plan, const Job& job,
+                                    std::size_t index);
+
+// Whether the worker that is about to compute the task's inputs should compute the task too.
+bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, std::size_t index,
+                         const WorkerId& worker);
+
+// How many workers will need another camera frame by the time that `frame` could reach them.
+// REQUIRES: the plan has a fused task.
+std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame);
+
+}  // namespace hyps::hub

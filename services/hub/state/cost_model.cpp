@@ -1,0 +1,74 @@
+#include "services/hub/state/cost_model.hpp"
+
+#include <algorithm>
+
+#include "common/planning/planning.hpp"
+
+namespace hyps::hub {
+namespace {
+
+constexpr double kSampleWeight = 0.25;
+constexpr double kWorkDrift = 1.02;  // Per sample, so that one lucky run is forgotten.
+constexpr double kMinLifetimeMs = 2'000;
+constexpr double kMaxLifetimeMs = 120'000;
+
+bool is_within_factor_two(double a, double b) { return a <= 2 * b && b <= 2 * a; }
+
+}  // namespace
+
+CostModel::CostModel(const std::vector<partition::Partition>& partitions) {
+  for (const auto& part : partitions) {
+    const double work = std::max(1.0, planning::work_of(part)) * 1e-6;
+    costs_.push_back({work, work});
+  }
+}
+
+void CostModel::add_compute(std::size_t index, const Host& host, double ms, Milliseconds now) {
+  Cost& cost = costs_[index];
+  ms = std::max(ms, 0.001);
+  const double work = ms * host.gflops;
+  cost.work = is_measured(index) ? std::min(work, cost.work * kWorkDrift) : work;
+  Sample& sample = cost.samples[host.id];
+  // A sudden change counts immediately, but expires soon unless later tasks confirm it.
+  const bool confirms = is_within_factor_two(ms, sample.ms);
+  const double extended_ms = confirms ? std::min(4 * sample.lifetime_ms, kMaxLifetimeMs) : 0;
+  sample = {confirms ? sample.ms + kSampleWeight * (ms - sample.ms) : ms, host.gflops, now,
+            std::max({kMinLifetimeMs, 2 * ms, extended_ms})};
+}
+
+void CostModel::add_overhead(std::size_t index, double ms) {
+  double& overhead = costs_[index].overhead_ms;
+  overhead += (overhead == 0 ? 1 : kSampleWeight) * (std::max(0.0, ms) - overhead);
+}
+
+double CostModel::healthy_ms(std::size_t index, const Host& host) const {
+  return costs_[index].work / host.gflops;
+}
+
+double CostModel::compute_ms(std::size_t index, const Host& host, Milliseconds now) const {
+  const auto& samples = costs_[index].samples;
+  const auto own = samples.find(host.id);
+  const bool is_current =
+      own != samples.end() &&
+      static_cast<double>((now - own->second.at).count()) <= own->second.lifetime_ms &&
+      is_within_factor_two(host.gflops, own->second.gflops);
+  return is_current ? own->second.ms : healthy_ms(index, host);
+}
+
+std::optional<double> CostModel::turnaround_ms(std::size_t index, const Host& host,
+                                               Milliseconds now) const {
+  const auto measured_ms = [&](std::size_t i) {
+    return compute_ms(i, host, now) + costs_[i].overhead_ms;
+  };
+  if (is_measured(index)) return measured_ms(index);
+  // Extrapolate pessimistically, because an underestimate would duplicate healthy tasks.
+  std::optional<double> longest;
+  for (std::size_t i = 0; i < costs_.size(); ++i) {
+    if (!is_measured(i)) continue;
+    const double scale = std::max(1.0, costs_[index].planned_work / costs_[i].planned_work);
+    longest = std::max(longest.value_or(0), measured_ms(i) * scale);
+  }
+  return longest;
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,96 @@
+#include "services/hub/state/finished_jobs.hpp"
+
+#include <algorithm>
+
+namespace hyps::hub {
+
+namespace {
+
+constexpr std::int64_t kMinuteMs = 60'000;
+constexpr std::int64_t kMinutes = 60;
+
+// A job of before the machine's start is in a negative one.
+std::int64_t minute_of(Milliseconds time) {
+  const std::int64_t ms = time.count();
+  return ms / kMinuteMs - (ms % kMinuteMs < 0 ? 1 : 0);
+}
+
+}  // namespace
+
+void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
+  const Kept::Place place{job.summary.ended, job.summary.id};
+  Kept& kept = kept_.at(slot_of(job.summary.state));
+  kept.jobs.insert(place);
+  count_minute(job, now);
+  if (job.has_feature_maps) {
+    kept.with_feature_maps.insert(place);
+    bytes_ += job.feature_map_bytes;
+    if (!job.summary.is_durable) volatile_bytes_ += job.feature_map_bytes;
+  }
+  if (!is_announced) unannounced_.insert(place.second);
+  rows_.insert_or_assign(place.second, std::move(job));
+}
+
+bool FinishedJobs::drop_feature_maps(const JobId& id) {
+  Finished& job = rows_.at(id);
+  if (!std::exchange(job.has_feature_maps, false)) return false;
+  bytes_ -= job.feature_map_bytes;
+  if (!job.summary.is_durable) volatile_bytes_ -= job.feature_map_bytes;
+  kept_.at(slot_of(job.summary.state)).with_feature_maps.erase({job.summary.ended, id});
+  return true;
+}
+
+void FinishedJobs::remove(const JobId& id) {
+  const auto node = rows_.extract(id);
+  const JobSummary& job = node.mapped().summary;
+  kept_.at(slot_of(job.state)).jobs.erase({job.ended, job.id});
+}
+
+void FinishedJobs::begin_message(const JobId& id) {
+  if (Finished* job = lookup(rows_, id)) ++job->under_way;
+}
+
+void FinishedJobs::end_message(const JobId& id, bool is_sent) {
+  Finished* job = lookup(rows_, id);
+  if (job == nullptr) return;
+  job->under_way = std::max(0, job->under_way - 1);
+  if (!is_sent) job->published = false;
+}
+
+std::vector<JobId> FinishedJobs::take_announced() {
+  std::vector<JobId> announced;
+  std::erase_if(unannounced_, [&](const JobId& id) {
+    Finished& job = rows_.at(id);
+    if (job.under_way > 0) return false;
+    job.askers.clear();
+    job.answer = {};
+    announced.push_back(id);
+    return true;
+  });
+  return announced;
+}
+
+void FinishedJobs::count_minute(const Finished& job, Milliseconds now) {
+  const std::int64_t oldest = minute_of(now) - kMinutes;
+  minutes_.erase(minutes_.begin(), minutes_.upper_bound(oldest));
+  const std::int64_t minute = minute_of(job.since);
+  if (minute <= oldest || job.summary.state == JobState::superseded) return;
+  Minute& counted = minutes_[minute];
+  if (job.summary.state == JobState::failed) {
+    ++counted.failed;
+    return;
+  }
+  ++counted.done;
+  counted.latency_ms += job.summary.latency_ms;
+  counted.longest_ms = std::max(counted.longest_ms, job.summary.latency_ms);
+}
+
+std::vector<std::pair<std::int64_t, Minute>> FinishedJobs::last_hour(Milliseconds now) const {
+  std::vector<std::pair<std::int64_t, Minute>> hour;
+  for (auto at = minutes_.upper_bound(minute_of(now) - kMinutes); at != minutes_.end(); ++at) {
+    hour.emplace_back(minute_of(now) - at->first, at->second);
+  }
+  return hour;
+}
+
+}  // namespace hyps::hub

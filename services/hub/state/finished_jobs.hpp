@@ -1,0 +1,82 @@
+// FinishedJobs: summaries of finished jobs, what is kept of them, and the delivery of their
+// results.
+#pragma once
+
+#include <array>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "services/hub/state/job.hpp"
+#include "services/hub/state/table.hpp"
+
+namespace hyps::hub {
+
+struct Finished {
+  JobSummary summary;
+  Milliseconds since{0};
+  bool has_feature_maps = true;  // of a failed job: its input
+  std::int64_t feature_map_bytes = 0;
+  // Until the broker has the answer (FinishedJobs::unannounced):
+  std::vector<Asker> askers;
+  std::string answer;
+  bool published = false;
+  int under_way = 0;  // messages with it that the broker has not acknowledged
+};
+
+// Finished jobs of one outcome, in the order of ending: what goes first is in front, so that a look
+// at what may be kept costs as much as what goes.
+struct Kept {
+  using Place = std::pair<std::uint64_t, JobId>;
+  std::set<Place> jobs;
+  std::set<Place> with_feature_maps;
+};
+
+struct Minute {  // what ended in it
+  std::int64_t done = 0;
+  std::int64_t failed = 0;
+  std::int64_t latency_ms = 0;  // of those done, together
+  std::int64_t longest_ms = 0;
+};
+
+class FinishedJobs : public Table<JobId, Finished> {
+ public:
+  [[nodiscard]] const Kept& kept(JobState outcome) const { return kept_.at(slot_of(outcome)); }
+  // The size of the kept feature maps, and the part of it that is in memory.
+  [[nodiscard]] std::int64_t bytes() const { return bytes_; }
+  [[nodiscard]] std::int64_t volatile_bytes() const { return volatile_bytes_; }
+  [[nodiscard]] bool has_feature_maps(const JobId& id) const {
+    return contains(id) && at(id).has_feature_maps;
+  }
+  // The jobs whose results the broker has not acknowledged.
+  [[nodiscard]] const std::set<JobId>& unannounced() const { return unannounced_; }
+  // The last hour, oldest first. Each minute comes with its age in minutes.
+  [[nodiscard]] std::vector<std::pair<std::int64_t, Minute>> last_hour(Milliseconds now) const;
+
+  void add(Finished job, bool is_announced, Milliseconds now);
+  // Returns false if they were dropped before.
+  bool drop_feature_maps(const JobId& id);
+  void remove(const JobId& id);  // REQUIRES: its feature maps are dropped.
+
+  void mark_published(const JobId& id) { rows_.at(id).published = true; }
+  // A message with the result is handed to the bus, and later acknowledged or refused.
+  void begin_message(const JobId& id);
+  void end_message(const JobId& id, bool is_sent);
+  // Returns the jobs whose results have reached the broker since the last call.
+  std::vector<JobId> take_announced();
+
+ private:
+  static std::size_t slot_of(JobState outcome) {
+    return static_cast<std::size_t>(outcome) - static_cast<std::size_t>(JobState::done);
+  }
+  void count_minute(const Finished& job, Milliseconds now);
+
+  std::array<Kept, 3> kept_;
+  std::set<JobId> unannounced_;
+  std::map<std::int64_t, Minute> minutes_;  // On the steady clock.
+  std::int64_t bytes_ = 0;
+  std::int64_t volatile_bytes_ = 0;
+};
+
+}  // namespace hyps::hub

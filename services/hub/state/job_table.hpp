@@ -1,0 +1,103 @@
+// JobTable: the unfinished jobs, their queues and their transitions (README.md, "Jobs").
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "services/hub/state/fair_queue.hpp"
+#include "services/hub/state/job.hpp"
+
+namespace hyps::hub {
+
+struct JobCounts {  // Internal jobs do not count.
+  std::int64_t waiting = 0;
+  std::int64_t running = 0;
+  [[nodiscard]] std::int64_t total() const { return waiting + running; }
+};
+
+// Thousands of jobs may wait, so they are kept apart from the active (running or closing) ones, and
+// no round visits them all. A job keeps its address until it is removed.
+class JobTable {
+ public:
+  using ByPlace = std::map<std::uint64_t, Job>;
+  // Lets a loop change the jobs, but not the map.
+  struct Range {
+    ByPlace::iterator first, last;
+    [[nodiscard]] auto begin() const { return first; }
+    [[nodiscard]] auto end() const { return last; }
+  };
+
+  [[nodiscard]] const Job* find(const JobId& id) const;
+  Job* find(const JobId& id) { return const_cast<Job*>(std::as_const(*this).find(id)); }
+  // Finds a task only if its job is bound to the plan that the key names.
+  [[nodiscard]] std::optional<ConstTaskPlace> find_task(const protocol::TaskKey& key) const;
+  std::optional<TaskPlace> find_task(const protocol::TaskKey& key);
+  [[nodiscard]] bool contains(const JobId& id) const { return index_.contains(id); }
+  [[nodiscard]] bool empty() const { return index_.empty(); }
+  [[nodiscard]] std::size_t size() const { return index_.size(); }
+
+  [[nodiscard]] const ByPlace& active() const { return active_; }
+  Range active() { return {active_.begin(), active_.end()}; }
+  [[nodiscard]] const ByPlace& waiting(const ModelName& model) const;
+  // The one waiting frame of each camera.
+  [[nodiscard]] const std::map<Line, JobId>& newest() const { return newest_; }
+  // All jobs, for a loop that may end or move them.
+  [[nodiscard]] std::vector<const Job*> all() const;
+  std::vector<Job*> all();
+  [[nodiscard]] JobCounts count(const ModelName& model) const;
+  [[nodiscard]] std::int64_t count(const Line& source) const;
+  // The size of the images of jobs without durability.
+  [[nodiscard]] std::int64_t volatile_bytes() const { return volatile_bytes_; }
+
+  // One counter orders acceptances, starts and outcomes.
+  std::uint64_t next_sequence() { return next_sequence_++; }
+  void skip_to(std::uint64_t sequence) { next_sequence_ = std::max(next_sequence_, sequence); }
+
+  // The job's state must be accepting or waiting, or running if it is bound to a plan.
+  Job& add(Job job);
+  // Makes the job wait, without a plan. If its camera now has two waiting frames, this returns the
+  // older one, which the caller must supersede.
+  Job* enqueue(Job& job);
+  // The model's next waiting job that can start, in round-robin order between sources.
+  Job* next_waiting(const ModelName& model, const std::function<bool(const Job&)>& can_start);
+  void start(Job& job, const PlanState& plan);
+  void close(Job& job);
+  Job remove(const JobId& id);
+  void remove_queue(const ModelName& model) { queues_.erase(model); }  // REQUIRES: it is empty.
+
+  // Jobs whose records lack events that have been published.
+  void mark_unsaved(const JobId& id) { unsaved_.insert(id); }
+  std::set<JobId> take_unsaved() { return std::exchange(unsaved_, {}); }
+  // A removed job has a tombstone until its records are deleted or its ID is reused.
+  void add_tombstone(const JobId& id) { tombstones_.insert(id); }
+  void remove_tombstone(const JobId& id) { tombstones_.erase(id); }
+  [[nodiscard]] bool has_tombstone(const JobId& id) const { return tombstones_.contains(id); }
+
+ private:
+  struct Queue {
+    ByPlace jobs;
+    FairQueue order;
+    std::int64_t internal = 0;
+  };
+  static bool is_queued(JobState state) {
+    return state == JobState::accepting || state == JobState::waiting;
+  }
+  ByPlace::node_type extract(const Job& job);
+  Job& insert(ByPlace::node_type node);
+  void set_state(Job& job, JobState state);
+
+  ByPlace active_;
+  std::map<ModelName, Queue> queues_;
+  std::map<JobId, Job*> index_;
+  std::map<Line, JobId> newest_;
+  std::set<JobId> unsaved_;
+  std::set<JobId> tombstones_;
+  std::uint64_t next_sequence_ = 1;
+  std::int64_t volatile_bytes_ = 0;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,108 @@
+#include "services/hub/state/plan_table.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+namespace hyps::hub {
+
+std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition) {
+  const auto& partitions = plan.plan.partitions;
+  const auto at = std::find_if(partitions.begin(), partitions.end(),
+                               [&](const auto& candidate) { return candidate.name == partition; });
+  if (at == partitions.end()) return std::nullopt;
+  return static_cast<std::size_t>(at - partitions.begin());
+}
+
+const std::vector<protocol::Route>& PlanState::routes_of(const PartitionName& name) const {
+  static const std::vector<protocol::Route> none;
+  const auto* found = lookup(routes, name);
+  return found == nullptr ? none : *found;
+}
+
+const protocol::Route* route_to(const PlanState& plan, const PartitionName& partition,
+                                const WorkerId& worker) {
+  const auto& routes = plan.routes_of(partition);
+  const auto at = std::ranges::find(routes, worker, &protocol::Route::worker);
+  return at == routes.end() ? nullptr : &*at;
+}
+
+bool has_tensor(const std::vector<cnn::Value>& values, const std::string& tensor) {
+  return std::ranges::find(values, tensor, &cnn::Value::name) != values.end();
+}
+
+void PlanState::set_routes(const std::vector<protocol::Route>& all) {
+  routes.clear();
+  for (const auto& route : all) {
+    if (plan.find(route.partition) != nullptr) routes[route.partition].push_back(route);
+  }
+  if (!fused) return;
+  const PartitionName& name = plan.partitions[*fused].name;
+  for (const auto& route : all) {
+    const auto is_there = [&](const auto& stage) {
+      return route_to(*this, stage.name, route.worker) != nullptr;
+    };
+    if (route.partition == plan.partitions[1].name && std::ranges::all_of(declared(), is_there)) {
+      routes[name].push_back({name, route.worker, route.epoch});
+    }
+  }
+}
+
+Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
+  HYPS_TRY(partition::Plan plan, partition::plan_from_json(record.plan_json));
+  HYPS_CHECK(partition::check(plan));
+  PlanState state;
+  state.id = plan.id();
+  state.model = record.name;
+  state.json = record.plan_json;
+  state.bundles = record.bundles;
+  state.any_zone = record.options.any_zone;
+  if (state.any_zone) {
+    for (auto& partition : plan.partitions) partition.safe_zone = false;
+  }
+  for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
+    for (const auto& output : plan.partitions[i].outputs) state.producer[output.name] = i;
+  }
+  if (partition::is_fusable(plan)) {
+    state.fused = plan.partitions.size();
+    plan.partitions.push_back(partition::fuse(plan));
+  }
+  state.runs.resize(plan.partitions.size());
+  state.costs = CostModel(plan.partitions);
+  state.plan = std::move(plan);
+  state.set_routes(record.routes);
+  return state;
+}
+
+protocol::ModelRecord to_record(const PlanState& plan) {
+  protocol::ModelRecord record;
+  record.name = plan.model;
+  record.plan = plan.id;
+  record.plan_json = plan.json;
+  record.options.any_zone = plan.any_zone;
+  record.bundles = plan.bundles;
+  for (const auto& [partition, routes] : plan.routes) {
+    if (plan.fused && partition == plan.plan.partitions.back().name) continue;
+    record.routes.insert(record.routes.end(), routes.begin(), routes.end());
+  }
+  return record;
+}
+
+void PlanTable::note_stalled(const PlanId& id, bool is_stalled, Milliseconds now) {
+  auto& since = rows_.at(id).stands_since;
+  since = is_stalled ? std::optional(since.value_or(now)) : std::nullopt;
+}
+
+Milliseconds PlanTable::note_routed(const PlanId& id, Milliseconds now) {
+  auto& since = rows_.at(id).routed_since;
+  return now - since.emplace(since.value_or(now));
+}
+
+void PlanTable::note_traffic(const protocol::TaskKey& task, const std::string& tensor, Way way,
+                             const Traffic& traffic) {
+  constexpr std::uint64_t kMinBytes = 64U << 10U;  // Smaller ones are never compressed.
+  PlanState* plan = lookup(rows_, task.plan);
+  if (plan == nullptr || traffic.bytes < kMinBytes) return;
+  plan->traffic[{task.partition, tensor, way}] = traffic;
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,83 @@
+// PlanTable: the plans that models and jobs use, with their routes and measurements.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "common/partition/plan.hpp"
+#include "common/protocol/manager.hpp"
+#include "services/hub/state/cost_model.hpp"
+#include "services/hub/state/table.hpp"
+
+namespace hyps::hub {
+
+using PartitionKey = std::pair<PlanId, PartitionName>;
+
+// How a large feature map last travelled. `hyps describe model` shows which ones are compressed.
+struct Traffic {
+  WorkerId worker;
+  std::uint64_t bytes = 0;
+  std::uint64_t wire_bytes = 0;
+};
+enum class Way : std::uint8_t { result, input };
+
+// A plan in use: of a model, or of a job that began with it.
+struct PlanState {
+  PlanId id;
+  ModelName model;
+  std::string json;
+  partition::Plan plan;
+  bool any_zone = false;  // See protocol::ModelOptions.
+  std::vector<protocol::BundleRef> bundles;
+  std::map<PartitionName, std::vector<protocol::Route>> routes;  // the first is asked first
+  std::map<std::string, std::size_t> producer;                   // tensor → partition
+  std::vector<std::int64_t> runs;  // by partition, since the hub started
+  CostModel costs;
+  // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
+  // route to every worker that holds all its stages. Neither is stored or shown to a peer.
+  std::optional<std::size_t> fused;
+  std::map<std::tuple<PartitionName, std::string, Way>, Traffic> traffic;
+  // An old plan's: since when a partition has no worker that is there (migration.hpp).
+  std::optional<Milliseconds> stands_since;
+  std::optional<Milliseconds> routed_since;  // a successor's: every partition has a worker
+
+  // The partitions of the plan as it was deployed.
+  [[nodiscard]] std::span<const partition::Partition> declared() const {
+    return std::span(plan.partitions).first(fused.value_or(plan.partitions.size()));
+  }
+  [[nodiscard]] const std::vector<protocol::Route>& routes_of(const PartitionName& name) const;
+  void set_routes(const std::vector<protocol::Route>& all);
+};
+
+// The partition's index in the plan.
+std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition);
+// nullptr: none.
+const protocol::Route* route_to(const PlanState& plan, const PartitionName& partition,
+                                const WorkerId& worker);
+Result<PlanState> make_plan_state(const protocol::ModelRecord& record);
+protocol::ModelRecord to_record(const PlanState& plan);
+bool has_tensor(const std::vector<cnn::Value>& values, const std::string& tensor);
+
+// A plan keeps its address until it is removed, so jobs may point to it.
+class PlanTable : public Table<PlanId, PlanState> {
+ public:
+  void put(PlanState plan) { rows_[plan.id] = std::move(plan); }
+  void remove(const PlanId& id) { rows_.erase(id); }
+  void set_routes(const PlanId& id, const std::vector<protocol::Route>& routes) {
+    rows_.at(id).set_routes(routes);
+  }
+  void note_stalled(const PlanId& id, bool is_stalled, Milliseconds now);
+  // Returns how long the plan has had all its routes.
+  Milliseconds note_routed(const PlanId& id, Milliseconds now);
+
+  CostModel& costs(const PlanId& id) { return rows_.at(id).costs; }
+  void count_run(const PlanId& id, std::size_t index) { ++rows_.at(id).runs[index]; }
+  void note_traffic(const protocol::TaskKey& task, const std::string& tensor, Way way,
+                    const Traffic& traffic);
+};
+
+}  // namespace hyps::hub

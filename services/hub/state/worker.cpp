@@ -1,0 +1,73 @@
+#include "services/hub/state/worker.hpp"
+
+#include <algorithm>
+
+namespace hyps::hub {
+
+bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
+  return worker.safe_zone || !partition.safe_zone;
+}
+
+bool knows_how(const Worker& worker, const partition::Partition& partition) {
+  if (partition.name.text.find('+') != std::string::npos) {
+    return worker.capabilities.has(protocol::capability::kFusion);
+  }
+  return worker.capabilities.has(protocol::capability::kPicture) ||
+         !partition::has_picture(partition);
+}
+
+bool may_run(const Worker& worker, const partition::Partition& partition) {
+  return may_see(worker.info, partition) && knows_how(worker, partition) &&
+         static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.info.memory_bytes;
+}
+
+bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition) {
+  return std::ranges::all_of(protocol::stages_of(partition), [&](const PartitionName& stage) {
+    return std::ranges::count(worker.loaded, PartitionName(plan.text + "/" + stage.text)) > 0;
+  });
+}
+
+bool lacks_bundle(const Worker& worker, const PlanState& plan, const PartitionName& partition) {
+  const auto is_lacking = [&](const auto& file) { return worker.lacks.contains(file.digest); };
+  return !worker.lacks.empty() && std::ranges::any_of(plan.bundles, [&](const auto& bundle) {
+    return std::ranges::count(protocol::stages_of(partition), bundle.partition) > 0 &&
+           std::ranges::any_of(bundle.files, is_lacking);
+  });
+}
+
+bool may_read(const Worker& worker, const Digest& file) {
+  return worker.assigned && std::ranges::any_of(worker.assigned->partitions, [&](const auto& part) {
+           return std::ranges::count(part.files, file, &protocol::FileRef::digest) > 0;
+         });
+}
+
+std::optional<Milliseconds> failed_at(const Worker& worker, const PartitionKey& partition,
+                                      Milliseconds now) {
+  const Milliseconds* at = lookup(worker.failed_at, partition);
+  return at != nullptr && now - *at < kFailureMemory ? std::optional(*at) : std::nullopt;
+}
+
+bool ModelSpeed::begin_sample(Milliseconds now) {
+  constexpr Milliseconds kInterval{500};
+  if (now - sampled_ < kInterval) return false;
+  sampled_ = now;
+  return true;
+}
+
+bool ModelSpeed::add_sample(double fraction) {
+  constexpr std::size_t kMinSamples = 5;
+  constexpr std::size_t kMaxSamples = 15;
+  constexpr double kMinChange = 1.33;
+  samples_.push_back(fraction);
+  if (samples_.size() > kMaxSamples) samples_.pop_front();
+  if (samples_.size() < kMinSamples) return false;
+  // The fastest third counts, because a worker reports other load some seconds after it begins.
+  std::deque<double> sorted = samples_;
+  std::ranges::sort(sorted, std::greater());
+  const double estimate = sorted[sorted.size() / 3];
+  if (std::max(estimate, reported_) < std::min(estimate, reported_) * kMinChange) return false;
+  reported_ = estimate;
+  return true;
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,88 @@
+// Worker: what the hub knows about one worker, and what that worker can run.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/messaging/stream_rate.hpp"
+#include "common/protocol/capabilities.hpp"
+#include "common/protocol/worker.hpp"
+#include "services/hub/state/credits.hpp"
+#include "services/hub/state/detector.hpp"
+#include "services/hub/state/plan_table.hpp"
+
+namespace hyps::hub {
+
+// A worker's speed with one model, as a fraction of the speed that it reports.
+class ModelSpeed {
+ public:
+  // Limits how often runs are sampled. Returns whether this one should be.
+  bool begin_sample(Milliseconds now);
+  // Returns whether the estimate has changed enough to tell the managers.
+  bool add_sample(double fraction);
+  [[nodiscard]] double fraction() const { return reported_; }  // 0 until there are enough samples.
+
+ private:
+  std::deque<double> samples_;
+  Milliseconds sampled_{0};
+  double reported_ = 0;
+};
+
+struct Worker {
+  protocol::WorkerInfo info;
+  bool online = false;
+  bool known = false;  // heard since this hub came up, or told to be gone
+  Detector detector;
+  std::vector<PartitionName> loaded;  // "<plan>/<partition>"
+  std::uint64_t resident_bytes = 0;
+  std::string problem;
+  std::uint64_t replaced = 0;              // the incarnation before
+  std::optional<Milliseconds> twin_heard;  // when that one was heard all the same
+  std::uint64_t arriving_rate = 0;         // bytes/s that its link brings; 0: not known
+  std::optional<protocol::Pace> pace;      // workers of earlier releases tell none
+  std::map<ModelName, ModelSpeed> model_speeds;
+  bus::StreamRate sending;                       // of its link
+  std::optional<protocol::Condition> condition;  // conditions.hpp
+  protocol::Capabilities capabilities;
+  bool draining = false;             // until its process starts anew (drain.hpp)
+  std::set<std::string> sources;     // that are its own
+  Credits credits;                   // taken by tasks that are dispatched, voting or storing
+  std::set<protocol::TaskKey> late;  // votes it owes that can no longer matter
+  std::optional<protocol::TaskKey> straggles_with;  // given to another too; it may still have it
+  std::map<PartitionKey, Milliseconds> failed_at;   // when last
+  std::set<Digest> lacks;                    // missing files of bundles that it has asked for
+  std::optional<protocol::Assign> assigned;  // as last sent to this incarnation
+  std::int64_t done = 0;
+  std::int64_t compute_us = 0;
+};
+
+// Only the safe zone sees images and answers.
+bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);
+// Whether the worker has the capabilities that the partition needs.
+bool knows_how(const Worker& worker, const partition::Partition& partition);
+// As its last heartbeat says.
+bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition);
+// And it has the memory: it may have come back with less than when it was given the partition.
+bool may_run(const Worker& worker, const partition::Partition& partition);
+// Whether the worker cannot load the partition until a missing file is repaired.
+bool lacks_bundle(const Worker& worker, const PlanState& plan, const PartitionName& partition);
+// Whether the file belongs to a partition that is assigned to the worker.
+bool may_read(const Worker& worker, const Digest& file);
+
+// A failure ranks the worker last for that partition until it succeeds, or for this long.
+inline constexpr Milliseconds kFailureMemory{60'000};
+std::optional<Milliseconds> failed_at(const Worker& worker, const PartitionKey& partition,
+                                      Milliseconds now);
+
+template <typename Workers>
+std::string names_of(const Workers& workers) {
+  std::string names;
+  for (const WorkerId& worker : workers) names += (names.empty() ? "" : ", ") + worker.text;
+  return names;
+}
+
+}  // namespace hyps::hub

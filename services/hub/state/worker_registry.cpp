@@ -1,0 +1,149 @@
+#include "services/hub/state/worker_registry.hpp"
+
+#include <algorithm>
+
+#include "common/protocol/compat.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+void forget_process(Worker& worker) {
+  worker.failed_at.clear();
+  worker.assigned.reset();
+  worker.loaded.clear();
+  worker.draining = false;
+  worker.straggles_with.reset();
+  worker.sources.clear();
+  worker.pace.reset();
+  if (worker.condition) worker.condition->slowdown = 1;
+}
+
+}  // namespace
+
+const Worker& WorkerRegistry::set_online(const protocol::WorkerInfo& info, Milliseconds now) {
+  Worker& worker = rows_[info.id];
+  if (worker.info.incarnation != info.incarnation) {
+    if (std::exchange(worker.replaced, worker.info.incarnation) == info.incarnation) {
+      worker.twin_heard = now;
+    }
+    forget_process(worker);
+  }
+  if (std::exchange(worker.info, info) != info) worker.capabilities = {};
+  worker.online = worker.known = true;
+  worker.detector.begin(now);
+  return worker;
+}
+
+void WorkerRegistry::set_offline(const WorkerId& id) {
+  Worker& worker = rows_.at(id);
+  worker.online = false;
+  worker.known = true;
+  worker.assigned.reset();
+  worker.loaded.clear();
+  worker.resident_bytes = 0;
+  worker.straggles_with.reset();
+}
+
+void WorkerRegistry::learn_capabilities(const WorkerId& id, const protocol::Message& message) {
+  if (Worker* worker = lookup(rows_, id))
+    protocol::learn_capabilities(message, worker->capabilities);
+}
+
+void WorkerRegistry::take_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat,
+                                    Milliseconds now) {
+  Worker& worker = rows_.at(id);
+  worker.detector.heard(now);
+  worker.loaded = heartbeat.loaded;
+  worker.loaded.resize(std::min(worker.loaded.size(), kMaxListed));
+  worker.resident_bytes = heartbeat.resident_bytes;
+  if (heartbeat.arriving_rate > 0) worker.arriving_rate = heartbeat.arriving_rate;
+  worker.problem = heartbeat.problem.substr(0, kMaxText);
+  if (worker.straggles_with && std::ranges::count(heartbeat.tasks, *worker.straggles_with) == 0) {
+    worker.straggles_with.reset();
+  }
+}
+
+void WorkerRegistry::tick(Milliseconds now) {
+  constexpr Milliseconds kLateTick{300};
+  const Milliseconds gap = now - std::exchange(last_tick_, now).value_or(now);
+  if (gap <= kLateTick) return;
+  for (auto& [id, worker] : rows_) worker.detector.forgive(gap);
+}
+
+void WorkerRegistry::release_credit(const WorkerId& id, const protocol::TaskKey& task) {
+  if (Worker* worker = lookup(rows_, id)) worker->credits.give_back(task);
+}
+
+bool WorkerRegistry::note_computed(const WorkerId& id, const protocol::TaskKey& task,
+                                   Milliseconds now) {
+  Worker* worker = lookup(rows_, id);
+  if (worker == nullptr) return false;
+  const bool was_late = worker->straggles_with == task;
+  if (was_late) worker->straggles_with.reset();
+  return worker->credits.computed(task, now) || was_late;
+}
+
+void WorkerRegistry::note_stored(const WorkerId& id, std::int64_t compute_us) {
+  Worker& worker = rows_.at(id);
+  ++worker.done;
+  worker.compute_us += compute_us;
+}
+
+void WorkerRegistry::note_failure(const WorkerId& id, const protocol::TaskKey& task,
+                                  Milliseconds now) {
+  Worker* worker = lookup(rows_, id);
+  if (worker == nullptr) return;
+  std::erase_if(worker->failed_at,
+                [&](const auto& at) { return now - at.second >= kFailureMemory; });
+  worker->failed_at[{task.plan, task.partition}] = now;
+}
+
+void WorkerRegistry::note_success(const WorkerId& id, const protocol::TaskKey& task) {
+  if (Worker* worker = lookup(rows_, id)) worker->failed_at.erase({task.plan, task.partition});
+}
+
+void WorkerRegistry::mark_straggler(const WorkerId& id, const protocol::TaskKey& task) {
+  Worker* worker = lookup(rows_, id);
+  if (worker != nullptr && !worker->straggles_with) worker->straggles_with = task;
+}
+
+void WorkerRegistry::set_vote_late(const WorkerId& id, const protocol::TaskKey& task,
+                                   bool is_late) {
+  Worker* worker = lookup(rows_, id);
+  if (worker != nullptr && is_late) worker->late.insert(task);
+  if (worker != nullptr && !is_late) worker->late.erase(task);
+}
+
+void WorkerRegistry::forget_missing(const Digest& file) {
+  for (auto& [id, worker] : rows_) worker.lacks.erase(file);
+}
+
+void WorkerRegistry::set_sources(const WorkerId& id, const std::vector<std::string>& sources) {
+  constexpr std::size_t kMaxSources = 64;
+  auto& own = rows_.at(id).sources;
+  own.clear();
+  for (const std::string& source : sources) {
+    if (own.size() < kMaxSources && is_valid_name(source)) own.insert(source);
+  }
+}
+
+void WorkerRegistry::forget_model(const ModelName& model) {
+  for (auto& [id, worker] : rows_) worker.model_speeds.erase(model);
+}
+
+const voting::Reputation& WorkerRegistry::reputation(const WorkerId& id) const {
+  static const voting::Reputation none;
+  const auto* known = lookup(reputations_, id);
+  return known == nullptr ? none : *known;
+}
+
+bool WorkerRegistry::judge(const WorkerId& id, bool agreed) {
+  voting::Reputation& reputation = reputations_[id];
+  const bool was_quarantined = reputation.quarantined;
+  agreed ? reputation.agreed() : reputation.lied();
+  if (reputation.quarantined && !was_quarantined) newly_quarantined_.insert(id);
+  return reputation.quarantined != was_quarantined;
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,229 @@
+#include "services/hub/storage/job_json.hpp"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/json.hpp"
+#include "services/hub/storage/hex.hpp"
+#include "services/hub/storage/json_text.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+std::string to_line(const JobSummary& job, const TimelineEvent& event) {
+  JsonText out;
+  out.open('{');
+  if (event.compute_ms) out.key("compute_ms").add(*event.compute_ms);
+  if (event.computed_at) out.key("computed_at_ms").add(*event.computed_at);
+  if (!event.detail.empty()) out.key("detail").add(event.detail);
+  if (!job.is_durable) out.key("durability").add("none");
+  out.key("event").add(event.event);
+  out.key("id").add(job.id.text + '/' + std::to_string(event.n));
+  out.key("job").add(job.id.text);
+  if (event.load_ms) out.key("load_ms").add(*event.load_ms);
+  out.key("model").add(job.model.text);
+  out.key("ms").add(event.ms);
+  out.key("n").add(event.n);
+  if (!event.partition.empty()) out.key("partition").add(event.partition);
+  if (event.sent_at) out.key("sent_at_ms").add(*event.sent_at);
+  out.key("unix_ms").add(event.unix_ms);
+  if (!event.worker.empty()) out.key("worker").add(event.worker);
+  out.close('}');
+  return out.take();
+}
+
+json to_json(const JobSummary& job) {
+  json out = {{"job", job.id.text},
+              {"model", job.model.text},
+              {"plan", job.plan.text},
+              {"state", to_string(job.state)},
+              {"accepted_unix_ms", job.accepted_unix_ms},
+              {"recoveries", job.recoveries},
+              {"votes", job.votes},
+              {"stored", job.stored},
+              {"partitions", job.partitions}};
+  const bool finished = is_finished(job.state);
+  out["finished_unix_ms"] = finished ? json(job.finished_unix_ms) : json(nullptr);
+  out["latency_ms"] = finished ? json(job.latency_ms) : json(nullptr);
+  out["error"] = job.error;
+  if (!job.is_durable) out["durability"] = "none";
+  if (!job.source.empty()) out["source"] = job.source;
+  if (!job.superseded_by.empty()) out["superseded_by"] = job.superseded_by.text;
+  if (!job.name.empty()) out["name"] = job.name;
+  if (!job.best.empty()) out.update(parse_json(job.best));
+  return out;
+}
+
+namespace {
+
+void add_event(JsonText& out, const TimelineEvent& event) {
+  out.open('[').add(event.n).add(event.unix_ms).add(event.ms).add(event.event);
+  out.add(event.partition).add(event.worker).add(event.compute_ms).add(event.load_ms);
+  out.add(event.detail);
+  if (event.computed_at) out.add(event.sent_at).add(event.computed_at);
+  out.close(']');
+}
+
+template <typename Number = double>
+std::optional<Number> number_or_nothing(const json& value) {
+  if (value.is_null()) return std::nullopt;
+  return value.get<Number>();
+}
+
+TimelineEvent timeline_event(const json& in) {
+  TimelineEvent event;
+  event.n = in.at(0).get<std::uint64_t>();
+  event.unix_ms = in.at(1).get<std::int64_t>();
+  event.ms = in.at(2).get<std::int64_t>();
+  event.event = in.at(3).get<std::string>();
+  event.partition = in.at(4).get<std::string>();
+  event.worker = in.at(5).get<std::string>();
+  event.compute_ms = number_or_nothing(in.at(6));
+  event.load_ms = number_or_nothing(in.at(7));
+  event.detail = in.at(8).get<std::string>();
+  if (in.size() < 11) return event;
+  event.sent_at = number_or_nothing<std::int64_t>(in.at(9));
+  event.computed_at = number_or_nothing<std::int64_t>(in.at(10));
+  return event;
+}
+
+// A job that is being accepted or closed is written as what it is once the write has succeeded.
+const char* state_in_record(const Job& job) {
+  const bool is_closing = job.summary.state == JobState::closing;
+  return to_string(is_closing ? outcome_of(job.summary) : job.summary.state);
+}
+
+JobState state_from_record(const std::string& text) {
+  if (text == "waiting") return JobState::waiting;
+  if (text == "running") return JobState::running;
+  if (text == "superseded") return JobState::superseded;
+  return text == "done" ? JobState::done : JobState::failed;
+}
+
+Job job_from_json(const json& in) {
+  Job job;
+  JobSummary& summary = job.summary;
+  summary.id = JobId(in.at("job").get<std::string>());
+  summary.model = ModelName(in.at("model").get<std::string>());
+  summary.plan = PlanId(in.at("plan").get<std::string>());
+  summary.state = state_from_record(in.at("state").get<std::string>());
+  summary.sequence = in.at("sequence").get<std::uint64_t>();
+  summary.ended = in.value("ended", summary.sequence);  // of older records
+  summary.accepted_unix_ms = in.at("accepted").get<std::int64_t>();
+  summary.finished_unix_ms = in.at("finished").get<std::int64_t>();
+  summary.latency_ms = in.at("latency").get<std::int64_t>();
+  summary.recoveries = in.at("recoveries").get<std::int64_t>();
+  summary.votes = in.at("votes").get<std::int64_t>();
+  summary.stored = in.at("stored").get<std::int64_t>();
+  summary.partitions = in.at("partitions").get<std::int64_t>();
+  summary.image = Digest::from_hex(in.at("image").get<std::string>()).value_or(Digest{});
+  summary.error = in.at("error").get<std::string>();
+  if (in.contains("known_image")) summary.known_image = in.at("known_image").get<std::size_t>();
+  summary.source = in.value("source", "");
+  summary.keeps_newest = in.value("keep", "") == kNewest;
+  summary.superseded_by = JobId(in.value("superseded_by", ""));
+  summary.name = in.value("name", "");
+  summary.is_durable = in.value("durability", "") != "none";
+  summary.keeps_outputs = in.value("outputs", "") == "keep";
+  job.fused_deployment = in.value("fused", "");
+  if (in.contains("best")) summary.best = dump(in.at("best"));
+  job.next_event = in.at("next_event").get<std::uint64_t>();
+  job.answer = in.at("answer").get<std::string>();
+  // See decode_job_at_start.
+  for (const json& event : in.value("timeline", json::array())) {
+    job.timeline.push_back(timeline_event(event));
+  }
+  for (const json& asker : in.at("askers")) {
+    job.askers.push_back(
+        {asker.at(0).get<std::string>(), from_hex(asker.at(1).get<std::string>())});
+  }
+  return job;
+}
+
+}  // namespace
+
+// By the order of the names: see decode_job_at_start.
+Blob encode_job(const Job& job) {
+  const JobSummary& summary = job.summary;
+  JsonText out;
+  out.open('{').key("accepted").add(summary.accepted_unix_ms);
+  out.key("answer").add(job.answer);
+  out.key("askers").open('[');
+  for (const auto& asker : job.askers) {
+    out.open('[').add(asker.response_topic).add(to_hex(asker.correlation)).close(']');
+  }
+  out.close(']');
+  if (!summary.best.empty()) out.key("best").raw(summary.best);
+  if (!summary.is_durable) out.key("durability").add("none");
+  out.key("ended").add(summary.ended);
+  out.key("error").add(summary.error);
+  out.key("finished").add(summary.finished_unix_ms);
+  if (!job.fused_deployment.empty()) out.key("fused").add(job.fused_deployment);
+  out.key("image").add(summary.image.hex());
+  out.key("job").add(summary.id.text);
+  if (summary.keeps_newest) out.key("keep").add(kNewest);
+  if (summary.known_image) out.key("known_image").add(*summary.known_image);
+  out.key("latency").add(summary.latency_ms);
+  out.key("model").add(summary.model.text);
+  if (!summary.name.empty()) out.key("name").add(summary.name);
+  out.key("next_event").add(job.next_event);
+  if (summary.keeps_outputs) out.key("outputs").add("keep");
+  out.key("partitions").add(summary.partitions);
+  out.key("plan").add(summary.plan.text);
+  out.key("recoveries").add(summary.recoveries);
+  out.key("sequence").add(summary.sequence);
+  if (!summary.source.empty()) out.key("source").add(summary.source);
+  out.key("state").add(state_in_record(job));
+  out.key("stored").add(summary.stored);
+  if (!summary.superseded_by.empty()) out.key("superseded_by").add(summary.superseded_by.text);
+  out.key("timeline").open('[');
+  for (const auto& event : job.timeline) add_event(out, event);
+  out.close(']');
+  out.key("votes").add(summary.votes);
+  out.close('}');
+  return Blob::of(out.take());
+}
+
+namespace {
+
+Result<Job> decode_parts(const Blob& record, const json::parser_callback_t& keep) {
+  try {
+    return job_from_json(json::parse(record.text(), keep));
+  } catch (const json::exception& error) {
+    return Error{ErrorKind::corrupt, fmt::format("a job's record is damaged: {}", error.what())};
+  }
+}
+
+// Leaves out the timeline of a job whose state, which stands before it, says that it is finished.
+class WithoutOldTimelines {
+ public:
+  // Depth 1 is the record itself; there are no keys below.
+  bool operator()(int depth, json::parse_event_t event, const json& parsed) {
+    if (event == json::parse_event_t::key) {
+      is_state_ = parsed == "state";
+      is_leaving_out_ = is_finished_ && parsed == "timeline";
+    } else if (is_state_ && depth == 1 && event == json::parse_event_t::value) {
+      is_finished_ = parsed == "done" || parsed == "failed" || parsed == "superseded";
+    }
+    return !is_leaving_out_;
+  }
+
+ private:
+  bool is_state_ = false;
+  bool is_finished_ = false;
+  bool is_leaving_out_ = false;
+};
+
+}  // namespace
+
+Result<Job> decode_job(const Result<Blob>& record) {
+  return record.ok() ? decode_parts(*record, nullptr) : Result<Job>(record.error());
+}
+
+Result<Job> decode_job_at_start(const Blob& record) {
+  return decode_parts(record, WithoutOldTimelines());
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,43 @@
+// All of the store's records, read at start.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/store/store.hpp"
+#include "services/hub/state/file_store.hpp"
+#include "services/hub/state/model_catalog.hpp"
+
+namespace hyps::hub {
+
+// What the core begins with. Metadata only: feature maps and files stay on disk.
+struct Restored {
+  struct File {
+    FileRecord record;
+    std::set<std::uint64_t> parts;  // offsets; of files that are not verified
+  };
+  std::vector<protocol::ModelRecord> models;
+  std::vector<protocol::ModelRecord> successors;
+  std::vector<protocol::ModelRecord> plans;
+  std::vector<protocol::WorkerInfo> workers;
+  // Unfinished ones with their stored tensors; of finished and announced ones the summary only.
+  std::vector<Job> jobs;
+  std::set<JobId> unannounced;
+  std::map<JobId, std::int64_t> feature_maps;  // their bytes, of every job that has some
+  std::map<Digest, File> files;
+  std::map<ModelName, Totals> totals;
+  std::map<std::string, std::string> client_records;
+  std::map<std::string, std::string> retained_inputs;
+  std::map<WorkerId, protocol::Condition> conditions;
+  std::map<WorkerId, std::string> drains;  // The incarnation that was drained, in decimal.
+  std::map<WorkerId, voting::Reputation> reputations;
+  std::map<std::pair<ModelName, std::string>, std::string> last_answers;  // by source
+  std::map<JobId, std::set<PartitionName>> unconfirmed;  // forwarded before the vote
+  std::vector<std::string> damaged;  // keys whose records cannot be read; they are left alone
+};
+Result<Restored> read_records(const store::Store& store);
+
+}  // namespace hyps::hub

@@ -1,0 +1,136 @@
+#include "services/manager/hub_view.hpp"
+
+#include <algorithm>
+
+#include "common/protocol/compat.hpp"
+
+namespace hyps::manager {
+
+using protocol::ModelRecord;
+
+namespace {
+
+std::vector<planning::Device> devices_of(const protocol::Snapshot& snapshot,
+                                         const std::vector<protocol::WorkerPace>& paces,
+                                         const std::vector<protocol::WorkerCondition>& conditions) {
+  std::vector<planning::Device> devices;
+  for (const protocol::WorkerState& worker : snapshot.workers) {
+    if (!worker.online) continue;
+    devices.push_back({.id = worker.info.id,
+                       .memory_bytes = static_cast<std::int64_t>(worker.info.memory_bytes),
+                       .cores = static_cast<int>(worker.info.cores),
+                       .safe_zone = worker.info.safe_zone,
+                       .features = protocol::has_base_protocol_only(worker.info.arithmetic)
+                                       ? planning::kNoFeatures
+                                       : planning::Features(),
+                       .quarantined = worker.quarantined});
+  }
+  std::map<WorkerId, planning::Device*> by_id;
+  for (planning::Device& device : devices) by_id.emplace(device.id, &device);
+  for (const auto& [id, pace] : paces) {
+    const auto found = by_id.find(id);
+    if (found == by_id.end()) continue;
+    planning::Device& device = *found->second;
+    device.gflops = pace.gflops * pace.cores;
+    device.machine = pace.machine;
+    if (pace.machine_cores > 0) device.part_of_machine = pace.cores / pace.machine_cores;
+  }
+  for (const auto& [id, condition] : conditions) {
+    const auto found = by_id.find(id);
+    if (found == by_id.end()) continue;
+    planning::Device& device = *found->second;
+    device.slowdown = condition.slowdown;
+    device.sending_rate = static_cast<double>(condition.sending_rate);
+    device.arriving_rate = static_cast<double>(condition.arriving_rate);
+    device.round_trip_s = condition.round_trip_s;
+  }
+  return devices;
+}
+
+}  // namespace
+
+void HubView::reset() {
+  snapshot_.reset();
+  capabilities_ = {};
+  report_.reset();
+}
+
+HubView::Change HubView::take(const protocol::Message& message) {
+  protocol::learn_capabilities(message, capabilities_);
+  if (const auto* snapshot = std::get_if<protocol::Snapshot>(&message)) {
+    if (take_snapshot(*snapshot)) return Change::placement;
+  } else if (const auto* report = std::get_if<protocol::HubReport>(&message)) {
+    report_ = *report;
+  } else if (const auto* damaged = std::get_if<protocol::Damaged>(&message)) {
+    damaged_ = {damaged->plans.begin(), damaged->plans.end()};
+  } else if (const auto* paces = std::get_if<protocol::Paces>(&message)) {
+    paces_ = paces->workers;
+  } else if (const auto* conditions = std::get_if<protocol::Conditions>(&message)) {
+    conditions_ = conditions->workers;
+  } else if (const auto* draining = std::get_if<protocol::Draining>(&message)) {
+    draining_ = draining->workers;
+  } else if (const auto* own = std::get_if<protocol::SourceWorkers>(&message)) {
+    source_workers_ = own->workers;
+    return Change::placement;
+  } else if (const auto* sizes = std::get_if<protocol::PictureSizes>(&message)) {
+    // A hub that has just come up knows none.
+    for (const auto& [model, bytes] : sizes->models) picture_bytes_[model] = bytes;
+  } else if (const auto* shown = std::get_if<protocol::ModelPaces>(&message)) {
+    for (const auto& [model, worker, gflops] : shown->paces) model_gflops_[model][worker] = gflops;
+  } else {
+    return Change::foreign;
+  }
+  return Change::none;
+}
+
+bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
+  const bool older = snapshot_ && snapshot.version < snapshot_->version;
+  if (older && !any_version_) return false;
+  // Without its report the snapshot is incomplete. The next hello brings both again.
+  if (report_ &&
+      (report_->version != snapshot.version || report_->models.size() != snapshot.models.size())) {
+    return false;
+  }
+  any_version_ = false;
+  snapshot_ = snapshot;
+  streaming_.clear();
+  for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
+    ModelRecord& model = snapshot_->models[i];
+    model.options = protocol::options_from_markers(model.files);
+    if (!report_) continue;
+    if (auto options = protocol::decode_options(report_->models[i].options)) {
+      model.options = std::move(*options);
+    }
+    if (report_->models[i].is_streaming) streaming_.insert(model.name);
+  }
+  devices_ = devices_of(snapshot, paces_, conditions_);
+  std::erase_if(devices_, [&](const planning::Device& device) {
+    return std::find(draining_.begin(), draining_.end(), device.id) != draining_.end();
+  });
+  const auto is_removed = [&](const auto& entry) {
+    return std::ranges::count(snapshot.models, entry.first, &ModelRecord::name) == 0;
+  };
+  std::erase_if(picture_bytes_, is_removed);
+  std::erase_if(model_gflops_, is_removed);
+  return true;
+}
+
+std::vector<planning::Device> HubView::devices_with(const ModelName& model) const {
+  std::vector<planning::Device> devices = devices_;
+  if (const auto told = picture_bytes_.find(model); told != picture_bytes_.end()) {
+    for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
+  }
+  if (report_) {
+    const auto is_volatile = [&](const ModelRecord& record) {
+      return record.name == model && !record.options.durable;
+    };
+    const double disk_rate =
+        std::ranges::any_of(snapshot().models, is_volatile) ? 0 : report_->disk_rate;
+    for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
+  }
+  const auto shown = model_gflops_.find(model);
+  if (shown != model_gflops_.end()) planning::take_model_speeds(shown->second, devices);
+  return devices;
+}
+
+}  // namespace hyps::manager
