@@ -89,7 +89,7 @@ def cameras() -> str:
         model, what = name.split(", ", 1)
         compared = [f"{median(row, 'b')} ({row['b']['name']})", f"{row['ratio']:.2f}"] if "b" in row else ["", ""]
         measured = median(row) + ("" if row["a"]["name"] == "cluster" else f" ({row['a']['name']})")
-        has_target = what != SHARED_HUB or model == "yolo11n"
+        has_target = row.get("aim") and (what != SHARED_HUB or model == "yolo11n")
         body.append([DETECTORS.get(model, model), what, measured, *compared, target(row) if has_target else ""])
     if not body:
         return ""

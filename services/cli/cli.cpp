@@ -5,6 +5,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/units.hpp"
 #include "services/cli/help.hpp"
+#include "services/cli/local/broker_address.hpp"
 
 namespace hyps::cli {
 

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <functional>
+#include <string>
+
+#include "services/hub/events.hpp"
 
 namespace hyps::hub {
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/store/store.hpp"
+#include "common/voting/reputation.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/model_catalog.hpp"
 
