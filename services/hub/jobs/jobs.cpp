@@ -181,7 +181,8 @@ void finish_job(State& s, const JobId& id) {
                   .askers = std::move(job.askers),
                   .answer = std::move(job.answer)},
                  /*is_announced=*/false, s.now.steady);
-  publish_to_all(s, id);
+  // An older frame may still be unpublished, after a restart or if the bus was full.
+  job.summary.keeps_newest ? publish_pending(s) : publish_to_all(s, id);
   s.notices.push_back({Notice::Kind::finished, id});
   s.due.prune = true;
 }

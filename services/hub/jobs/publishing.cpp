@@ -43,14 +43,18 @@ void publish_to_all(State& s, const JobId& id) {
   }
 }
 
-void announce(State& s) {
-  if (!s.io.is_connected()) return;
+void publish_pending(State& s) {
   std::multimap<std::uint64_t, JobId> unpublished;  // Results must keep their order.
   for (const JobId& id : s.finished.unannounced()) {
     const Finished& job = s.finished.at(id);
     if (!job.published) unpublished.emplace(job.summary.ended, id);
   }
   for (const auto& [sequence, id] : unpublished) publish_to_all(s, id);
+}
+
+void announce(State& s) {
+  if (!s.io.is_connected()) return;
+  publish_pending(s);
   std::vector<std::string> markers;
   for (const JobId& id : s.finished.take_announced()) markers.push_back(unannounced_key(id));
   if (markers.empty()) return;

@@ -15,6 +15,8 @@ void publish_answer(State& s, const JobId& job, const ModelName& model, const st
                     const Asker& asker);
 // Publishes a finished job on the output topic, and on each response topic.
 void publish_to_all(State& s, const JobId& id);
+// The same for every result that is not published yet, oldest first.
+void publish_pending(State& s);
 // Publishes again what the bus did not take; takes the mark off what the broker has.
 void announce(State& s);
 

@@ -178,6 +178,23 @@ TEST_F(CamerasInALine, DoNotSupersedeWhatIsReplayed) {
   EXPECT_EQ(state_of("p3"), "superseded");
 }
 
+TEST_F(Cameras, KeepTheirOrderWhenAResultIsPublishedAgain) {
+  w_.broker_acknowledges = false;
+  photo("p1");
+  w_.run_dry();
+  w_.crash_hub(w_.disk.unsynced());
+  w_.start_hub();
+  w_.published.clear();
+  photo("p2");
+  w_.run_dry();
+  w_.advance(100);
+  std::vector<std::string> order;
+  for (const Publish& message : w_.published) {
+    if (!message.answer_of.empty()) order.push_back(message.answer_of.text);
+  }
+  EXPECT_EQ(order, (std::vector<std::string>{"p1", "p2"}));
+}
+
 class CamerasOnAPipeline : public Cameras {
  protected:
   void SetUp() override {
