@@ -85,15 +85,16 @@ void Scrutineer::note_verdict(const hub::State& state, const protocol::Verdict& 
   for (const auto& [worker, copy] : ballot->copies) {
     if (copy.is_awaited()) return;
     if (!copy.done) continue;
-    votes.push_back({worker, copy.done->outputs, !is_quarantined(state, worker)});
+    votes.push_back({worker, copy.done->outputs, !is_quarantined(state, worker),
+                     std::ranges::count(verdict.liars, worker) > 0});
     for (const auto& [name, data] : compute(*part, *inputs, workers_.at(worker).arithmetic)) {
       honest[worker][name] = digest_of(data.bytes());
     }
   }
-  note_lies(votes, static_cast<std::size_t>(ballot->replication.quorum), honest);
+  note_lies(verdict.task.job, votes, static_cast<std::size_t>(ballot->replication.quorum), honest);
 }
 
-void Scrutineer::note_lies(const std::vector<Vote>& votes, std::size_t quorum,
+void Scrutineer::note_lies(const JobId& job, const std::vector<Vote>& votes, std::size_t quorum,
                            const std::map<WorkerId, Made>& honest) {
   const auto counting = static_cast<std::size_t>(
       std::count_if(votes.begin(), votes.end(), [](const Vote& vote) { return vote.counts; }));
@@ -102,7 +103,7 @@ void Scrutineer::note_lies(const std::vector<Vote>& votes, std::size_t quorum,
     const Made made = made_of(vote.outputs);
     if (made == honest.at(vote.worker)) continue;
     const auto contradicts = [&](const Vote& other) {
-      return other.counts && made_of(other.outputs) == honest.at(other.worker) &&
+      return other.counts && !other.is_named && made_of(other.outputs) == honest.at(other.worker) &&
              workers_.at(other.worker).arithmetic == workers_.at(vote.worker).arithmetic;
     };
     const auto of_its_kind =
@@ -111,7 +112,7 @@ void Scrutineer::note_lies(const std::vector<Vote>& votes, std::size_t quorum,
       return world_.tolerable_lies.contains(output.second);
     });
     if (of_its_kind >= quorum) must_be_named_.insert(vote.worker);
-    if (all_is_well_ && !tolerable) will_be_named_.insert(vote.worker);
+    if (all_is_well_ && !tolerable) will_be_named_.emplace(vote.worker, job);
   }
 }
 
@@ -127,10 +128,15 @@ void Scrutineer::after(const hub::State& state) {
     world_.violate(worker.text + " has lied to a quorum of its own arithmetic, and is not named");
   }
   must_be_named_.clear();
+  // A vote in doubt is not checked any further once the outputs to compare it with are deleted.
+  std::erase_if(will_be_named_, [&](const auto& lie) {
+    const hub::Job* job = state.jobs.find(lie.second);
+    return job != nullptr && job->remade;
+  });
 }
 
 std::string Scrutineer::unnamed(const hub::State& state) const {
-  for (const WorkerId& worker : will_be_named_) {
+  for (const auto& [worker, job] : will_be_named_) {
     const auto* known = state.workers.find(worker);
     const bool there = known != nullptr && known->online;
     if (there && !has_lied(state, worker)) return worker.text + " has lied, and is not named";

@@ -39,10 +39,11 @@ class Scrutineer {
     WorkerId worker;
     std::vector<protocol::TensorRef> outputs;
     bool counts = true;
+    bool is_named = false;  // It may have announced the right digests but sent other bytes.
   };
 
   void note_verdict(const hub::State& state, const protocol::Verdict& verdict);
-  void note_lies(const std::vector<Vote>& votes, std::size_t quorum,
+  void note_lies(const JobId& job, const std::vector<Vote>& votes, std::size_t quorum,
                  const std::map<WorkerId, Made>& honest);
   [[nodiscard]] std::optional<std::map<std::string, Blob>> inputs_of(
       const hub::State& state, const protocol::TaskKey& task,
@@ -54,8 +55,8 @@ class Scrutineer {
   World& world_;
   std::map<WorkerId, WorkerSetup> workers_;
   bool all_is_well_ = false;
-  std::set<WorkerId> must_be_named_;  // after this step
-  std::set<WorkerId> will_be_named_;  // at the end, if they are there
+  std::set<WorkerId> must_be_named_;                    // after this step
+  std::set<std::pair<WorkerId, JobId>> will_be_named_;  // at the end, if they are there
   // Of this life of the hub: who was given what.
   std::set<std::pair<protocol::TaskKey, WorkerId>> given_;
 };
