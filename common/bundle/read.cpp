@@ -56,6 +56,15 @@ Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& 
   return graph;
 }
 
+Result<cnn::Graph> read_reusing(const std::filesystem::path& file, const cnn::Graph& plain,
+                                bool keep_fp16) {
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  std::vector<cnn::Value> inputs = graph.inputs;
+  inputs.resize(plain.inputs.size());
+  if (same_values(plain.inputs, inputs) && same_values(plain.outputs, graph.outputs)) return graph;
+  return Error{ErrorKind::corrupt, "reuse.onnx and model.onnx disagree on inputs or outputs"};
+}
+
 Result<image::Preprocess> read_settings(const std::filesystem::path& dir) {
   HYPS_TRY(const Blob yaml, read_file(dir / "preprocess.yaml", kMaxTextBytes));
   return image::parse_preprocess(std::string(yaml.text()));
@@ -96,6 +105,9 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
     HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
     if (bundle.manifest.network_input) {
       HYPS_TRY(bundle.reading, read_settings(dir));
+    }
+    if (const auto file = dir / "reuse.onnx"; std::filesystem::exists(file)) {
+      HYPS_TRY(bundle.reusing, read_reusing(file, std::get<cnn::Graph>(bundle.content), keep_fp16));
     }
   } else {
     return Error{ErrorKind::unsupported,

@@ -8,6 +8,7 @@
 #include "common/bundle/manifest.hpp"
 #include "common/image/image.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/partition/overlaps.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/shortcuts.hpp"
 
@@ -69,7 +70,15 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
   if (partition::reads_picture(part)) HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
   HYPS_TRY(const cnn::Graph piece, partition::extract(graph, plan, part));
   const auto precision = extras.half_weights ? onnx::Precision::half : onnx::Precision::full;
-  return onnx::save(piece, dir / "model.onnx", "weights.bin", precision);
+  HYPS_CHECK(onnx::save(piece, dir / "model.onnx", "weights.bin", precision));
+  if (!part.overlaps || part.overlaps->takes.empty()) {
+    std::error_code absent;  // `hyps partition` may write into the folder of an earlier plan.
+    for (const char* name : {"reuse.onnx", "reuse.bin"})
+      std::filesystem::remove(dir / name, absent);
+    return {};
+  }
+  HYPS_TRY(const cnn::Graph reusing, partition::extract_reusing(graph, plan, part));
+  return onnx::save(reusing, dir / "reuse.onnx", "reuse.bin", precision);
 }
 
 // Of whoever makes less of the picture than all that the network takes.
@@ -106,7 +115,7 @@ Manifest manifest_of(const cnn::Graph& graph, const partition::Plan& plan, const
           part.name.text,
           plan.id().text,
           part.inputs,
-          part.outputs,
+          partition::as_task(part, /*reuses=*/false).outputs,
           part.memory_bytes(),
           network_input_of(graph, part)};
 }

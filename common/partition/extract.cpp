@@ -10,7 +10,9 @@
 #include "common/cnn/weight_scales.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
+#include "common/partition/overlaps.hpp"
 #include "common/partition/partition.hpp"
+#include "common/partition/reuse_grid.hpp"
 #include "common/partition/shortcuts.hpp"
 #include "common/partition/slicing.hpp"
 #include "common/partition/strips.hpp"
@@ -57,12 +59,17 @@ Tensor cut_tensor(const Tensor& tensor, std::size_t axis, Range range) {
 class Extraction {
  public:
   // `strips`: of a tile's first layers.
-  Extraction(const cnn::Graph& graph, const Plan& plan, const Partition& partition, int strips)
-      : graph_(graph), plan_(plan), partition_(partition), strips_(strips) {
+  Extraction(const cnn::Graph& graph, const Plan& plan, const Partition& partition, int strips,
+             bool reuses = false)
+      : graph_(graph), plan_(plan), partition_(partition), strips_(strips), reuses_(reuses) {
     part_.name = plan.model + "." + partition.name.text;
     part_.opset = graph.opset;
     part_.inputs = partition.inputs;
     part_.outputs = partition.outputs;
+    if (!partition.overlaps) return;
+    const Partition task = as_task(partition, reuses);
+    part_.inputs = task.inputs;
+    part_.outputs = task.outputs;
   }
 
   // What a tile reads of the picture is an input of its graph like others.
@@ -275,6 +282,17 @@ class Extraction {
     return {};
   }
 
+  bool append_nodes(const Cell& cell, const std::string& output) {
+    const Range nodes = partition_.nodes;
+    if (partition_.overlaps) {
+      const auto tile = static_cast<std::size_t>(partition_.slice_index);
+      return strips_ == 1 &&
+             ReuseGrid(graph_, plan_, nodes).append_tile(tile, reuses_, output, given_, part_);
+    }
+    return strips_ > 1 ? append_tile_in_strips(graph_, nodes, cell, output, given_, strips_, part_)
+                       : append_tile(graph_, nodes, cell, output, given_, part_);
+  }
+
   Status add_tile() {
     std::vector<Band> bands;
     for (const auto& output : partition_.outputs) {
@@ -283,12 +301,8 @@ class Extraction {
     const bool is_whole = partition_.outputs.size() == 1;
     const std::string output = is_whole ? partition_.outputs[0].name : bands[0].whole + "#tile";
     const Cell cell = cell_of(partition_);
-    const Range nodes = partition_.nodes;
-    const bool fits =
-        partition_.slice_axis == kTileAxis &&
-        (strips_ > 1 ? append_tile_in_strips(graph_, nodes, cell, output, given_, strips_, part_)
-                     : append_tile(graph_, nodes, cell, output, given_, part_));
-    if (!fits) return foreign(partition_, "its nodes have no such tile");
+    if (partition_.slice_axis != kTileAxis || !append_nodes(cell, output))
+      return foreign(partition_, "its nodes have no such tile");
     if (is_whole) return {};
     if (cell.columns.size() == 0) {
       add_cut(output, bands);
@@ -369,11 +383,12 @@ class Extraction {
 
   // Shapes are worked out anew, and must be those of the plan.
   Status infer() {
+    const std::vector<cnn::Value> outputs = part_.outputs;
     if (auto status = cnn::infer_shapes(part_); !status.ok()) {
       return foreign(partition_, status.error().message);
     }
     for (std::size_t i = 0; i < part_.outputs.size(); ++i) {
-      const cnn::Value& planned = partition_.outputs[i];
+      const cnn::Value& planned = outputs[i];
       if (part_.outputs[i].shape == planned.shape && part_.outputs[i].type == planned.type)
         continue;
       return foreign(partition_, fmt::format("tensor '{}' is {} and was planned as {}",
@@ -387,6 +402,7 @@ class Extraction {
   const Plan& plan_;
   const Partition& partition_;
   const int strips_;
+  const bool reuses_;
   Regions given_;  // of values that a tile has some rows of
   cnn::Graph part_;
 };
@@ -412,6 +428,11 @@ Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Part
     if (other.ok()) part = std::move(other);
   }
   return part;
+}
+
+Result<cnn::Graph> extract_reusing(const cnn::Graph& graph, const Plan& plan,
+                                   const Partition& tile) {
+  return Extraction(graph, plan, tile, 1, /*reuses=*/true).run();
 }
 
 void save_memory(const cnn::Graph& graph, Plan& plan, std::int64_t bytes_of_strip) {

@@ -5,6 +5,7 @@
 #include "common/partition/assembly.hpp"
 #include "common/partition/cutting.hpp"
 #include "common/partition/divisions.hpp"
+#include "common/partition/overlaps.hpp"
 #include "common/partition/partition.hpp"
 
 namespace hyps::partition {
@@ -183,6 +184,19 @@ Result<Cuts> given_cuts(const Flow& flow, const std::vector<Layer>& layers,
   return cuts;
 }
 
+Status add_requested_overlaps(const cnn::Graph& graph, const std::vector<Layer>& layers,
+                              const Request& request, Plan& plan) {
+  const auto nodes_of = [&](const std::string& name) {
+    return std::ranges::find(layers, name, &Layer::name)->nodes;
+  };
+  for (const Request::Tiles& tiles : request.tiles) {
+    if (tiles.reuse)
+      HYPS_CHECK(
+          add_overlaps(graph, plan, {nodes_of(tiles.first).begin, nodes_of(tiles.last).end}));
+  }
+  return {};
+}
+
 Result<Plan> plan_around(const cnn::Graph& graph, const Flow& flow,
                          const std::vector<Layer>& layers, const std::vector<Division>& sliced,
                          const Request& request) {
@@ -209,7 +223,9 @@ Result<Plan> plan_around(const cnn::Graph& graph, const Flow& flow,
     }
     if (i < sliced.size()) assembly.add_siblings(sliced[i]);
   }
-  return assembly.finish(request);
+  HYPS_TRY(Plan plan, assembly.finish(request));
+  HYPS_CHECK(add_requested_overlaps(graph, layers, request, plan));
+  return plan;
 }
 
 bool has_tiles(const std::vector<Division>& divisions) {

@@ -39,7 +39,8 @@ struct Request {
     int count = 0;
     // Of as many devices: each tile is so large that all take the same time. Empty: as large each.
     std::vector<double> speeds = {};
-    int columns = 1;  // above 1: a grid of so many tiles a row
+    int columns = 1;     // above 1: a grid of so many tiles a row
+    bool reuse = false;  // Tiles reuse what their neighbours have computed (overlaps.hpp).
   };
   std::vector<Tiles> tiles;
   // Whether layers with large feature maps are tiled unasked (tiles.hpp); where no plan comes of
@@ -65,6 +66,9 @@ Result<Plan> make_plan(const cnn::Graph& graph, const Request& request);
 // was cut into slices it begins with the Concat that joins them. Errors: the plan belongs to
 // another graph.
 Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Partition& partition);
+// The same for a tile that gets the overlaps that it takes, as further inputs.
+Result<cnn::Graph> extract_reusing(const cnn::Graph& graph, const Plan& plan,
+                                   const Partition& tile);
 
 // Has tiles compute their first layers in strips, where each further one saves more than so many
 // bytes and all cost hardly any operations: they are planned to need less, and extract() keeps to

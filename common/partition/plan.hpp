@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ inline constexpr const char* kAnswerTensor = "@answer";  // JSON, bytes
 // pictures are read or answered in ways that need the `picture` capability.
 inline constexpr const char* kPictureTensor = "@picture";
 
+inline constexpr const char* kOverlapPrefix = "@overlap#";  // See Overlaps.
+
 enum class Kind {
   ingest,
   vertical,
@@ -35,6 +38,14 @@ enum class Kind {
 const char* to_string(Kind kind);
 bool has_layers(Kind kind);  // a part of the network: all but ingest and report
 bool is_sibling(Kind kind);  // one of several that make slices of one tensor
+
+// What a tile exchanges with the other tiles of its group (README.md, "Reuse of overlaps").
+struct Overlaps {
+  int order = 0;                  // A group's tiles are handed out in this order.
+  std::vector<cnn::Value> gives;  // Further outputs, one for each tile that may reuse them.
+  std::vector<cnn::Value> takes;  // Optional inputs: the tile gets all of them or none.
+  std::int64_t flops = 0;         // If it gets them.
+};
 
 struct Partition {
   PartitionName name;  // "ingest", "v01", "h02.1", "t01.0", …, "report"
@@ -52,6 +63,8 @@ struct Partition {
   std::int64_t activation_bytes = 0;  // peak of live feature maps while it runs, inputs included
   Replication replication;
   WorkerId worker;  // who has it as long as that one is there; empty: whoever is chosen
+
+  std::optional<Overlaps> overlaps = {};
 
   // What a worker must have free to run it.
   [[nodiscard]] std::int64_t memory_bytes() const { return cost.weight_bytes + activation_bytes; }

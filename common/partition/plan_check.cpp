@@ -202,6 +202,42 @@ Status check_siblings(const std::vector<Partition>& all) {
   return {};
 }
 
+// A tile takes only overlaps that an earlier tile of its group gives, so no tiles wait for each
+// other.
+Status check_overlaps(const std::vector<Partition>& all) {
+  std::map<std::string, std::pair<const Partition*, cnn::Value>> given;
+  for (const Partition& p : all) {
+    if (!p.overlaps) continue;
+    if (p.kind != Kind::tile || p.overlaps->flops < 0 || p.overlaps->flops > cnn::kCountCeiling) {
+      return about(p, "only a tile has overlaps, and their flops must be a valid count");
+    }
+    for (const cnn::Value& value : p.overlaps->gives) {
+      HYPS_CHECK(check_value(p, value));
+      if (value.name.starts_with(kOverlapPrefix) && given.try_emplace(value.name, &p, value).second)
+        continue;
+      return about(p, fmt::format("overlap '{}' needs a unique name that begins with '{}'",
+                                  value.name, kOverlapPrefix));
+    }
+  }
+  for (const Partition& p : all) {
+    for (const cnn::Value& output : p.outputs) {
+      if (output.name.starts_with(kOverlapPrefix))
+        return about(p, "an output has the name of an overlap");
+    }
+    if (!p.overlaps) continue;
+    for (const cnn::Value& value : p.overlaps->takes) {
+      const auto source = given.extract(value.name);
+      const Partition* giver = source.empty() ? nullptr : source.mapped().first;
+      if (giver != nullptr && giver->nodes == p.nodes &&
+          giver->overlaps->order < p.overlaps->order && same(source.mapped().second, value))
+        continue;
+      return about(p,
+                   fmt::format("no earlier tile of its group gives it overlap '{}'", value.name));
+    }
+  }
+  return {};
+}
+
 // Who may see the image and the answer is not left to whoever wrote the plan.
 Status check_safe_zone(const Plan& plan) {
   std::set<std::string> secrets{kImageTensor};
@@ -265,6 +301,7 @@ Status check(const Plan& plan) {
   }
   HYPS_CHECK(check_ends(plan));
   HYPS_CHECK(check_siblings(plan.partitions));
+  HYPS_CHECK(check_overlaps(plan.partitions));
   return check_safe_zone(plan);
 }
 

@@ -55,6 +55,12 @@ Json to_json(const Partition& partition) {
   if (!partition.worker.empty()) json["worker"] = partition.worker.text;
   json["inputs"] = to_json(partition.inputs);
   json["outputs"] = to_json(partition.outputs);
+  if (const auto& overlaps = partition.overlaps) {
+    json["overlaps"] = {{"order", overlaps->order},
+                        {"gives", to_json(overlaps->gives)},
+                        {"takes", to_json(overlaps->takes)},
+                        {"flops", overlaps->flops}};
+  }
   json["parameters"] = partition.cost.parameters;
   json["weight_bytes"] = partition.cost.weight_bytes;
   json["flops"] = partition.cost.flops;
@@ -212,6 +218,15 @@ Status read_slice(const Json& json, const std::string& where, Partition& partiti
   return reader.finish();
 }
 
+Status read_overlaps(const Json& json, const std::string& where, Overlaps& overlaps) {
+  Reader reader(json, where);
+  overlaps.order = reader.small("order");
+  overlaps.gives = read_values(reader, "gives", where);
+  overlaps.takes = read_values(reader, "takes", where);
+  overlaps.flops = reader.integer("flops");
+  return reader.finish();
+}
+
 Result<Replication> read_replication(const Json& json, const std::string& where) {
   using Mode = Replication::Mode;
   Reader reader(json, where);
@@ -243,14 +258,17 @@ Result<Partition> read_partition(const Json& json, std::size_t index) {
     const Json* slice = reader.object("slice");
     if (slice != nullptr) reader.take(read_slice(*slice, where, partition));
   }
-  if (reader.has("replication")) {
-    auto replication = read_replication(*reader.object("replication"), where + ", replication");
+  if (const Json* given = reader.has("replication") ? reader.object("replication") : nullptr) {
+    auto replication = read_replication(*given, where + ", replication");
     if (replication.ok()) partition.replication = *replication;
     reader.take(replication.ok() ? Status() : Status(replication.error()));
   }
   if (reader.has("worker")) partition.worker = WorkerId(reader.text("worker"));
   partition.inputs = read_values(reader, "inputs", where);
   partition.outputs = read_values(reader, "outputs", where);
+  if (const Json* overlaps = reader.has("overlaps") ? reader.object("overlaps") : nullptr) {
+    reader.take(read_overlaps(*overlaps, where + ", overlaps", partition.overlaps.emplace()));
+  }
   partition.cost.parameters = reader.integer("parameters");
   partition.cost.weight_bytes = reader.integer("weight_bytes");
   partition.cost.flops = reader.integer("flops");

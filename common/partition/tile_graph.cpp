@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "common/partition/tiling.hpp"
 
@@ -19,11 +20,16 @@ using cnn::Tensor;
 
 class TileGraph {
  public:
-  TileGraph(const cnn::Graph& graph, const Regions& given, cnn::Graph& part)
-      : graph_(graph), part_(part), held_(given) {}
+  TileGraph(const cnn::Graph& graph, const Regions& given, const Exchange& exchange,
+            cnn::Graph& part)
+      : graph_(graph), exchange_(exchange), part_(part), held_(given) {}
 
   void add(const GroupTile& group, const Region& wanted, const std::string& output) {
-    for (const NodeTile& tile : group.nodes) add_node(tile);
+    for (const NodeTile& tile : group.nodes) {
+      add_node(tile);
+      join_borders(tile.node.outputs[0]);
+      crop_borders(tile.node.outputs[0]);
+    }
     const std::string& result = group.nodes.back().node.outputs[0];
     const Node& last = part_.nodes.back();
     if (cuts_of(result, wanted).empty() && last.outputs[0] == result) {
@@ -69,6 +75,41 @@ class TileGraph {
     part_.nodes.push_back(std::move(node));
   }
 
+  // Puts the neighbours' borders around what the last node has computed: rows first, then columns.
+  void join_borders(const std::string& value) {
+    const auto own = exchange_.own.find(value);
+    if (own == exchange_.own.end()) return;
+    std::string joined = part_.nodes.back().outputs[0] = value + "#own";
+    Region region = own->second;
+    if (const Cuts cuts = cuts_of(value, region); !cuts.empty()) {
+      append_crop(std::exchange(joined, value + "#cropped"), cuts, value + "#cropped", part_);
+    }
+    for (std::size_t axis = 0; axis < 2; ++axis) {
+      std::vector<std::string> pieces{joined};
+      for (const Border& border : exchange_.taken) {
+        if (border.value != value || border.region[1 - axis] != region[1 - axis]) continue;
+        pieces.insert(
+            border.region[axis].begin < region[axis].begin ? pieces.begin() : pieces.end(),
+            border.tensor);
+        region = cnn::hull(region, border.region);
+      }
+      if (pieces.size() == 1) continue;
+      joined = fmt::format("{}#joined{}", value, axis);
+      append_join(std::move(pieces), kTileAxis + static_cast<std::int64_t>(axis), joined, part_);
+    }
+    part_.nodes.back().outputs[0] = value;
+    held_[value] = region;
+  }
+
+  void crop_borders(const std::string& value) {
+    for (const Border& border : exchange_.given) {
+      if (border.value != value) continue;
+      const Cuts cuts = cuts_of(value, border.region);
+      cuts.empty() ? append_join({value}, 0, border.tensor, part_)
+                   : append_crop(value, cuts, border.tensor, part_);
+    }
+  }
+
   std::string add_weight(const std::string& name, const Tensor& weight, const Region& region) {
     Tensor part = cnn::crop(weight, region);
     if (part.shape == weight.shape) {
@@ -94,6 +135,7 @@ class TileGraph {
   }
 
   const cnn::Graph& graph_;
+  const Exchange& exchange_;
   cnn::Graph& part_;
   Regions held_;  // of values made here, and of those from outside that are not given whole
   std::set<std::string> crops_;
@@ -103,7 +145,10 @@ bool lies_in(Range part, Range all) {
   return part.begin >= 0 && part.begin < part.end && part.end <= all.end;
 }
 
-// The region of the last node's first output that is this cell. Empty: there is none.
+bool holds(const Region& outer, const Region& inner) { return cnn::hull(outer, inner) == outer; }
+
+}  // namespace
+
 Region region_with(const cnn::Graph& graph, Range nodes, const Cell& cell) {
   const auto count = static_cast<std::int64_t>(graph.nodes.size());
   if (nodes.begin < 0 || nodes.begin >= nodes.end || nodes.end > count) return {};
@@ -118,9 +163,16 @@ Region region_with(const cnn::Graph& graph, Range nodes, const Cell& cell) {
   return wanted;
 }
 
-bool holds(const Region& outer, const Region& inner) { return cnn::hull(outer, inner) == outer; }
-
-}  // namespace
+void append_join(std::vector<std::string> pieces, std::int64_t axis, const std::string& output,
+                 cnn::Graph& part) {
+  Node node;
+  node.op = pieces.size() > 1 ? "Concat" : "Identity";
+  node.name = "join " + output;
+  if (pieces.size() > 1) node.attributes["axis"] = axis;
+  node.inputs = std::move(pieces);
+  node.outputs = {output};
+  part.nodes.push_back(std::move(node));
+}
 
 void append_crop(const std::string& value, const std::vector<Cut>& cuts, const std::string& output,
                  cnn::Graph& part) {
@@ -157,16 +209,20 @@ Regions needed_by_tile(const cnn::Graph& graph, Range nodes, const Cell& cell) {
 }
 
 bool append_tile(const cnn::Graph& graph, Range nodes, const Cell& cell, const std::string& output,
-                 const Regions& given, cnn::Graph& part) {
+                 const Regions& given, cnn::Graph& part, const Exchange& exchange) {
   const Region wanted = region_with(graph, nodes, cell);
   if (wanted.empty()) return false;
-  const auto group = tile_group(graph, nodes, wanted);
+  const auto group =
+      tile_group(graph, nodes, wanted, [&](const std::string& value, const Region& needed) {
+        const auto own = exchange.own.find(value);
+        return own == exchange.own.end() ? needed : own->second;
+      });
   if (!group) return false;
   for (const auto& [name, region] : given) {
     const auto need = group->inputs.find(name);
     if (need != group->inputs.end() && !holds(region, need->second)) return false;
   }
-  TileGraph(graph, given, part).add(*group, wanted, output);
+  TileGraph(graph, given, exchange, part).add(*group, wanted, output);
   return true;
 }
 

@@ -41,10 +41,12 @@ std::optional<Region> take_need(const cnn::Node& node, Needs& needs) {
   return region;
 }
 
-std::optional<NodeTile> tile_node(const cnn::Graph& graph, const cnn::Node& node, Needs& needs) {
-  const auto region = take_need(node, needs);
+std::optional<NodeTile> tile_node(const cnn::Graph& graph, const cnn::Node& node,
+                                  const Narrow& narrow, Needs& needs) {
+  auto region = take_need(node, needs);
   const cnn::Operator* op = cnn::acting_operator(graph, node);
   if (!region || op == nullptr) return std::nullopt;
+  if (narrow && node.outputs.size() == 1) region = narrow(node.outputs[0], *region);
   auto tile = op->tile(cnn::context_of(graph, node), *region);
   if (tile) add_needs(graph, *tile, needs);
   return tile;
@@ -52,14 +54,14 @@ std::optional<NodeTile> tile_node(const cnn::Graph& graph, const cnn::Node& node
 
 }  // namespace
 
-std::optional<GroupTile> tile_group(const cnn::Graph& graph, cnn::Range nodes,
-                                    const Region& output) {
+std::optional<GroupTile> tile_group(const cnn::Graph& graph, cnn::Range nodes, const Region& output,
+                                    const Narrow& narrow) {
   const auto count = static_cast<std::int64_t>(graph.nodes.size());
   if (nodes.begin < 0 || nodes.begin >= nodes.end || nodes.end > count) return std::nullopt;
   GroupTile group;
   Needs needs{{graph.nodes[static_cast<std::size_t>(nodes.end - 1)].outputs.at(0), output}};
   for (std::int64_t i = nodes.end; i-- > nodes.begin;) {
-    auto tile = tile_node(graph, graph.nodes[static_cast<std::size_t>(i)], needs);
+    auto tile = tile_node(graph, graph.nodes[static_cast<std::size_t>(i)], narrow, needs);
     if (!tile) return std::nullopt;
     group.nodes.push_back(std::move(*tile));
   }

@@ -2,6 +2,7 @@
 // comes out (fused tile partitioning: Zhao et al. 2018).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -19,10 +20,13 @@ struct GroupTile {
   std::map<std::string, cnn::Region> inputs;  // of values that come from outside
 };
 
+// Returns the part of a value's needed region that the tile computes itself.
+using Narrow = std::function<cnn::Region(const std::string& value, const cnn::Region& needed)>;
+
 // `output` is a region of the first output of the last node of the run. nullopt where an operator
 // refuses its tile, or where a node leads to nothing that the region needs.
 // REQUIRES: infer_shapes succeeded.
 std::optional<GroupTile> tile_group(const cnn::Graph& graph, cnn::Range nodes,
-                                    const cnn::Region& output);
+                                    const cnn::Region& output, const Narrow& narrow = {});
 
 }  // namespace hyps::partition

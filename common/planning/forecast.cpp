@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include "common/partition/overlaps.hpp"
 #include "common/planning/holdings.hpp"
 
 namespace hyps::planning {
@@ -29,7 +30,8 @@ Forecast forecast_of(const partition::Plan& plan, const Placement& placement,
                     predict_interval_s(plan, placement, devices, link)};
   Holdings held(devices);
   std::map<std::string, WorkerId> made_by;  // who keeps what it has made: it is not sent there
-  for (const auto& part : plan.partitions) {
+  const partition::Plan tasks = partition::as_tasks(plan);
+  for (const auto& part : tasks.partitions) {
     const auto worker = placement.worker_of.find(part.name);
     if (worker == placement.worker_of.end()) {
       constexpr double kNone = std::numeric_limits<double>::infinity();

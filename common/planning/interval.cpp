@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/partition/overlaps.hpp"
 #include "common/planning/copies.hpp"
 #include "common/planning/hub_cost.hpp"
 #include "common/planning/planning.hpp"
@@ -46,7 +47,8 @@ double predict_interval_s(const partition::Plan& plan, const Placement& placemen
       return std::numeric_limits<double>::infinity();
     }
     if (fused && !partition::has_layers(part.kind)) continue;
-    const partition::Partition task = fused ? partition::fuse(plan) : part;
+    const partition::Partition task =
+        fused ? partition::fuse(plan) : partition::as_task(part, /*reuses=*/true);
     const auto copies = placement.copies.find(part.name);
     Holders& holders = tasks.emplace_back();
     for (const Device& device : devices) {
@@ -59,7 +61,8 @@ double predict_interval_s(const partition::Plan& plan, const Placement& placemen
   std::ranges::stable_sort(tasks, {}, [](const Holders& holders) { return holders.size(); });
   std::map<WorkerId, double> busy;
   for (const Holders& holders : tasks) share_work(holders, busy);
-  double longest_s = hub_cost_of(plan, placement, devices, link).bottleneck_s();
+  double longest_s =
+      hub_cost_of(partition::as_tasks(plan), placement, devices, link).bottleneck_s();
   for (const auto& [worker, seconds] : busy) longest_s = std::max(longest_s, seconds);
   return longest_s;
 }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/units.hpp"
+#include "common/partition/overlaps.hpp"
 #include "common/planning/copies.hpp"
 #include "common/planning/holdings.hpp"
 #include "common/planning/planning.hpp"
@@ -63,7 +64,9 @@ class Placer {
       const auto key = [&](std::size_t p) {
         const double size = first == Order::by_work ? (devices_.empty() ? 0 : seconds(0, p))
                                                     : static_cast<double>(parts_[p].memory_bytes());
-        return std::tuple(!parts_[p].safe_zone, -size);
+        // Tiles that reuse overlaps are dealt out in the order in which they run.
+        const auto& overlaps = parts_[p].overlaps;
+        return std::tuple(!parts_[p].safe_zone, !overlaps, overlaps ? overlaps->order : -size);
       };
       return key(a) < key(b);
     });
@@ -123,7 +126,8 @@ class Placer {
   }
   [[nodiscard]] double seconds(std::size_t d, std::size_t p) const {
     if (for_throughput_) return busy_s(parts_[p], devices_[d], speed_[d], Link{});
-    return compute_s(parts_[p], devices_[d], speed_[d]);
+    if (!parts_[p].overlaps) return compute_s(parts_[p], devices_[d], speed_[d]);
+    return compute_s(partition::as_task(parts_[p], /*reuses=*/true), devices_[d], speed_[d]);
   }
   // Then what its device does for other partitions of one image is done before or after, and the
   // largest sibling goes to the fastest device.
@@ -197,10 +201,12 @@ class Placer {
       if (!may_hold(d, p)) continue;
       const std::int64_t left = room(d) - more(d, p);
       const double lack = -static_cast<double>(left);
-      const bool is_alone = runs_beside_siblings(p) || follows_inputs(p);
+      // A device gets several tiles with overlaps, so they are balanced by work and not by number.
+      const bool queues = parts_[p].overlaps.has_value();
+      const bool is_alone = (runs_beside_siblings(p) && !queues) || follows_inputs(p);
       const double work = (is_alone ? 0 : work_s_[d]) + seconds(d, p);
       const bool turns = left < 0;
-      const Rank rank{turns, siblings(d, p), turns ? lack : work,
+      const Rank rank{turns, queues ? 0 : siblings(d, p), turns ? lack : work,
                       turns ? work : -common_bytes(d, p), lack};
       if (best && rank >= best_rank) continue;
       best = d;

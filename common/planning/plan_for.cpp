@@ -29,6 +29,7 @@ constexpr auto kStrategies = std::to_array<StrategyRow>({
     {Strategy::whole, "whole", plan_whole},
     {Strategy::stages, "stages", plan_stages},
     {Strategy::hyps, "hyps", plan_hyps},
+    {Strategy::ftp_wst_s, "ftp-wst-s", plan_ftp_wst_s},
     {Strategy::ftp_steal_reuse, "ftp-steal-reuse", plan_ftp_steal_reuse},
     {Strategy::ftp_steal, "ftp-steal", plan_ftp_steal},
     {Strategy::ftp_share, "ftp-share", plan_ftp_share},

@@ -30,6 +30,7 @@ inline constexpr double kUsualPicture = 200e3;       // bytes: a photograph of a
 struct Hub {
   double link_rate = 0;  // 0: as fast as the median worker's link.
   double disk_rate = 0;  // 0: unknown, or the model writes nothing.
+  bool overlaps = true;  // It accepts plans whose tiles reuse overlaps.
 };
 
 // What a worker supports beyond the base protocol (common/protocol/compat.hpp).
@@ -77,9 +78,10 @@ void take_map_parts(const cnn::Graph& graph, std::vector<Device>& devices);
 // How one image is cut, where nobody wants it otherwise: by the fastest of these ways.
 enum class Strategy {
   automatic,
-  whole,   // as few V-partitions as memory allows
-  stages,  // a V-partition a device
-  hyps,    // at every split point of HyPS' Algorithm 1
+  whole,      // as few V-partitions as memory allows
+  stages,     // a V-partition a device
+  hyps,       // at every split point of HyPS' Algorithm 1
+  ftp_wst_s,  // a grid of 3x3 to 5x5 tiles that reuse their overlaps, as in DeepThings
   // In tiles, one a device (DeepThings). Of the first two whoever is idle takes what waits:
   ftp_steal_reuse,  // in groups of layers, between which tiles exchange their borders
   ftp_steal,        // in one group, whose borders are computed twice

@@ -1,10 +1,12 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "common/partition/overlaps.hpp"
 #include "common/planning/copies.hpp"
 #include "common/planning/holdings.hpp"
 #include "common/planning/hub_cost.hpp"
@@ -129,7 +131,7 @@ class Sharing {
   // How many times as long this partition takes.
   double slowdown(const partition::Partition& part, const Device& device) {
     if (!partition::is_sibling(part.kind)) return 1;
-    if (part.slice_index == 0) count(part);
+    if (std::exchange(counted_, part.nodes) != part.nodes) count(part);
     return device.machine.empty() ? 1 : std::max(1.0, busy_.at(device.machine));
   }
 
@@ -149,13 +151,13 @@ class Sharing {
   const partition::Plan& plan_;
   const Placement& placement_;
   std::map<WorkerId, const Device*> devices_;
+  std::optional<cnn::Range> counted_;   // The nodes of the siblings that busy_ is about.
   std::map<std::string, double> busy_;  // machine → how much of it the siblings want
 };
 
-}  // namespace
-
-std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& placement,
-                              const std::vector<Device>& devices, const Link& link) {
+// Takes the partitions in the order in which they stand.
+std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& placement,
+                                const std::vector<Device>& devices, const Link& link) {
   const auto speeds = speeds_of(devices);
   std::map<WorkerId, const Device*> device_of;
   for (const Device& device : devices) device_of[device.id] = &device;
@@ -233,6 +235,19 @@ std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& plac
   return slots;
 }
 
+}  // namespace
+
+std::vector<Slot> schedule_of(const partition::Plan& plan, const Placement& placement,
+                              const std::vector<Device>& devices, const Link& link) {
+  if (!partition::has_overlaps(plan)) return list_schedule(plan, placement, devices, link);
+  const std::vector<Slot> dispatched =
+      list_schedule(partition::as_tasks(plan), placement, devices, link);
+  const std::vector<std::size_t> order = partition::dispatch_order(plan);
+  std::vector<Slot> slots(dispatched.size());
+  for (std::size_t i = 0; i < slots.size(); ++i) slots[order[i]] = dispatched[i];
+  return slots;
+}
+
 std::map<WorkerId, std::vector<double>> computing_s(const partition::Plan& plan,
                                                     const std::vector<Device>& devices) {
   const auto speeds = speeds_of(devices);
@@ -252,7 +267,7 @@ double predict_latency_s(const partition::Plan& plan, const Placement& placement
     last_s = std::max(last_s, slot.sent_s);
   }
   if (last_s < 0) return std::numeric_limits<double>::infinity();
-  const HubCost hub = hub_cost_of(plan, placement, devices, link);
+  const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link);
   return std::max({last_s, hub.disk_s, hub.cpu_s});
 }
 

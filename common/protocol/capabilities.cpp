@@ -4,12 +4,12 @@ namespace hyps::protocol {
 
 Capabilities worker_capabilities() {
   return {{capability::kPicture, capability::kKeptResults, capability::kChaining,
-           capability::kPalettes, capability::kFusion}};
+           capability::kPalettes, capability::kFusion, capability::kResidentOutputs}};
 }
 
 Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
-           capability::kModelOptions, capability::kGateways}};
+           capability::kModelOptions, capability::kGateways, capability::kOverlaps}};
 }
 
 }  // namespace hyps::protocol

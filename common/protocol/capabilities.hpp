@@ -14,6 +14,7 @@ inline constexpr const char* kPicture = "picture";           // Runs partitions 
 inline constexpr const char* kKeptResults = "kept-results";  // Reuses its own outputs as inputs.
 inline constexpr const char* kChaining = "chaining";         // Accepts GoOn.
 inline constexpr const char* kFusion = "fusion";             // Runs several partitions as one task.
+inline constexpr const char* kResidentOutputs = "resident-outputs";  // See Run::shared.
 // Workers and hubs:
 inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
 // Hubs:
@@ -21,6 +22,7 @@ inline constexpr const char* kBands = "bands";  // Serves outputs that are store
 inline constexpr const char* kLiveReplanning = "live-replanning";  // Changes plans without a pause.
 inline constexpr const char* kModelOptions = "model-options";      // Accepts DeployWithOptions.
 inline constexpr const char* kGateways = "gateways";  // Accepts SubmitWithOptions and PutRecord.
+inline constexpr const char* kOverlaps = "overlaps";  // Accepts plans whose tiles reuse overlaps.
 }  // namespace capability
 
 // A worker sends this after each Hello. The hub includes its own in HubReport and in its status.

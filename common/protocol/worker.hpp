@@ -171,7 +171,8 @@ struct Run {
   // Say TaskDone only, and keep the outputs until the same Run comes again without this.
   bool digests_only = false;
   // Of `inputs`, by tensor: not sent, because another task of this job at this worker has it, or is
-  // about to.
+  // about to. With capability::kResidentOutputs it may also name outputs, which the worker then
+  // keeps for the next tasks instead of sending them.
   std::vector<std::string> shared = {};
   bool operator==(const Run&) const = default;
   template <typename A>

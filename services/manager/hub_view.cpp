@@ -128,6 +128,8 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
         std::ranges::any_of(snapshot().models, is_volatile) ? 0 : report_->disk_rate;
     for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
   }
+  for (auto& device : devices)
+    device.hub.overlaps = capabilities_.has(protocol::capability::kOverlaps);
   const auto shown = model_gflops_.find(model);
   if (shown != model_gflops_.end()) planning::take_model_speeds(shown->second, devices);
   return devices;

@@ -147,6 +147,9 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   std::vector<std::vector<Blob>> batch;
   for (const auto& known : tensors) {
     HYPS_TRY(batch.emplace_back(), in_order(known, runner->inputs()));
+    if (const auto more = in_order(known, runner->optional_inputs())) {
+      batch.back().insert(batch.back().end(), more->begin(), more->end());
+    }
   }
   prefetch_after(serial);
   auto results = runner->run_many(batch);

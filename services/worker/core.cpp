@@ -290,6 +290,7 @@ void Core::send_results(const TaskKey& key, Task& task) {
   publish(std::move(done));
   if (task.digests_only) return;
   for (const Output& output : task.outputs) {
+    if (std::ranges::count(task.resident, output.ref.tensor) > 0) continue;
     const std::uint64_t stream = ++next_stream_;
     task.streams.insert(stream);
     effects_.emplace_back(SendTensor{stream, key, task.epoch, output.ref.tensor, output.data});

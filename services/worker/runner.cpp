@@ -1,5 +1,6 @@
 #include "services/worker/runner.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -139,6 +140,67 @@ class GraphRunner final : public ManifestRunner {
   std::unique_ptr<engine::Executable> executable_;
 };
 
+// A tile that has one graph to compute its overlaps, and one to take them as inputs.
+class ReusingRunner final : public Runner {
+ public:
+  ReusingRunner(std::unique_ptr<Runner> plain, std::unique_ptr<Runner> reusing)
+      : plain_(std::move(plain)), reusing_(std::move(reusing)) {}
+
+  Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
+    return (given.size() > inputs().size() ? reusing_ : plain_)->run(given);
+  }
+  [[nodiscard]] engine::Footprint footprint() const override {
+    engine::Footprint bytes = plain_->footprint();
+    const engine::Footprint more = reusing_->footprint();
+    bytes.weights += more.weights - std::min(more.shared, bytes.shared);
+    bytes.activations = std::max(bytes.activations, more.activations);
+    return bytes;
+  }
+  void keep_weights(std::size_t bytes) override {
+    plain_->keep_weights(bytes);
+    reusing_->keep_weights(bytes);
+  }
+  void prefetch() override { reusing_->prefetch(); }
+  [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return plain_->inputs(); }
+  [[nodiscard]] const std::vector<cnn::Value>& outputs() const override {
+    return plain_->outputs();
+  }
+  [[nodiscard]] std::vector<cnn::Value> optional_inputs() const override {
+    return {reusing_->inputs().begin() + std::ssize(inputs()), reusing_->inputs().end()};
+  }
+
+ private:
+  std::unique_ptr<Runner> plain_;
+  std::unique_ptr<Runner> reusing_;
+};
+
+Result<std::unique_ptr<Runner>> open_graphs(bundle::Bundle bundle, engine::Engine& engine,
+                                            const engine::Packing& packing,
+                                            std::int64_t image_bytes) {
+  const auto& graph = std::get<cnn::Graph>(bundle.content);
+  std::optional<Reading> reading;
+  if (bundle.reading) reading = reading_of(bundle, image_bytes);
+  HYPS_TRY(auto executable, engine.compile(graph, packing));
+  std::unique_ptr<Runner> plain =
+      std::make_unique<GraphRunner>(bundle.manifest, reading, std::move(executable));
+  if (!bundle.reusing) return plain;
+  // The second graph finds its large weights in the group's file, so its own is small and not
+  // reused.
+  engine::Packing second{.file = {},
+                         .key = digest_of(packing.key.hex() + " reusing"),
+                         .ready = {},
+                         .shared = packing.shared};
+  if (!packing.file.empty()) second.file = packing.file.parent_path() / second.key.hex();
+  HYPS_TRY(executable, engine.compile(*bundle.reusing, second));
+  const auto& inputs = bundle.reusing->inputs;
+  bundle.manifest.inputs.insert(bundle.manifest.inputs.end(),
+                                inputs.begin() + std::ssize(graph.inputs), inputs.end());
+  auto reusing = std::make_unique<GraphRunner>(std::move(bundle.manifest), std::move(reading),
+                                               std::move(executable));
+  return std::unique_ptr<Runner>(
+      std::make_unique<ReusingRunner>(std::move(plain), std::move(reusing)));
+}
+
 bool has_picture(const std::vector<cnn::Value>& values) {
   return !values.empty() && values.back().name == partition::kPictureTensor;
 }
@@ -231,12 +293,9 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
   } else if (auto* reader = std::get_if<answer::Reader>(&bundle.content)) {
     runner = std::make_unique<ReportRunner>(std::move(bundle.manifest), std::move(*reader));
   } else {
-    auto executable = engine.compile(std::get<cnn::Graph>(bundle.content), packing);
-    if (!executable) return executable.error().about("bundle " + dir.string());
-    std::optional<Reading> reading;
-    if (bundle.reading) reading = reading_of(bundle, image_bytes);
-    runner = std::make_unique<GraphRunner>(std::move(bundle.manifest), std::move(reading),
-                                           std::move(*executable));
+    auto opened = open_graphs(std::move(bundle), engine, packing, image_bytes);
+    if (!opened) return opened.error().about("bundle " + dir.string());
+    runner = std::move(*opened);
   }
   return runner;
 }

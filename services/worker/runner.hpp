@@ -32,6 +32,8 @@ class Runner {
   virtual void prefetch() {}
   [[nodiscard]] virtual const std::vector<cnn::Value>& inputs() const = 0;
   [[nodiscard]] virtual const std::vector<cnn::Value>& outputs() const = 0;
+  // A run may be given all of these after inputs(), and is then faster.
+  [[nodiscard]] virtual std::vector<cnn::Value> optional_inputs() const { return {}; }
 };
 
 // Opens a bundle; see bundle::read. `packing`: where packed weights are kept between processes;

@@ -33,9 +33,10 @@ struct Task {
   std::vector<protocol::TensorRef> wanted;  // as the Run says
   std::map<std::string, Input> inputs;      // verified once its Run is here
   std::set<std::string> shared;             // come with another task of the job, as its Run says
-  Milliseconds progress{0};                 // the last time something came
-  bool assigned_once = false;               // its partition was here while the task was
-  int overtaken = 0;                        // by tasks whose partition was loaded
+  std::vector<std::string> resident;  // Outputs that its last Run says to keep and not to send.
+  Milliseconds progress{0};           // the last time something came
+  bool assigned_once = false;         // its partition was here while the task was
+  int overtaken = 0;                  // by tasks whose partition was loaded
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;

@@ -84,6 +84,7 @@ Tasks::Outcome Tasks::on_run(const protocol::Run& run, Milliseconds now) {
     ++counters_.repeated;
     task->epoch = run.epoch;
     task->digests_only = run.digests_only;
+    task->resident = run.shared;
     if (task->state != TaskState::receiving) return Outcome::known;
     task->shared.insert(run.shared.begin(), run.shared.end());
     take_shared(tasks_, run.task, *task);
@@ -98,6 +99,7 @@ Tasks::Outcome Tasks::on_run(const protocol::Run& run, Milliseconds now) {
 Tasks::Outcome Tasks::take_run(Task& task, const protocol::Run& run, Milliseconds now) {
   task.has_run = true;
   task.digests_only = run.digests_only;
+  task.resident = run.shared;
   task.wanted = run.inputs;
   task.progress = now;
   counters_.mismatched += std::erase_if(task.inputs, [&](const auto& input) {

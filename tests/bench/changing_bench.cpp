@@ -61,7 +61,7 @@ int main(int argc, char** argv) {
   return bench::run([&] {
     const TemporaryFolder folder("hyps-changing");
     const auto file = bench::save_model(bench::zoo_model(settings.network), folder.path());
-    const Blob picture = read_file(test::source("models/images/star.jpg"), 1U << 20U).value();
+    const Blob picture = read_file(bench::photo_file(), 1U << 20U).value();
     const bench::DeviceCluster cluster(settings.devices);
     cluster.hyps({"deploy", file.string(), "--name", kFollows});
     deploy_as_it_is(cluster, file, folder.path());

@@ -104,12 +104,8 @@ void measure_rate(Report& report, int rounds, const std::string& model, const st
   Side failures{"gateway", {}};
   for (int round = 0; round < rounds; ++round) {
     for (const int count : {1, 6}) {
-      Server server({.count = count,
-                     .rate = "100mbit",
-                     .cpu = "0.2",
-                     .worker = "512M",
-                     .hub_rate = "100mbit"},
-                    model, image);
+      Server server({.count = count, .rate = "100mbit", .cpu = "0.2", .worker = "512M"}, model,
+                    image);
       server.rate(count == 1 ? 4 : 15);  // The plan follows the load.
       (count == 1 ? one : six).samples.push_back(server.rate(10));
       if (count == 1) continue;

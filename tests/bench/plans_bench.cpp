@@ -35,7 +35,7 @@ int main(int argc, char** argv) {
     const auto graph = bench::beginning_of(bench::zoo_model("yolov2"), kLast);
     const TemporaryFolder folder("hyps-plans");
     const auto file = bench::save_model(graph, folder.path()).string();
-    const auto input = test::source("models/images/star.jpg");
+    const std::filesystem::path input = bench::photo_file();
     const bench::DeviceCluster cluster(devices);
     const std::string memory = "--memory=" + devices.worker;
     const std::vector<Way> ways{

@@ -7,6 +7,9 @@
 #include <set>
 
 #include "common/base/json.hpp"
+#include "common/image/placement.hpp"
+#include "common/partition/overlaps.hpp"
+#include "common/partition/shortcuts.hpp"
 #include "common/planning/refine.hpp"
 #include "common/render/explain.hpp"
 #include "tests/bench/support/cluster.hpp"
@@ -25,9 +28,14 @@ constexpr const char* kAlone = "device";  // the whole on one device, which gets
 constexpr const char* kReuse = "ftp-steal-reuse";
 constexpr const char* kShare = "ftp-share";
 constexpr const char* kModnn = "modnn";
-const std::vector<std::string> kWays{kReuse, "ftp-steal", kShare, kModnn};
+constexpr const char* kPaper = "ftp-wst-s";
+const std::vector<std::string> kWays{kPaper, kReuse, "ftp-steal", kShare, kModnn};
 const std::vector<std::pair<int, const char*>> kDepths{
     {4, "pool2"}, {8, "pool3"}, {16, "conv12.leaky"}};
+
+constexpr const char* kYolo11nTiles =
+    "/model.0/conv/Conv../model.4/cv2/conv/Conv=2x3,/model.5/conv/Conv../model.6/cv2/conv/Conv=2x3,"
+    "/model.16/cv1/conv/Conv../model.16/cv2/conv/Conv=2x3";
 
 const std::vector<int> kGrowth{1, 3, 6, 12, 24};
 
@@ -36,6 +44,9 @@ struct Setup {
   bench::Devices devices;
   std::vector<int> counts{1, 2, 3, 4, 5, 6};
   std::vector<int> sources{1, 2, 3, 4, 5, 6};
+  std::vector<std::string> parts{"speedup", "growth", "memory", "devices",
+                                 "sources", "depth",  "reuse"};
+  double wlan_mbit = 0;
   int warm_s = 40;  // several sources, until idle devices have what they may help with
 };
 
@@ -50,6 +61,7 @@ std::vector<std::string> with_alone() {
 struct Measured {
   bench::Samples ms;
   bench::Samples megabytes;
+  std::vector<std::string> jobs;
 };
 using ByWay = std::map<std::string, Measured>;
 
@@ -63,7 +75,7 @@ class Laboratory {
  public:
   explicit Laboratory(const bench::Devices& devices)
       : devices_(devices), cluster_(devices), client_(cluster_.port()) {
-    const auto photo = read_file(test::source("models/images/star.jpg"), 1U << 24U);
+    const auto photo = read_file(bench::photo_file(), 1U << 24U);
     if (!photo.ok()) bench::fail(photo.error().message);
     picture_ = *photo;
   }
@@ -73,7 +85,11 @@ class Laboratory {
     const auto graph = bench::beginning_of(bench::zoo_model("yolov2"), last);
     file_ = bench::save_model(graph, folder_.path());
   }
-  void deploy(const std::string& name, std::vector<std::string> options) {
+  void take_file(const std::filesystem::path& file) { file_ = file; }
+  // The paper's systems keep no checkpoints, and all strategies are compared at equal durability.
+  void deploy(const std::string& name, std::vector<std::string> options,
+              const char* durability = "none") {
+    options.insert(options.end(), {"--durability", durability});
     options.insert(options.begin(), {"deploy", file_.string(), "--name", name, "--timeout", "580"});
     cluster_.hyps(options);
     for (int i = 0; i < 2; ++i) (void)client_.ask(name, picture_);  // all weights are loaded
@@ -96,7 +112,46 @@ class Laboratory {
     const json answer = client_.ask(name, picture_);
     measured.ms.push_back(answer.at("latency_ms").get<double>());
     measured.megabytes.push_back(moved_mb() - before);
+    measured.jobs.push_back(answer.at("job").get<std::string>());
   }
+  ByWay alternate(const std::vector<std::string>& names, int rounds) {
+    ByWay measured;
+    for (int round = 0; round < rounds; ++round) {
+      for (const std::string& name : names) ask(name, measured[name]);
+    }
+    return measured;
+  }
+
+  // The GFLOP that each job's tasks performed, by whether they reused overlaps.
+  bench::Samples operations_of(const std::string& name, const Measured& measured) {
+    const partition::Plan plan = plan_of(name);
+    bench::Samples all;
+    for (const std::string& job : measured.jobs) {
+      double flops = 0;
+      for (const json& event : parse_json(cluster_.hyps({"logs", job, "-o", "json"}))) {
+        const auto* part = plan.find(PartitionName(event.value("partition", "")));
+        if (part == nullptr || event.value("event", "") != "started") continue;
+        const bool reuses = event.value("detail", "").find("reuses overlaps") != std::string::npos;
+        flops += static_cast<double>(partition::as_task(*part, reuses).cost.flops);
+      }
+      all.push_back(flops / 1e9);
+    }
+    return all;
+  }
+  // The network as one square grid whose tiles decode the image, whatever the planner would choose.
+  void deploy_grid(const std::string& name, int side, bool reuse) {
+    const cnn::Graph graph = onnx::load(file_).value();
+    partition::Request request;
+    request.model_name = name;
+    request.tiles = {{"conv1", "conv12", side * side, {}, side, reuse}};
+    partition::Plan plan = partition::make_plan(graph, request).value();
+    partition::let_tiles_read(graph, plan);
+    partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
+    const auto file = folder_.path() / "plan.json";
+    if (!write_file(file, partition::to_json(plan))) bench::fail("cannot write " + file.string());
+    deploy(name, {"--plan", file.string()});
+  }
+  partition::Plan plan_of(const std::string& name) { return bench::plan_of(cluster_, name); }
 
   Cost cost_of(const std::string& name) {
     const partition::Plan plan = bench::plan_of(cluster_, name);
@@ -111,7 +166,7 @@ class Laboratory {
       const bool has_weights = is_tile && !groups.emplace(worker, part.nodes.begin).second;
       if (!has_weights) weights += part.cost.weight_bytes;
       maps = std::max(maps, part.activation_bytes);
-      cost.flops += static_cast<double>(part.cost.flops);
+      cost.flops += static_cast<double>(partition::as_task(part, /*reuses=*/true).cost.flops);
     }
     for (const auto& [worker, bytes] : held) {
       const auto both = static_cast<double>(bytes.first + bytes.second);
@@ -210,10 +265,11 @@ json plot(int figure, const char* title, const char* x, const char* y, json poin
 }
 
 // Figure 11, and the operations that the tiles compute twice.
-void memory(Laboratory& lab, bench::Report& report, json& plots) {
+void memory(Laboratory& lab, const Setup& setup, bench::Report& report, json& plots) {
   std::vector<double> held;
   std::vector<double> resident;
   double whole_flops = 0;
+  lab.use(setup.devices.count);
   for (const std::string& way : with_alone()) {
     lab.deploy_way(way);
     lab.forget_peak();
@@ -249,10 +305,7 @@ void devices(Laboratory& lab, const Setup& setup, bench::Report& report, json& p
     lab.use(count);
     const auto ways = count == 1 ? std::vector<std::string>{kAlone} : with_alone();
     for (const std::string& way : ways) lab.deploy_way(way);
-    ByWay measured;
-    for (int round = 0; round < setup.options.rounds; ++round) {
-      for (const std::string& way : ways) lab.ask(way, measured[way]);
-    }
+    ByWay measured = lab.alternate(ways, setup.options.rounds);
     for (const std::string& way : with_alone()) {
       const Measured& its = measured[count == 1 ? kAlone : way];
       ms[way].push_back(median(its.ms));
@@ -261,13 +314,12 @@ void devices(Laboratory& lab, const Setup& setup, bench::Report& report, json& p
     for (const std::string& way : ways) {
       lab.remove(way);
       if (way == kAlone && count > 1) continue;
-      const bool is_aimed_at = way == kReuse && count == setup.devices.count &&
-                               setup.devices.compression == "off";  // as in the paper
+      const bool is_aimed_at = way == kModnn && count == setup.devices.count;
       report.add(
           {.name = fmt::format("figure 12: {} on {} devices, moved for a picture", way, count),
            .unit = "MB",
            .a = {way, measured[way].megabytes},
-           .aim = is_aimed_at ? std::optional(bench::median_at_most(10)) : std::nullopt});
+           .aim = is_aimed_at ? std::optional(bench::median_at_most(25)) : std::nullopt});
       report.add({.name = fmt::format("figure 13: {} on {} devices, one picture", way, count),
                   .unit = "ms",
                   .a = {way, measured[way].ms}});
@@ -278,8 +330,7 @@ void devices(Laboratory& lab, const Setup& setup, bench::Report& report, json& p
     report.add({.name = "figure 13: one device alone over all devices",
                 .unit = "ms",
                 .a = {"alone", last[kAlone].ms},
-                .b = bench::Side{kReuse, last[kReuse].ms},
-                .aim = bench::ratio_at_least(3.5)});
+                .b = bench::Side{kReuse, last[kReuse].ms}});
     report.add({.name = "figure 13: modnn over tiles",
                 .unit = "ms",
                 .a = {kModnn, last[kModnn].ms},
@@ -437,21 +488,123 @@ void growth(Laboratory& lab, bench::Report& report, json& plots) {
                    {"series", json::array({line("ftp-steal-reuse", faster)})}});
 }
 
-int measure(const Setup& setup) {
+// The speedup over one device, if only the longest tile of each group and the other partitions took
+// time, and if the outputs of the last tiles then had to cross the hub's link as well.
+json bounds_of(const partition::Plan& plan, double whole_gflop, double alone_ms, double mbit) {
+  std::map<std::int64_t, double> longest;  // GFLOP, by first node.
+  std::map<std::int64_t, double> megabytes;
+  for (const auto& part : plan.partitions) {
+    double& gflop = longest[part.nodes.begin];
+    gflop = std::max(gflop, static_cast<double>(part.cost.flops) / 1e9);
+    if (part.kind != partition::Kind::tile) continue;
+    for (const auto& output : part.outputs)
+      megabytes[part.nodes.begin] += static_cast<double>(output.bytes()) / 1e6;
+  }
+  double serial_ms = 0;
+  for (const auto& [node, gflop] : longest) serial_ms += alone_ms * gflop / whole_gflop;
+  const double link_ms = megabytes.empty() ? 0 : megabytes.rbegin()->second * 8000 / mbit;
+  return {{"bound_by_serial_part", alone_ms / serial_ms},
+          {"bound_with_link", alone_ms / (serial_ms + link_ms)}};
+}
+
+// One image, against the whole network as a single task on one device. `tiles` is a further plan.
+void speedup(Laboratory& lab, const Setup& setup, const std::string& network,
+             std::optional<bench::Aim> aim, const std::string& tiles, bench::Report& report) {
+  lab.deploy(kAlone, {"--strategy", kAlone}, "full");
+  lab.alternate({kAlone}, 5);  // The planner learns the devices' speed.
+  std::map<std::string, std::string> cases{{"default", "default options"},
+                                           {"volatile", "durability none"}};
+  lab.deploy("default", {}, "full");
+  lab.deploy("volatile", {});
+  if (!tiles.empty()) {
+    cases["by-hand"] = "tiles behind skip connections";
+    lab.deploy("by-hand", {"--tiles", tiles});
+  }
+  std::vector<std::string> names{kAlone};
+  for (const auto& [name, label] : cases) names.push_back(name);
+  ByWay measured = lab.alternate(names, 3 * setup.options.rounds);
+  const double whole_gflop = median(lab.operations_of(kAlone, measured[kAlone]));
+  const std::string& rate = setup.devices.rate;
+  const double mbit = rate == "none" ? 1e9 : std::stod(rate) * (rate.ends_with("gbit") ? 1000 : 1);
+  for (const auto& [name, label] : cases) {
+    json more = bounds_of(lab.plan_of(name), whole_gflop, median(measured[kAlone].ms), mbit);
+    more["moved_MB"] = median(measured[name].megabytes);
+    report.add({.name = fmt::format("speedup: {}, {}", network, label),
+                .unit = "ms",
+                .a = {"one device", measured[kAlone].ms},
+                .b = bench::Side{"all devices", measured[name].ms},
+                .aim = name == "default" ? aim : std::nullopt,
+                .more = std::move(more)});
+  }
+  for (const std::string& name : names) lab.remove(name);
+}
+
+void reuse(Laboratory& lab, const Setup& setup, bench::Report& report) {
+  for (const int side : {3, 5}) {
+    const std::string grid = fmt::format("{0}x{0}", side);
+    lab.deploy_grid("plain", side, false);
+    lab.deploy_grid("reusing", side, true);
+    ByWay measured = lab.alternate({"reusing", "plain"}, 2 * setup.options.rounds);
+    report.add({.name = "reuse: " + grid + ", operations",
+                .unit = "GFLOP",
+                .a = {"with reuse", lab.operations_of("reusing", measured["reusing"])},
+                .b = bench::Side{"without", lab.operations_of("plain", measured["plain"])},
+                .aim = grid == "5x5" ? std::optional(bench::ratio_at_most(0.75)) : std::nullopt});
+    for (const auto& [what, unit, field] :
+         {std::tuple("latency", "ms", &Measured::ms), {"traffic", "MB", &Measured::megabytes}}) {
+      report.add({.name = "reuse: " + grid + ", " + what,
+                  .unit = unit,
+                  .a = {"with reuse", measured["reusing"].*field},
+                  .b = bench::Side{"without", measured["plain"].*field}});
+    }
+    lab.remove("plain");
+    lab.remove("reusing");
+  }
+}
+
+// Our devices are faster than the paper's, so their links must be faster by the same factor.
+std::string rate_like_the_papers(const Setup& setup) {
+  constexpr double kPapersDeviceMs = 6800 * 3.5;
+  bench::Devices one = setup.devices;
+  one.count = 1;
+  one.rate = "none";
+  Laboratory lab(one);
+  lab.take_network(kDepths.back().second);
+  lab.deploy_way(kAlone);
+  const double ms = median(lab.alternate({kAlone}, setup.options.rounds)[kAlone].ms);
+  return fmt::format("{:.0f}mbit", setup.wlan_mbit * kPapersDeviceMs / ms);
+}
+
+int measure(Setup setup) {
+  if (setup.wlan_mbit > 0) setup.devices.rate = rate_like_the_papers(setup);
+  const auto has = [&](const char* part) { return std::ranges::count(setup.parts, part) > 0; };
   bench::Report report("tiles", setup.options);
   json plots = json::array();
   Laboratory lab(setup.devices);
+  const char* yolo11n = std::getenv("HYPS_YOLO11N");  // NOLINT(concurrency-mt-unsafe)
+  const std::string& rate = setup.devices.rate;
   lab.take_network(kDepths.back().second);
-  growth(lab, report, plots);
-  memory(lab, report, plots);
-  devices(lab, setup, report, plots);
-  sources(lab, setup, report, plots);
-  depth(lab, setup, report, plots);
+  if (has("speedup"))
+    speedup(lab, setup, "yolov2", bench::ratio_at_least(rate == "1gbit" ? 4.0 : 3.5), "", report);
+  if (has("reuse")) reuse(lab, setup, report);
+  if (has("growth")) growth(lab, report, plots);
+  if (has("memory")) memory(lab, setup, report, plots);
+  if (has("devices")) devices(lab, setup, report, plots);
+  if (has("sources")) sources(lab, setup, report, plots);
+  lab.use(setup.devices.count);
+  if (has("depth")) depth(lab, setup, report, plots);
+  if (has("speedup") && yolo11n != nullptr && rate == "1gbit") {
+    lab.take_file(yolo11n);
+    speedup(lab, setup, "yolo11n", bench::ratio_at_least(2), kYolo11nTiles, report);
+  }
+  for (json& plot : plots) {
+    if (setup.wlan_mbit > 0) plot["file"] = plot["file"].get<std::string>() + "-paper";
+  }
   report.note("plots", plots);
   report.note("devices", {{"count", setup.devices.count},
                           {"cpu", setup.devices.cpu},
                           {"compression", setup.devices.compression},
-                          {"rate", setup.devices.rate}});
+                          {"rate", rate}});
   return report.finish();
 }
 
@@ -469,6 +622,13 @@ int main(int argc, char** argv) {
   arguments.option("--sources", &setup.sources, "Figure 14: how many at once").separated_by(',');
   arguments.option("--warm", &setup.warm_s, "Figure 14: seconds before it is measured")
       .show_default();
+  arguments
+      .option("--parts", &setup.parts,
+              "Any of speedup, reuse, growth, memory, devices, sources and depth")
+      .separated_by(',');
+  arguments.option("--wlan", &setup.wlan_mbit,
+                   "Instead of --rate: scale the links to the paper's ratio of compute to link "
+                   "speed, if its WLAN had this many Mbit/s");
   if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
   return bench::run([&] { return measure(setup); });
 }

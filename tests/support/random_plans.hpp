@@ -12,6 +12,7 @@
 #include "common/engine/engine.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/layers.hpp"
+#include "common/partition/overlaps.hpp"
 #include "common/partition/partition.hpp"
 
 namespace hyps::test {
@@ -38,6 +39,7 @@ inline void add_random_tiles(const cnn::Graph& graph, const std::vector<partitio
     probe.model_name = "probe";
     probe.tiles = {tiles};
     if (!partition::make_plan(graph, probe).ok()) continue;
+    tiles.reuse = !has_speeds && last % 2 == 0;
     request.tiles.push_back(tiles);
     for (std::size_t i = first; i <= last; ++i) request.slices.erase(layers[i].name);
     floor = last + 1;
@@ -87,9 +89,13 @@ inline Result<std::vector<cnn::Tensor>> run_in_partitions(const cnn::Graph& grap
   const auto& ingested = plan.partitions.front().outputs;
   const auto pieces = partition::cut_into_bands(ingested, inputs);
   for (std::size_t i = 0; i < pieces.size(); ++i) made[ingested[i].name] = pieces[i];
-  for (const auto& part : plan.partitions) {
-    if (part.kind == partition::Kind::ingest || part.kind == partition::Kind::report) continue;
-    HYPS_TRY(const cnn::Graph piece, partition::extract(graph, plan, part));
+  for (const std::size_t index : partition::dispatch_order(plan)) {
+    const partition::Partition& planned = plan.partitions[index];
+    if (!partition::has_layers(planned.kind)) continue;
+    const bool reuses = planned.overlaps.has_value();
+    const partition::Partition part = partition::as_task(planned, reuses);
+    HYPS_TRY(const cnn::Graph piece, reuses ? partition::extract_reusing(graph, plan, planned)
+                                            : partition::extract(graph, plan, planned));
     HYPS_TRY(const auto executable, engine.compile(piece));
     std::vector<cnn::Tensor> given;
     for (const auto& input : part.inputs) given.push_back(made.at(input.name));

@@ -9,6 +9,7 @@ namespace hyps::planning {
 Result<partition::Plan> plan_hyps(const Order& order);
 
 // DeepThings (Zhao et al. 2018) and its baselines.
+Result<partition::Plan> plan_ftp_wst_s(const Order& order);
 Result<partition::Plan> plan_ftp_steal_reuse(const Order& order);
 Result<partition::Plan> plan_ftp_steal(const Order& order);
 Result<partition::Plan> plan_ftp_share(const Order& order);

@@ -61,6 +61,10 @@ std::vector<std::vector<double>> crews_of(std::vector<double> speeds) {
   return crews;
 }
 
+std::size_t index_of(const std::vector<Layer>& layers, const std::string& name) {
+  return static_cast<std::size_t>(std::ranges::find(layers, name, &Layer::name) - layers.begin());
+}
+
 class Search {
  public:
   Search(const Order& order, const TileSearch& search)
@@ -103,6 +107,9 @@ class Search {
       }
     }
     if (alone.groups.empty()) return plain;
+    if (search_.groups == TileSearch::Groups::reusing) {
+      return in_tiles(best_reusing(layers, ends, alone.groups.front()).groups, std::move(plain));
+    }
     const Tried grid = best_grids(alone.groups);
     if (search_.groups == TileSearch::Groups::one) {
       const bool is_grid = grid.seconds < plain_s - alone.saved_s;
@@ -116,8 +123,14 @@ class Search {
     for (const Tried& grids : {grid, best_grids(chosen.groups)}) {
       if (grids.seconds < chosen.seconds) chosen = grids;
     }
+
     improve(layers, chosen);
     stagger(chosen);
+    if (search_.groups == TileSearch::Groups::any && devices_.front().hub.overlaps &&
+        alone.saved_s > 0) {
+      Tried reusing = best_reusing(layers, {}, alone.groups.front());
+      if (reusing.seconds < chosen.seconds) chosen = std::move(reusing);
+    }
     if (!search_.is_required && chosen.seconds >= plain_s * kWorthwhile) return plain;
     return in_tiles(chosen.groups, std::move(plain));
   }
@@ -170,6 +183,22 @@ class Search {
       if (seconds < best.seconds) best = {seconds, std::move(grids)};
     }
     return best;
+  }
+
+  // The fastest of the paper's grids. If the group's output has too few rows, it ends earlier.
+  [[nodiscard]] Tried best_reusing(const std::vector<Layer>& layers, std::vector<std::size_t> ends,
+                                   Groups::value_type group) const {
+    Tried best{std::numeric_limits<double>::infinity(), {}};
+    for (;;) {
+      for (const int side : {3, 4, 5}) {
+        const Groups grid{{group.first, group.last, side * side, {}, side, /*reuse=*/true}};
+        if (const double seconds = seconds_with(grid); seconds < best.seconds)
+          best = {seconds, grid};
+      }
+      std::erase_if(ends, [&](std::size_t end) { return end >= index_of(layers, group.last); });
+      if (!best.groups.empty() || ends.empty()) return best;
+      group.last = layers[ends.back()].name;
+    }
   }
 
   // Those that can be had in tiles, for everybody.
@@ -237,22 +266,17 @@ class Search {
   }
 
   static std::vector<Groups> changed(const std::vector<Layer>& layers, const Groups& groups) {
-    const auto index_of = [&](const std::string& name) {
-      const auto is_it = [&](const Layer& layer) { return layer.name == name; };
-      return static_cast<std::size_t>(std::find_if(layers.begin(), layers.end(), is_it) -
-                                      layers.begin());
-    };
     std::vector<Groups> all;
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      const std::size_t last = index_of(groups[i].last);
-      for (std::size_t cut = index_of(groups[i].first); cut < last; ++cut) {
+      const std::size_t last = index_of(layers, groups[i].last);
+      for (std::size_t cut = index_of(layers, groups[i].first); cut < last; ++cut) {
         Groups& some = all.emplace_back(groups);
         some.insert(some.begin() + static_cast<std::ptrdiff_t>(i), groups[i]);
         some[i].last = layers[cut].name;
         some[i + 1].first = layers[cut + 1].name;
       }
       const bool is_last = i + 1 == groups.size();
-      const std::size_t next = is_last ? layers.size() : index_of(groups[i + 1].first);
+      const std::size_t next = is_last ? layers.size() : index_of(layers, groups[i + 1].first);
       for (std::size_t end = last + 1; end < next; ++end) {
         all.emplace_back(groups)[i].last = layers[end].name;
       }

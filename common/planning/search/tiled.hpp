@@ -7,8 +7,10 @@
 namespace hyps::planning {
 
 struct TileSearch {
-  enum class Groups { several, one, per_layer };  // Of fused layers.
-  Groups groups = Groups::several;
+  // Of fused layers. `reusing` is one group whose tiles reuse their overlaps, and `any` is the
+  // faster of that and `several`.
+  enum class Groups { any, several, one, reusing, per_layer };
+  Groups groups = Groups::any;
   bool is_fixed = false;     // The tiles are even, and each names its worker.
   bool is_required = false;  // Tiles are wanted even if they are slower.
 };

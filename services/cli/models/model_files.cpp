@@ -72,7 +72,10 @@ std::optional<std::pair<int, int>> parse_grid(std::string_view text) {
 // "conv1_1..pool1=4": those layers and what is between them, or one layer.
 Result<std::vector<partition::Request::Tiles>> parse_tiles(const std::string& text) {
   std::vector<partition::Request::Tiles> tiles;
-  for (const std::string& item : split(text, ',')) {
+  for (std::string item : split(text, ',')) {
+    constexpr std::string_view kReuse = ":reuse";
+    const bool reuse = item.ends_with(kReuse);
+    if (reuse) item.resize(item.size() - kReuse.size());
     const std::size_t equals = item.find('=');
     const auto grid = equals == std::string::npos
                           ? std::nullopt
@@ -88,7 +91,8 @@ Result<std::vector<partition::Request::Tiles>> parse_tiles(const std::string& te
     tiles.push_back({.first = layers.substr(0, dots),
                      .last = is_one ? layers : layers.substr(dots + 2),
                      .count = grid->first * grid->second,
-                     .columns = grid->second});
+                     .columns = grid->second,
+                     .reuse = reuse});
   }
   return tiles;
 }
@@ -276,9 +280,10 @@ void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
       .between(1, 1000);
   verb.option("--cut-after", &cut_after, "Cut after exactly these layers: pool1,pool2");
   verb.option("--slices", &slices, "Split layers into H-partitions: fc6=4,conv5_1=2");
-  verb.option("--tiles", &tiles,
-              "Split a group of layers into bands of rows (conv1_1..pool1=4) or into a grid of "
-              "tiles (conv1_1..pool1=2x3)");
+  verb.option(
+      "--tiles", &tiles,
+      "Split a group of layers into bands of rows (conv1_1..pool1=4) or into a grid of "
+      "tiles (conv1_1..pool1=2x3). With :reuse appended, tiles reuse their neighbours' overlaps");
   verb.option("--plan", &plan_file, "Use the plan in this JSON file").existing_path();
   verb.option("--objective", &objective,
               "What to optimise: the latency of one image, the throughput of a stream, memory per "

@@ -86,7 +86,7 @@ void let_go_on(State& s, const TaskPlace& at, const WorkerId& id) {
   for (std::size_t i = at.index + 1; i < partitions.size(); ++i) {
     const Partition& next = partitions[i];
     Task& task = at.job->tasks[i];
-    if (!task.is(Task::State::idle) || !are_among(next.inputs, made)) continue;
+    if (!task.is(Task::State::idle) || !are_among(next.inputs, made) || next.overlaps) continue;
     const protocol::Route* route = own_route(s, plan, next, id);
     if (route == nullptr || !is_best_to_continue(s, plan, *at.job, i, id)) continue;
     small = small && are_small(next.outputs);

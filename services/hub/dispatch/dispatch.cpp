@@ -7,6 +7,8 @@
 #include "services/hub/scheduler/fusion.hpp"
 #include "services/hub/scheduler/quick.hpp"
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/scheduler/resident.hpp"
+#include "services/hub/scheduler/reuse.hpp"
 #include "services/hub/scheduler/room.hpp"
 #include "services/hub/tasks/assignment.hpp"
 #include "services/hub/tasks/delivery.hpp"
@@ -130,7 +132,7 @@ void dispatch_tasks_of(State& s, Job& job) {
   const PlanState* plan = job.plan;
   if (plan == nullptr) return;
   choose_fusion(s, *plan, job);
-  for (std::size_t i = 0; i < job.tasks.size(); ++i) {
+  for (const std::size_t i : plan->order) {
     Task& task = job.tasks[i];
     const auto& partition = plan->plan.partitions[i];
     if (!is_ready(*plan, job, i) || !task.is_due(s.now.steady)) continue;
@@ -141,6 +143,9 @@ void dispatch_tasks_of(State& s, Job& job) {
     if (partition.replication.votes() && !skips_vote(s, task, key_of(job, partition), route)) {
       open_or_continue(s, {&job, i});
     } else if (route != nullptr) {
+      const Reuse reuse = choose_reuse(s, job, i, s.workers.at(route->worker));
+      if (reuse == Reuse::wait) continue;
+      task.set_reuse(reuse == Reuse::yes);
       dispatch(s, {&job, i}, *route);
     }
   }
@@ -165,6 +170,7 @@ void dispatch(State& s, const TaskPlace& at, const protocol::Route& route,
     request_backup_worker(s, at.key());
   }
   Attempt& attempt = at.task().dispatch(begin_attempt(s, at, route, taken_from));
+  attempt.resident = resident_outputs(s, *at.job, at.index, s.workers.at(route.worker));
   let_go_on(s, at, route.worker);
   send_request(s, at, attempt, Inputs::missing);
 }

@@ -7,6 +7,7 @@
 #include "services/hub/scheduler/estimates.hpp"
 #include "services/hub/scheduler/quick.hpp"
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/scheduler/resident.hpp"
 #include "services/hub/tasks/recovery.hpp"
 
 namespace hyps::hub {
@@ -70,6 +71,7 @@ const Attempt* movable_attempt(const State& s, const TaskPlace& at) {
       task.attempts().front().done) {
     return nullptr;
   }
+  if (has_resident_inputs(*at.job, at.partition())) return nullptr;
   // A vote has its own redundancy, and a suspect must be alone on its worker.
   const auto key = at.key();
   return s.ballots.find(key) == nullptr && !s.suspects.contains(key) ? &task.attempts().front()

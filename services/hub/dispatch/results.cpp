@@ -26,6 +26,11 @@ namespace {
 
 using Outputs = std::vector<std::pair<protocol::TensorRef, Blob>>;
 
+// A resident output has no data here.
+bool is_resident(const protocol::TensorRef& ref, const Blob& data) {
+  return data.size() != ref.bytes;
+}
+
 // What a message of a worker is about, if the ledger agrees that the worker has this task.
 struct Running : TaskPlace {
   Attempt& given;
@@ -108,7 +113,11 @@ void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
   Job& job = *found->job;
   Task& task = job.tasks[found->index];
   if (!is_being_stored(task, outputs)) return;
-  for (const auto& [ref, data] : outputs) job.stored.insert_or_assign(ref.tensor, ref);
+  for (const auto& [ref, data] : outputs) {
+    job.stored.insert_or_assign(ref.tensor, ref);
+    job.resident.erase(ref.tensor);
+    if (is_resident(ref, data)) job.resident.insert(ref.tensor);
+  }
   task.mark_stored();
   job.summary.stored += std::ssize(events);
   s.suspects.clear(key);
@@ -164,6 +173,7 @@ std::optional<store::Batch> outputs_batch(State& s, const protocol::TaskKey& key
   store::Batch batch;
   bool answered = false;
   for (const auto& [ref, data] : outputs) {
+    if (is_resident(ref, data)) continue;
     batch.puts.emplace_back(feature_map_key(key.job, ref.tensor), data);
     batch.puts.emplace_back(feature_map_ref_key(key.job, ref.tensor), encode_ref(ref));
     if (s.ballots.is_undecided(key)) {
@@ -205,7 +215,9 @@ void store_outputs(State& s, const Running& at) {
   Outputs outputs;
   std::optional<Blob> report;
   for (const auto& ref : at.given.done->outputs) {
-    outputs.emplace_back(ref, at.given.received.at(ref.tensor).data);
+    outputs.emplace_back(ref, at.given.resident.contains(ref.tensor)
+                                  ? Blob()
+                                  : at.given.received.at(ref.tensor).data);
     if (ref.tensor == partition::kAnswerTensor) report = outputs.back().second;
   }
   if (report) {
@@ -238,6 +250,7 @@ void store_outputs(State& s, const Running& at) {
 void store_when_complete(State& s, const Running& at) {
   if (!at.given.done) return;
   for (const auto& ref : at.given.done->outputs) {
+    if (at.given.resident.contains(ref.tensor)) continue;
     const auto received = at.given.received.find(ref.tensor);
     if (received == at.given.received.end()) return;
     if (is(received->second, ref)) continue;

@@ -33,7 +33,7 @@ std::string broken_of_dispatches(const State& s, const Task& task, const protoco
 
 std::string broken_of_task(const State& s, const Job& job, const PlanState& plan, std::size_t i) {
   const Task& task = job.tasks[i];
-  const auto& partition = plan.plan.partitions[i];
+  const auto& partition = partition_of(job, i);
   const protocol::TaskKey key = key_of(job, partition);
   if (std::string broken = broken_of_dispatches(s, task, key); !broken.empty()) return broken;
   if (job.is_fused != (i == plan.fused)) {

@@ -80,4 +80,13 @@ void migrate_jobs(State& s) {
   }
 }
 
+void restart_job(State& s, Job& job) {
+  job.has_restarted = true;
+  ++job.summary.recoveries;
+  ++s.tally.models[job.summary.model].recovered;
+  release_kept_results(s, job);
+  migrate(s, job, *job.plan, "a band that only one worker held is lost; restarts with plan ",
+          is_image);
+}
+
 }  // namespace hyps::hub

@@ -11,4 +11,7 @@ namespace hyps::hub {
 // a while does it begin anew, with its image.
 void migrate_jobs(State& s);
 
+// Restarts a running job from its image, because a resident band is lost (scheduler/resident.hpp).
+void restart_job(State& s, Job& job);
+
 }  // namespace hyps::hub

@@ -36,7 +36,7 @@ std::set<std::string> shared_inputs(const State& s, const Job& job, const PlanSt
   std::set<std::string> shared;
   const auto* taker = s.workers.find(worker);
   if (taker == nullptr) return shared;
-  for (const auto& input : plan.plan.partitions[index].inputs) {
+  for (const auto& input : partition_of(job, index).inputs) {
     const auto stored = job.stored.find(input.name);
     const std::uint64_t bytes = stored == job.stored.end() ? 0 : stored->second.bytes;
     if (bytes <= static_cast<std::uint64_t>(s.config.share_inputs_above)) continue;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/ids.hpp"
@@ -60,6 +61,7 @@ struct Attempt {
       {};  // of the inputs that its latest Run names: another result is not of this task
   // Some of its inputs are not sent: another task there has them (shared_inputs.hpp).
   bool shares = false;
+  std::set<std::string> resident = {};          // Outputs that stay on the worker (resident.hpp).
   std::optional<protocol::TaskDone> done = {};  // as the worker has said; a replica's vote
   std::optional<Milliseconds> told = {};        // when it has said so first
   std::optional<Milliseconds> sent = {};        // when the last large input had left

@@ -31,6 +31,10 @@ JobState outcome_of(const JobSummary& job) {
   return job.error.empty() ? JobState::done : JobState::failed;
 }
 
+const partition::Partition& partition_of(const Job& job, std::size_t index) {
+  return job.tasks[index].reuses() ? job.plan->reusing.at(index) : job.plan->plan.partitions[index];
+}
+
 bool inputs_stored(const Job& job, const partition::Partition& partition) {
   return std::all_of(partition.inputs.begin(), partition.inputs.end(),
                      [&](const auto& input) { return job.stored.contains(input.name); });
@@ -59,6 +63,7 @@ void bind_plan(Job& job, const PlanState& plan) {
   job.summary.stored = 0;
   job.tasks.assign(plan.plan.partitions.size(), {});
   job.made_by.clear();
+  job.resident.clear();
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
     if (!outputs_stored(job, plan.plan.partitions[i])) continue;
     job.tasks[i].mark_stored();

@@ -113,8 +113,10 @@ struct Job {
   std::uint64_t place = 0;      // Orders waiting jobs by acceptance, and others by their start.
   Milliseconds accepted_at{0};  // on this process's steady clock
   std::map<std::string, protocol::TensorRef> stored;  // by tensor
-  const PlanState* plan = nullptr;       // The plan that summary.plan names, once the job is bound.
-  std::vector<Task> tasks;               // as the plan's partitions
+  std::set<std::string> resident;   // Stored tensors that only their worker holds (resident.hpp).
+  bool has_restarted = false;       // It has lost one of those, so all its outputs go to the hub.
+  const PlanState* plan = nullptr;  // The plan that summary.plan names, once the job is bound.
+  std::vector<Task> tasks;          // as the plan's partitions
   std::map<std::size_t, Maker> made_by;  // stored outputs, by partition
   bool is_fused = false;                 // See fusion.hpp.
   std::string fused_deployment;  // Identifies the model's files if the outputs were not kept.
@@ -126,6 +128,8 @@ struct Job {
 
 // A running job goes by this plan from now on; partitions whose outputs are stored count as done.
 void bind_plan(Job& job, const PlanState& plan);
+// The partition as the job runs it: a tile's inputs include the overlaps that it reuses.
+const partition::Partition& partition_of(const Job& job, std::size_t index);
 bool inputs_stored(const Job& job, const partition::Partition& partition);
 // REQUIRES: they are stored.
 std::vector<protocol::TensorRef> inputs_of(const Job& job, const partition::Partition& partition);
@@ -140,7 +144,7 @@ struct BasicTaskPlace {
 
   [[nodiscard]] auto& task() const { return job->tasks[index]; }
   [[nodiscard]] const PlanState& plan() const { return *job->plan; }
-  [[nodiscard]] const auto& partition() const { return plan().plan.partitions[index]; }
+  [[nodiscard]] const auto& partition() const { return partition_of(*job, index); }
   [[nodiscard]] protocol::TaskKey key() const { return key_of(*job, partition()); }
   [[nodiscard]] bool is_running() const { return job->summary.state == JobState::running; }
 };

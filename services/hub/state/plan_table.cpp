@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/partition/overlaps.hpp"
+
 namespace hyps::hub {
 
 std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition) {
@@ -60,12 +62,19 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
     for (auto& partition : plan.partitions) partition.safe_zone = false;
   }
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
-    for (const auto& output : plan.partitions[i].outputs) state.producer[output.name] = i;
+    partition::Partition& part = plan.partitions[i];
+    // Replicas must get the same inputs, whenever they start.
+    if (part.overlaps && !part.overlaps->takes.empty() && !part.replication.votes()) {
+      state.reusing[i] = partition::as_task(part, /*reuses=*/true);
+    }
+    part = partition::as_task(std::move(part), /*reuses=*/false);
+    for (const auto& output : part.outputs) state.producer[output.name] = i;
   }
   if (partition::is_fusable(plan)) {
     state.fused = plan.partitions.size();
     plan.partitions.push_back(partition::fuse(plan));
   }
+  state.order = partition::dispatch_order(plan);
   state.runs.resize(plan.partitions.size());
   state.costs = CostModel(plan.partitions);
   state.plan = std::move(plan);

@@ -35,7 +35,9 @@ struct PlanState {
   std::vector<protocol::BundleRef> bundles;
   std::map<PartitionName, std::vector<protocol::Route>> routes;  // the first is asked first
   std::map<std::string, std::size_t> producer;                   // tensor → partition
-  std::vector<std::int64_t> runs;  // by partition, since the hub started
+  std::vector<std::size_t> order;  // The partitions' indices, in the order of dispatch.
+  std::map<std::size_t, partition::Partition> reusing;  // Tiles as they run with their overlaps.
+  std::vector<std::int64_t> runs;                       // by partition, since the hub started
   CostModel costs;
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.

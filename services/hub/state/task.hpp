@@ -25,6 +25,8 @@ class Task {
   [[nodiscard]] bool is(State state) const { return state_ == state; }
   [[nodiscard]] std::int64_t failures() const { return failures_; }
   [[nodiscard]] std::int64_t losses() const { return losses_; }  // Workers that vanished with it.
+  // Whether a tile takes its neighbours' overlaps as inputs. All its attempts do the same.
+  [[nodiscard]] bool reuses() const { return reuses_; }
   [[nodiscard]] bool is_due(Milliseconds now) const { return not_before_ <= now; }
 
   // The attempts that were assigned to workers. A chained attempt is not among them.
@@ -54,6 +56,7 @@ class Task {
   }
   Attempt* chained() { return const_cast<Attempt*>(std::as_const(*this).chained()); }
 
+  void set_reuse(bool reuses) { reuses_ = reuses; }                  // REQUIRES: idle.
   void chain(Attempt attempt) { attempts_ = {std::move(attempt)}; }  // REQUIRES: idle.
   Attempt unchain() { return std::move(std::exchange(attempts_, {}).front()); }
   void begin_vote() {
@@ -73,12 +76,15 @@ class Task {
   void end_attempts() { attempts_.clear(); }
   // The task becomes idle, unless another attempt is still running.
   void requeue() {
-    if (attempts_.empty()) state_ = State::idle;
+    if (!attempts_.empty()) return;
+    state_ = State::idle;
+    reuses_ = false;
   }
   // Discards all progress, but keeps the counts of failures and losses.
   void redo() {
     attempts_.clear();
     state_ = State::idle;
+    reuses_ = false;
     not_before_ = {};
     is_checked.reset();
   }
@@ -96,6 +102,7 @@ class Task {
 
  private:
   State state_ = State::idle;
+  bool reuses_ = false;
   std::vector<Attempt> attempts_;
   Milliseconds not_before_{0};
   std::int64_t failures_ = 0;

@@ -49,6 +49,8 @@ Attempt begin_attempt(State& s, const TaskPlace& at, const protocol::Route& rout
   started.worker = route.worker.text;
   if (!taken_from.empty())
     started.detail = "taken from " + taken_from.text + ", where it was queued";
+  if (at.task().reuses())
+    started.detail += taken_from.empty() ? "reuses overlaps" : "; reuses overlaps";
   for (const PartitionName& stage : protocol::stages_of(at.partition().name)) {
     started.partition = stage.text;
     note_and_tell(s, *at.job, started);

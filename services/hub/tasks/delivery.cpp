@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "services/hub/jobs/migration.hpp"
+#include "services/hub/scheduler/resident.hpp"
 #include "services/hub/scheduler/shared_inputs.hpp"
 #include "services/hub/tasks/relays.hpp"
 
@@ -18,10 +20,17 @@ void send_request(State& s, const TaskPlace& at, Attempt& attempt, Inputs inputs
       if (held.insert(tensor).second) run.shared.push_back(tensor);
     }
   }
+  // The hub cannot send these. A worker that lacks one says so, which restarts the job.
+  for (const protocol::TensorRef& input : run.inputs) {
+    if (job.resident.contains(input.tensor) && held.insert(input.tensor).second)
+      run.shared.push_back(input.tensor);
+  }
+  const bool shares = !run.shared.empty();
+  run.shared.insert(run.shared.end(), attempt.resident.begin(), attempt.resident.end());
   attempt.request(protocol::digest_of_inputs(run.inputs), s.now.steady);
   s.io.send_worker(attempt.worker, run);
   if (inputs == Inputs::none) return;
-  attempt.shares = !run.shared.empty();
+  attempt.shares = shares;
   for (const protocol::TensorRef& input : run.inputs) {
     if (held.contains(input.tensor)) continue;
     s.io.emit(SendCheckpoint{attempt.worker, run.task, attempt.epoch, input});
@@ -32,6 +41,7 @@ void on_lacking(State& s, const WorkerId& worker, const protocol::Lacking& lacki
   const auto at = s.jobs.find_task(lacking.task);
   Attempt* attempt = at ? at->task().running_on(worker) : nullptr;
   if (attempt == nullptr || attempt->epoch != lacking.epoch || !attempt->shares) return;
+  if (has_resident_inputs(*at->job, at->partition())) return restart_job(s, *at->job);
   send_request(s, *at, *attempt, Inputs::all);
 }
 

@@ -137,9 +137,9 @@ void give_up(State& s, const TaskPlace& at, const std::string& why, TakeBack how
 
 // Those that were given the tensor before it was found damaged: they could not be sent again, nor
 // could the other members of a quorum be asked for what they have made of it.
-void take_back_consumers(State& s, Job& job, const PlanState& plan, const std::string& tensor) {
+void take_back_consumers(State& s, Job& job, const std::string& tensor) {
   for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-    const auto& partition = plan.plan.partitions[i];
+    const auto& partition = partition_of(job, i);
     if (!has_tensor(partition.inputs, tensor)) continue;
     const Task& task = job.tasks[i];
     if (task.is(Task::State::dispatched) || task.is(Task::State::voting)) {
@@ -157,7 +157,7 @@ void undo(State& s, Job& job, const std::string& tensor, const std::string& why)
     return fail_job(s, job, "the stored input is damaged; send it again: " + why);
   }
   job.remade = true;
-  take_back_consumers(s, job, plan, tensor);
+  take_back_consumers(s, job, tensor);
   if (job.summary.state != JobState::running) return;
   job.stored.erase(tensor);
   Task& task = job.tasks[producer->second];

@@ -9,11 +9,10 @@ namespace hyps::hub {
 
 void redo_from(State& s, const TaskPlace& at, const std::string& why, TakeBack how) {
   Job& job = *at.job;
-  const auto& partitions = job.plan->plan.partitions;
   std::set<std::string> wrong;
   std::vector<protocol::TaskKey> marked;
-  for (std::size_t i = at.index; i < partitions.size(); ++i) {
-    const auto& partition = partitions[i];
+  for (const std::size_t i : job.plan->order) {
+    const auto& partition = partition_of(job, i);
     const bool affected =
         i == at.index || std::any_of(partition.inputs.begin(), partition.inputs.end(),
                                      [&](const auto& input) { return wrong.contains(input.name); });

@@ -70,7 +70,7 @@ SpotChecks::Trace trace_of(const Job& job, const partition::Partition& partition
 
 // The same process made two things of the same bytes: one of them is a lie. True: it did.
 bool contradicts_itself(State& s, const Job& job, const PlanState& plan, std::size_t i) {
-  const auto& partition = plan.plan.partitions[i];
+  const auto& partition = partition_of(job, i);
   if (!inputs_stored(job, partition) || !outputs_stored(job, partition)) return false;
   SpotChecks::Trace trace = trace_of(job, partition, i);
   if (trace.maker.worker.empty()) return false;
@@ -102,7 +102,8 @@ void finish(State& s, const AuditPtr& audit) {
   const PlanState* plan = job == nullptr ? nullptr : job->plan;
   if (plan == nullptr) return;
   std::vector<voting::Made> made;
-  for (const auto& partition : plan->declared()) {
+  for (std::size_t i = 0; i < plan->declared().size(); ++i) {
+    const auto& partition = partition_of(*job, i);
     made.emplace_back();
     for (const auto& input : partition.inputs) made.back().inputs.push_back(input.name);
     for (const auto& output : partition.outputs) made.back().outputs.push_back(output.name);

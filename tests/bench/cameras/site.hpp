@@ -39,7 +39,7 @@ class Site {
                   .rate = rate,
                   .cpu = fmt::format("{},none,none", fmt::join(cores, ",")),
                   .worker = memory,
-                  .hub_rate = rate,
+
                   .spare = 2},
                  [this](test::Cluster& services) {
                    services.run_under("hub", {"env", "LD_PRELOAD=" HYPS_FAULTS_LIBRARY,

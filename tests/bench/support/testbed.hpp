@@ -21,13 +21,16 @@ struct Devices {
   std::string worker = "768M";       // and what its worker takes of it for partitions
   std::string compression = "auto";  // of feature maps on their way
   bool help = true;                  // idle workers get partitions of busy and late ones
-  std::string hub_rate = "none";
-  int spare = 0;  // Further devices, which run no worker.
+  std::string hub_rate = {};         // Empty: the same as the first device's.
+  int spare = 0;                     // Further devices, which run no worker.
 
+  [[nodiscard]] std::string rate_of_hub() const {
+    return hub_rate.empty() ? rate.substr(0, rate.find(',')) : hub_rate;
+  }
   void add_to(const Arguments& arguments) {
     arguments.option("--devices", &count, "How many").between(1, 200).show_default();
     arguments.option("--rate", &rate, "Of each link, as tests/testbed takes it").show_default();
-    arguments.option("--hub-rate", &hub_rate, "Of the hub's link").show_default();
+    arguments.option("--hub-rate", &hub_rate, "Of the hub's link [as --rate]");
     arguments.option("--cpu", &cpu, "Cores of each device").show_default();
     arguments.option("--device-memory", &memory, "Of each device").show_default();
     arguments.option("--worker-memory", &worker, "Of each worker").show_default();
@@ -36,6 +39,15 @@ struct Devices {
         .show_default();
   }
 };
+
+// The photograph that the testbed's benchmarks send, a JPEG of 164 KB.
+inline std::string photo_file() {
+  const std::string file = test::assets_folder() + "/photos/darknet_dog.jpg";
+  if (!std::filesystem::exists(file))
+    throw CannotRunHere(
+        "set HYPS_ASSETS to a folder with photos/darknet_dog.jpg (tests/README.md)");
+  return file;
+}
 
 class Testbed {
  public:
@@ -46,7 +58,7 @@ class Testbed {
     if (check.code == 77) throw CannotRunHere(check.errors);
     const auto up =
         testbed({"up", "--devices", std::to_string(devices.count + devices.spare), "--hub-rate",
-                 devices.hub_rate, "--rate", devices.rate, "--cpu", devices.cpu, "--memory",
+                 devices.rate_of_hub(), "--rate", devices.rate, "--cpu", devices.cpu, "--memory",
                  devices.memory, "--period-ms", std::to_string(devices.period_ms)});
     if (up.code != 0) fail(up.errors);
     enter("/run/netns/hyps-" + name_ + "-hub");
@@ -130,7 +142,7 @@ class DeviceCluster {
  private:
   static std::vector<std::string> hub_settings(const Devices& devices) {
     std::vector<std::string> settings{"compression=" + devices.compression};
-    if (devices.hub_rate == "none") settings.emplace_back("link_mbit=100000");
+    if (devices.rate_of_hub() == "none") settings.emplace_back("link_mbit=100000");
     if (!devices.help) {
       settings.insert(settings.end(), {"help_after_ms=0", "straggler_after_ms=86400000"});
     }

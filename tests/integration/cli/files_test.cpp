@@ -207,14 +207,14 @@ TEST_F(Files, APlanIsPredictedAndDrawn) {
   EXPECT_THAT(explained.output, HasSubstr("WITHOUT IT"));
   const Outcome compared = hyps({"plan", net, "--workers", "3", "--compare"});
   ASSERT_EQ(compared.code, 0) << compared.errors;
-  for (const char* strategy :
-       {"auto", "whole", "stages", "hyps", "ftp-steal-reuse", "ftp-steal", "ftp-share", "modnn",
-        "runs", "end-edge", "device", "edge", "neurosurgeon", "dads", "% faster than runs"}) {
+  for (const char* strategy : {"auto", "whole", "stages", "hyps", "ftp-wst-s", "ftp-steal-reuse",
+                               "ftp-steal", "ftp-share", "modnn", "runs", "end-edge", "device",
+                               "edge", "neurosurgeon", "dads", "% faster than runs"}) {
     EXPECT_THAT(compared.output, HasSubstr(strategy));
   }
   const json rows =
       parse_json(hyps({"plan", net, "--workers", "3", "--compare", "-o", "json"}).output);
-  ASSERT_EQ(rows.size(), 14U);
+  ASSERT_EQ(rows.size(), 15U);
   EXPECT_GT(rows[0].at("predicted_ms"), 0);
   const json pinned =
       parse_json(hyps({"plan", net, "--workers", "3", "--pin", "conv1=w3", "-o", "json"}).output);

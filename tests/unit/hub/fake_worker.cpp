@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/partition/overlaps.hpp"
+
 namespace hyps::hub {
 
 namespace {
@@ -49,6 +51,10 @@ std::vector<Event> FakeWorker::hello() const {
   if (goes_on) events.emplace_back(FromPeer{peer(), protocol::GoesOn{}});
   if (fuses)
     events.emplace_back(FromPeer{peer(), protocol::Capabilities{{protocol::capability::kFusion}}});
+  if (keeps_bands)
+    events.emplace_back(
+        FromPeer{peer(), protocol::Capabilities{{protocol::capability::kKeptResults,
+                                                 protocol::capability::kResidentOutputs}}});
   return events;
 }
 
@@ -77,6 +83,12 @@ std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Mill
   held.run = *run;
   held.touched = now;
   if (!held.outputs.empty()) return results(run->task, held);
+  const auto is_lacking = [&](const protocol::TensorRef& input) {
+    return std::ranges::count(run->shared, input.tensor) > 0 &&
+           input_of(run->task, held, input) == nullptr;
+  };
+  if (keeps_bands && std::ranges::any_of(run->inputs, is_lacking))
+    return {FromPeer{peer(), protocol::Lacking{run->task, run->epoch}}};
   return try_compute(run->task, held);
 }
 
@@ -160,7 +172,7 @@ std::vector<Event> FakeWorker::try_compute(const TaskKey& key, Held& held) {
   std::map<std::string, Blob> outputs;
   for (const PartitionName& stage : protocol::stages_of(key.partition)) {
     inputs.merge(outputs);
-    outputs = compute(*plan_->find(stage), inputs);
+    outputs = compute(partition::as_task(*plan_->find(stage), /*reuses=*/false), inputs);
   }
   for (auto& [name, right] : outputs) {
     const Blob data = lie ? lie(right) : right;
@@ -206,7 +218,9 @@ std::vector<Event> FakeWorker::results(const TaskKey& key, const Held& held) {
   protocol::TaskDone done{key, held.epoch, {}, compute_us, 0, made_of};
   for (const auto& [ref, data] : held.outputs) {
     done.outputs.push_back(ref);
-    if (held.run && held.run->digests_only) continue;
+    if (held.run &&
+        (held.run->digests_only || std::ranges::count(held.run->shared, ref.tensor) > 0))
+      continue;
     const Blob sent = send_instead ? send_instead(data) : data;
     const std::uint64_t stream = ++last_stream_;
     events.emplace_back(TensorComing{peer(), stream, key, held.epoch, ref.tensor, sent.size()});

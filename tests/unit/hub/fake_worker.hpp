@@ -40,6 +40,7 @@ class FakeWorker {
   std::optional<protocol::TaskFailed> fail_with;
   bool mute = false;
   bool fuses = false;
+  bool keeps_bands = false;
   Milliseconds input_timeout{5000};
   bool goes_on = false;             // takes GoOn
   std::uint64_t compute_us = 1500;  // that each task takes, as it says

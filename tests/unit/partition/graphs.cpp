@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/partition/bands.hpp"
+#include "common/partition/overlaps.hpp"
 
 namespace hyps::partition::testing {
 
@@ -371,11 +372,16 @@ void join_for_report(const Plan& plan, std::map<std::string, cnn::Tensor>& made)
 
 }  // namespace
 
-Comparison run_plan(const cnn::Graph& graph, const Plan& plan, std::uint64_t seed) {
+Comparison run_plan(const cnn::Graph& graph, const Plan& plan, std::uint64_t seed,
+                    unsigned reuse_percent) {
   Comparison comparison;
+  Random random(seed);
   const auto given = random_inputs(graph, seed);
   std::map<std::string, cnn::Tensor> made;
-  for (const auto& partition : plan.partitions) {
+  for (const std::size_t index : dispatch_order(plan)) {
+    const Partition& planned = plan.partitions[index];
+    const bool reuses = planned.overlaps && random.below(100) < reuse_percent;
+    const Partition partition = as_task(planned, reuses);
     if (partition.kind == Kind::ingest) {
       auto outputs = partition.outputs;
       std::erase_if(outputs, [](const auto& value) { return value.name == kPictureTensor; });
@@ -383,7 +389,8 @@ Comparison run_plan(const cnn::Graph& graph, const Plan& plan, std::uint64_t see
       for (std::size_t i = 0; i < outputs.size(); ++i) made[outputs[i].name] = cut.at(i);
     }
     if (partition.kind == Kind::ingest || partition.kind == Kind::report) continue;
-    const auto part = extract(graph, plan, partition);
+    const auto part =
+        reuses ? extract_reusing(graph, plan, planned) : extract(graph, plan, planned);
     if (!part.ok()) return {part.error().message, 0, false};
     std::vector<cnn::Tensor> inputs;
     for (std::size_t i = 0; i < partition.inputs.size(); ++i) {

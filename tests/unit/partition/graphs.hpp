@@ -55,7 +55,9 @@ struct Comparison {
   bool bit_identical = true;
 };
 // Extracts and runs every partition in the plan's order, and compares with the whole graph.
-Comparison run_plan(const cnn::Graph& graph, const Plan& plan, std::uint64_t seed);
+// A tile reuses its overlaps with the given probability.
+Comparison run_plan(const cnn::Graph& graph, const Plan& plan, std::uint64_t seed,
+                    unsigned reuse_percent = 100);
 
 // Peak of live feature maps, found by walking through the graph with sets of names.
 std::int64_t peak_bytes(const cnn::Graph& graph);

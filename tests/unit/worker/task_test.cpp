@@ -407,6 +407,18 @@ TEST(WorkerTask, AReplicaAnnouncesAndSendsItsOutputsOnlyWhenAsked) {
   EXPECT_EQ(world.core.held_bytes(), 0U);
 }
 
+TEST(WorkerTask, AnOutputThatTheRunCallsSharedIsNotSent) {
+  World world;
+  world.ready({assigned("v1")});
+  protocol::Run run{task_key("v1"), 1, {ref("a", "input")}, false, {"y"}};
+  world.receive(run);
+  const Effects kept = world.computed(effects_of<Compute>(world.tensor("v1", "a", "input")).at(0));
+  EXPECT_EQ(published<TaskDone>(kept).at(0).outputs.size(), 1U);
+  EXPECT_TRUE(effects_of<SendTensor>(kept).empty());
+  run.shared.clear();
+  EXPECT_EQ(effects_of<SendTensor>(world.receive(run)).size(), 1U);
+}
+
 TEST(WorkerTask, ForeignAndMalformedMessagesAreCounted) {
   World world;
   world.ready({});
