@@ -30,8 +30,8 @@ HYPS_INLINE void finish(VectorOf<lanes> (&results)[count], const Ending& ending)
       results[i] = results[i] < V{} ? scaled : results[i];
     }
   }
-  const V least = ending.least - V{};
-  const V most = ending.most - V{};
+  const V least = splat<V>(ending.least);
+  const V most = splat<V>(ending.most);
 #pragma GCC unroll 4
   for (int i = 0; i < count; ++i) {
     V result = results[i];

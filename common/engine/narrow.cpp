@@ -4,12 +4,6 @@
 
 #include "common/engine/vectors.hpp"
 
-#if defined(__x86_64__)
-#define HYPS_AVX2 [[gnu::target("avx2,fma")]]
-#else
-#define HYPS_AVX2
-#endif
-
 namespace hyps::engine {
 namespace {
 

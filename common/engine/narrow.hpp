@@ -1,4 +1,4 @@
-// A convolution of few inputs or few outputs: each row of the result by itself, so that threads can
+// A convolution of few inputs: each row of the result by itself, so that threads can
 // share it. Each value is the same sum in the same order, whatever is computed along with it. Pure.
 #pragma once
 

@@ -16,7 +16,8 @@ HYPS_INLINE V at_least(V x, float bound) {
 #if defined(__aarch64__)
   if constexpr (sizeof(V) == sizeof(float32x4_t)) return vmaxq_f32(x, vdupq_n_f32(bound));
 #endif
-  return bound > x ? bound - V{} : x;
+  const V limit = splat<V>(bound);
+  return limit > x ? limit : x;
 }
 
 template <typename V>
@@ -24,7 +25,8 @@ HYPS_INLINE V at_most(V x, float bound) {
 #if defined(__aarch64__)
   if constexpr (sizeof(V) == sizeof(float32x4_t)) return vminq_f32(x, vdupq_n_f32(bound));
 #endif
-  return bound < x ? bound - V{} : x;
+  const V limit = splat<V>(bound);
+  return limit < x ? limit : x;
 }
 
 template <typename V>
@@ -35,6 +37,8 @@ HYPS_INLINE V absolute(V x) {
 
 // Arguments are clamped to this magnitude, so that e^x and its reciprocal are normal numbers.
 inline constexpr float kLargestExponent = 87;
+// Adding 1.5 * 2^23 rounds to an integer, which lands in the low bits. 127 is the exponent's bias.
+inline constexpr float kRoundedExponent = 12582912 + 127;
 
 // e^x = 2^n * e^r with |r| <= ln(2) / 2. The relative error is below 3e-7.
 template <typename V>
@@ -42,12 +46,9 @@ HYPS_INLINE V exponential(V x) {
   using Bits = decltype(x < V{});
   constexpr float kLn2High = 0.693359375F;  // It has few bits, so n * kLn2High is exact.
   constexpr float kLn2Low = -2.12194440e-4F;
-  // Adding 1.5 * 2^23 rounds to an integer, which lands in the low bits. 127 is the exponent's
-  // bias.
-  constexpr float kRound = 12582912 + 127;
   x = at_most(at_least(x, -kLargestExponent), kLargestExponent);
-  const V rounded = x * std::numbers::log2e_v<float> + kRound;
-  const V n = rounded - kRound;
+  const V rounded = x * std::numbers::log2e_v<float> + kRoundedExponent;
+  const V n = rounded - kRoundedExponent;
   const V r = (x - n * kLn2High) - n * kLn2Low;
   const V power = reinterpret_cast<V>(reinterpret_cast<Bits>(rounded) << 23);
   const V series =  // A minimax fit of (e^r - 1) / r.
@@ -56,9 +57,26 @@ HYPS_INLINE V exponential(V x) {
   return power + (r * power) * series;
 }
 
+// 1 / (1 + 2^n * 2^f) with |f| <= 1/2. 2^f is a ratio of two parabolas, with a relative error below
+// 5e-7, so one division serves both fractions.
+template <typename V>
+HYPS_INLINE V sigmoid(V x) {
+  using Bits = decltype(x < V{});
+  constexpr float kLimit = 80;  // The denominator stays finite, and the result normal.
+  constexpr float kScale = -std::numbers::log2e_v<float>;
+  x = at_most(at_least(x, -kLimit), kLimit);
+  const V rounded = x * kScale + kRoundedExponent;
+  const V f = x * kScale - (rounded - kRoundedExponent);
+  const V power = reinterpret_cast<V>(reinterpret_cast<Bits>(rounded) << 23);
+  const V even = f * f + 25.0391273F;
+  const V above = even + 8.67784595F * f;
+  const V below = even - 8.67784595F * f;
+  return below / (below + power * above);
+}
+
 template <typename V>
 HYPS_INLINE V swish(V x) {
-  return x / (1.0F + exponential(-x));
+  return x * sigmoid(x);
 }
 
 template <typename V>
@@ -86,7 +104,7 @@ HYPS_INLINE V gelu(V x) {
 template <typename V>
 HYPS_INLINE V gelu_tanh(V x) {
   constexpr float kScale = 1.595769122F;  // 2 * sqrt(2 / pi)
-  return x / (1.0F + exponential(-kScale * x * (1.0F + 0.044715F * x * x)));
+  return x * sigmoid(kScale * x * (1.0F + 0.044715F * x * x));
 }
 
 }  // namespace hyps::engine

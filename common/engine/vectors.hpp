@@ -4,6 +4,11 @@
 #pragma once
 
 #define HYPS_INLINE [[gnu::always_inline]] inline
+#if defined(__x86_64__)
+#define HYPS_AVX2 [[gnu::target("avx2,fma")]]
+#else
+#define HYPS_AVX2
+#endif
 
 namespace hyps::engine {
 
@@ -25,6 +30,20 @@ HYPS_INLINE VectorOf<lanes> load(const float* from) {
 template <int lanes>
 HYPS_INLINE void store(float* to, VectorOf<lanes> vector) {
   reinterpret_cast<typename Vector<lanes>::Unaligned*>(to)->value = vector;
+}
+
+// The value in every lane.
+template <typename V>
+HYPS_INLINE V splat(float value) {
+#if defined(__x86_64__)
+  // GCC would build `value - V{}` lane by lane, and it has no minimum or maximum with a constant.
+  asm("" : "+x"(value));
+  float values[sizeof(V) / sizeof(float)];
+  for (float& lane : values) lane = value;
+  return load<sizeof(V) / sizeof(float)>(values);
+#else
+  return value - V{};
+#endif
 }
 
 // Floats in the widest vectors of this processor: 16, 8 or 4. As oneDNN uses them, which

@@ -84,7 +84,7 @@ void add_copy(Builder& builder, const cnn::Shape& extents, const Addressing& to,
 
 void add_fill(Builder& builder, const cnn::Shape& extents, const Addressing& to, float value) {
   const auto fill = [value]<typename Cursor>(const Cursor& at) {
-    at.write(value - typename Cursor::V{});
+    at.write(splat<typename Cursor::V>(value));
   };
   add_loop_nest(builder, extents, {to}, {"fill", kMoveCost / 2, by_vectors<1>(fill)});
 }

@@ -13,10 +13,10 @@ namespace hyps::engine {
 template <int lanes>
 HYPS_INLINE VectorOf<lanes> gather(const float* from, std::int64_t step, std::int64_t count,
                                    float filler = 0) {
-  if (step == 0) return *from - VectorOf<lanes>{};
+  if (step == 0) return splat<VectorOf<lanes>>(*from);
   if (step == 1 && count == lanes) return load<lanes>(from);
   float values[lanes];
-  store<lanes>(values, filler - VectorOf<lanes>{});
+  store<lanes>(values, splat<VectorOf<lanes>>(filler));
 #pragma GCC unroll 1
   for (std::int64_t i = 0; i < count; ++i) values[i] = from[i * step];
   return load<lanes>(values);

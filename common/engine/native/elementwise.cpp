@@ -53,7 +53,7 @@ LoopKernel loop_of(const cnn::UnaryKernel& kernel) {
         return root * root;
       });
     case Function::sigmoid:
-      return mapping(kExponentialCost, [](auto x) { return 1.0F / (1.0F + exponential(-x)); });
+      return mapping(kExponentialCost, [](auto x) { return sigmoid(x); });
     case Function::tanh:
       return mapping(kExponentialCost, [](auto x) { return hyperbolic_tangent(x); });
     case Function::swish:
@@ -195,6 +195,11 @@ bool emit_native(Builder& builder, const Group& group, const cnn::AffineKernel& 
 void add_sum(Builder& builder, const cnn::Shape& extents, const Addressing& y,
              const Addressing& x) {
   add_loop_nest(builder, extents, {y, y, x}, loop_of(cnn::BinaryKernel::Function::add));
+}
+
+LoopKernel post_op_loop(const PostOp& op) {
+  return op.kind == PostOp::Kind::add ? loop_of(cnn::BinaryKernel::Function::add)
+                                      : loop_of(op.unary);
 }
 
 void add_post_ops(Builder& builder, const Place& y, std::span<const PostOp> post) {

@@ -29,6 +29,8 @@ bool emit_native(Builder& /*builder*/, const Group& /*group*/, const Other& /*ke
 
 // y += x
 void add_sum(Builder& builder, const cnn::Shape& extents, const Addressing& y, const Addressing& x);
+// The operands are the result, the value, and for an addition the residual.
+LoopKernel post_op_loop(const PostOp& op);
 // Applies post-ops in place, after a convolution or product that did not include them.
 void add_post_ops(Builder& builder, const Place& y, std::span<const PostOp> post);
 

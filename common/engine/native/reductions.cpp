@@ -22,10 +22,10 @@ template <typename V, typename Combine, typename Term>
 HYPS_INLINE V accumulate(std::int64_t count, float identity, const Combine& combine,
                          const Term& term) {
   constexpr std::int64_t kGroup = 128;
-  V total = identity - V{};
+  V total = splat<V>(identity);
   for (std::int64_t begin = 0; begin < count; begin += kGroup) {
     const std::int64_t end = std::min(begin + kGroup, count);
-    V partial = identity - V{};
+    V partial = splat<V>(identity);
     for (std::int64_t i = begin; i < end; ++i) partial = combine(partial, term(i));
     total = combine(total, partial);
   }

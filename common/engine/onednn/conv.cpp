@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <map>
 
+#include "common/engine/direct/convolution.hpp"
+#include "common/engine/direct/emitter.hpp"
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/pieces.hpp"
 #include "common/engine/narrow.hpp"
@@ -47,6 +49,16 @@ struct Shapes {
   }
 };
 
+// With AVX2, oneDNN's swish takes longer than a separate pass with ours.
+std::vector<PostOp> fused_post_ops(std::vector<PostOp> post) {
+  if (direct::Convolution::is_possible() && !post.empty() &&
+      post.back().kind == PostOp::Kind::unary &&
+      post.back().unary.function == cnn::UnaryKernel::Function::swish) {
+    post.pop_back();
+  }
+  return post;
+}
+
 class ConvEmitter {
  public:
   ConvEmitter(Builder& builder, const Group& group, const cnn::ConvKernel& kernel)
@@ -58,7 +70,8 @@ class ConvEmitter {
                 builder.shape(group.head.outputs[0]), kernel.groups},
         has_bias_(group.scaling.has_value() ||
                   (group.head.inputs.size() > 2 && !group.head.inputs[2].empty())),
-        attributes_(attributes_with(group.post)) {}
+        fused_(fused_post_ops(group.post)),
+        attributes_(attributes_with(fused_)) {}
 
   bool run() {
     if (!choose_layouts()) return false;
@@ -67,6 +80,7 @@ class ConvEmitter {
       return true;
     }
     if (emit_narrow(builder_, group_, kernel_, x_, narrow_result())) return true;
+    if (emit_direct(builder_, group_, kernel_, x_, y_)) return true;
     const auto ranges = choose_ranges();
     std::map<std::int64_t, convolution_forward::primitive_desc> forms;  // by size of the range
     for (const auto& range : ranges) {
@@ -77,6 +91,7 @@ class ConvEmitter {
     std::vector<PieceDraft> pieces;
     for (const auto& range : ranges) add_pieces(range, forms.at(range.size()), x, y, pieces);
     builder_.add(pieces);
+    add_post_ops(builder_, y, std::span(group_.post).subspan(fused_.size()));
     return true;
   }
 
@@ -245,6 +260,7 @@ class ConvEmitter {
   const cnn::Window& window_;
   const Shapes shapes_;
   const bool has_bias_;
+  const std::vector<PostOp> fused_;
   const dnnl::primitive_attr attributes_;
   Desc x_;
   Desc y_;

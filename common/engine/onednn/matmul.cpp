@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/engine/direct/emitter.hpp"
 #include "common/engine/executor/bias_row.hpp"
 #include "common/engine/executor/pieces.hpp"
 #include "common/engine/onednn/attributes.hpp"
@@ -199,6 +200,7 @@ bool emit(Builder& builder, const Group& group, const cnn::MatMulKernel& kernel)
   const auto& weights = group.head.inputs[1];
   const bool one_row = y.size() == 2 && y[0] == 1 && builder.graph().is_weight(weights);
   if (one_row && RowProduct(builder, group, kernel, row.values).run()) return true;
+  if (emit_direct(builder, group, kernel, row.values)) return true;
   return Product(builder, group, kernel, std::move(row.values)).run();
 }
 

@@ -12,8 +12,7 @@
 namespace hyps::engine {
 namespace {
 
-constexpr std::int64_t kFewInputs = 4;    // an image's
-constexpr std::int64_t kFewOutputs = 32;  // fewer are one piece of oneDNN's
+constexpr std::int64_t kFewInputs = 4;  // an image's
 
 bool is_blocked(const Desc& map) {
   const auto layout = layout_of(map);
@@ -23,16 +22,8 @@ bool is_blocked(const Desc& map) {
 
 bool is_narrow(const cnn::ConvKernel& kernel, const cnn::Shape& weights, const Desc& x,
                const Desc& y) {
-  const auto& window = kernel.window;
-  if (!NarrowConvolution::is_possible() || window.kernel.size() != 2 || kernel.groups != 1 ||
-      !is_blocked(y)) {
-    return false;
-  }
-  if (weights[1] <= kFewInputs) return is_plain(x);
-  const auto from = dims_of(x);
-  const auto to = dims_of(y);
-  const bool is_same_size = from[2] == to[2] && from[3] == to[3];
-  return weights[0] < kFewOutputs && weights[2] * weights[3] == 1 && is_same_size && is_blocked(x);
+  return NarrowConvolution::is_possible() && kernel.window.kernel.size() == 2 &&
+         kernel.groups == 1 && weights[1] <= kFewInputs && is_plain(x) && is_blocked(y);
 }
 
 // A map as it is, or with its padding.
@@ -84,13 +75,11 @@ Source padded(Builder& builder, const Place& x, const cnn::Window& window, const
 std::vector<std::int64_t> reads_of(const Source& source, const cnn::Window& window,
                                    std::int64_t inputs) {
   const auto layout = layout_of(source.place.desc);
-  const auto block = layout.blocks.empty() ? 1 : layout.blocks[0].second;
   std::vector<std::int64_t> reads;
   for (std::int64_t c = 0; c < inputs; ++c) {
     for (std::int64_t i = 0; i < window.kernel[0]; ++i) {
       for (std::int64_t j = 0; j < window.kernel[1]; ++j) {
-        reads.push_back(c / block * layout.strides[1] + c % block +
-                        i * window.dilations[0] * source.row +
+        reads.push_back(c * layout.strides[1] + i * window.dilations[0] * source.row +
                         j * window.dilations[1] * source.pixel);
       }
     }

@@ -1,4 +1,4 @@
-// Convolutions of few inputs or few outputs on large maps, by rows.
+// Convolutions of few inputs on large maps, by rows.
 #pragma once
 
 #include "common/engine/executor/builder.hpp"

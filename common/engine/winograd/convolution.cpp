@@ -81,13 +81,14 @@ std::int64_t Convolution::padded(std::int64_t outputs) {
   return rounded_up(outputs, kernels().shape.columns);
 }
 
-std::vector<float> Convolution::packed(std::span<const float> weights, std::int64_t inputs) {
+std::vector<float> Convolution::packed(std::span<const float> weights, std::int64_t inputs,
+                                       std::int64_t padded_inputs) {
   const auto columns = kernels().shape.columns;
   const auto row = inputs * 9;
   const auto outputs = static_cast<std::int64_t>(weights.size()) / row;
-  std::vector<float> packed(static_cast<std::size_t>(padded(outputs) * row));
+  std::vector<float> packed(static_cast<std::size_t>(padded(outputs) * padded_inputs * 9));
   for (std::int64_t m = 0; m < outputs; ++m) {
-    const auto first = m / columns * columns * row + m % columns;
+    const auto first = m / columns * columns * padded_inputs * 9 + m % columns;
     for (std::int64_t i = 0; i < row; ++i) {
       packed[static_cast<std::size_t>(first + i * columns)] =
           weights[static_cast<std::size_t>(m * row + i)];

@@ -58,8 +58,9 @@ class Convolution {
   // REQUIRES: pays.
   explicit Convolution(const Form& form);
 
-  // [output][input][3][3] as run() takes them; so many floats that outputs come in whole blocks.
-  static std::vector<float> packed(std::span<const float> weights, std::int64_t inputs);
+  // [output][input][3][3] as run() takes them; inputs and outputs are padded with zeros.
+  static std::vector<float> packed(std::span<const float> weights, std::int64_t inputs,
+                                   std::int64_t padded_inputs);
   static std::int64_t padded(std::int64_t outputs);
   [[nodiscard]] std::size_t scratch_bytes(int lanes) const;
 

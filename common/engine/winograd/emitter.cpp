@@ -85,7 +85,7 @@ std::optional<winograd::Form> form_of(const Builder& builder, const Group& group
   if (!from || !to) return std::nullopt;
   const auto& weights = builder.shape(group.head.inputs[1]);
   return winograd::Form{.images = dims_of(x)[0],
-                        .inputs = weights[1],
+                        .inputs = (weights[1] + from->block - 1) / from->block * from->block,
                         .outputs = weights[0],
                         .pad_above = window.pads_begin[0],
                         .pad_left = window.pads_begin[1],
@@ -102,8 +102,9 @@ bool suits_winograd(Builder& builder, const Group& group, const cnn::ConvKernel&
   const auto form = form_of(builder, group, kernel, x, y);
   if (!form || !winograd::Convolution::pays(*form)) return false;
   const auto& weights = builder.graph().weights.at(group.head.inputs[1]);
-  const bool is_precise = builder.decide(
-      [&] { return winograd::Convolution::is_precise(cnn::to_fp32(weights).f32(), form->inputs); });
+  const bool is_precise = builder.decide([&] {
+    return winograd::Convolution::is_precise(cnn::to_fp32(weights).f32(), weights.shape[1]);
+  });
   if (!is_precise) builder.label += " (too fine for Winograd)";
   return is_precise;
 }
@@ -119,7 +120,7 @@ std::size_t add_winograd(Builder& builder, const Group& group, const cnn::ConvKe
   const auto weights = builder.packed_of(
       [&] {
         return winograd::Convolution::packed(folded_weights(builder.graph(), group, outputs),
-                                             form.inputs);
+                                             builder.shape(group.head.inputs[1])[1], form.inputs);
       },
       layout, layout);
   auto bias = folded_bias(builder.graph(), group, outputs);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/engine/direct/emitter.hpp"
 #include "common/engine/executor/copy.hpp"
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/maps.hpp"
@@ -35,20 +36,16 @@ std::vector<Tap> taps_inside(const cnn::Window& window, const cnn::Shape& x, con
 }
 
 // The tap's weights as [output][input].
-BufferId weights_of(Builder& builder, const Group& group, const Tap& tap) {
+std::vector<float> weights_of(const Builder& builder, const Group& group, const Tap& tap) {
   const cnn::Shape& shape = builder.shape(group.head.inputs[1]);
-  const Desc matrix = plain_desc({shape[0], shape[1]});
-  const auto select = [&] {
-    std::vector<float> weights;
-    for (std::int64_t output = 0; output < shape[0]; ++output) {
-      const auto all = folded_weights(builder.graph(), group, {output, output + 1});
-      for (auto i = tap.index; i < std::ssize(all); i += shape[2] * shape[3]) {
-        weights.push_back(all[static_cast<std::size_t>(i)]);
-      }
+  std::vector<float> weights;
+  for (std::int64_t output = 0; output < shape[0]; ++output) {
+    const auto all = folded_weights(builder.graph(), group, {output, output + 1});
+    for (auto i = tap.index; i < std::ssize(all); i += shape[2] * shape[3]) {
+      weights.push_back(all[static_cast<std::size_t>(i)]);
     }
-    return weights;
-  };
-  return builder.packed_of(select, matrix, matrix);
+  }
+  return weights;
 }
 
 void add_tap(Builder& builder, const Group& group, const Tap& tap, const Place& x, const Place& y) {
@@ -67,7 +64,11 @@ void add_tap(Builder& builder, const Group& group, const Tap& tap, const Place& 
   const Place inputs = rectangle(x);
   const Place products = rectangle(y);
   add_copy(builder, dims_of(inputs.desc), addressing_of(inputs), from);
-  add_pointwise(builder, inputs, products, weights_of(builder, group, tap), {});
+  const auto weights = [&] { return weights_of(builder, group, tap); };
+  if (!add_direct_pointwise(builder, inputs, products, weights)) {
+    const Desc matrix = plain_desc({dims_of(y.desc)[1], dims_of(x.desc)[1]});
+    add_pointwise(builder, inputs, products, builder.packed_of(weights, matrix, matrix), {});
+  }
   add_sum(builder, dims_of(products.desc), to, addressing_of(products));
 }
 

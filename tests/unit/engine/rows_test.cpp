@@ -1,5 +1,4 @@
-// What is computed row by row on blocked maps: convolutions of few inputs or outputs, and largest
-// values.
+// The kernels that divide blocked maps by pixels: convolutions and max pooling.
 #include <gmock/gmock.h>
 
 #include "common/engine/narrow.hpp"
@@ -75,9 +74,57 @@ TEST(Rows, ToFewChannels) {
         auto y = net.norm(net.conv(wide, {outputs, 48, 1, 1}, {}, false), outputs);
         if (adds) y = net.add("Add", {y, net.conv(wide, {outputs, 48, 1, 1})});
         net.output(net.add(function, {y}));
-        expect_like_reference_by("by rows", net);
+        expect_like_reference_by("direct", net);
       }
     }
+  }
+}
+
+TEST(Direct, HandlesEveryWindowAndRemainder) {
+  Random random(6);
+  for (int round = 0; round < 100; ++round) {
+    SCOPED_TRACE("round " + std::to_string(round));
+    const std::int64_t inputs = 8 * random.between(1, 12);
+    const std::int64_t outputs = random.between(1, 70);
+    const Ints window{random.between(1, 3), random.between(1, 3)};
+    const Ints pads{random.between(0, window[0] - 1), random.between(0, window[1] - 1),
+                    random.between(0, window[0] - 1), random.between(0, window[1] - 1)};
+    Net net(7);
+    const auto x =
+        net.input({random.between(1, 2), inputs, random.between(9, 14), random.between(9, 40)});
+    const auto y = net.conv(x, {outputs, inputs, window[0], window[1]},
+                            {{"pads", pads}, {"strides", Ints{2, random.between(1, 2)}}});
+    net.output(net.add("Mul", {y, net.add("Sigmoid", {y})}));
+    expect_like_reference_by("direct", net);
+  }
+}
+
+TEST(Direct, MultipliesMatricesOfAnyNumberOfRows) {
+  for (const std::int64_t rows : {8, 13, 54, 55, 197}) {
+    for (const std::int64_t transposed : {0, 1}) {
+      SCOPED_TRACE(std::to_string(rows) + " rows");
+      Net net(8);
+      const auto weights = net.weight(transposed != 0 ? cnn::Shape{40, 264} : cnn::Shape{264, 40});
+      const auto y = net.add("Gemm", {net.input({rows, 264}), weights, net.weight({40})},
+                             {{"transB", transposed}, {"alpha", 0.5F}, {"beta", 2.0F}});
+      net.output(net.add("Relu", {y}));
+      expect_like_reference_by("direct", net);
+    }
+  }
+}
+
+TEST(Direct, RunsTheTapsOfAWideDilation) {
+  Net net(9);
+  net.output(net.conv(net.input({1, 64, 17, 17}), {72, 64, 3, 3},
+                      {{"dilations", Ints{12, 12}}, {"pads", Ints{12, 12, 12, 12}}}));
+  expect_like_reference_by("direct", net);
+}
+
+TEST(Blocks, WithPaddingChannelsCanUseWinograd) {
+  for (const std::int64_t inputs : {12, 36, 61}) {
+    Net net(10);
+    net.output(net.conv(net.input({2, inputs, 26, 26}), {32, inputs, 3, 3}));
+    expect_like_reference_by("winograd", net);
   }
 }
 
