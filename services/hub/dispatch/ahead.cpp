@@ -6,6 +6,7 @@
 #include "services/hub/dispatch/results.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/scheduler/resident.hpp"
 #include "services/hub/tasks/assignment.hpp"
 
 namespace hyps::hub {
@@ -89,6 +90,8 @@ void let_go_on(State& s, const TaskPlace& at, const WorkerId& id) {
     if (!task.is(Task::State::idle) || !are_among(next.inputs, made) || next.overlaps) continue;
     const protocol::Route* route = own_route(s, plan, next, id);
     if (route == nullptr || !is_best_to_continue(s, plan, *at.job, i, id)) continue;
+    // A chained task would send all its outputs.
+    if (!resident_outputs(s, *at.job, i, *worker).empty()) continue;
     small = small && are_small(next.outputs);
     protocol::GoOn order{key_of(*at.job, next), route->epoch, {}, !small};
     for (const auto& input : next.inputs) order.inputs.push_back(input.name);

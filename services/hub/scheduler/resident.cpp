@@ -28,6 +28,11 @@ bool is_read_only_on(const PlanState& plan, const std::string& tensor, const Wor
   return is_read;
 }
 
+bool any_is_resident(const Job& job, const std::vector<cnn::Value>& tensors) {
+  return std::ranges::any_of(
+      tensors, [&](const cnn::Value& tensor) { return job.resident.contains(tensor.name); });
+}
+
 }  // namespace
 
 std::set<std::string> resident_outputs(const State& s, const Job& job, std::size_t index,
@@ -51,8 +56,11 @@ std::set<std::string> resident_outputs(const State& s, const Job& job, std::size
 }
 
 bool has_resident_inputs(const Job& job, const partition::Partition& partition) {
-  return std::ranges::any_of(
-      partition.inputs, [&](const cnn::Value& input) { return job.resident.contains(input.name); });
+  return any_is_resident(job, partition.inputs);
+}
+
+bool has_resident_outputs(const Job& job, const partition::Partition& partition) {
+  return any_is_resident(job, partition.outputs);
 }
 
 }  // namespace hyps::hub

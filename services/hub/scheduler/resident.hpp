@@ -14,5 +14,6 @@ std::set<std::string> resident_outputs(const State& s, const Job& job, std::size
                                        const Worker& worker);
 
 bool has_resident_inputs(const Job& job, const partition::Partition& partition);
+bool has_resident_outputs(const Job& job, const partition::Partition& partition);
 
 }  // namespace hyps::hub

@@ -1,5 +1,6 @@
 #include "services/hub/tasks/delivery.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "services/hub/jobs/migration.hpp"
@@ -20,12 +21,13 @@ void send_request(State& s, const TaskPlace& at, Attempt& attempt, Inputs inputs
       if (held.insert(tensor).second) run.shared.push_back(tensor);
     }
   }
-  // The hub cannot send these. A worker that lacks one says so, which restarts the job.
+  const bool shares = std::ranges::any_of(
+      run.shared, [&](const std::string& tensor) { return !job.resident.contains(tensor); });
+  // The hub cannot send these.
   for (const protocol::TensorRef& input : run.inputs) {
     if (job.resident.contains(input.tensor) && held.insert(input.tensor).second)
       run.shared.push_back(input.tensor);
   }
-  const bool shares = !run.shared.empty();
   run.shared.insert(run.shared.end(), attempt.resident.begin(), attempt.resident.end());
   attempt.request(protocol::digest_of_inputs(run.inputs), s.now.steady);
   s.io.send_worker(attempt.worker, run);
@@ -40,9 +42,10 @@ void send_request(State& s, const TaskPlace& at, Attempt& attempt, Inputs inputs
 void on_lacking(State& s, const WorkerId& worker, const protocol::Lacking& lacking) {
   const auto at = s.jobs.find_task(lacking.task);
   Attempt* attempt = at ? at->task().running_on(worker) : nullptr;
-  if (attempt == nullptr || attempt->epoch != lacking.epoch || !attempt->shares) return;
-  if (has_resident_inputs(*at->job, at->partition())) return restart_job(s, *at->job);
-  send_request(s, *at, *attempt, Inputs::all);
+  if (attempt == nullptr || attempt->epoch != lacking.epoch) return;
+  // The message does not name the input. Only after all others were sent must it be a resident one.
+  if (attempt->shares) return send_request(s, *at, *attempt, Inputs::all);
+  if (has_resident_inputs(*at->job, at->partition())) restart_job(s, *at->job);
 }
 
 void on_input_sent(State& s, const InputSent& input) {

@@ -7,6 +7,7 @@
 #include "services/hub/jobs/jobs.hpp"
 #include "services/hub/jobs/release.hpp"
 #include "services/hub/jobs/timeline.hpp"
+#include "services/hub/scheduler/resident.hpp"
 #include "services/hub/tasks/delivery.hpp"
 #include "services/hub/tasks/replicas.hpp"
 #include "services/hub/tasks/suspects.hpp"
@@ -27,7 +28,8 @@ bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey&
   if (!at || storing) return false;
   const Task& task = at->task();
   if (!at->is_running()) return false;
-  if (task.is(Task::State::stored)) return false;
+  // A late heartbeat or result must not cause a second Forget, which would drop resident bands.
+  if (task.is(Task::State::stored)) return has_resident_outputs(*at->job, at->partition());
   if (task.is(Task::State::voting)) return false;  // it has no copy of it, see above
   if (!task.is(Task::State::idle)) return task.with(worker) != nullptr;
   // Not given to anybody now (the hub was started anew): it will be given to this one again, which

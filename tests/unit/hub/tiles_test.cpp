@@ -170,6 +170,32 @@ TEST_F(Bands, WithoutDurabilityOnlyHalosReachTheHub) {
   expect_right_result(0);
 }
 
+TEST_F(Bands, SurviveAHeartbeatThatStillListsTheirTask) {
+  send("none");
+  while (w.computed("job", "t01.0") == 0 && w.deliver_next()) {
+  }
+  const std::vector<Event> stale = w.workers.at("w1").heartbeat(Milliseconds(0));
+  while (w.events("job", "stored").size() < 2 && w.deliver_next()) {
+  }
+  w.step(stale.back());
+  expect_right_result(0);
+}
+
+TEST_F(Bands, ThatTheHubHasAreResentWithoutARestart) {
+  w.config.share_inputs_above = 0;
+  w.crash_hub();
+  w.start_hub();
+  w.run_dry();
+  send("none");
+  while (w.computed("job", "t02.1") == 0 && w.deliver_next()) {
+  }
+  const protocol::TaskKey key{JobId("job"), w.plan.id(), PartitionName("t02.1")};
+  const auto sent = w.times_sent("t#4-5");
+  w.step(FromPeer{w.workers.at("w2").peer(), protocol::Lacking{key, 2}});
+  expect_right_result(0);
+  EXPECT_EQ(w.times_sent("t#4-5"), sent + 1);
+}
+
 TEST_F(Bands, OfADurableJobAreAllCheckpoints) {
   send("full");
   EXPECT_EQ(received().size(), 7U);
