@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <span>
 #include <utility>
 
 #include "common/planning/refine.hpp"
@@ -63,6 +64,20 @@ std::vector<std::vector<double>> crews_of(std::vector<double> speeds) {
 
 std::size_t index_of(const std::vector<Layer>& layers, const std::string& name) {
   return static_cast<std::size_t>(std::ranges::find(layers, name, &Layer::name) - layers.begin());
+}
+
+// A worker keeps its band from one group to the next, so that only halos have to move.
+void align_bands(Plan& plan) {
+  std::vector<WorkerId> previous;
+  auto& parts = plan.partitions;
+  for (auto first = parts.begin(); first != parts.end(); ++first) {
+    if (first->kind != partition::Kind::tile || first->slice_index != 0) continue;
+    const std::span tiles(first, static_cast<std::size_t>(first->slice_count));
+    std::vector<WorkerId> workers(tiles.size());
+    std::ranges::transform(tiles, workers.begin(), &partition::Partition::worker);
+    if (!std::ranges::is_permutation(workers, previous)) previous = workers;
+    for (std::size_t i = 0; i < tiles.size(); ++i) tiles[i].worker = previous[i];
+  }
 }
 
 class Search {
@@ -228,6 +243,7 @@ class Search {
       const auto placed = placement.worker_of.find(part.name);
       if (placed != placement.worker_of.end()) part.worker = placed->second;
     }
+    align_bands(plan);
   }
 
   // Between two groups tiles exchange borders, which then need not be computed twice. So groups are

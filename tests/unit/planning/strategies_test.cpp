@@ -182,6 +182,8 @@ TEST_F(InTiles, modnn_has_each_layer_by_itself_and_exchanges_borders) {
   for (const auto& [begin, tiles] : groups) {
     EXPECT_EQ(tiles.size(), devices.size());
     EXPECT_EQ(tiles.front()->layers.size(), 1U);
+    for (std::size_t i = 0; i < tiles.size(); ++i)
+      EXPECT_EQ(tiles[i]->worker, groups.begin()->second[i]->worker) << tiles[i]->name.text;
   }
   EXPECT_FALSE(workers_in(plan).contains(""));
   const double before = forecast(plan, devices).moved_bytes;
