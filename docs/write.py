@@ -142,9 +142,17 @@ def memory() -> str:
 
 def engine() -> str:
     one, two = (rows("onnxruntime", f"(.*), threads: {count}") for count in (1, 2))
-    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Ratio with two threads"],
-                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{two[name]['ratio']:.2f}"]
+    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Ratio of the fastest runs", "Ratio with two threads",
+                         "Gain from the second thread"],
+                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{row['a']['min'] / row['b']['min']:.2f}",
+                          f"{two[name]['ratio']:.2f}", f"{row['a']['median'] / two[name]['a']['median']:.2f}"]
                          for name, row in one.items())) + source("onnxruntime")
+
+
+def frame() -> str:
+    row = rows("frame")["1080p frame"]
+    return (f"Decoding and letterboxing a 1080p JPEG, plus YOLO11n's postprocessing, take {median(row)} in hyps and {median(row, 'b')} with OpenCV.\n"
+            + source("frame"))
 
 
 def instructions() -> str:
@@ -192,24 +200,52 @@ def hybrid() -> str:
     ]) + source("figures")
 
 
-def tiles() -> str:
-    found = rows("tiles")
-    strategies = ["ftp-steal-reuse", "ftp-steal", "ftp-share", "modnn"]
+def tile_speedups() -> str:
+    body = []
+    for bench, links in (("tiles-100mbit", "100 Mbit/s"), ("tiles-gigabit", "1 Gbit/s")):
+        for name, row in rows(bench, "speedup: (.*)").items():
+            network, plan = name.split(", ", 1)
+            body.append([DETECTORS.get(network, "YOLOv2"), links, plan, median(row), median(row, "b"), f"{row['ratio']:.2f}",
+                         target(row) if row.get("aim") else "", f"{row['more']['bound_by_serial_part']:.1f}",
+                         f"{row['more']['bound_with_link']:.1f}"])
+    return figure_table(["Network", "Links", "Plan", "One device", "Six devices", "Speedup", "Target", "Serial bound", "Link bound"],
+                        body) + source("tiles-100mbit") + source("tiles-gigabit")
 
-    def line(label: str, file: str, name: str) -> list[str]:
-        return [plot_link(label, file), *(median(found[name.format(strategy)]) for strategy in strategies)]
 
-    alone = found["figure 13: one device alone over all devices"]
-    depth = series("tiles", "deepthings-15", "tiles")
-    return figure_table(["Figure", *(f"`{strategy}`" for strategy in strategies)], [
-        line("11: memory of the largest worker", "deepthings-11", "figure 11: {}, memory of the largest worker"),
-        line("12: traffic per image", "deepthings-12", "figure 12: {} on 6 devices, moved for a picture"),
-        line("13: latency of one image", "deepthings-13", "figure 13: {} on 6 devices, one picture"),
-        [plot_link("14: images per second, six sources", "deepthings-14"), *(number(series("tiles", "deepthings-14", name)[6]) for name in strategies)],
+def tile_figures(bench: str, suffix: str) -> str:
+    found = rows(bench)
+    strategies = ["ftp-wst-s", "ftp-steal-reuse", "ftp-steal", "ftp-share", "modnn"]
+
+    def line(figure: int, label: str, name: str, paper: str) -> list[str]:
+        return [plot_link(f"{figure}: {label}", f"deepthings-{figure}{suffix}"),
+                *(median(found[f"figure {figure}: {name.format(strategy)}"]) for strategy in strategies), paper]
+
+    depth = series(bench, f"deepthings-15{suffix}", "tiles")
+    return figure_table([f"Links of {result(bench)['notes']['devices']['rate'].removesuffix('mbit')} Mbit/s",
+                         *(f"`{strategy}`" for strategy in strategies), "In the paper"], [
+        line(11, "memory of the largest worker", "{}, memory of the largest worker", "Maps and weights: below 23 MB"),
+        line(12, "traffic per image", "{} on 6 devices, moved for a picture", "MoDNN 19.6 MB, work sharing 13.8 MB"),
+        line(13, "latency of one image", "{} on 6 devices, one picture", "6.8 s, MoDNN 8.1 s, one device 23.8 s"),
+        [plot_link("14: images per second, six sources", f"deepthings-14{suffix}"),
+         *(number(series(bench, f"deepthings-14{suffix}", name)[6]) for name in strategies), "Stealing up to 0.20, sharing 0.11, MoDNN 0.12"],
     ]) + f"""
-One device takes {median(alone)}, so `ftp-steal-reuse` is {alone['ratio']:.1f} times as fast; the paper reports 3.5.
-For the first 4 or 8 layers, the speedup is {depth[4]:.1f} or {depth[8]:.1f} ({plot_link('figure 15', 'deepthings-15')}).
-""" + source("tiles")
+One device takes {median(found['figure 13: one device alone over all devices'])}. \
+With the first 4, 8 or 16 layers as one group of tiles, the speedup is {depth[4]:.1f}, {depth[8]:.1f} or {depth[16]:.1f} \
+({plot_link('figure 15', f'deepthings-15{suffix}')}).
+""" + source(bench)
+
+
+def tiles() -> str:
+    return tile_figures("tiles", "") + "\n" + tile_figures("tiles-paper", "-paper")
+
+
+def tile_reuse() -> str:
+    body = []
+    for bench, links in (("tiles", "100 Mbit/s"), ("tiles-paper", "the paper's ratio")):
+        for grid, paper in (("3x3", "0.84"), ("5x5", "0.67")):
+            found = rows(bench, f"reuse: {grid}, (.*)")
+            body.append([grid, links, *(f"{found[what]['ratio']:.2f}" for what in ("operations", "traffic", "latency")), paper])
+    return figure_table(["Grid", "Links", "Operations", "Traffic", "Latency", "Latency in the paper"], body)
 
 
 def end_edge() -> str:
@@ -259,7 +295,8 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, gateway, recovery, memory, engine, instructions, overhead, hybrid, tiles, end_edge, profile, changing)}
+    headline, cameras, gateway, recovery, memory, engine, frame, instructions, overhead, hybrid,
+    tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:
