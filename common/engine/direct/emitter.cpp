@@ -39,10 +39,8 @@ class DirectStep : public Step {
     LoopKernel kernel;
     Place operand;
   };
-  DirectStep(direct::Convolution convolution, Memory memory, std::vector<Pass> passes)
-      : convolution_(std::move(convolution)),
-        memory_(std::move(memory)),
-        passes_(std::move(passes)) {}
+  DirectStep(direct::Convolution convolution, const Memory& memory, std::vector<Pass> passes)
+      : convolution_(std::move(convolution)), memory_(memory), passes_(std::move(passes)) {}
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
     const auto floats = [&](const Place& place) {
