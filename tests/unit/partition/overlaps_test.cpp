@@ -12,7 +12,6 @@
 namespace hyps::partition::testing {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 // Six layers with kernels, strides and residual connections that the seed chooses.
