@@ -23,7 +23,8 @@ inline partition::Request request(const std::string& name, std::vector<std::stri
 class Laboratory {
  public:
   Laboratory(const std::string& model, const Devices& devices)
-      : graph_(zoo_model(model)),
+      : devices_(devices.count),
+        graph_(zoo_model(model)),
         file_(save_model(graph_, folder_.path())),
         input_(Blob::of(cnn::to_npy(random_input(graph_.inputs[0].shape)))),
         cluster_(devices),
@@ -35,6 +36,12 @@ class Laboratory {
     const std::string& name = cut.model_name;
     auto plan = partition::make_plan(graph_, cut);
     if (!plan.ok()) fail(plan.error().message);
+    // As in the paper, every cut crosses a link. The manager would keep neighbours together.
+    int turn = 0;
+    for (partition::Partition& part : plan->partitions) {
+      if (part.kind == partition::Kind::vertical)
+        part.worker = WorkerId("w" + std::to_string(turn++ % devices_ + 1));
+    }
     const auto plan_file = folder_.path() / (name + ".json");
     if (!write_file(plan_file, partition::to_json(*plan)).ok()) fail("disk full?");
     fmt::print(stderr, "deploying {}: {} partitions\n", name, plan->partitions.size());
@@ -59,6 +66,7 @@ class Laboratory {
 
  private:
   TemporaryFolder folder_{"hyps-figures"};
+  const int devices_;
   cnn::Graph graph_;
   std::filesystem::path file_;
   Blob input_;
