@@ -20,7 +20,7 @@ struct Bundle {
   std::variant<cnn::Graph, image::Preprocess, answer::Reader> content;
   // Of a tile that makes the first input of its graph of the picture that it is given.
   std::optional<image::Preprocess> reading = {};
-  // Of a tile that can reuse overlaps: the graph that takes them as further inputs.
+  // If the tile can reuse overlaps, this second graph takes them as further inputs.
   std::optional<cnn::Graph> reusing = {};
 };
 

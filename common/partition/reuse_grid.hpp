@@ -24,7 +24,8 @@ class ReuseGrid {
   // `nodes` are those of the group.
   ReuseGrid(const cnn::Graph& graph, const Plan& plan, cnn::Range nodes);
 
-  // How many of the tile's row and column are odd. It takes only from tiles of a lower stage.
+  // The number of the tile's two grid coordinates that are odd. A tile takes overlaps only from
+  // tiles of a lower stage.
   [[nodiscard]] int stage(std::size_t tile) const;
   std::vector<Overlap> taken_by(std::size_t tile);
   std::vector<Overlap> given_by(std::size_t tile);

@@ -72,9 +72,9 @@ class Convolution {
   Form form_;
   std::int64_t taps_;
   std::int64_t depth_;  // The length of a sum, in blocks: all input blocks of each tap in turn.
-  std::vector<cnn::Range> slices_;  // Of the depth.
-  std::vector<cnn::Range> runs_;    // Of the output pixels.
-  std::vector<cnn::Range> groups_;  // Of the output blocks.
+  std::vector<cnn::Range> slices_;  // These divide the depth.
+  std::vector<cnn::Range> runs_;    // These divide the output pixels.
+  std::vector<cnn::Range> groups_;  // These divide the output blocks.
 };
 
 }  // namespace hyps::engine::direct

@@ -114,7 +114,7 @@ struct Job {
   Milliseconds accepted_at{0};  // on this process's steady clock
   std::map<std::string, protocol::TensorRef> stored;  // by tensor
   std::set<std::string> resident;   // Stored tensors that only their worker holds (resident.hpp).
-  bool has_restarted = false;       // It has lost one of those, so all its outputs go to the hub.
+  bool has_restarted = false;       // A resident tensor was lost, so all outputs go to the hub.
   const PlanState* plan = nullptr;  // The plan that summary.plan names, once the job is bound.
   std::vector<Task> tasks;          // as the plan's partitions
   std::map<std::size_t, Maker> made_by;  // stored outputs, by partition
