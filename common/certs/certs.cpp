@@ -206,10 +206,12 @@ Result<Certificate> sign(const Signer& signer, EVP_PKEY* key, const std::string&
   HYPS_TRY(Certificate made, new_certificate(key, name, identity.kind, days));
   X509* ca = signer.certificate.get();
   X509_set_issuer_name(made.get(), X509_get_subject_name(ca));
-  const bool is_server = identity.kind == kBroker;
+  const bool is_peer = identity.kind == kControlNode;
+  const bool is_server = is_peer || identity.kind == kBroker;
+  const char* usage = is_peer ? "serverAuth,clientAuth" : is_server ? "serverAuth" : "clientAuth";
   HYPS_CHECK(extend(made.get(), ca, NID_basic_constraints, "critical,CA:FALSE"));
   HYPS_CHECK(extend(made.get(), ca, NID_key_usage, "critical,digitalSignature"));
-  HYPS_CHECK(extend(made.get(), ca, NID_ext_key_usage, is_server ? "serverAuth" : "clientAuth"));
+  HYPS_CHECK(extend(made.get(), ca, NID_ext_key_usage, usage));
   HYPS_CHECK(extend(made.get(), ca, NID_authority_key_identifier, "keyid:always"));
   if (is_server && !identity.hosts.empty()) {
     HYPS_CHECK(extend(made.get(), ca, NID_subject_alt_name, alternative_names(identity.hosts)));

@@ -20,6 +20,8 @@
 namespace hyps::certs {
 
 inline constexpr const char* kBroker = "broker";  // the kind that is a server
+// Control nodes are both servers and clients of each other. They have an authority of their own.
+inline constexpr const char* kControlNode = "control-node";
 
 struct Identity {
   std::string name;

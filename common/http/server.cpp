@@ -37,6 +37,7 @@ class Listener final : public Server {
 
   Status start() {
     if (!options_.certificate.empty()) HYPS_CHECK(load_certificate());
+    if (!options_.authority.empty()) HYPS_CHECK(require_client_certificates());
     const auto& [host, port] = options_.address;
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -74,6 +75,14 @@ class Listener final : public Server {
     }
     return invalid(fmt::format("cannot read {} and {} as a certificate and its key, in PEM",
                                options_.certificate, options_.key));
+  }
+
+  Status require_client_certificates() {
+    if (tls_ == nullptr || ::SSL_CTX_load_verify_file(tls_, options_.authority.c_str()) != 1) {
+      return invalid("cannot use " + options_.authority + " as a certificate authority");
+    }
+    ::SSL_CTX_set_verify(tls_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    return {};
   }
 
   void accept() {

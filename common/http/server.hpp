@@ -50,6 +50,7 @@ struct Options {
   bool keep_alive = false;
   std::string certificate = {};  // PEM files. If set, the server speaks only TLS.
   std::string key = {};
+  std::string authority = {};  // If set, clients need a certificate that it has signed.
   std::function<Reply(int status, const std::string& why)> error = [](int status,
                                                                       const std::string& why) {
     return Reply{status, why + "\n"};

@@ -58,6 +58,16 @@ void Socket::accept_tls(SSL_CTX* context) {
   ::SSL_set_accept_state(tls_);
 }
 
+void Socket::connect_tls(SSL_CTX* context) {
+  accept_tls(context);
+  if (tls_ != nullptr) ::SSL_set_connect_state(tls_);
+}
+
+bool Socket::has_input() const {
+  pollfd one{fd_, POLLIN, 0};
+  return ::poll(&one, 1, 0) != 0;
+}
+
 bool Socket::wait_for(short events) const {
   const auto left = std::chrono::ceil<Milliseconds>(deadline_ - Clock::now()).count();
   pollfd one{fd_, events, 0};

@@ -18,7 +18,9 @@ class Socket {
   Socket& operator=(const Socket&) = delete;
 
   static std::unique_ptr<Socket> connect(const Address& address, Milliseconds timeout);  // Or null.
-  void accept_tls(SSL_CTX* context);  // The first read performs the handshake.
+  void accept_tls(SSL_CTX* context);     // The first read performs the handshake.
+  void connect_tls(SSL_CTX* context);    // The first write performs the handshake.
+  [[nodiscard]] bool has_input() const;  // The end of the stream counts too.
 
   void expire_after(Milliseconds timeout) { deadline_ = Clock::now() + timeout; }
   [[nodiscard]] bool has_expired() const { return Clock::now() >= deadline_; }

@@ -67,6 +67,7 @@ struct BrokerConfig {
   std::string key;
   std::string authority;
   std::string sealing = "auto";
+  std::string fallbacks;  // Only services that follow the leader declare it.
 };
 // broker_host, broker_port, …; or as `prefix` says. `host`: what is said of the first.
 void declare(Schema& schema, BrokerConfig& config, const std::string& prefix = "broker",

@@ -5,6 +5,7 @@
 #include "common/messaging/sealed.hpp"
 #include "common/runtime/log.hpp"
 #include "common/service/program.hpp"
+#include "common/transport/leader_tracker.hpp"
 
 namespace hyps::service {
 
@@ -33,13 +34,25 @@ Result<std::shared_ptr<const seal::Credentials>> credentials_of(
 
 }  // namespace
 
+Status follow_leader(bus::MqttOptions& options, const runtime::BrokerConfig& broker) {
+  const auto fallbacks = bus::parse_addresses(broker.fallbacks, options.port);
+  if (!fallbacks) return fallbacks.error().about("broker_fallbacks");
+  options.tracker =
+      std::make_shared<bus::LeaderTracker>(options, *fallbacks, bus::control_nodes_folder());
+  return {};
+}
+
 Result<Links> make_links(const std::string& service, const std::string& id,
                          const runtime::BrokerConfig& broker) {
   const bus::Role role = role_of(service);
-  const bus::MqttOptions options = mqtt_options(service, id, broker);
+  bus::MqttOptions options = mqtt_options(service, id, broker);
+  // A manager or voter stays with the hub of its own control node.
+  if (role == bus::Role::worker) HYPS_CHECK(follow_leader(options, broker));
   Links links{bus::make_mqtt_bus(options), nullptr};
   if (role == bus::Role::hub || role == bus::Role::worker) {
-    links.pulse = bus::make_mqtt_pulse(pulse_options(service, id, broker));
+    bus::MqttOptions pulse = pulse_options(service, id, broker);
+    pulse.tracker = options.tracker;
+    links.pulse = bus::make_mqtt_pulse(std::move(pulse));
   }
   HYPS_TRY(const auto own, credentials_of(broker));
   if (own == nullptr) return links;

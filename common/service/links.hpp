@@ -16,6 +16,9 @@ struct Links {
   std::unique_ptr<bus::Pulse> pulse;  // of hubs and workers
 };
 
+// Makes the connection follow the leader of the control nodes. Errors: invalid (broker_fallbacks).
+Status follow_leader(bus::MqttOptions& options, const runtime::BrokerConfig& broker);
+
 // `service`: "hub", "worker", … Errors: invalid, where sealing is required and cannot be.
 Result<Links> make_links(const std::string& service, const std::string& id,
                          const runtime::BrokerConfig& broker);

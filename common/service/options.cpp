@@ -38,6 +38,12 @@ void declare_compression(runtime::Schema& schema, std::string* compression) {
                 "time on the link");
 }
 
+void declare_fallbacks(runtime::Schema& schema, runtime::BrokerConfig& broker) {
+  schema.list("broker_fallbacks", &broker.fallbacks,
+              "HOST[:PORT] of the other control nodes' brokers. By default, they are learned from "
+              "the cluster");
+}
+
 std::string host_name() {
   std::array<char, 256> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) return "worker";

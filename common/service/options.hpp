@@ -13,6 +13,7 @@ namespace hyps::service {
 void declare(runtime::Schema& schema, runtime::LogConfig& config);  // log_level, log_format
 // "auto", "on" or "off"; see Compressor.
 void declare_compression(runtime::Schema& schema, std::string* compression);
+void declare_fallbacks(runtime::Schema& schema, runtime::BrokerConfig& broker);
 Status check_id(const std::string& id);
 std::string host_name();
 // hyps/<id> in the user's cache folder.

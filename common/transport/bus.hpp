@@ -104,6 +104,8 @@ struct Tls {
 // connection of each.
 Tls tls_of(Tls said, const std::string& connection = {});
 
+class LeaderTracker;
+
 struct MqttOptions {
   std::string host = "127.0.0.1";
   int port = 1883;
@@ -122,6 +124,8 @@ struct MqttOptions {
   std::function<void(const std::string& topic)> refused{};
   // A subscription to this filter gets no retained messages, and sees Message::published_retained.
   std::string live_filter{};
+  // If set, it chooses the broker instead of `host` and `port`.
+  std::shared_ptr<LeaderTracker> tracker{};
 };
 std::unique_ptr<Bus> make_mqtt_bus(MqttOptions options);
 

@@ -1,6 +1,7 @@
 // The MQTT bus: a thread that keeps one link open and moves the lanes through it.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
@@ -8,6 +9,7 @@
 
 #include "common/base/units.hpp"
 #include "common/transport/lanes.hpp"
+#include "common/transport/leader_tracker.hpp"
 #include "common/transport/link_rate.hpp"
 #include "common/transport/mqtt_link.hpp"
 #include "common/transport/probe.hpp"
@@ -117,14 +119,17 @@ class MqttBus : public Bus {
   void run() {
     int short_lives = 0;
     while (!is_over()) {
-      if (const Status there = probe(options_.host, options_.port, kProbeTimeoutMs); !there.ok()) {
+      const MqttOptions target = choose_broker();
+      if (const Status there = probe(target.host, target.port, kProbeTimeoutMs); !there.ok()) {
         reporter_.waiting(there.error().message, now());
+        if (options_.tracker) options_.tracker->note_unreachable();
         pause(kProbePeriod);
         continue;
       }
-      auto link = connect();
+      auto link = connect(target);
+      if (has_moved() || (link.ok() && !wait_for_leader())) continue;
       if (!link.ok()) {
-        const std::string cause = is_over() ? "" : diagnose_tls(options_);
+        const std::string cause = is_over() ? "" : diagnose_tls(target);
         reporter_.waiting(cause.empty() ? link.error().message : cause, now());
         pause(kRefusedPause);
         continue;
@@ -137,17 +142,55 @@ class MqttBus : public Bus {
     }
   }
 
-  Result<std::unique_ptr<MqttLink>> connect() {
+  MqttOptions choose_broker() {
+    MqttOptions target = options_;
+    if (!options_.tracker) return target;
+    broker_ = options_.tracker->update();
+    target.host = broker_.host;
+    target.port = broker_.port;
+    reporter_.set_broker(broker_.text());
+    return target;
+  }
+
+  bool has_moved() const { return options_.tracker && options_.tracker->broker() != broker_; }
+
+  // Nothing is sent to a hub that does not lead. Returns false if the connection is of no use.
+  bool wait_for_leader() {
+    const auto since = Clock::now();
+    while (options_.tracker) {
+      if (options_.tracker->update() != broker_) return false;
+      const std::string refusal = options_.tracker->refusal();
+      if (refusal.empty()) break;
+      if (Clock::now() - since > kShortLife) reporter_.waiting(refusal, now());
+      pause(kProbePeriod);
+      const std::lock_guard lock(mutex_);
+      if (is_over_locked() || !lost_reason_.empty()) return false;
+    }
+    return true;
+  }
+
+  // REQUIRES: the lock is held. It is released meanwhile.
+  void follow_leader(std::unique_lock<std::mutex>& lock) {
+    if (!options_.tracker || Clock::now() < next_follow_) return;
+    next_follow_ = Clock::now() + kProbePeriod;
+    lock.unlock();
+    const bool is_elsewhere =
+        options_.tracker->update() != broker_ || !options_.tracker->refusal().empty();
+    lock.lock();
+    if (is_elsewhere && lost_reason_.empty()) lost_reason_ = "this control node no longer leads";
+  }
+
+  Result<std::unique_ptr<MqttLink>> connect(const MqttOptions& target) {
     {
       const std::lock_guard lock(mutex_);
       lost_reason_.clear();
     }
     return connect_mqtt(
-        options_, filters_,
+        target, filters_,
         {.message = [this](Message message) { on_message(std::move(message)); },
          .ended = [this](std::uint64_t serial, Outcome outcome) { on_ended(serial, outcome); },
          .lost = [this](std::string reason) { on_lost(std::move(reason)); },
-         .given_up = [this] { return is_over(); }});
+         .given_up = [this] { return is_over() || has_moved(); }});
   }
 
   // From connected to lost or stopped.
@@ -168,6 +211,7 @@ class MqttBus : public Bus {
       measure(link);
       if (send_next(link, lock)) continue;
       changed_.wait_for(lock, lanes_.waits_for_socket() ? kSocketWait : kIdleWait);
+      follow_leader(lock);
     }
     link_up_ = false;
     const std::string reason = lost_reason_;
@@ -193,6 +237,11 @@ class MqttBus : public Bus {
   }
 
   void on_message(Message message) {
+    if (options_.tracker && message.topic == kAnnouncementTopic) {
+      options_.tracker->receive(broker_, message.payload.text());
+      const auto is_wanted = [&](const auto& filter) { return matches(filter, message.topic); };
+      if (std::ranges::none_of(filters_, is_wanted)) return;
+    }
     if (message.payload.size() >= kTellingBytes) changed_.notify_one();  // to measure
     handlers_.message(std::move(message));
   }
@@ -289,6 +338,8 @@ class MqttBus : public Bus {
   std::vector<std::string> filters_;
   Handlers handlers_;
   std::thread thread_;
+  Address broker_;  // The bus's thread changes it only between two connections.
+  Clock::time_point next_follow_;
 
   mutable std::mutex mutex_;  // guards all below
   std::condition_variable changed_;

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include "common/transport/announcement.hpp"
+
 namespace hyps::bus {
 
 namespace {
@@ -99,8 +101,10 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
       if (granted.contains(mqtt::property::MAXIMUM_PACKET_SIZE)) {
         max_packet_ = mqtt::get<std::uint32_t>(granted, mqtt::property::MAXIMUM_PACKET_SIZE);
       }
-      sockets_ = Sockets(options.port);
+      sockets_ = Sockets(options.port, options.tracker ? options.host : "");
       sockets_.send_without_delay();
+      // This comes first, so that the announcement arrives before the connection is used.
+      if (options.tracker) subscribe_to_announcements();
       return subscribe(filters);
     } catch (const mqtt::exception& error) {
       return Error{ErrorKind::disconnected, error.to_string()};
@@ -142,6 +146,14 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
       if (token.wait_for(kAnswerSlice)) return true;
     }
     return false;
+  }
+
+  void subscribe_to_announcements() {
+    try {
+      (void)is_answered(*client_.subscribe(kAnnouncementTopic, kQos));
+    } catch (const mqtt::exception&) {
+      return;  // A broker's access list may predate the topic.
+    }
   }
 
   static mqtt::ssl_options ssl_options(const Tls& tls) {

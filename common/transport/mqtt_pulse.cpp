@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/transport/leader_tracker.hpp"
 #include "common/transport/probe.hpp"
 #include "common/transport/pulse.hpp"
 
@@ -37,6 +38,7 @@ class MqttPulse : public Pulse {
 
   ~MqttPulse() override {
     thread_.request_stop();
+    if (connected_.load()) mosquitto_disconnect(client_.get());  // This wakes the thread.
     if (thread_.joinable()) thread_.join();
   }
 
@@ -81,13 +83,18 @@ class MqttPulse : public Pulse {
            mosquitto_tls_insecure_set(client_.get(), true) == MOSQ_ERR_SUCCESS;
   }
 
+  [[nodiscard]] Address broker() const {
+    return options_.tracker ? options_.tracker->broker() : Address{options_.host, options_.port};
+  }
+
   void run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
-      if (!probe(options_.host, options_.port, kProbeMs).ok()) {
+      const Address target = broker();
+      if (!probe(target.host, target.port, kProbeMs).ok()) {
         std::this_thread::sleep_for(kProbeAgain);
         continue;
       }
-      serve(stop);
+      serve(target, stop);
       connected_.store(false);
       if (!stop.stop_requested())
         std::this_thread::sleep_for(was_served_ ? kProbeAgain : kConnectAgain);
@@ -95,13 +102,14 @@ class MqttPulse : public Pulse {
   }
 
   // One connection, until it ends.
-  void serve(const std::stop_token& stop) {
+  void serve(const Address& target, const std::stop_token& stop) {
     was_served_ = false;
     const int rc =
-        mosquitto_connect(client_.get(), options_.host.c_str(), options_.port, kPulseKeepAliveS);
+        mosquitto_connect(client_.get(), target.host.c_str(), target.port, kPulseKeepAliveS);
     if (rc != MOSQ_ERR_SUCCESS) return;
     while (mosquitto_loop(client_.get(), kLoopMs, 1) == MOSQ_ERR_SUCCESS) {
       if (stop.stop_requested()) mosquitto_disconnect(client_.get());
+      if (broker() != target) return;
     }
   }
 

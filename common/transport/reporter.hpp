@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <mutex>
 #include <string>
+#include <utility>
 
 #include "common/base/time.hpp"
 #include "common/transport/bus.hpp"
@@ -14,6 +15,8 @@ class Reporter {
  public:
   Reporter(Report report, std::string broker);
 
+  // The thread that calls waiting(), connected() and lost() may change the broker.
+  void set_broker(std::string broker) { broker_ = std::move(broker); }
   // At the first time, at another reason, and every kWaitingPeriod.
   void waiting(const std::string& reason, Milliseconds now);
   void connected();
@@ -27,7 +30,7 @@ class Reporter {
   static constexpr Milliseconds kDroppedPeriod{1000};
 
   const Report report_;
-  const std::string broker_;
+  std::string broker_;
   std::mutex mutex_;
   std::string waiting_reason_;
   Milliseconds waiting_said_{0};

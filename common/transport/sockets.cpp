@@ -3,6 +3,7 @@
 #include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <linux/tcp.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -10,7 +11,10 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cstring>
 #include <filesystem>
+#include <functional>
+#include <memory>
 #include <string>
 #include <system_error>
 
@@ -34,6 +38,16 @@ int peer_port(int fd) {
   return -1;
 }
 
+bool is_connected_to(int fd, const addrinfo* addresses) {
+  sockaddr_storage peer{};
+  socklen_t size = sizeof(peer);
+  if (::getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) != 0) return false;
+  for (const addrinfo* one = addresses; one != nullptr; one = one->ai_next) {
+    if (one->ai_addrlen == size && std::memcmp(one->ai_addr, &peer, size) == 0) return true;
+  }
+  return false;
+}
+
 // What the peer has acknowledged, and what waits for that.
 std::uint64_t written_into(int fd) {
   tcp_info info{};
@@ -46,7 +60,7 @@ std::uint64_t written_into(int fd) {
 
 }  // namespace
 
-Sockets::Sockets(int port) {
+Sockets::Sockets(int port, const std::string& host) {
   std::error_code error;  // without /proc messages are only slower
   for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
        !error && entry != end; entry.increment(error)) {
@@ -55,6 +69,14 @@ Sockets::Sockets(int port) {
     std::from_chars(name.data(), name.data() + name.size(), fd);
     if (fd >= 0 && peer_port(fd) == port) sockets_.push_back({fd, written_into(fd)});
   }
+  addrinfo* found = nullptr;
+  if (sockets_.size() < 2 || host.empty() ||
+      ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), nullptr, &found) != 0) {
+    return;
+  }
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> addresses(found, ::freeaddrinfo);
+  const auto leads_there = [&](const Socket& socket) { return is_connected_to(socket.fd, found); };
+  if (std::ranges::any_of(sockets_, leads_there)) std::erase_if(sockets_, std::not_fn(leads_there));
 }
 
 void Sockets::send_without_delay() const {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <vector>
 
 namespace hyps::bus {
@@ -28,7 +29,8 @@ struct Through {
 class Sockets {
  public:
   Sockets() = default;  // none: their room is unlimited, as of those that cannot be looked at
-  explicit Sockets(int port);
+  // With `host`, connections to the same port of other machines are left out.
+  explicit Sockets(int port, const std::string& host = {});
 
   // TCP_NODELAY. Paho does not set it; without it a small message behind another one waits 40 ms
   // for the broker's delayed acknowledgement.

@@ -36,6 +36,7 @@ void declare(runtime::Schema& schema, Options& options) {
                  "A camera is reconnected when its next frame is overdue by this many ms");
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
+  service::declare_fallbacks(schema, options.broker);
 }
 
 Status complete(Options& options) {

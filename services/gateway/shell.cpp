@@ -106,6 +106,7 @@ Status serve(const Options& options, const std::atomic<bool>& stopped) {
     HYPS_TRY(link.user = name, certs::name_in(options.broker.certificate));
   }
   link.mqtt = service::mqtt_options("gateway", name, options.broker);
+  HYPS_CHECK(service::follow_leader(link.mqtt, options.broker));
   link.watched = {"hyps/gateway/+/beat", "hyps/gateway/+/status", "homeassistant/status"};
   link.make_bus = [&](const bus::MqttOptions& mqtt, const bus::Peer& self) {
     return service::make_client_bus(mqtt, self.id, options.broker);

@@ -4,6 +4,7 @@
 
 #include "common/messaging/topics.hpp"
 #include "common/service/options.hpp"
+#include "common/transport/announcement.hpp"
 
 namespace hyps::hub {
 
@@ -11,6 +12,22 @@ namespace {
 
 constexpr std::int64_t kDay = 24LL * 3600 * 1000;
 constexpr std::int64_t kTera = 1LL << 40;
+
+void declare_control(runtime::Schema& schema, Config& c) {
+  schema.list("control_join", &c.control_join,
+              "HOST[:PORT] of one or more brokers of a cluster. A hub with an empty store joins it "
+              "as a control node");
+  schema.text("control_name", &c.control_name,
+              "Name of this control node. The default is the host name");
+  schema.text("control_address", &c.control_address,
+              "Fixed IPv4 address or DNS name at which other machines reach this control node. The "
+              "default is its address on the route to them");
+  schema.integer("control_port", &c.control_port, 1, 65533,
+                 "First of three consecutive ports for etcd and replication. Only control nodes "
+                 "open them");
+  schema.integer("control_page_port", &c.control_page_port, 0, 65535,
+                 "WebSocket port of this control node's broker, to which dashboards fail over");
+}
 
 void declare_bounds(runtime::Schema& schema, Config& c) {
   schema.integer("jobs_in_flight", &c.jobs_in_flight, 1, 1000,
@@ -152,6 +169,7 @@ void declare(runtime::Schema& schema, Config& config) {
   schema.integer("home_assistant_expire_s", &config.home_assistant_expire_s, 0, 86'400,
                  "A source that publishes over MQTT becomes unavailable after this many seconds "
                  "without a result. 0 disables this, for sources that send only on events");
+  declare_control(schema, config);
   declare_bounds(schema, config);
   declare_votes(schema, config);
   declare_times(schema, config);
@@ -159,6 +177,15 @@ void declare(runtime::Schema& schema, Config& config) {
 
 Status check(const Config& config) {
   HYPS_CHECK(service::check_id(config.id));
+  if (const auto brokers = bus::parse_addresses(config.control_join, 1); !brokers) {
+    return brokers.error().about("control_join");
+  }
+  for (const std::string& name : {config.control_name, config.control_address}) {
+    if (name.empty() || is_valid_name(name)) continue;
+    return invalid(
+        "'" + name +
+        "' is not a valid control_name or control_address: use 1 to 64 of A-Z a-z 0-9 . _ -");
+  }
   in_addr address{};
   if (::inet_pton(AF_INET, config.metrics_address.c_str(), &address) != 1) {
     return Error{ErrorKind::invalid, "metrics_address: '" + config.metrics_address +

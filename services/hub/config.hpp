@@ -20,6 +20,12 @@ struct Config {
   std::string compression = "auto";
   runtime::LogConfig log;
 
+  std::string control_join;
+  std::string control_name;
+  std::string control_address;
+  std::int64_t control_port = 2390;
+  std::int64_t control_page_port = 8080;
+
   std::string metrics_address = "127.0.0.1";
   std::int64_t metrics_port = 9184;
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -14,6 +15,7 @@
 #include "common/protocol/messages.hpp"
 #include "common/runtime/log.hpp"
 #include "common/store/store.hpp"
+#include "common/transport/announcement.hpp"
 
 namespace hyps::hub {
 
@@ -109,14 +111,18 @@ struct PictureShrunk {  // the answer to ShrinkPicture, when it comes
 struct SpaceReclaimed {  // the answer to ReclaimSpace, when it comes
   DiskFree disk;
 };
+struct ControlChanged {
+  std::shared_ptr<const bus::Announcement> nodes;
+};
 struct Tick {};
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
-struct Event : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing,
-                            TensorArrived, InputSent, TensorLost, RelayEnded, UserInput, UserQuery,
-                            ForeignMessage, PeerStatus, Persisted, Synced, RecordRead, InputNotSent,
-                            PartsRead, PartNotSent, AnswerNotSent, AnswerSent, BackupWritten,
-                            PictureShrunk, FrameDropped, DiskFree, SpaceReclaimed, Tick> {
+struct Event
+    : std::variant<BusConnected, BusDisconnected, FromPeer, Beat, TensorComing, TensorArrived,
+                   InputSent, TensorLost, RelayEnded, UserInput, UserQuery, ForeignMessage,
+                   PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
+                   AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
+                   SpaceReclaimed, ControlChanged, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;

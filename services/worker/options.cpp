@@ -47,6 +47,7 @@ void declare(runtime::Schema& schema, Options& options) {
   service::declare_compression(schema, &options.compression);
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
+  service::declare_fallbacks(schema, options.broker);
 }
 
 Status complete(Options& options) {

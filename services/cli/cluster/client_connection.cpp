@@ -11,6 +11,7 @@
 #include "common/base/text.hpp"
 #include "common/certs/certs.hpp"
 #include "common/messaging/sealed.hpp"
+#include "common/transport/leader_tracker.hpp"
 #include "common/transport/probe.hpp"
 #include "common/transport/tls_diagnosis.hpp"
 #include "services/cli/cluster/authority.hpp"
@@ -67,6 +68,8 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
     HYPS_TRY(options.user, certs::name_in(certificate));
     mqtt.tls = bus::tls_of({{}, certificate, {}});
   }
+  mqtt.tracker =
+      std::make_shared<bus::LeaderTracker>(mqtt, broker.fallbacks, bus::control_nodes_folder());
   options.make_bus = [](const bus::MqttOptions& settings, const bus::Peer& self) {
     auto plain = bus::make_mqtt_bus(settings);
     auto side = side_of(settings.tls);
@@ -77,7 +80,9 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
 }
 
 Error no_broker(const BrokerAddress& broker, const std::string& reason) {
-  if (reason.starts_with(bus::kTlsFailure)) return {ErrorKind::disconnected, reason};
+  if (reason.starts_with(bus::kTlsFailure) || reason.starts_with(bus::kRefusalPrefix)) {
+    return {ErrorKind::disconnected, reason};
+  }
   // As Paho writes MQTT 5's reason codes: bad user name or password, not authorized.
   if (reason.find("[134]") != std::string::npos || reason.find("[135]") != std::string::npos) {
     return {ErrorKind::disconnected,

@@ -6,6 +6,7 @@
 
 #include "common/base/random.hpp"
 #include "common/runtime/process.hpp"
+#include "services/cli/chaos/control_nodes.hpp"
 #include "services/cli/chaos/experiment.hpp"
 #include "services/cli/cli.hpp"
 
@@ -111,8 +112,12 @@ Status check_node(Nodes& nodes, const std::string& node) {
   return Error{ErrorKind::not_found, "no node '" + node + "'; there are" + all};
 }
 
-Result<int> run_one(const Cli& cli, const ChaosOptions& options) {
-  HYPS_TRY(auto nodes, nodes_of(options));
+Result<int> run_one(const Cli& cli, ChaosOptions options) {
+  HYPS_TRY(auto processes, nodes_of(options));
+  auto nodes = with_control_nodes(std::move(processes));
+  if (options.fault.node == "leader") {
+    HYPS_TRY(options.fault.node, find_leader(cli));
+  }
   HYPS_CHECK(check_node(*nodes, options.fault.node));
   runtime::install_signal_handlers();
   HYPS_TRY(const auto experiment, Experiment::make(cli, std::move(nodes), options.experiment));
@@ -181,7 +186,9 @@ Arguments add_deed(const Arguments& chaos, Cli& cli, const std::shared_ptr<Chaos
                    const std::string& what, const std::string& summary, double seconds,
                    const std::string& seconds_summary) {
   const Arguments verb = chaos.verb(what, summary);
-  verb.option("node", &options->fault.node, "Name of the node in `hyps up` or in the compose file")
+  verb.option("node", &options->fault.node,
+              "Name of the node in `hyps up` or in the compose file, or `leader` for all processes "
+              "of the leading control node")
       .required();
   verb.option("--watch", &options->watch_seconds, "Seconds to keep observing after the fault")
       .between(0.0, 3600.0)
@@ -200,7 +207,8 @@ Arguments add_deed(const Arguments& chaos, Cli& cli, const std::shared_ptr<Chaos
 
 void add_deeds(const Arguments& chaos, Cli& cli, const std::shared_ptr<ChaosOptions>& options) {
   add_deed(chaos, cli, options, "kill", "Kill a node with SIGKILL or `docker kill`", 0,
-           "Restart a killed worker after this many seconds [never; other services restart "
+           "Restart a killed worker or control node after this many seconds [never; other services "
+           "restart "
            "immediately]");
   add_deed(chaos, cli, options, "pause",
            "Pause a node with SIGSTOP or `docker pause`, then resume it", 5, "Duration [5]");

@@ -4,15 +4,14 @@
 #include <filesystem>
 #include <memory>
 
-#include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
+#include "services/cli/install/control_node.hpp"
 #include "services/cli/install/installed.hpp"
 #include "services/cli/local/command.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/taken_port.hpp"
 #include "services/gateway/options.hpp"
-#include "services/worker/memory_limit.hpp"
 
 namespace hyps::cli {
 
@@ -42,24 +41,6 @@ std::string who_may_connect(bool is_secure, const std::string& host) {
       kCertificates, host);
 }
 
-Service first_gateway(Settings settings, bool is_secure) {
-  if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
-  const bool was_joined = !has_settings("gateway", {{"broker_host", "127.0.0.1"}});
-  if (was_joined && has_settings("gateway", {{"http_port", 0}})) {
-    settings.emplace_back("http_port", gateway::Options().http_port);
-  }
-  // The gateway follows a broker that has been restricted to one address.
-  const std::string address = own_broker_address();
-  if (address != "0.0.0.0" && !has_settings("gateway", {{"http_address", "127.0.0.1"}})) {
-    settings.emplace_back("http_address", address);
-  }
-  Settings defaults{{"http_address", address}};
-  if (is_secure) {
-    defaults.emplace_back("http_certificate", std::string(kCertificates) + "/broker/broker.crt");
-  }
-  return {"gateway", std::move(settings), std::move(defaults)};
-}
-
 Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
   HYPS_CHECK(check_installed());
   HYPS_TRY(const std::string worker, own_worker_name(given_name));
@@ -75,22 +56,13 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
     if (is_secure) add_certificate(name, more);
     return more;
   };
-  // Hub, manager and voter need memory too.
-  const std::string half = format_bytes(worker::memory_limit_bytes() / 2);
-  std::vector<Service> services = {
-      {"broker", {}, {}},
-      {"hub",
-       with_certificate("hub"),
-       {{"data_folder", "/var/lib/hyps/hub"}, {"metrics_address", "0.0.0.0"}}},
-      {"manager", with_certificate("manager"), {{"cache_dir", "/var/lib/hyps/manager"}}},
-      {"voter", with_certificate("voter"), {}},
-      {"worker",
-       with_certificate(worker, {{"id", worker}, {"zone", "safe"}}),
-       {{"cache_dir", "/var/lib/hyps/worker"}, {"memory", half}}}};
+  std::vector<Service> services = control_services(broker, is_secure);
+  services.push_back({"worker", with_certificate(worker, {{"id", worker}, {"zone", "safe"}}),
+                      control_worker_defaults()});
   const std::string host = advertised_host();
   std::string api = "The gateway needs a certificate: restore ca.key, and run this again.\n";
   if (!is_secure || std::filesystem::exists(std::string(kCertificates) + "/gateway")) {
-    services.push_back(first_gateway(with_certificate("gateway", {{"id", worker}}), is_secure));
+    services.push_back(serving_gateway(with_certificate("gateway", {{"id", worker}}), is_secure));
     api = fmt::format(
         "HTTP API and dashboard: http{}://{}:{}, unless gateway.yaml sets another port\n",
         is_secure ? "s" : "", host, gateway::Options().http_port);
@@ -110,6 +82,19 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
                   api + who_may_connect(is_secure, host)));
 }
 
+Result<int> make_single(bool is_forced) {
+  HYPS_CHECK(check_installed());
+  if (!is_control_node()) return invalid("this machine is not one of several control nodes");
+  HYPS_CHECK(dissolve_control_nodes(is_forced));
+  fmt::print(
+      "This machine is now the cluster's only hub. On the other control nodes, run\n"
+      "  sudo hyps leave\n"
+      "Then, on every other machine:\n"
+      "  sudo hyps join {} --safe\n",
+      advertised_host());
+  return kOk;
+}
+
 }  // namespace
 
 void add_init(Cli& cli) {
@@ -120,7 +105,16 @@ void add_init(Cli& cli) {
               "Name of this machine's worker [host name and end of the serial number]");
   auto secure = std::make_shared<bool>(false);
   verb.flag("--secure", secure.get(), "Require certificates; this also converts a running cluster");
-  cli.when_given(verb, [&cli, name, secure] { return init(cli, *name, *secure); });
+  auto single = std::make_shared<bool>(false);
+  verb.flag("--single", single.get(), "Make this control node the only one again, with all data");
+  auto force = std::make_shared<bool>(false);
+  verb.flag("--force", force.get(),
+            "With --single: proceed although the other control nodes are lost. Recent jobs may be "
+            "missing");
+  cli.when_given(verb, [&cli, name, secure, single, force]() -> Result<int> {
+    if (*force && !*single) return invalid("--force needs --single");
+    return *single ? make_single(*force) : init(cli, *name, *secure);
+  });
 }
 
 }  // namespace hyps::cli

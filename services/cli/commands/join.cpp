@@ -1,11 +1,13 @@
 // hyps join: adds this machine's worker to a cluster that `hyps init` made elsewhere.
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <memory>
 
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/install/control_node.hpp"
 #include "services/cli/install/installed.hpp"
 #include "services/cli/local/host_names.hpp"
 
@@ -22,6 +24,7 @@ struct JoinOptions {
   std::string identity;
   std::string gateway_identity;
   bool safe = false;
+  bool control = false;
 };
 
 // Nothing may be changed here unless the cluster answers and has nobody else of that name.
@@ -36,19 +39,73 @@ Status check_cluster(const Cli& cli, const std::string& worker) {
                                        "; choose another name with --name"};
 }
 
+void add_gateway_certificate(const std::string& identity, Settings& settings) {
+  if (identity.empty()) return;
+  settings.emplace_back("broker_certificate",
+                        fmt::format("{0}/{1}/{1}.crt", kGatewayFolder, identity));
+}
+
 Service joined_gateway(Settings settings, const std::string& host, const std::string& identity) {
   // A port that was opened for another cluster must not expose this one.
   if (!has_settings("gateway", {{"broker_host", host}})) settings.emplace_back("http_port", 0);
-  if (!identity.empty()) {
-    settings.emplace_back("broker_certificate",
-                          fmt::format("{0}/{1}/{1}.crt", kGatewayFolder, identity));
-  }
+  add_gateway_certificate(identity, settings);
   return {"gateway", std::move(settings), {{"http_port", 0}}};
 }
 
-Result<int> join(Cli& cli, const JoinOptions& options) {
+// Returns whether this machine is a working control node of that cluster already.
+Result<bool> check_control_cluster(const Cli& cli, const std::string& name) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto status, client->query("status", {}, Milliseconds(5000)));
+  const std::string state = control_node_state(status, name);
+  return is_control_node() && !state.empty() && state != "offline" && state != "joining";
+}
+
+// `worker` holds the settings of an ordinary worker of the cluster at `first`.
+Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const BrokerAddress& first,
+                                 const std::string& name, Settings worker,
+                                 const std::string& gateway_identity) {
+  const bool is_secure = !options.identity.empty();
+  if (is_secure) {
+    std::error_code ignored;
+    const auto identity = std::filesystem::canonical(options.identity, ignored);
+    HYPS_CHECK(install_cluster_certificates(identity.parent_path()));
+  }
+  HYPS_TRY(const bool is_member, check_control_cluster(cli, name));
+  if (!is_member) HYPS_CHECK(set_store_aside());
+  if (is_secure) HYPS_CHECK(secure_broker(name));
+  HYPS_TRY(const int port, own_broker_port());
+  cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kPeoplePort)
+                         : fmt::format("127.0.0.1:{}", port);
+  Settings broker = {{"broker_host", "127.0.0.1"}, {"broker_port", port}};
+  add_password(broker);
+  std::vector<Service> services =
+      control_services(broker, is_secure,
+                       {{"control_join", fmt::format("{}:{}", first.host, first.port)},
+                        {"control_name", name},
+                        {"control_page_port", own_page_port().value_or(0)}});
+  services.push_back({"worker", std::move(worker), control_worker_defaults()});
+  if (!is_secure || !gateway_identity.empty()) {
+    broker.emplace_back("id", name);
+    add_gateway_certificate(gateway_identity, broker);
+    services.push_back(serving_gateway(std::move(broker), is_secure));
+  }
+  return run_services(cli, services, name, name + " is a control node.\n",
+                      [&] { return wait_for_control_node(cli, name); });
+}
+
+Result<int> join(Cli& cli, JoinOptions options) {
   HYPS_CHECK(check_installed());
-  if (runs_here("hub")) {
+  if (options.control) {
+    HYPS_CHECK(check_etcd_installed());
+    options.safe = true;
+    if (!environment("HYPS_BROKER_USERNAME").empty() && !broker_needs_password()) {
+      return invalid(
+          "this machine's broker would need no password; first copy the password settings of the "
+          "other control nodes");
+    }
+  }
+  const bool joins_again = options.control && (is_control_node() || is_joining());
+  if (runs_here("hub") && !joins_again) {
     return Error{ErrorKind::invalid,
                  "this machine is the hub of its own cluster; run `sudo hyps leave` first"};
   }
@@ -75,6 +132,15 @@ Result<int> join(Cli& cli, const JoinOptions& options) {
   const Status cluster = check_cluster(cli, worker);
   if (!cluster.ok()) {
     return Error{cluster.error().kind, cluster.error().message + "; nothing was changed here"};
+  }
+  if (options.control) {
+    Settings settings = {{"broker_host", broker.host},
+                         {"broker_port", broker.port},
+                         {"id", worker},
+                         {"zone", "safe"}};
+    add_password(settings);
+    if (!options.identity.empty()) add_certificate(worker, settings);
+    return join_as_control_node(cli, options, broker, worker, std::move(settings), gateway_name);
   }
   if (is_ipv4_address(broker.host) && !broker.host.starts_with("127.")) {
     fmt::print(stderr,
@@ -117,6 +183,9 @@ void add_join(Cli& cli) {
       "A folder from `hyps certs issue --as gateway`, to read cameras in a secured cluster");
   verb.flag("--safe", &options->safe,
             "Join the safe zone, whose workers may see images and results");
+  verb.flag("--control", &options->control,
+            "Become one of three control nodes, so that the cluster survives the loss of any "
+            "machine. Implies --safe");
   cli.when_given(verb, [&cli, options] { return join(cli, *options); });
 }
 

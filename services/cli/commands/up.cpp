@@ -6,21 +6,20 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
-#include <set>
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/base/port.hpp"
 #include "common/base/units.hpp"
 #include "common/runtime/process.hpp"
 #include "common/transport/probe.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/install/control_node.hpp"
 #include "services/cli/local/children.hpp"
 #include "services/cli/local/cluster_note.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/local/supervise.hpp"
-#include "services/cli/local/taken_port.hpp"
+#include "services/cli/local/up_ports.hpp"
 
 namespace hyps::cli {
 
@@ -33,21 +32,12 @@ struct UpOptions {
   std::string memory = "256M";
   int threads = 1;
   int open_workers = 0;
-  int port = 0;
-  int page_port = 0;
-  int metrics_port = 0;
-  int http_port = 0;
+  int control_nodes = 1;
+  Ports ports;
   std::string folder;
   std::string parent;  // HOST:PORT
   std::string as;
   bool restart_workers = false;
-};
-
-struct Ports {  // of 127.0.0.1
-  int broker = 0;
-  int page = 0;
-  int metrics = 0;
-  int http = 0;
 };
 
 // Settings as in deploy/mosquitto.conf, which explains them. Started by root it would become
@@ -87,34 +77,6 @@ fs::path page_folder() {
   return error ? fs::path() : page;
 }
 
-// A port that was asked for, or a free one that is none of `taken`.
-Result<int> choose_port(int wanted, const char* option, const std::set<int>& taken) {
-  if (wanted != 0) {
-    HYPS_CHECK(
-        check_port(wanted, "127.0.0.1", fmt::format("omit {} to use any free port", option)));
-    return wanted;
-  }
-  while (true) {
-    HYPS_TRY(const int port, free_port());
-    if (!taken.contains(port)) return port;
-  }
-}
-
-Result<Ports> choose_ports(const UpOptions& options) {
-  Ports ports;
-  const std::set<int> wanted{options.port, options.page_port, options.metrics_port,
-                             options.http_port};
-  HYPS_TRY(ports.broker, choose_port(options.port, "--port", wanted));
-  std::set<int> taken = wanted;
-  taken.insert(ports.broker);
-  HYPS_TRY(ports.page, choose_port(options.page_port, "--page-port", taken));
-  taken.insert(ports.page);
-  HYPS_TRY(ports.metrics, choose_port(options.metrics_port, "--metrics-port", taken));
-  taken.insert(ports.metrics);
-  HYPS_TRY(ports.http, choose_port(options.http_port, "--http-port", taken));
-  return ports;
-}
-
 // What a manager is told whose cluster is one worker of a larger one.
 Result<std::vector<std::string>> parent_settings(const UpOptions& options) {
   if (options.parent.empty()) return std::vector<std::string>{};
@@ -125,34 +87,78 @@ Result<std::vector<std::string>> parent_settings(const UpOptions& options) {
   return settings;
 }
 
-Status start_services(Children& children, const UpOptions& options, const fs::path& folder,
-                      const Ports& ports) {
-  HYPS_TRY(const std::string mosquitto, find_mosquitto());
-  HYPS_CHECK(write_file(folder / "mosquitto.conf", mosquitto_config(ports, page_folder())));
-  HYPS_CHECK(
-      children.start("mosquitto", {mosquitto, "-c", (folder / "mosquitto.conf").string()}, true));
-  const std::string broker = fmt::format("broker_port={}", ports.broker);
-  const auto setting = [](const std::string& key, const fs::path& value) {
-    return key + "=" + value.string();
+std::string setting(const std::string& key, const fs::path& value) {
+  return key + "=" + value.string();
+}
+
+// The brokers of the control nodes from `first` on.
+std::string broker_list(const std::vector<Ports>& nodes, std::size_t first = 0) {
+  std::string list;
+  for (std::size_t i = first; i < nodes.size(); ++i) {
+    list += fmt::format("{}127.0.0.1:{}", list.empty() ? "" : ",", nodes[i].broker);
+  }
+  return list;
+}
+
+// With several control nodes, their processes are called c1-hub, c2-hub and so on.
+std::string process_prefix(const std::vector<Ports>& nodes, std::size_t index) {
+  return nodes.size() == 1 ? "" : fmt::format("c{}-", index + 1);
+}
+
+Status start_control_node(Children& children, const UpOptions& options, const fs::path& folder,
+                          const std::vector<Ports>& nodes, std::size_t index) {
+  const Ports& ports = nodes[index];
+  const std::string prefix = process_prefix(nodes, index);
+  // The first node keeps the folders of a single hub, so that a cluster in --dir can be converted.
+  const auto path = [&](const std::string& name) {
+    return folder / ((index > 0 ? prefix : "") + name);
   };
+  const auto start = [&](const std::string& name, std::vector<std::string> command) {
+    return children.start(prefix + name, std::move(command),
+                          nodes.size() == 1 || options.restart_workers);
+  };
+  HYPS_TRY(const std::string mosquitto, find_mosquitto());
+  HYPS_CHECK(write_file(path("mosquitto.conf"), mosquitto_config(ports, page_folder())));
+  HYPS_CHECK(start("mosquitto", {mosquitto, "-c", path("mosquitto.conf").string()}));
+  const std::string broker = fmt::format("broker_port={}", ports.broker);
   // Not as --set, which a hub of an earlier release would refuse, and one may stand beside this.
-  ::setenv("HYPS_METRICS_PORT", std::to_string(ports.metrics).c_str(), 1);
-  HYPS_CHECK(children.start(
-      "hub",
-      {program("hyps-hub"), "--set", broker, "--set", setting("data_folder", folder / "hub")},
-      true));
+  ::setenv("HYPS_METRICS_PORT", std::to_string(nodes[0].metrics).c_str(), 1);
+  std::vector<std::string> hub{program("hyps-hub"), "--set", broker, "--set",
+                               setting("data_folder", path("hub"))};
+  std::vector<std::string> gateway{program("hyps-gateway"),
+                                   "--set",
+                                   broker,
+                                   "--set",
+                                   "http_address=127.0.0.1",
+                                   "--set",
+                                   fmt::format("http_port={}", ports.http),
+                                   "--set",
+                                   fmt::format("websocket_port={}", ports.page)};
+  if (nodes.size() > 1) {
+    hub.insert(hub.end(), {"--set", fmt::format("control_name=c{}", index + 1), "--set",
+                           fmt::format("control_port={}", ports.control), "--set",
+                           fmt::format("control_page_port={}", ports.page), "--set",
+                           fmt::format("metrics_port={}", ports.metrics)});
+    if (index > 0) hub.insert(hub.end(), {"--set", "control_join=" + broker_list(nodes)});
+    gateway.insert(gateway.end(), {"--set", fmt::format("id=c{}", index + 1)});
+  }
+  HYPS_CHECK(start("hub", std::move(hub)));
   std::vector<std::string> manager{program("hyps-manager"), "--set", broker, "--set",
-                                   setting("cache_dir", folder / "manager")};
+                                   setting("cache_dir", path("manager"))};
   HYPS_TRY(const auto parent, parent_settings(options));
   manager.insert(manager.end(), parent.begin(), parent.end());
-  HYPS_CHECK(children.start("manager", manager, true));
-  HYPS_CHECK(children.start("voter", {program("hyps-voter"), "--set", broker}, true));
-  HYPS_CHECK(
-      children.start("gateway",
-                     {program("hyps-gateway"), "--set", broker, "--set", "http_address=127.0.0.1",
-                      "--set", fmt::format("http_port={}", ports.http), "--set",
-                      fmt::format("websocket_port={}", ports.page)},
-                     true));
+  HYPS_CHECK(start("manager", std::move(manager)));
+  HYPS_CHECK(start("voter", {program("hyps-voter"), "--set", broker}));
+  return start("gateway", std::move(gateway));
+}
+
+Status start_services(Children& children, const UpOptions& options, const fs::path& folder,
+                      const std::vector<Ports>& nodes) {
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    HYPS_CHECK(start_control_node(children, options, folder, nodes, i));
+  }
+  const std::string broker = fmt::format("broker_port={}", nodes[0].broker);
+  ::setenv("HYPS_BROKER_FALLBACKS", broker_list(nodes, 1).c_str(), 1);
   for (int i = 1; i <= options.workers; ++i) {
     const std::string name = fmt::format("w{}", i);
     const bool safe = i <= options.workers - options.open_workers;
@@ -205,19 +211,29 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
     }
     const auto status = client->query("status", {}, Milliseconds(2000));
     if (status.ok() && status->value("workers_online", 0) >= options.workers &&
+        (options.control_nodes == 1 ||
+         status->value("/control/survives_failure"_json_pointer, false)) &&
         bus::probe("127.0.0.1", ports.http, 1000)) {
       return check_alive(children, options);
     }
     std::this_thread::sleep_for(Milliseconds(100));
   }
+  const std::string hub = options.control_nodes == 1 ? "hub" : "c1-hub";
   return Error{
       ErrorKind::disconnected,
       fmt::format("the hub and workers are not online after {} s{}", kStartPatience.count(),
-                  log_text(children, options, "hub", children.last_words_of("hub")))};
+                  log_text(children, options, hub, children.last_words_of(hub)))};
 }
 
 Result<int> run(Cli& cli, const UpOptions& options) {
   HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
+  if (options.control_nodes == 2) {
+    return invalid("two control nodes cannot survive a failure; use --control-nodes 3");
+  }
+  if (options.control_nodes > 1 && !options.parent.empty()) {
+    return invalid("a cluster with several control nodes cannot be a worker of a parent cluster");
+  }
+  if (options.control_nodes > 1) HYPS_CHECK(check_etcd_installed());
   std::unique_ptr<ScratchFolder> temporary;
   if (options.folder.empty()) temporary = std::make_unique<ScratchFolder>("hyps-up");
   const fs::path folder = options.folder.empty() ? temporary->path() : fs::absolute(options.folder);
@@ -225,12 +241,13 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   fs::create_directories(folder / "logs", error);
   if (error)
     return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
-  HYPS_TRY(const Ports ports, choose_ports(options));
+  HYPS_TRY(const auto nodes, choose_ports(options.ports, options.control_nodes, folder));
+  const Ports& ports = nodes.front();
   runtime::install_signal_handlers();
   install_revive_handler();
   Children children(folder / "logs");
-  HYPS_CHECK(start_services(children, options, folder, ports));
-  cli.broker = fmt::format("127.0.0.1:{}", ports.broker);
+  HYPS_CHECK(start_services(children, options, folder, nodes));
+  cli.broker = broker_list(nodes);
   ClusterNote note(cli.broker, children.pids());  // a command that is typed now waits for it
   HYPS_CHECK(wait_until_up(cli, children, options, ports));
   if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
@@ -238,15 +255,23 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
   fmt::print(
       "broker   {}\ndata     {}{}\nlogs     {}\nworkers  {} with {} and {} thread(s) each\n"
-      "pids     mosquitto {}, hub {}, manager {}, voter {}",
+      "pids     ",
       cli.broker, folder.string(), temporary ? " (removed at the end; --dir keeps it)" : "",
-      (folder / "logs").string(), options.workers, format_bytes(memory), options.threads,
-      children.pid_of("mosquitto"), children.pid_of("hub"), children.pid_of("manager"),
-      children.pid_of("voter"));
+      (folder / "logs").string(), options.workers, format_bytes(memory), options.threads);
+  const char* separator = "";
+  const auto print_pids = [&](std::initializer_list<const char*> services) {
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      for (const char* service : services) {
+        const std::string name = process_prefix(nodes, i) + service;
+        fmt::print("{}{} {}", std::exchange(separator, ", "), name, children.pid_of(name));
+      }
+    }
+  };
+  print_pids({"mosquitto", "hub", "manager", "voter"});
   for (int i = 1; i <= options.workers; ++i) {
     fmt::print(", w{} {}", i, children.pid_of(fmt::format("w{}", i)));
   }
-  fmt::print(", gateway {}", children.pid_of("gateway"));
+  print_pids({"gateway"});
   fmt::print(
       "\n\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
       "  hyps deploy MODEL.onnx\n  hyps infer IMAGE\n  hyps watch\n");
@@ -271,14 +296,18 @@ void add_up(Cli& cli) {
       .show_default();
   verb.option("--open", &options->open_workers, "Number of workers outside the safe zone")
       .between(0, 64);
-  verb.option("--port", &options->port, "Port of the broker; 0 picks a free port")
+  verb.option("--control-nodes", &options->control_nodes,
+              "Number of control nodes: 1, or 3 to survive the loss of any one (needs etcd)")
+      .between(1, 3)
+      .show_default();
+  verb.option("--port", &options->ports.broker, "Port of the broker; 0 picks a free port")
       .between(0, 65535);
-  verb.option("--page-port", &options->page_port, "Port of the dashboard; 0 picks a free port")
+  verb.option("--page-port", &options->ports.page, "Port of the dashboard; 0 picks a free port")
       .between(0, 65535);
-  verb.option("--metrics-port", &options->metrics_port,
+  verb.option("--metrics-port", &options->ports.metrics,
               "Port of the Prometheus metrics; 0 picks a free port")
       .between(0, 65535);
-  verb.option("--http-port", &options->http_port,
+  verb.option("--http-port", &options->ports.http,
               "Port of the HTTP API, which also serves the dashboard; 0 picks a free port")
       .between(0, 65535);
   verb.option("--dir", &options->folder,
@@ -287,7 +316,8 @@ void add_up(Cli& cli) {
               "Join the cluster at HOST:PORT, with this whole cluster acting as one worker");
   verb.option("--as", &options->as, "Worker name in the parent cluster [the host name]");
   verb.flag("--restart-workers", &options->restart_workers,
-            "Restart crashed workers; the other services are always restarted");
+            "Restart crashed workers and, if there are three, control nodes. The services of a "
+            "single control node are always restarted");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -201,7 +201,7 @@ Status secure_broker(const std::string& worker) {
   }
   if (!fs::exists(certificates / "gateway") && fs::exists(certificates / "ca.key")) {
     HYPS_CHECK(issue_certificate(certificates, {"gateway", "gateway"}));
-    if (runs_here("broker")) HYPS_CHECK(systemctl({"reload", unit_of("broker")}));
+    HYPS_CHECK(reload_broker());
   }
   HYPS_TRY(const bool is_renewed, renew_broker_certificate(certificates));
   HYPS_TRY(std::string listeners, secure_listeners(text_in(settings), kCertificates, "127.0.0.1"));
@@ -213,6 +213,19 @@ Status secure_broker(const std::string& worker) {
   if (is_renewed && runs_here("gateway")) HYPS_CHECK(systemctl({"restart", unit_of("gateway")}));
   ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
   return give_operator_to_user(certificates / "operator");
+}
+
+Status reload_broker() {
+  return runs_here("broker") ? systemctl({"reload", unit_of("broker")}) : Status();
+}
+
+bool broker_needs_password() {
+  std::string text = "\n" + text_in(fs::path(kSettings) / "mosquitto.conf");
+  std::error_code ignored;
+  for (const auto& entry : fs::directory_iterator(fs::path(kSettings) / "mosquitto.d", ignored)) {
+    if (entry.path().extension() == ".conf") text += "\n" + text_in(entry.path());
+  }
+  return text.find("\nallow_anonymous false") != std::string::npos;
 }
 
 bool is_broker_secured() {
@@ -264,7 +277,13 @@ bool has_settings(const std::string& service, const Settings& settings) {
 }
 
 Result<int> run_services(Cli& cli, const std::vector<Service>& services, const std::string& worker,
-                         const std::string& welcome) {
+                         const std::string& welcome,
+                         const std::function<Result<std::string>()>& wait_first) {
+  const auto wait = [&]() -> Result<std::string> {
+    HYPS_TRY(const std::string more, wait_first ? wait_first() : std::string());
+    HYPS_CHECK(wait_for(cli, worker));
+    return welcome + more;
+  };
   bool changed = false;
   std::vector<std::string> units;
   for (const Service& service : services) {
@@ -280,16 +299,16 @@ Result<int> run_services(Cli& cli, const std::vector<Service>& services, const s
       words.insert(words.end(), units.begin(), units.end());
       HYPS_CHECK(systemctl(words));
     }
-    HYPS_CHECK(wait_for(cli, worker));
-    tell(welcome);
+    HYPS_TRY(const std::string text, wait());
+    tell(text);
     return kOk;
   }
   runtime::install_signal_handlers();
   install_revive_handler();
   HYPS_TRY(const auto children, start_children(services));
-  HYPS_CHECK(wait_for(cli, worker));
+  HYPS_TRY(const std::string text, wait());
   ClusterNote note(cli.broker, children->pids());
-  tell(welcome + "\nThere is no systemd here: the services run until you press Ctrl-C.\n");
+  tell(text + "\nThere is no systemd here: the services run until you press Ctrl-C.\n");
   supervise(*children, note);
   return kOk;
 }

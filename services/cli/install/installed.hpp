@@ -3,6 +3,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ bool has_settings(const std::string& service, const Settings& settings);
 // `worker`, unless they are there. From here on this process is the operator.
 Status secure_broker(const std::string& worker);
 bool is_broker_secured();
+Status reload_broker();
+// Whether the broker's own settings refuse clients without a password.
+bool broker_needs_password();
 // The setting for a service called `name`, if its certificate is on this machine.
 void add_certificate(const std::string& name, Settings& settings);
 // Takes over a folder of `hyps certs issue` into `parent`; returns whose it is.
@@ -48,9 +52,11 @@ struct Service {
 };
 // Writes their settings, starts them, for the next start of the machine too, and waits until the
 // cluster of the broker cli.broker has `worker`; prints `welcome`. Without systemd it returns only
-// when this process is told to stop. Twice is as good as once.
+// when this process is told to stop. Twice is as good as once. The text that `wait_first` returns
+// is printed after `welcome`.
 Result<int> run_services(Cli& cli, const std::vector<Service>& services, const std::string& worker,
-                         const std::string& welcome);
+                         const std::string& welcome,
+                         const std::function<Result<std::string>()>& wait_first = {});
 // All of them, now and after a restart of the machine. Settings and data stay.
 Status stop_services();
 Status stop_service(const std::string& service);

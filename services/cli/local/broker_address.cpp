@@ -1,6 +1,5 @@
 #include "services/cli/local/broker_address.hpp"
 
-#include <charconv>
 #include <cstdlib>
 #include <string_view>
 
@@ -33,18 +32,13 @@ Result<BrokerAddress> find_broker(const std::string& given) {
   BrokerAddress address;
   address.has_tls = text.starts_with(kTlsScheme);
   if (address.has_tls) text.erase(0, kTlsScheme.size());
-  const std::size_t colon = text.rfind(':');
-  address.host = text.substr(0, colon);
-  if (colon != std::string::npos) {
-    const char* end = text.data() + text.size();
-    const auto [rest, error] = std::from_chars(text.data() + colon + 1, end, address.port);
-    if (error != std::errc() || rest != end || address.port < 1 || address.port > 65535) {
-      address.host.clear();
-    }
-  }
-  if (address.host.empty()) {
+  HYPS_TRY(address.fallbacks, bus::parse_addresses(text, address.port));
+  if (address.fallbacks.empty()) {
     return Error{ErrorKind::invalid, "'" + text + "' is not a broker address; write HOST:PORT"};
   }
+  address.host = address.fallbacks.front().host;
+  address.port = address.fallbacks.front().port;
+  address.fallbacks.erase(address.fallbacks.begin());
   return address;
 }
 

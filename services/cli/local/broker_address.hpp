@@ -2,15 +2,18 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "common/base/result.hpp"
+#include "common/transport/announcement.hpp"
 
 namespace hyps::cli {
 
 struct BrokerAddress {
   std::string host;
   int port = 1883;
-  bool has_tls = false;  // "mqtts://HOST:PORT"
+  bool has_tls = false;                      // "mqtts://HOST:PORT"
+  std::vector<bus::Address> fallbacks = {};  // Further addresses after commas.
   bool operator==(const BrokerAddress&) const = default;
 };
 // See README.md, "Which cluster".

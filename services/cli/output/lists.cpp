@@ -157,6 +157,19 @@ Table feature_maps_table(const json& model) {
   return table;
 }
 
+std::string control_text(const json& control) {
+  std::string nodes;
+  for (const json& node : control.value("nodes", json::array())) {
+    const bool leads = text(node, "name") == text(control, "leader");
+    nodes += fmt::format("{}{} {}", nodes.empty() ? "" : ", ", text(node, "name"),
+                         leads ? "leads" : text(node, "state"));
+  }
+  return fmt::format("control  {}\n         {}\n", nodes,
+                     control.value("survives_failure", false)
+                         ? "the cluster survives the loss of any one of them"
+                         : "NOT REDUNDANT: " + text(control, "problem"));
+}
+
 std::string status_text(const json& status) {
   std::string out = fmt::format(
       "workers  {} online, {} offline\njobs     {} running, {} waiting, {} done, {} failed\n",
@@ -171,6 +184,7 @@ std::string status_text(const json& status) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),
                        text(model, "problem").empty() ? "" : ", " + text(model, "problem"));
   }
+  if (status.contains("control")) out += control_text(status["control"]);
   if (status.contains("disk_written_bytes_per_day")) {
     out += fmt::format("disk     {:.1f} GB written per day\n",
                        real(status, "disk_written_bytes_per_day") / 1e9);

@@ -209,14 +209,44 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
   }
 }
 
-}  // namespace
+using Control = std::reference_wrapper<const bus::Announcement>;
 
-std::string metrics_text(const State& s, const bus::Load& load) {
+constexpr Measure<Control> kOfControl[] = {
+    {"hyps_control_leading", kGauge, "1 if this hub serves, 0 if it is a follower",
+     [](const Control& c) { return number(c.get().refusal().empty()); }},
+    {"hyps_control_has_leader", kGauge, "0 if this control node knows no leader",
+     [](const Control& c) { return number(c.get().node.empty() || !c.get().leader.empty()); }},
+    {"hyps_control_nodes", kGauge, "Number of control nodes, or 0 for a single hub",
+     [](const Control& c) { return number(c.get().nodes.size()); }},
+    {"hyps_control_term", kGauge, "Rises with each change of leader",
+     [](const Control& c) { return number(c.get().term); }},
+    {"hyps_control_survives_failure", kGauge,
+     "1 on the leader if the cluster can survive the loss of any control node",
+     [](const Control& c) { return number(c.get().survives_failure); }},
+};
+
+std::vector<MetricFamily> common_families(const bus::Announcement& control) {
   std::vector<MetricFamily> families;
   families.push_back({"hyps_build_info",
                       "Always 1; the label holds the hub's version",
                       kGauge,
                       {sample(kGauge, 1, {{"version", HYPS_VERSION}})}});
+  add<Control>(families, kOfControl, "", {{"", control}});
+  return families;
+}
+
+http::Reply reply_with(const std::string& path, const std::function<std::string()>& metrics,
+                       const std::string& problem) {
+  if (path == "/metrics") return {200, metrics(), "text/plain; version=0.0.4"};
+  if (path == "/healthz") return {200, "ok\n"};
+  if (path != "/readyz") return {404, "not found; use /metrics, /healthz or /readyz\n"};
+  return problem.empty() ? http::Reply{200, "ok\n"} : http::Reply{503, problem + "\n"};
+}
+
+}  // namespace
+
+std::string metrics_text(const State& s, const bus::Load& load) {
+  std::vector<MetricFamily> families = common_families(s.control);
   add<Hub>(families, kOfHub, "", {{"", Hub{s, load}}});
 
   static const ModelTally kNothing;
@@ -244,11 +274,15 @@ std::string metrics_text(const State& s, const bus::Load& load) {
 }
 
 http::Reply reply_to(const State& s, const bus::Load& load, const std::string& path) {
-  if (path == "/metrics") return {200, metrics_text(s, load), "text/plain; version=0.0.4"};
-  if (path == "/healthz") return {200, "ok\n"};
-  if (path != "/readyz") return {404, "not found; use /metrics, /healthz or /readyz\n"};
-  const std::string problem = s.io.is_connected() ? problem_of(s) : "not connected to the broker";
-  return problem.empty() ? http::Reply{200, "ok\n"} : http::Reply{503, problem + "\n"};
+  return reply_with(
+      path, [&] { return metrics_text(s, load); },
+      s.io.is_connected() ? problem_of(s) : "not connected to the broker");
+}
+
+http::Reply reply_as_follower(const bus::Announcement& control, const std::string& path) {
+  return reply_with(
+      path, [&] { return prometheus::TextSerializer().Serialize(common_families(control)); },
+      control.refusal());
 }
 
 }  // namespace hyps::hub

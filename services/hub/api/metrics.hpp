@@ -14,5 +14,6 @@ std::string metrics_text(const State& s, const bus::Load& load);
 // /metrics, and for those who look after processes: /healthz (it is alive), /readyz (it takes
 // jobs).
 http::Reply reply_to(const State& s, const bus::Load& load, const std::string& path);
+http::Reply reply_as_follower(const bus::Announcement& control, const std::string& path);
 
 }  // namespace hyps::hub

@@ -72,27 +72,29 @@ json status_json(const Api& api) {
   for (const auto& [id, reputation] : s.workers.reputations()) {
     if (reputation.quarantined) quarantined.push_back(id.text);
   }
-  return {{"unix_ms", s.now.unix_ms},
-          {"release", HYPS_VERSION},
-          {"capabilities", protocol::hub_capabilities().names},
-          {"advice", advice},
-          {"disk_written_bytes_per_day", std::llround(s.io.disk_usage().bytes_per_day())},
-          {"disk_bytes_per_s", std::llround(s.io.disk_usage().sync_rate())},
-          {"link_bytes_per_s", s.config.link_mbit * 125'000},
-          {"workers_online", online},
-          {"workers_quarantined", quarantined},
-          {"votes_open", s.ballots.size()},
-          {"voters", s.ballots.voters().size()},
-          {"workers_offline", static_cast<std::int64_t>(s.workers.size()) - online},
-          {"models", models},
-          {"jobs_waiting", jobs.waiting},
-          {"jobs_running", jobs.running},
-          {"jobs_done", totals.done},
-          {"jobs_failed", totals.failed},
-          {"jobs_superseded", totals.superseded},
-          {"accepting", problem.empty()},
-          {"problem", problem.empty() ? trouble : problem},
-          {"dropped_frames", s.tally.dropped_frames}};
+  json status{{"unix_ms", s.now.unix_ms},
+              {"release", HYPS_VERSION},
+              {"capabilities", protocol::hub_capabilities().names},
+              {"advice", advice},
+              {"disk_written_bytes_per_day", std::llround(s.io.disk_usage().bytes_per_day())},
+              {"disk_bytes_per_s", std::llround(s.io.disk_usage().sync_rate())},
+              {"link_bytes_per_s", s.config.link_mbit * 125'000},
+              {"workers_online", online},
+              {"workers_quarantined", quarantined},
+              {"votes_open", s.ballots.size()},
+              {"voters", s.ballots.voters().size()},
+              {"workers_offline", static_cast<std::int64_t>(s.workers.size()) - online},
+              {"models", models},
+              {"jobs_waiting", jobs.waiting},
+              {"jobs_running", jobs.running},
+              {"jobs_done", totals.done},
+              {"jobs_failed", totals.failed},
+              {"jobs_superseded", totals.superseded},
+              {"accepting", problem.empty()},
+              {"problem", problem.empty() ? trouble : problem},
+              {"dropped_frames", s.tally.dropped_frames}};
+  if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
+  return status;
 }
 
 bool publish_status(Api& api) {

@@ -52,6 +52,12 @@ void publish_in_pieces(Io& io, const UserQuery& query, const std::string& text, 
 
 }  // namespace
 
+std::optional<Publish> refuse_query(const Config& config, const UserQuery& query,
+                                    const Error& error) {
+  if (!fault_of(config, query).empty()) return std::nullopt;
+  return Publish{query.response_topic, text_of(error), false, query.correlation};
+}
+
 Status on_user_query(const Api& api, const UserQuery& query) {
   if (const std::string fault = fault_of(api.state.config, query); !fault.empty())
     return invalid(fault);

@@ -234,6 +234,10 @@ struct Handle {
     if (s.disk.end_reclaim(e.disk.bytes, e.disk.total, s.now.steady))
       s.due.status = s.due.prune = true;
   }
+  void operator()(const ControlChanged& e) const {
+    s.control = *e.nodes;
+    s.due.status = true;
+  }
   void operator()(const Tick&) const { core.tick(); }
 };
 

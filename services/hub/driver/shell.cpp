@@ -6,6 +6,7 @@
 #include "common/runtime/log.hpp"
 #include "common/runtime/process.hpp"
 #include "common/seal/pseudonym.hpp"
+#include "services/control/joining.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
 
@@ -77,7 +78,8 @@ Rounds::Ports Shell::ports(std::string alias_key) {
           .alias_key = std::move(alias_key)};
 }
 
-Status Shell::run(const std::atomic<bool>& stopped) {
+Status Shell::run(const std::atomic<bool>& stopped, Control control) {
+  control_ = std::move(control);
   for (const auto role :
        {bus::Role::worker, bus::Role::manager, bus::Role::client, bus::Role::voter}) {
     host_.subscribe(bus::all_outboxes(role));
@@ -85,6 +87,7 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   host_.subscribe(bus::kAllNamedClients);
   host_.subscribe(bus::kAllStatus);
   host_.subscribe(kClaimTopic);
+  host_.subscribe(control::kJoinTopic);
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
   if (!config_.home_assistant.empty()) {
@@ -94,13 +97,20 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   bus::Host::Handlers handlers;
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
   handlers.hub = std::bind_front(&Shell::look_for_others, this);
-  handlers.intercept = std::bind_front(&Shell::take_claim, this);
-  handlers.connected = std::bind_front(&Rounds::connected, &rounds_);
+  handlers.intercept = [this](const bus::Message& message) {
+    return take_claim(message) || take_join(message);
+  };
+  handlers.connected = [this] {
+    announce(/*is_due=*/true);
+    rounds_.connected();
+  };
   handlers.disconnected = [this] {
     is_seated_ = false;
     rounds_.disconnected();
   };
   handlers.tick = [this] {
+    if (control_.is_over()) return host_.stop();
+    announce(/*is_due=*/false);
     rounds_.tick();
     endpoint_.open(runtime::now().steady);
   };
@@ -109,9 +119,28 @@ Status Shell::run(const std::atomic<bool>& stopped) {
     rounds_.take_beat(topic, std::move(frame));
   });
   host_.run(std::move(handlers), stopped);
+  control_.cancel();
   pulse_.reset();
   if (other_hub_.empty()) return {};
   return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' is already using this broker"};
+}
+
+void Shell::announce(bool is_due) {
+  const auto nodes = std::make_shared<const bus::Announcement>(
+      control_.tick(is_due || rounds_.state().io.is_connected()));
+  const bool has_changed = *nodes != rounds_.state().control;
+  if (has_changed) rounds_.take(ControlChanged{nodes});
+  if (!has_changed && !is_due) return;
+  (void)host_.publish(
+      {.topic = bus::kAnnouncementTopic, .payload = Blob::of(encode(*nodes)), .retained = true});
+}
+
+bool Shell::take_join(const bus::Message& message) {
+  if (message.topic != control::kJoinTopic) return false;
+  if (!message.retained && message.response_topic.starts_with(message.topic + "/")) {
+    (void)host_.publish({message.response_topic, Blob::of(control_.join(message.payload.text()))});
+  }
+  return true;
 }
 
 // Two that come at once (seat.hpp) both hear the broker's order: the first one stays.
@@ -146,7 +175,8 @@ bool Shell::take_claim(const bus::Message& message) {
 
 void Shell::aside(const char* kind, std::function<Event()> work) {
   aside_[kind] = std::jthread([this, work = std::move(work)] {
-    host_.post([this, news = work()] { rounds_.take(news); });
+    // A sync that fails because the term has ended may have been committed, so no job is refused.
+    host_.post([this, news = work()] { control_.is_over() ? host_.stop() : rounds_.take(news); });
   });
 }
 

@@ -21,6 +21,14 @@ namespace hyps::hub {
 
 class Shell {
  public:
+  // How the hub takes part in a cluster of control nodes, or in founding one.
+  struct Control {
+    std::function<bool()> is_over;  // The hub then stops without acting on anything further.
+    std::function<bus::Announcement(bool has_broker)> tick;
+    std::function<std::string(std::string_view request)> join;
+    std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
+  };
+
   // Errors: the store cannot be read.
   static Result<std::unique_ptr<Shell>> make(Config config, std::unique_ptr<bus::Bus> bus,
                                              std::unique_ptr<bus::Pulse> pulse,
@@ -28,13 +36,15 @@ class Shell {
 
   // Until `stopped`; then says goodbye and closes the bus. Errors: overloaded (another hub was
   // there first).
-  Status run(const std::atomic<bool>& stopped);
+  Status run(const std::atomic<bool>& stopped, Control control);
 
  private:
   Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::Pulse> pulse,
         std::shared_ptr<store::Store> store, Restored restored, std::string alias_key);
   [[nodiscard]] Rounds::Ports ports(std::string alias_key);
   void look_for_others(const bus::PeerStatus& hub);
+  void announce(bool is_due);
+  bool take_join(const bus::Message& message);
   bool take_claim(const bus::Message& message);
   void aside(const char* kind, std::function<Event()> work);
 
@@ -43,6 +53,7 @@ class Shell {
   std::shared_ptr<store::Store> store_;
   bus::Compressor compressor_;
   Rounds rounds_;
+  Control control_;
   bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
   const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
   bool has_claimed_ = false;           // The broker has echoed claim_.

@@ -88,6 +88,7 @@ struct State {
   std::map<JobId, Recomputation> recomputations;       // jobs/recompute
   SpotChecks spot_checks;                              // verification/spot_*
   Managers managers;                                   // models/snapshots
+  bus::Announcement control;                           // driver/core
 };
 
 }  // namespace hyps::hub

@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "common/partition/plan.hpp"
+
 namespace hyps::hub {
 
 std::string model_key(const ModelName& model) { return kModels + model.text; }
@@ -39,6 +41,16 @@ std::string file_key(const Digest& file) { return kFiles + file.hex(); }
 std::string file_parts_of(const Digest& file) { return kFileParts + file.hex() + "/"; }
 std::string file_part_key(const Digest& file, std::uint64_t offset) {
   return fmt::format("{}{:016x}", file_parts_of(file), offset);
+}
+
+control::Placement placement_of(std::string_view key) {
+  using control::Placement;
+  if (key.starts_with(kFileParts)) return Placement::copied;
+  if (key.starts_with(kUnconfirmed)) return Placement::local;
+  if (!key.starts_with(kFeatureMaps) && !key.starts_with(kFeatureMapRefs)) return Placement::ledger;
+  const std::string_view tensor = key.substr(key.find('/', 2) + 1);
+  if (tensor != partition::kImageTensor) return Placement::local;
+  return key.starts_with(kFeatureMaps) ? Placement::copied : Placement::ledger;
 }
 
 std::optional<FilePart> parse_file_part_key(std::string_view key) {

@@ -8,6 +8,7 @@
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
 #include "common/store/store.hpp"
+#include "services/control/records.hpp"
 
 namespace hyps::hub {
 
@@ -54,6 +55,9 @@ std::string totals_key(const ModelName& model);
 std::string reputation_key(const WorkerId& worker);
 std::string unconfirmed_key(const JobId& job, const PartitionName& partition);
 std::string last_answer_key(const ModelName& model, const std::string& source);
+
+// How control nodes replicate a key. A prefix counts as local if it may hold local keys.
+control::Placement placement_of(std::string_view key);
 
 struct FilePart {
   Digest file;

@@ -57,6 +57,10 @@ void tell_readable_copies(const Config& config) {
 
 }  // namespace
 
+Result<std::string> read_store_key(const Config& config) {
+  return config.store_key_file.empty() ? std::string() : read_key(config.store_key_file);
+}
+
 Result<std::shared_ptr<store::Store>> open_store(const Config& config,
                                                  const std::atomic<bool>& stopped) {
   constexpr Milliseconds kLook{1000};
@@ -67,9 +71,7 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
                                           {"to", config.store_encrypted ? "encrypted" : "readable"},
                                           {"bytes", std::to_string(bytes)}});
   };
-  if (!config.store_key_file.empty()) {
-    HYPS_TRY(encryption.key, read_key(config.store_key_file));
-  }
+  HYPS_TRY(encryption.key, read_store_key(config));
   for (bool is_told = false; !stopped.load(); is_told = true) {
     auto store = store::open_rocksdb(config.data_folder, encryption);
     if (store.ok()) {

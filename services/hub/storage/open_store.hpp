@@ -14,4 +14,7 @@ namespace hyps::hub {
 Result<std::shared_ptr<store::Store>> open_store(const Config& config,
                                                  const std::atomic<bool>& stopped);
 
+// Empty without store_key_file.
+Result<std::string> read_store_key(const Config& config);
+
 }  // namespace hyps::hub

@@ -1,0 +1,33 @@
+// The services of a control node on an installed machine, and how it joins and leaves others.
+#pragma once
+
+#include "services/cli/install/installed.hpp"
+
+namespace hyps::cli {
+
+Status check_etcd_installed();
+
+// The broker, hub, manager and voter. `broker` are the settings for reaching the broker.
+std::vector<Service> control_services(const Settings& broker, bool is_secure, Settings hub = {});
+// `gateway` are its settings for reaching the broker.
+Service serving_gateway(Settings gateway, bool is_secure);
+// The worker's defaults on a machine that it shares with those services.
+Settings control_worker_defaults();
+
+// Whether this machine's hub has joined other control nodes, or has been converted.
+bool is_control_node();
+// Whether it is trying to, without success.
+bool is_joining();
+// Copies the first machine's certificates, without the authority's key, and reloads the broker.
+Status install_cluster_certificates(const std::filesystem::path& from);
+// Stops the hub and renames its data folder, so that it joins with an empty store.
+Status set_store_aside();
+// Waits until the node has caught up, and returns what the cluster says about its redundancy.
+Result<std::string> wait_for_control_node(const Cli& cli, const std::string& name);
+// The node's state in the cluster's status, or "" if it is not listed.
+std::string control_node_state(const nlohmann::json& status, const std::string& name);
+
+// Makes this machine's hub the only one, with all data.
+Status dissolve_control_nodes(bool is_forced);
+
+}  // namespace hyps::cli

@@ -1,0 +1,2 @@
+hyps_component(control USES base certs seal http store runtime transport
+               LINKS crypto nlohmann_json::nlohmann_json fmt::fmt Threads::Threads)

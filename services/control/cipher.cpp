@@ -1,0 +1,70 @@
+#include "services/control/cipher.hpp"
+
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include <memory>
+#include <new>
+
+#include "common/seal/pseudonym.hpp"
+
+namespace hyps::control {
+namespace {
+
+// The format is nonce, tag and ciphertext. ChaCha20 is fast without AES instructions.
+constexpr std::size_t kNonceBytes = 12;
+constexpr int kTagBytes = 16;
+constexpr std::size_t kHeaderBytes = kNonceBytes + kTagBytes;
+
+unsigned char* raw(std::string& bytes, std::size_t offset = 0) {
+  return reinterpret_cast<unsigned char*>(bytes.data() + offset);
+}
+
+std::string derive_key(const char* purpose, std::string_view secret) {
+  std::string input = purpose + std::string(secret);
+  std::string key(SHA256_DIGEST_LENGTH, '\0');
+  ::SHA256(raw(input), input.size(), raw(key));
+  return key;
+}
+
+// Encrypts or decrypts the message in place, and writes or checks its tag.
+bool transform(std::string key, std::string& message, bool encrypts) {
+  const std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)> owner(::EVP_CIPHER_CTX_new(),
+                                                                         ::EVP_CIPHER_CTX_free);
+  EVP_CIPHER_CTX* context = owner.get();
+  unsigned char* tag = raw(message, kNonceBytes);
+  unsigned char* body = raw(message, kHeaderBytes);
+  int size = static_cast<int>(message.size() - kHeaderBytes);
+  return context != nullptr &&
+         ::EVP_CipherInit(context, ::EVP_chacha20_poly1305(), raw(key), raw(message), encrypts) >
+             0 &&
+         (encrypts || ::EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_SET_TAG, kTagBytes, tag) > 0) &&
+         ::EVP_CipherUpdate(context, body, &size, body, size) > 0 &&
+         ::EVP_CipherFinal_ex(context, body, &size) > 0 &&
+         (!encrypts || ::EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_AEAD_GET_TAG, kTagBytes, tag) > 0);
+}
+
+}  // namespace
+
+Cipher::Cipher(std::string_view secret)
+    : name_key_(derive_key("names:", secret)), value_key_(derive_key("values:", secret)) {}
+
+std::string Cipher::pseudonym(std::string_view name) const {
+  return seal::pseudonym(name_key_, name);
+}
+
+std::string Cipher::encrypt(std::string_view text) const {
+  std::string message = seal::new_key().substr(0, kHeaderBytes).append(text);
+  if (!transform(value_key_, message, true)) throw std::bad_alloc();
+  return message;
+}
+
+Result<std::string> Cipher::decrypt(std::string_view bytes) const {
+  std::string message(bytes);
+  if (message.size() < kHeaderBytes || !transform(value_key_, message, false)) {
+    return Error{ErrorKind::corrupt, "the data is corrupt or was encrypted with another key"};
+  }
+  return message.substr(kHeaderBytes);
+}
+
+}  // namespace hyps::control

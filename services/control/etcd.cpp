@@ -1,0 +1,129 @@
+#include "services/control/etcd.hpp"
+
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "common/base/json.hpp"
+
+namespace hyps::control {
+namespace {
+
+using nlohmann::json;
+
+constexpr int kPageEntries = 500;
+
+std::string convert(int (*codec)(unsigned char*, const unsigned char*, int), std::string_view in) {
+  std::string out(in.size() / 3 * 4 + 5, '\0');
+  const int size =
+      codec(reinterpret_cast<unsigned char*>(out.data()),
+            reinterpret_cast<const unsigned char*>(in.data()), static_cast<int>(in.size()));
+  out.resize(static_cast<std::size_t>(std::max(size, 0)));
+  return out;
+}
+
+std::string to_base64(std::string_view bytes) { return convert(::EVP_EncodeBlock, bytes); }
+
+std::string from_base64(const std::string& text) {
+  std::string bytes = convert(::EVP_DecodeBlock, text);
+  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
+  bytes.resize(bytes.size() - std::min(padding, bytes.size()));
+  return bytes;
+}
+
+// The gateway omits fields that have their default value.
+std::string first_value(const json& range) {
+  return from_base64(range.value("/kvs/0/value"_json_pointer, ""));
+}
+
+}  // namespace
+
+Result<json> Etcd::call(const std::string& path, const json& request) {
+  const auto reply = client_.post("/v3/" + path, request.dump(), timeout_);
+  if (!reply) return reply.error().about("etcd");
+  json body = parse_json_or_discard(reply->text);
+  if (reply->status == 200 && body.is_object()) return body;
+  return Error{ErrorKind::disconnected,
+               body.is_object() ? body.value("message", reply->text) : reply->text};
+}
+
+Status Etcd::command(const std::string& path, const json& request) {
+  const auto reply = call(path, request);
+  return reply ? Status() : reply.error();
+}
+
+Result<Etcd::Health> Etcd::health() {
+  HYPS_TRY(const json reply, call("maintenance/status", json::object()));
+  return Health{reply.value("/header/member_id"_json_pointer, ""), reply.value("leader", ""),
+                reply.value("isLearner", false)};
+}
+
+Result<std::string> Etcd::get(const std::string& key, bool is_local) {
+  HYPS_TRY(const json reply,
+           call("kv/range", {{"key", to_base64(key)}, {"serializable", is_local}}));
+  return first_value(reply);
+}
+
+Status Etcd::scan(const std::string& prefix,
+                  const std::function<Status(const std::string&)>& value) {
+  const std::string end = to_base64(prefix + "\xff");
+  for (std::string from = prefix;;) {
+    HYPS_TRY(
+        json page,
+        call("kv/range", {{"key", to_base64(from)}, {"range_end", end}, {"limit", kPageEntries}}));
+    for (const json& entry : page["kvs"]) {
+      HYPS_CHECK(value(from_base64(entry.value("value", ""))));
+      from = from_base64(entry.value("key", "")) + '\0';
+    }
+    if (!page.value("more", false)) return {};
+  }
+}
+
+Result<std::string> Etcd::write_if(const std::string& key, const std::string& expected,
+                                   const Writes& writes) {
+  json condition{{"key", to_base64(key)}, {"result", "EQUAL"}};
+  condition.update(expected.empty() ? json{{"target", "VERSION"}, {"version", 0}}
+                                    : json{{"target", "VALUE"}, {"value", to_base64(expected)}});
+  json request;
+  request["compare"].push_back(std::move(condition));
+  request["failure"][0]["request_range"]["key"] = to_base64(key);
+  for (const auto& [name, value] : writes) {
+    json& operation =
+        request["success"].emplace_back()[value ? "request_put" : "request_delete_range"];
+    operation["key"] = to_base64(name);
+    if (value) operation["value"] = to_base64(*value);
+  }
+  HYPS_TRY(const json reply, call("kv/txn", request));
+  if (reply.value("succeeded", false)) return expected;
+  return first_value(reply.value("/responses/0/response_range"_json_pointer, json::object()));
+}
+
+Result<std::vector<Etcd::Member>> Etcd::members() {
+  HYPS_TRY(json reply, call("cluster/member/list", json::object()));
+  std::vector<Member> members;
+  for (const json& member : reply["members"]) {
+    members.push_back({member.value("ID", ""), member.value("/peerURLs/0"_json_pointer, ""),
+                       !member.value("name", "").empty(), member.value("isLearner", false)});
+  }
+  return members;
+}
+
+Status Etcd::add_learner(const std::string& peer_url) {
+  return command("cluster/member/add",
+                 {{"peerURLs", json::array({peer_url})}, {"isLearner", true}});
+}
+
+Status Etcd::promote(const std::string& id) {
+  return command("cluster/member/promote", {{"ID", id}});
+}
+
+Status Etcd::remove(const std::string& id) {
+  return command("cluster/member/remove", {{"ID", id}});
+}
+
+Status Etcd::transfer_leadership(const std::string& id) {
+  return command("maintenance/transfer-leadership", {{"targetID", id}});
+}
+
+}  // namespace hyps::control

@@ -1,0 +1,46 @@
+// This node's etcd member, as a child process. It dies with the thread that started it.
+#pragma once
+
+#include <sys/types.h>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "services/control/membership.hpp"
+
+namespace hyps::control {
+
+// Errors: not_found, with the command that installs it.
+Result<std::string> find_etcd();
+
+class EtcdProcess {
+ public:
+  EtcdProcess(std::filesystem::path folder, const Membership& membership,
+              const http::Identity& identity);
+  ~EtcdProcess() { stop(); }
+  EtcdProcess(const EtcdProcess&) = delete;
+  EtcdProcess& operator=(const EtcdProcess&) = delete;
+
+  // Starts etcd unless it runs, at most once a second. Returns an error once after each exit.
+  Status keep_running();
+  // Restarts etcd as the only member of its cluster, with the data that it has.
+  void drop_other_members();
+  static bool has_data(const std::filesystem::path& folder);
+
+ private:
+  Status start();
+  void stop();
+
+  const std::filesystem::path folder_;
+  std::vector<std::string> arguments_;
+  pid_t pid_ = 0;
+  Milliseconds next_start_{0};
+};
+
+// The address on which a node listens.
+inline std::string listening_address(const Peer& peer) {
+  return peer.host == "127.0.0.1" ? peer.host : "0.0.0.0";
+}
+
+}  // namespace hyps::control

@@ -1,0 +1,28 @@
+// The ledger's durable form, as one leader sees it.
+#pragma once
+
+#include <memory>
+
+#include "services/control/cipher.hpp"
+#include "services/control/etcd.hpp"
+#include "services/control/records.hpp"
+#include "services/control/roster.hpp"
+
+namespace hyps::control {
+
+class Journal {
+ public:
+  virtual ~Journal() = default;
+  virtual Result<Records> load() = 0;
+  // Errors: unsupported, if a later term has begun; the changes may have been committed before it.
+  // After any other error, the caller must repeat the same changes.
+  virtual Status commit(const Changes& changes) = 0;
+  virtual void cancel() = 0;  // Makes running and later calls fail. It is thread-safe.
+};
+
+// Starts the term of `roster`, if the stored roster is still `previous`. This fences out all
+// earlier journals.
+Result<std::unique_ptr<Journal>> begin_term(std::unique_ptr<Etcd> etcd, Cipher cipher,
+                                            const std::string& previous, const Roster& roster);
+
+}  // namespace hyps::control

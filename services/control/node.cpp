@@ -1,0 +1,230 @@
+#include "services/control/node.hpp"
+
+#include <algorithm>
+
+#include "common/base/file.hpp"
+#include "common/runtime/log.hpp"
+#include "common/runtime/process.hpp"
+#include "services/control/remote_replica.hpp"
+
+namespace hyps::control {
+namespace {
+
+constexpr const char* kHealthPath = "/v1/health";
+constexpr Milliseconds kMonitorPeriod{200};
+constexpr Milliseconds kRequestTimeout{700};
+constexpr Milliseconds kStartAllowance{30'000};  // For loading the ledger.
+constexpr Milliseconds kTickAllowance{1000};
+constexpr std::size_t kMaxJoiners = 8;
+
+Milliseconds now() { return runtime::now().steady; }
+
+}  // namespace
+
+Result<std::unique_ptr<Node>> Node::start(Options options, Membership membership,
+                                          std::shared_ptr<store::Store> store) {
+  HYPS_CHECK(find_etcd());
+  // A member that forgot its votes and its log could make etcd lose commits.
+  if (membership.has_etcd_data && !EtcdProcess::has_data(options.folder)) {
+    return Error{ErrorKind::corrupt, "etcd's data in " + options.folder.string() +
+                                         " is missing; join this node again with an empty store"};
+  }
+  HYPS_TRY(auto identity, issue_identity(options.folder / "tls", membership));
+  std::unique_ptr<Node> node(
+      new Node(std::move(options), std::move(membership), std::move(identity), std::move(store)));
+  HYPS_CHECK(node->listen());
+  node->publish({});
+  node->monitor_ = std::jthread(std::bind_front(&Node::monitor, node.get()));
+  return node;
+}
+
+Node::Node(Options options, Membership membership, http::Identity identity,
+           std::shared_ptr<store::Store> store)
+    : options_(std::move(options)),
+      membership_(std::move(membership)),
+      identity_(std::move(identity)),
+      store_(std::move(store)),
+      replica_(std::make_shared<LocalReplica>(store_)),
+      etcd_({"127.0.0.1", membership_.self.port}, identity_, kRequestTimeout) {}
+
+Status Node::listen() {
+  const http::Options options{
+      .address = {listening_address(membership_.self), membership_.self.replica_address().port},
+      .max_connections = 32,
+      .max_body_bytes = 2U << 30U,
+      .timeout = Milliseconds(30'000),
+      .keep_alive = true,
+      .certificate = identity_.certificate,
+      .key = identity_.key,
+      .authority = identity_.authority};
+  HYPS_TRY(server_, http::Server::listen(options, [this](const http::Request& request) {
+             const Blob body = request.read_body().value_or(Blob());
+             if (request.path != kHealthPath) return serve_replica(*replica_, request.path, body);
+             return http::Reply{now() < healthy_until_.load() ? 200 : 503, {}};
+           }));
+  return {};
+}
+
+std::shared_ptr<ReplicatedStore> Node::leader_store() const {
+  const std::lock_guard lock(mutex_);
+  return leader_store_ && !leader_store_->has_ended() ? leader_store_ : nullptr;
+}
+
+bus::Announcement Node::tick(bool is_serving, bool has_broker) {
+  has_broker_ = has_broker;
+  const Milliseconds until = now() + kTickAllowance;
+  if (is_serving) healthy_until_ = has_broker ? until : std::min(until, healthy_until_.load());
+  const std::lock_guard lock(mutex_);
+  bus::Announcement report = report_;
+  if (!is_serving && report.is_from_leader()) report.leader = report.problem = "";
+  return report;
+}
+
+JoinReply Node::admit(const Peer& joiner) {
+  const std::lock_guard lock(mutex_);
+  if (joiners_.size() >= kMaxJoiners) joiners_.clear();
+  Joiner& entry = joiners_.try_emplace(joiner.incarnation, Joiner{joiner}).first->second;
+  entry.is_waiting = true;
+  return entry.reply;
+}
+
+void Node::publish(bus::Announcement report) {
+  report.cluster = membership_.cluster;
+  report.node = membership_.self.name;
+  const bool is_standby = !report.is_from_leader();
+  if (std::exchange(is_standby_, is_standby) != is_standby) {
+    (void)write_file(options_.folder / kStandbyFile, is_standby ? "1\n" : "0\n");
+  }
+  const std::lock_guard lock(mutex_);
+  report_ = std::move(report);
+}
+
+const Peer* Node::etcd_leader() const {
+  const auto found = std::ranges::find(roster_.peers, health_.leader, &Peer::etcd_id);
+  return health_.leader.empty() || found == roster_.peers.end() ? nullptr : &*found;
+}
+
+Election::Observation Node::observe() {
+  using Leader = Election::Leader;
+  const auto health = etcd_.health();
+  if (!health) return {};
+  health_ = *health;
+  if (!membership_.has_etcd_data) {
+    membership_.has_etcd_data = true;
+    membership_.has_etcd_data = write_membership(*store_, membership_).ok();
+  }
+  if (term_ && health_.leader == health_.self) return {Leader::self};
+  if (const auto text = etcd_.get(kRosterKey, /*is_local=*/true)) {
+    if (auto roster = decode_roster(*text)) roster_ = std::move(*roster);
+  }
+  if (health_.leader.empty()) return {Leader::none};
+  if (health_.leader == health_.self) return {Leader::self};
+  const Peer* leader = etcd_leader();
+  if (leader == nullptr || health_.is_learner || roster_.is_dissolved) return {Leader::other, true};
+  http::Client& hub =
+      hubs_.try_emplace(leader->incarnation, leader->replica_address(), identity_).first->second;
+  const auto reply = hub.post(kHealthPath, {}, kRequestTimeout);
+  return {Leader::other, reply && reply->status == 200, has_broker_};
+}
+
+void Node::take_over() {
+  const Peer* leader = etcd_leader();
+  if (leader == nullptr) return;
+  const Status asked =
+      Etcd(leader->etcd_address(), identity_, kRequestTimeout).transfer_leadership(health_.self);
+  runtime::log_warn("control.taking_over",
+                    {{"from", leader->name}, {"error", asked ? "" : asked.error().message}});
+}
+
+void Node::lead() {
+  if (!term_) {
+    // After a failed attempt, the allowance runs out, so that another node tries.
+    if (healthy_until_.load() == Milliseconds(0)) healthy_until_ = now() + kStartAllowance;
+    auto term = Term::begin({options_, membership_, identity_, store_, replica_});
+    if (!term) return runtime::log_warn("control.not_leading", {{"why", term.error().message}});
+    term_ = std::move(*term);
+    runtime::log_info("control.leading", {{"term", std::to_string(term_->report().term)}});
+  }
+  std::unique_lock lock(mutex_);
+  std::vector<Peer> waiting;
+  for (auto& [incarnation, joiner] : joiners_) {
+    if (std::exchange(joiner.is_waiting, false)) waiting.push_back(joiner.peer);
+  }
+  lock.unlock();
+  for (const Peer& peer : waiting) {
+    term_->maintain(peer);
+    const std::lock_guard replying(mutex_);
+    joiners_.insert_or_assign(peer.incarnation, Joiner{peer, term_->reply_to(peer), false});
+  }
+  term_->maintain(std::nullopt);
+  publish(term_->report());
+  lock.lock();
+  leader_store_ = term_->store();
+}
+
+void Node::resign() {
+  healthy_until_ = Milliseconds(0);
+  if (!term_) return;
+  term_->store()->end();
+  runtime::log_warn("control.resigned");
+  const auto ended = std::move(term_);
+  const std::lock_guard lock(mutex_);
+  leader_store_.reset();
+  joiners_.clear();
+}
+
+// The hub must not serve meanwhile, so this runs in a term of its own, which it never sees.
+void Node::dissolve(EtcdProcess& process, const Election::Decision& decision, bool is_forced) {
+  resign();
+  Status status;
+  if (decision.leads) {
+    healthy_until_ = Milliseconds::max();
+    const auto term = Term::begin({options_, membership_, identity_, store_, replica_});
+    status = term ? (*term)->dissolve(is_forced) : term.error();
+    is_dissolved_ = status.ok();
+  } else if (health_.is_learner) {
+    status = invalid("this node has never had a vote; use the first control node");
+  } else if (!decision.lacks_quorum) {
+    take_over();
+  } else if (is_forced) {
+    process.drop_other_members();
+  } else {
+    status = invalid("the other control nodes cannot be reached; start one, or use --force");
+  }
+  if (status) return;
+  report_problem(options_, "control.not_dissolved", status.error());
+  std::error_code ignored;
+  std::filesystem::remove(options_.folder / kDissolveFile, ignored);
+}
+
+void Node::monitor(const std::stop_token& stop) {
+  EtcdProcess process(options_.folder, membership_, identity_);
+  Election election(now());
+  for (; !stop.stop_requested() && !is_dissolved_; std::this_thread::sleep_for(kMonitorPeriod)) {
+    if (const Status running = process.keep_running(); !running) {
+      runtime::log_error("control.etcd_failed", {{"why", running.error().message}});
+    }
+    const Election::Observation seen = observe();
+    Election::Decision decision = election.step(seen, now());
+    const bool is_retired = roster_.is_dissolved && roster_.leader != membership_.self.name;
+    decision.leads = decision.leads && !is_retired;
+    if (!decision.leads || (term_ && term_->store()->has_ended())) resign();
+    const auto request = read_file(options_.folder / kDissolveFile, 16);
+    if (!is_retired && (request || roster_.is_dissolved)) {
+      dissolve(process, decision, request && request->text().starts_with("force"));
+    } else if (decision.leads) {
+      lead();
+    } else if (decision.takes_over) {
+      take_over();
+    }
+    if (term_) continue;
+    // The roster names this node until its successor has begun.
+    const bool knows_leader = seen.leader == Election::Leader::other;
+    publish(
+        report_as_follower(roster_, knows_leader ? health_.leader : "none", decision.lacks_quorum));
+  }
+  resign();
+  publish({});
+}
+
+}  // namespace hyps::control

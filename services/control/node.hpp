@@ -1,0 +1,75 @@
+// A control node: it runs etcd and the replica, and tells its hub when to lead (README.md).
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <thread>
+
+#include "services/control/election.hpp"
+#include "services/control/etcd_process.hpp"
+#include "services/control/term.hpp"
+
+namespace hyps::control {
+
+// The public functions are for the hub's thread, and never wait for another machine.
+class Node {
+ public:
+  static Result<std::unique_ptr<Node>> start(Options options, Membership membership,
+                                             std::shared_ptr<store::Store> store);
+
+  // While this node leads, the hub serves from this store until it has ended. Otherwise it is null.
+  [[nodiscard]] std::shared_ptr<ReplicatedStore> leader_store() const;
+  // The store is that of a single hub again, and this object should be destroyed.
+  [[nodiscard]] bool is_dissolved() const { return is_dissolved_; }
+
+  // The hub calls this at each tick. Another node takes over from a leader that stops doing so.
+  bus::Announcement tick(bool is_serving, bool has_broker);
+  JoinReply admit(const Peer& joiner);
+
+ private:
+  struct Joiner {
+    Peer peer;
+    JoinReply reply = {};
+    bool is_waiting = true;
+  };
+
+  Node(Options options, Membership membership, http::Identity identity,
+       std::shared_ptr<store::Store> store);
+  Status listen();
+  void monitor(const std::stop_token& stop);
+  Election::Observation observe();
+  void lead();
+  void resign();
+  void dissolve(EtcdProcess& process, const Election::Decision& decision, bool is_forced);
+  void take_over();
+  void publish(bus::Announcement report);
+  [[nodiscard]] const Peer* etcd_leader() const;
+
+  const Options options_;
+  Membership membership_;
+  const http::Identity identity_;
+  const std::shared_ptr<store::Store> store_;
+  const std::shared_ptr<Replica> replica_;
+  std::atomic<Milliseconds> healthy_until_{};
+  std::atomic<bool> has_broker_ = false;
+  std::atomic<bool> is_dissolved_ = false;
+
+  // Only the monitor thread uses these.
+  Etcd etcd_;
+  Etcd::Health health_;
+  Roster roster_;
+  std::map<std::uint64_t, http::Client> hubs_;  // By incarnation.
+  std::unique_ptr<Term> term_;
+  std::optional<bool> is_standby_;
+
+  mutable std::mutex mutex_;  // Guards the next three.
+  std::shared_ptr<ReplicatedStore> leader_store_;
+  bus::Announcement report_;
+  std::map<std::uint64_t, Joiner> joiners_;  // By incarnation.
+
+  std::unique_ptr<http::Server> server_;
+  std::jthread monitor_;
+};
+
+}  // namespace hyps::control

@@ -1,0 +1,20 @@
+// What a control node needs from the hub that it runs in.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "services/control/files.hpp"
+#include "services/control/replicated_store.hpp"
+
+namespace hyps::control {
+
+struct Options {
+  Peer self;  // It counts only when the node joins. An empty host is then found from the routes.
+  std::filesystem::path folder;
+  std::string join_secret;  // Nodes need the same one to join each other.
+  PlacementOf placement_of;
+  ReplicatedStore::Opener open_backup;
+};
+
+}  // namespace hyps::control

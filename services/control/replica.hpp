@@ -1,0 +1,47 @@
+// A node's copies of large values. A replica only obeys the leader, and never reads the ledger.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "common/store/store.hpp"
+
+namespace hyps::control {
+
+// Orders the leaders' requests, so that a replica can reject one that is stale or was delayed.
+struct Stamp {
+  std::int64_t term = 0;
+  std::uint64_t serial = 0;
+  auto operator<=>(const Stamp&) const = default;
+};
+
+// It is thread-safe.
+class Replica {
+ public:
+  virtual ~Replica() = default;
+  // Lists the copies. From then on, the replica rejects earlier terms, even after a restart.
+  virtual Result<std::vector<std::string>> list(Stamp stamp) = 0;
+  // The batch is on disk when this returns. It fails if the replica has restarted since list().
+  virtual Status apply(Stamp stamp, store::Batch batch) = 0;
+  virtual Result<Blob> get(const std::string& location) = 0;
+  // Makes running and later calls to another machine fail.
+  virtual void cancel() {}
+};
+
+class LocalReplica final : public Replica {
+ public:
+  explicit LocalReplica(std::shared_ptr<store::Store> store) : store_(std::move(store)) {}
+
+  Result<std::vector<std::string>> list(Stamp stamp) override;
+  Status apply(Stamp stamp, store::Batch batch) override;
+  Result<Blob> get(const std::string& location) override { return store_->get(location); }
+
+ private:
+  const std::shared_ptr<store::Store> store_;
+  std::mutex mutex_;  // Serialises list() and apply().
+  Stamp last_;
+};
+
+}  // namespace hyps::control

@@ -1,0 +1,75 @@
+#include "services/control/report.hpp"
+
+#include <algorithm>
+
+namespace hyps::control {
+namespace {
+
+constexpr Milliseconds kOfflineAfter{3000};
+
+bus::Announcement list_nodes(const Roster& roster) {
+  bus::Announcement report;
+  report.term = roster.term;
+  for (const Peer& peer : roster.peers) {
+    report.nodes.push_back({peer.name, {peer.host, peer.broker_port}, peer.page_port});
+  }
+  return report;
+}
+
+}  // namespace
+
+bus::Announcement report_as_leader(const Roster& roster, const NodeStates& states,
+                                   const std::vector<Etcd::Member>& members) {
+  bus::Announcement report = list_nodes(roster);
+  report.leader = roster.leader;
+  const auto add_problem = [&](const std::string& problem) {
+    report.problem += (report.problem.empty() ? "" : "; ") + problem;
+  };
+  for (std::size_t i = 0; i < roster.peers.size(); ++i) {
+    const Peer& peer = roster.peers[i];
+    const auto state = states.find(peer.name);
+    const auto member = std::ranges::find(members, peer.etcd_id, &Etcd::Member::id);
+    std::string& text = report.nodes[i].state;
+    if (state == states.end() || member == members.end()) {
+      text = "joining";
+    } else if (state->second.silence >= kOfflineAfter) {
+      text = "offline";
+    } else if (!state->second.has_caught_up) {
+      text = "catching-up";
+    } else {
+      text = member->is_learner ? "learner" : "online";
+    }
+    if (text == "offline") {
+      const std::string& error = state->second.error;
+      add_problem(peer.name + " is offline" + (error.empty() ? "" : " (" + error + ")"));
+    } else if (text != "online" && (text != "learner" || roster.peers.size() == kControlNodes)) {
+      add_problem(peer.name + " is catching up");
+    }
+  }
+  if (roster.peers.size() < kControlNodes) {
+    add_problem(
+        "three control nodes are needed to survive a failure; add one with `sudo hyps join " +
+        roster.peers.front().host + " --control`");
+  }
+  report.survives_failure = report.problem.empty();
+  return report;
+}
+
+bus::Announcement report_as_follower(const Roster& roster, const std::string& etcd_leader,
+                                     bool lacks_quorum) {
+  bus::Announcement report = list_nodes(roster);
+  const auto leader = std::ranges::find(roster.peers, roster.leader, &Peer::name);
+  if (roster.is_dissolved) {
+    report.problem = "is retired, because " + roster.leader +
+                     " is the only hub now; run `sudo hyps leave` here, and join that machine";
+  } else if (lacks_quorum) {
+    report.problem =
+        "cannot reach a majority of the control nodes, so it accepts no work; start or reconnect "
+        "another one";
+  } else if (leader != roster.peers.end() && leader->etcd_id == etcd_leader) {
+    report.leader = roster.leader;
+  }
+  return report;
+}
+
+}  // namespace hyps::control

@@ -1,0 +1,49 @@
+// One node's time as the leader: its replicated store, and its changes of the membership.
+#pragma once
+
+#include "services/control/joining.hpp"
+#include "services/control/report.hpp"
+
+namespace hyps::control {
+
+// Only the node's monitor thread calls maintain().
+class Term {
+ public:
+  struct Context {
+    const Options& options;
+    const Membership& membership;
+    const http::Identity& identity;
+    std::shared_ptr<store::Store> local;
+    std::shared_ptr<Replica> replica;
+  };
+
+  // Claims the leadership and loads the ledger.
+  static Result<std::unique_ptr<Term>> begin(const Context& context);
+
+  [[nodiscard]] const std::shared_ptr<ReplicatedStore>& store() const { return store_; }
+  // Takes the next step towards the roster, with the joiner in it if there is one.
+  void maintain(const std::optional<Peer>& joiner);
+  [[nodiscard]] JoinReply reply_to(const Peer& joiner) const;
+  [[nodiscard]] bus::Announcement report() const;
+  // Turns the local store into that of a single hub, and retires the other nodes.
+  Status dissolve(bool is_forced);
+
+ private:
+  Term(const Context& context, Roster roster, std::shared_ptr<ReplicatedStore> store);
+  Status refresh();
+  Status save(const Roster& roster);
+  Status change_members();
+  void connect_replicas();
+
+  const Context context_;
+  const std::shared_ptr<ReplicatedStore> store_;
+  const std::unique_ptr<Etcd> etcd_;
+  Roster roster_;
+  std::string stored_roster_;  // As it is in etcd.
+  std::vector<Etcd::Member> members_;
+  std::map<std::string, std::uint64_t> replicas_;  // The incarnations in store_, by name.
+  std::optional<Error> refusal_;                   // Of the last joiner.
+  Milliseconds next_refresh_{0};
+};
+
+}  // namespace hyps::control

@@ -1,0 +1,103 @@
+#include "services/hub/driver/follower.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "common/messaging/host.hpp"
+#include "common/runtime/log.hpp"
+#include "common/runtime/process.hpp"
+#include "services/hub/api/metrics.hpp"
+#include "services/hub/api/user_queries.hpp"
+#include "services/hub/driver/endpoint.hpp"
+#include "services/hub/jobs/answers.hpp"
+#include "services/hub/jobs/publishing.hpp"
+
+namespace hyps::hub {
+namespace {
+
+// A client that follows the leader may have sent an accepted job again before it heard of the
+// change. It must not be told that the job is refused.
+constexpr Milliseconds kRefusalDelay{2000};
+
+class Follower {
+ public:
+  Follower(const Config& config, control::Node& node, std::unique_ptr<bus::Bus> bus)
+      : config_(config),
+        node_(node),
+        host_({.status_topic = {}, .tick = Milliseconds(20), .goodbye_ms = 100}, std::move(bus)),
+        endpoint_(
+            config.metrics_address, static_cast<int>(config.metrics_port),
+            [this](auto work) { host_.post(std::move(work)); },
+            [this](const auto& path) { return reply_as_follower(announced_, path); }) {}
+
+  void run(const std::atomic<bool>& stopped) {
+    host_.subscribe(bus::kAllInputs);
+    host_.subscribe(bus::kQueries);
+    host_.run({.news = [this](const bus::News& news) { refuse(news); },
+               .hub = [](const bus::PeerStatus&) {},
+               .connected =
+                   [this] {
+                     has_broker_ = true;
+                     announced_ = {};
+                   },
+               .disconnected = [this] { has_broker_ = false; },
+               .tick = [this] { tick(); }},
+              stopped);
+  }
+
+ private:
+  void tick() {
+    if (node_.leader_store() || node_.is_dissolved()) return host_.stop();
+    endpoint_.open(runtime::now().steady);
+    bus::Announcement announcement = node_.tick(/*is_serving=*/false, has_broker_);
+    if (announcement == announced_) return;
+    announced_ = std::move(announcement);
+    runtime::log_info("control.following",
+                      {{"leader", announced_.leader}, {"problem", announced_.problem}});
+    if (!has_broker_) return;
+    const nlohmann::json status{
+        {"accepting", false}, {"problem", announced_.refusal()}, {"control", json_of(announced_)}};
+    publish({bus::kAnnouncementTopic, encode(announced_), true});
+    publish({bus::kClusterStatus, status.dump(), true});
+  }
+
+  void refuse(const bus::News& news) {
+    const bool is_electing = announced_.leader.empty() && announced_.problem.empty();
+    if (is_electing || runtime::now().steady - since_ < kRefusalDelay) return;
+    if (const auto* query = std::get_if<UserQuery>(&news)) {
+      const Error error{ErrorKind::disconnected, announced_.refusal()};
+      if (auto reply = refuse_query(config_, *query, error)) publish(std::move(*reply));
+    } else if (const auto* input = std::get_if<UserInput>(&news)) {
+      JobSummary job;
+      job.model = input->model;
+      if (is_valid_name(input->job_id)) job.id = JobId(input->job_id);
+      if (is_valid_name(input->source)) job.source = input->source;
+      const bool has_own_topic = is_answer_topic(config_, input->response_topic);
+      publish({has_own_topic ? input->response_topic : bus::output_topic(job.model),
+               failed_answer(job, "refused", announced_.refusal()), false, input->correlation});
+    }
+  }
+
+  void publish(Publish message) {
+    (void)host_.publish({.topic = std::move(message.topic),
+                         .payload = Blob::of(std::move(message.payload)),
+                         .retained = message.retained,
+                         .correlation = std::move(message.correlation)});
+  }
+
+  const Config& config_;
+  control::Node& node_;
+  const Milliseconds since_ = runtime::now().steady;
+  bus::Announcement announced_;
+  bool has_broker_ = false;
+  bus::Host host_;
+  Endpoint endpoint_;
+};
+
+}  // namespace
+
+void follow(const Config& config, control::Node& node, std::unique_ptr<bus::Bus> bus,
+            const std::atomic<bool>& stopped) {
+  Follower(config, node, std::move(bus)).run(stopped);
+}
+
+}  // namespace hyps::hub
