@@ -83,8 +83,10 @@ Status EtcdProcess::start() {
   next_start_ = runtime::now().steady + Milliseconds(1000);
   HYPS_TRY(const std::string program, find_etcd());
   const std::string log = folder_ / "etcd.log";
-  // etcd 3.4 refuses to run on arm64 without the first.
-  std::vector<std::string> environment{"ETCD_UNSUPPORTED_ARCH=arm64", "GOGC=50"};
+  std::vector<std::string> environment{"GOGC=50"};
+#ifdef __aarch64__
+  environment.emplace_back("ETCD_UNSUPPORTED_ARCH=arm64");  // etcd 3.4 may refuse to run otherwise.
+#endif
   const auto argv = pointers_to(arguments_);
   const auto envp = pointers_to(environment);
   const pid_t parent = ::getpid();

@@ -77,22 +77,10 @@ Result<Peer> decode_request(const Cipher& cipher, std::string_view request) {
   return invalid("the request to join has an invalid name, address or port");
 }
 
-// One request and its reply.
-JoinReply ask(const Cipher& cipher, const Peer& self, bus::Bus& bus,
-              BoundedQueue<std::string>& replies, const std::string& reply_topic) {
-  constexpr Milliseconds kReplyTimeout{5000};
-  (void)bus.publish({.topic = kJoinTopic,
-                     .payload = Blob::of(cipher.encrypt(nlohmann::json(self).dump())),
-                     .response_topic = reply_topic});
-  const auto reply = replies.pop_until(std::chrono::steady_clock::now() + kReplyTimeout);
-  if (!reply || reply->empty()) {
-    return Error{
-        ErrorKind::disconnected,
-        "no hub replies; check that the cluster runs, and has this release or a later one"};
-  }
-  if (reply->front() == kRefused) return invalid(reply->substr(1));
-  if (reply->front() != kAdmitted) return std::nullopt;
-  HYPS_TRY(const std::string text, cipher.decrypt(reply->substr(1)));
+JoinReply decode_reply(const Cipher& cipher, std::string_view reply) {
+  if (reply.starts_with(kRefused)) return invalid(std::string(reply.substr(1)));
+  if (!reply.starts_with(kAdmitted)) return std::nullopt;
+  HYPS_TRY(const std::string text, cipher.decrypt(reply.substr(1)));
   return decode_membership(text);
 }
 
@@ -140,6 +128,8 @@ std::string handle_join(const Options& options, std::string_view request,
 Status join_cluster(const Options& options, bus::Bus& bus, const std::string& broker_host,
                     store::Store& store, const std::atomic<bool>& stopped) {
   constexpr Milliseconds kRetryDelay{250};
+  constexpr Milliseconds kReplyTimeout{750};
+  constexpr Milliseconds kSilenceTimeout{60'000};  // The hub is silent while it converts its store.
   HYPS_CHECK(check_machine(options.self));
   std::error_code ignored;
   fs::remove_all(options.folder, ignored);
@@ -154,9 +144,24 @@ Status join_cluster(const Options& options, bus::Bus& bus, const std::string& br
              .disconnected = {}});
   const Cipher cipher(options.join_secret);
   Result<Peer> self = Error();
-  for (; !stopped; std::this_thread::sleep_for(kRetryDelay)) {
+  Milliseconds last_reply = runtime::now().steady;
+  const auto ask = [&]() -> JoinReply {
     if (!self) self = new_incarnation(options.self, broker_host);
-    const JoinReply reply = self ? ask(cipher, *self, bus, *replies, reply_topic) : self.error();
+    if (!self) return self.error();
+    (void)bus.publish({.topic = kJoinTopic,
+                       .payload = Blob::of(cipher.encrypt(nlohmann::json(*self).dump())),
+                       .response_topic = reply_topic});
+    if (const auto reply = replies->pop_until(std::chrono::steady_clock::now() + kReplyTimeout)) {
+      last_reply = runtime::now().steady;
+      return decode_reply(cipher, *reply);
+    }
+    if (runtime::now().steady - last_reply < kSilenceTimeout) return std::nullopt;
+    return Error{
+        ErrorKind::disconnected,
+        "no hub replies; check that the cluster runs, and has this release or a later one"};
+  };
+  for (; !stopped; std::this_thread::sleep_for(kRetryDelay)) {
+    const JoinReply reply = ask();
     if (reply && !reply->ok()) {
       report_problem(options, "control.not_admitted", reply->error());
       continue;

@@ -3,6 +3,7 @@
 //   clock   so many seconds are added to the time of day; the monotonic clock goes on as it does
 //   fsync   writing through to the disk fails with this errno
 //   fsync_ms  writing through to the disk takes this much longer
+//   unfenced  etcd is sent no conditions, as if the hub did not fence its commits
 // Each sync appends a byte to the file `syncs`, if that exists.
 #include <dlfcn.h>
 #include <pthread.h>
@@ -16,6 +17,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <string>
+#include <string_view>
 
 namespace {
 
@@ -158,3 +161,14 @@ int fsync(int fd) { return sync_with("fsync", fd); }
 int fdatasync(int fd) { return sync_with("fdatasync", fd); }
 
 }  // extern "C"
+
+// etcd ignores a field that it does not know.
+extern "C" int SSL_write(void* tls, const void* bytes, int size) {
+  static const auto next = real<int (*)(void*, const void*, int)>("SSL_write");
+  constexpr std::string_view kCondition = R"({"compare":)";
+  const std::string_view text(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
+  if (!text.starts_with(kCondition) || number_in("unfenced") == 0) return next(tls, bytes, size);
+  thread_local std::string changed;
+  changed.assign(text).replace(0, kCondition.size(), R"({"ignored":)");
+  return next(tls, changed.data(), size);
+}

@@ -1,0 +1,109 @@
+"""The faults. Each gets the site, with the leader first in `machines`, and the recorder."""
+import signal
+import subprocess
+import time
+
+from machines import BIN, ROOT
+
+
+def kill_leader(site, machines, recorder):
+    machines[0].kill()
+
+
+def unplug_leader(site, machines, recorder):
+    machines[0].unplug()
+
+
+def kill_follower(site, machines, recorder):
+    machines[1].kill()
+
+
+def unplug_follower(site, machines, recorder):
+    machines[1].unplug()
+
+
+def kill_leaders_broker(site, machines, recorder):
+    machines[0].kill("broker")
+
+
+def pause_leaders_hub(site, machines, recorder):
+    """Its etcd member and its broker keep running, so the hub can try to commit when it wakes."""
+    machines[0].signal(signal.SIGSTOP, "hub")
+    time.sleep(1)
+    recorder.wait_for_results(30)
+    machines[0].signal(signal.SIGCONT, "hub")
+
+
+def pause_leader(site, machines, recorder):
+    machines[0].signal(signal.SIGSTOP)
+    time.sleep(1)
+    recorder.wait_for_results(30)
+    machines[0].signal(signal.SIGCONT)
+
+
+def partition_leader(site, machines, recorder):
+    """The client still reaches all three."""
+    for follower in machines[1:]:
+        follower.drop_from(machines[0])
+        machines[0].drop_from(follower)
+
+
+def deafen_leader(site, machines, recorder):
+    for follower in machines[1:]:
+        machines[0].drop_from(follower)
+
+
+def mute_leader_to_one(site, machines, recorder):
+    machines[1].drop_from(machines[0])
+    time.sleep(3)
+
+
+def wipe_leader(site, machines, recorder):
+    machines[0].wipe()
+    machines[0].join = site.broker
+
+
+def slow_syncs(site, machines, recorder):
+    for machine in machines:
+        machine.slow_syncs(500)
+    time.sleep(6)
+
+
+def cut_all_power(site, machines, recorder):
+    for machine in machines:
+        machine.cut_power()
+    for machine in machines:
+        machine.restore_power()
+    # One disk stays off, so the other two must have everything.
+    for machine in machines[1:]:
+        machine.start()
+
+
+def kill_leader_during_deployment(site, machines, recorder):
+    """Whether or not the command succeeds, repeating it must work."""
+    model = site.folder / "net.onnx"
+    if not model.exists():
+        site.hyps("make-model", "squeezenet1_1", "-o", model)
+    site.hyps("remove", "net", check=False)
+    first = subprocess.Popen([BIN / "hyps", "--broker", site.broker, "deploy", model],
+                             stdout=subprocess.DEVNULL)
+    time.sleep(0.35)
+    machines[0].kill()
+    if first.wait(120) != 0:
+        site.hyps("deploy", model)
+    site.hyps("infer", "--model", "net", ROOT / "models/images/star.jpg")
+
+
+ALL = [kill_leader, pause_leaders_hub, wipe_leader, unplug_leader, cut_all_power, partition_leader,
+       kill_leader_during_deployment, slow_syncs, kill_follower, deafen_leader, pause_leader,
+       mute_leader_to_one, kill_leaders_broker, unplug_follower]
+
+
+def inject(fault, site, machines, recorder):
+    """Returns the longest gap in the results, in seconds. The cluster must recover unaided."""
+    recorder.wait_for_results(30)
+    start = time.monotonic()
+    fault(site, machines, recorder)
+    time.sleep(0.3)  # Results that were under way do not show a recovery.
+    recorder.wait_for_results(60)
+    return recorder.longest_gap(start)
