@@ -11,7 +11,7 @@
 #                             calls them (elsewhere: as Debian 12 does)
 #
 # Debian starts a broker of its own on 127.0.0.1:1883 when it installs Mosquitto. hyps never uses that
-# one: it starts its own on another port, or in a container. Likewise the tests and Prometheus.
+# one: it starts its own on another port, or in a container. Likewise the tests, Prometheus and etcd.
 set -euo pipefail
 
 # HYPS_OS_RELEASE: another file that says what this machine runs.
@@ -68,6 +68,7 @@ test=(
   python3-paho-mqtt mypy flake8 man-db prometheus
   clang-tidy shellcheck patch openssl qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
+  etcd-server keepalived strace e2fsprogs
   clang "${test_versioned[@]}"
 )
 bench=(

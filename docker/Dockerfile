@@ -3,7 +3,8 @@
 #
 #   docker build -f docker/Dockerfile -t hyps .
 #
-# On Debian 12; `--build-arg DEBIAN=trixie`: on Debian 13. `--build-arg FFMPEG=yes` adds ffmpeg for cameras.
+# On Debian 12; `--build-arg DEBIAN=trixie`: on Debian 13. `--build-arg FFMPEG=yes` adds ffmpeg for cameras,
+# and `--build-arg ETCD=yes` adds etcd for three control nodes.
 # Needs no BuildKit. `--target runtime` stops before the compiler: docker/Dockerfile.prebuilt puts
 # programs on top that are compiled already.
 
@@ -11,8 +12,10 @@ ARG DEBIAN=bookworm
 FROM debian:${DEBIAN}-slim AS runtime
 COPY deploy/install.sh /usr/local/share/hyps/install.sh
 ARG FFMPEG=no
+ARG ETCD=no
 RUN /usr/local/share/hyps/install.sh run \
     && if [ "$FFMPEG" = yes ]; then apt-get install --yes --quiet=2 --no-install-recommends ffmpeg; fi \
+    && if [ "$ETCD" = yes ]; then apt-get install --yes --quiet=2 --no-install-recommends etcd-server; fi \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/cache/debconf/*-old /var/log/* \
     && useradd --system --uid 10001 --home-dir /var/lib/hyps --create-home --skel /var/empty hyps
 COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf

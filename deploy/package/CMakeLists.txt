@@ -11,7 +11,7 @@ string(REPLACE "listener 1883" "listener 1884" mosquitto "${mosquitto}")
 string(REPLACE "/usr/local/share" "/usr/share" mosquitto "${mosquitto}")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf "${mosquitto}")
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/mosquitto.conf DESTINATION /etc/hyps)
-install(PROGRAMS broker DESTINATION /usr/lib/hyps)
+install(PROGRAMS broker floating-address DESTINATION /usr/lib/hyps)
 
 set(models ${PROJECT_SOURCE_DIR}/models)
 install(FILES ${models}/shapes.onnx ${models}/shapes.yaml ${models}/shapes.labels.txt
@@ -43,7 +43,7 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procp
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
 # libnss-mdns lets workers join HOST.local.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns")
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS ffmpeg)
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "ffmpeg, etcd-server, keepalived")
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)
 include(CPack)

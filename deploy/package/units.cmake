@@ -29,6 +29,7 @@ PrivateDevices=yes]])
 # ffmpeg parses untrusted video. As the user hyps, it could reach hidden files through /proc.
 User=hyps-gateway
 SupplementaryGroups=video
+CacheDirectory=hyps-gateway
 DevicePolicy=closed
 DeviceAllow=char-video4linux rw
 TemporaryFileSystem=/etc/hyps:ro

@@ -118,7 +118,16 @@ export interface Partition {
   weight_bytes: number;
 }
 
+export interface Control {
+  node: string;
+  leader: string;
+  nodes: {name: string; host: string; page_port: number; state: string}[];
+  survives_failure: boolean;
+  problem: string;
+}
+
 export interface Status {
+  control?: Control;
   unix_ms: number;
   release: string;
   workers_online: number;

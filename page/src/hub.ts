@@ -2,6 +2,7 @@
 import type {IClientOptions, IPublishPacket, MqttClient} from 'mqtt';
 
 import type {Camera} from './api';
+import {Brokers} from './leader';
 
 declare const mqtt: typeof import('mqtt');  // mqtt.js, a script of its own
 
@@ -10,6 +11,7 @@ declare const mqtt: typeof import('mqtt');  // mqtt.js, a script of its own
 const MOST_PACKET_BYTES = 4096;
 const PIECE_BYTES = 3500;
 const PATIENCE_MS = 5000;
+const CONTROL_TOPIC = 'hyps/hub/control';
 
 interface Asked {
   pieces: Uint8Array[];
@@ -30,7 +32,9 @@ export interface Listener {
 const randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n) => text + n.toString(36), '');
 
 export class Hub {
-  private readonly client: MqttClient;
+  private client: MqttClient;
+  private readonly brokers: Brokers;
+  private readonly options: IClientOptions;
   private readonly asked = new Map<string, Asked>();
   private readonly refusals = new Map<string, (why: string) => void>();
   private readonly own: string;  // below it replies and answers come
@@ -40,29 +44,45 @@ export class Hub {
     // A broker's access list may give each user what is below his name.
     const name = user && /^[\w.-]+$/.test(user.name) ? user.name : `page-${randomName()}`;
     this.own = `hyps/c/${name}/${randomName()}`;
-    const options: IClientOptions = {
+    this.options = {
       protocolVersion: 5,
       clientId: `hyps-page-${randomName()}`,
       reconnectPeriod: 500,
+      connectTimeout: 5000,
       keepalive: 10,
       properties: {maximumPacketSize: MOST_PACKET_BYTES},
       ...(user && {username: user.name, password: user.password}),
     };
-    this.client = mqtt.connect(url, options);
-    this.client.on('connect', () => this.subscribe());
-    this.client.on('close', () => this.listener.disconnected());
-    this.client.on('message', (topic, payload, packet) => this.hear(topic, payload, packet));
-    this.client.on('error', error => {
+    this.brokers = new Brokers(url);
+    this.client = this.connect();
+  }
+
+  private connect(): MqttClient {
+    const client = mqtt.connect(this.brokers.current, {...this.options});
+    client.on('connect', () => this.subscribe());
+    client.on('close', () => {
+      if (client.disconnecting) return;
+      this.listener.disconnected();
+      if (this.brokers.next()) this.move(this.options.reconnectPeriod);
+    });
+    client.on('message', (topic, payload, packet) => this.hear(topic, payload, packet));
+    client.on('error', error => {
       const code = 'code' in error ? error.code : 0;
       if (code !== 0x86 && code !== 0x87) return;  // bad user name or password, not authorized
-      this.client.end(true);
+      client.end(true);
       this.listener.refused();
     });
+    return client;
+  }
+
+  private move(delayMs = 0) {
+    this.client.end(true);
+    setTimeout(() => (this.client = this.connect()), delayMs);
   }
 
   private subscribe() {
     // What a user may not read stays silent; the rest works.
-    const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status', 'hyps/camera/+/state'];
+    const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status', 'hyps/camera/+/state', CONTROL_TOPIC];
     this.client.subscribe(topics, {qos: 1}, () => this.listener.connected());
   }
 
@@ -74,6 +94,10 @@ export class Hub {
       const answer = JSON.parse(new TextDecoder().decode(payload));
       if (answer.state === 'refused') this.refusals.get(about)?.(answer.error);
       return;
+    }
+    if (topic === CONTROL_TOPIC) {
+      const isElsewhere = this.brokers.follow(JSON.parse(new TextDecoder().decode(payload)));
+      return isElsewhere ? this.move() : this.listener.changed();
     }
     if (topic.endsWith('/state')) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
     const [, service, id] = topic.split('/');

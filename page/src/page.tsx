@@ -62,6 +62,9 @@ function Head({state, actions}: Props) {
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
           {status.workers_offline > 0 && <li class="badge bad">{status.workers_offline} offline</li>}
+          {status.control && <li class="badge">{status.control.leader} leads</li>}
+          {status.control && (status.control.survives_failure
+            ? <li class="badge">survives a failure</li> : <li class="badge bad">not redundant</li>)}
           <li>{plural(status.jobs_done, 'job')} done</li>
           <li>{status.jobs_running + status.jobs_waiting} in progress</li>
           {status.jobs_failed > 0 && <li>{status.jobs_failed} failed</li>}
@@ -69,6 +72,7 @@ function Head({state, actions}: Props) {
       )}
       {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
       {trouble && <p class="bad" role="alert">{trouble}</p>}
+      {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
       {status?.advice?.map((line) => <p class="advice" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
     </header>
   );

@@ -389,44 +389,88 @@
     ];
   }
 
+  // src/leader.ts
+  var Brokers = class {
+    // by node
+    constructor(first, current = first) {
+      this.first = first;
+      this.current = current;
+    }
+    first;
+    current;
+    urls = /* @__PURE__ */ new Map();
+    /** Takes the announcement of the current broker, and returns whether to move to the leader. */
+    follow(control) {
+      const { protocol, port } = new URL(this.first);
+      this.urls = new Map(control.nodes.map((node) => [node.name, `${protocol}//${node.host}:${protocol === "wss:" ? port : node.page_port}`]));
+      const leader = this.urls.get(control.leader);
+      if (leader === void 0 || control.leader === control.node) return false;
+      this.current = leader;
+      return true;
+    }
+    /** Returns whether there is another broker to try after a lost connection. */
+    next() {
+      const all = [.../* @__PURE__ */ new Set([this.first, ...this.urls.values()])];
+      this.current = all[(all.indexOf(this.current) + 1) % all.length] ?? this.first;
+      return all.length > 1;
+    }
+  };
+
   // src/hub.ts
   var MOST_PACKET_BYTES = 4096;
   var PIECE_BYTES = 3500;
   var PATIENCE_MS = 5e3;
+  var CONTROL_TOPIC = "hyps/hub/control";
   var randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n2) => text + n2.toString(36), "");
   var Hub = class {
     constructor(url, listener, user) {
       this.listener = listener;
       const name = user && /^[\w.-]+$/.test(user.name) ? user.name : `page-${randomName()}`;
       this.own = `hyps/c/${name}/${randomName()}`;
-      const options = {
+      this.options = {
         protocolVersion: 5,
         clientId: `hyps-page-${randomName()}`,
         reconnectPeriod: 500,
+        connectTimeout: 5e3,
         keepalive: 10,
         properties: { maximumPacketSize: MOST_PACKET_BYTES },
         ...user && { username: user.name, password: user.password }
       };
-      this.client = mqtt.connect(url, options);
-      this.client.on("connect", () => this.subscribe());
-      this.client.on("close", () => this.listener.disconnected());
-      this.client.on("message", (topic, payload, packet) => this.hear(topic, payload, packet));
-      this.client.on("error", (error) => {
-        const code = "code" in error ? error.code : 0;
-        if (code !== 134 && code !== 135) return;
-        this.client.end(true);
-        this.listener.refused();
-      });
+      this.brokers = new Brokers(url);
+      this.client = this.connect();
     }
     listener;
     client;
+    brokers;
+    options;
     asked = /* @__PURE__ */ new Map();
     refusals = /* @__PURE__ */ new Map();
     own;
     // below it replies and answers come
     requests = 0;
+    connect() {
+      const client = mqtt.connect(this.brokers.current, { ...this.options });
+      client.on("connect", () => this.subscribe());
+      client.on("close", () => {
+        if (client.disconnecting) return;
+        this.listener.disconnected();
+        if (this.brokers.next()) this.move(this.options.reconnectPeriod);
+      });
+      client.on("message", (topic, payload, packet) => this.hear(topic, payload, packet));
+      client.on("error", (error) => {
+        const code = "code" in error ? error.code : 0;
+        if (code !== 134 && code !== 135) return;
+        client.end(true);
+        this.listener.refused();
+      });
+      return client;
+    }
+    move(delayMs = 0) {
+      this.client.end(true);
+      setTimeout(() => this.client = this.connect(), delayMs);
+    }
     subscribe() {
-      const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state"];
+      const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state", CONTROL_TOPIC];
       this.client.subscribe(topics, { qos: 1 }, () => this.listener.connected());
     }
     hear(topic, payload, packet) {
@@ -437,6 +481,10 @@
         const answer = JSON.parse(new TextDecoder().decode(payload));
         if (answer.state === "refused") this.refusals.get(about)?.(answer.error);
         return;
+      }
+      if (topic === CONTROL_TOPIC) {
+        const isElsewhere = this.brokers.follow(JSON.parse(new TextDecoder().decode(payload)));
+        return isElsewhere ? this.move() : this.listener.changed();
       }
       if (topic.endsWith("/state")) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
       const [, service, id] = topic.split("/");
@@ -1060,6 +1108,11 @@
           status.workers_offline,
           " offline"
         ] }),
+        status.control && /* @__PURE__ */ a3("li", { class: "badge", children: [
+          status.control.leader,
+          " leads"
+        ] }),
+        status.control && (status.control.survives_failure ? /* @__PURE__ */ a3("li", { class: "badge", children: "survives a failure" }) : /* @__PURE__ */ a3("li", { class: "badge bad", children: "not redundant" })),
         /* @__PURE__ */ a3("li", { children: [
           plural(status.jobs_done, "job"),
           " done"
@@ -1075,6 +1128,7 @@
       ] }),
       savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
+      status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
       status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
     ] });
   }

@@ -1,0 +1,130 @@
+# This file runs a cluster with three control nodes and three workers on one machine (docs/failover.md).
+#
+#   docker compose -f deploy/compose.failover.yaml up --build --detach
+#   export HYPS_BROKER=127.0.0.1:1883,127.0.0.1:1884,127.0.0.1:1885
+#   hyps chaos kill leader --project deploy
+
+x-service: &service
+  image: ${HYPS_IMAGE:-hyps-failover}
+  pull_policy: never # The first broker builds the shared image.
+  restart: unless-stopped
+  read_only: true
+  tmpfs: [/tmp]
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  logging:
+    options: {max-size: 10m, max-file: "3"}
+
+x-broker: &broker
+  <<: *service
+  command: ["mosquitto", "-c", "/etc/hyps/mosquitto.conf"]
+  mem_limit: 512m
+
+x-hub: &hub
+  <<: *service
+  command: ["hyps-hub"]
+  mem_limit: 1g
+
+x-manager: &manager
+  <<: *service
+  command: ["hyps-manager"]
+  volumes: ["/var/lib/hyps/cache"]
+  mem_limit: 2g
+
+x-voter: &voter
+  <<: *service
+  command: ["hyps-voter"]
+  mem_limit: 1g
+
+x-gateway: &gateway
+  <<: *service
+  command: ["hyps-gateway"]
+  mem_limit: 1g
+
+x-worker: &worker
+  <<: *service
+  command: ["hyps-worker"]
+  volumes: ["/var/lib/hyps/cache"]
+  mem_limit: ${WORKER_MEM_LIMIT:-512m}
+  cpus: ${WORKER_CPUS:-1.0}
+
+# Gateways and workers follow the leader.
+x-brokers: &brokers
+  HYPS_BROKER_HOST: c1-mosquitto
+  HYPS_BROKER_FALLBACKS: c2-mosquitto,c3-mosquitto
+
+services:
+  c1-mosquitto:
+    <<: *broker
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
+      args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}", ETCD: "yes"}
+    ports: ["${BROKER_BIND:-127.0.0.1}:${C1_PORT:-1883}:1883"]
+  c1-hub:
+    <<: *hub
+    environment:
+      HYPS_BROKER_HOST: c1-mosquitto
+      HYPS_CONTROL_NAME: c1
+      HYPS_CONTROL_ADDRESS: c1-hub
+      HYPS_CONTROL_JOIN: ${C1_JOIN:-} # Set it to c2-mosquitto,c3-mosquitto if this node has lost its volume.
+    volumes: ["c1:/var/lib/hyps/hub"]
+    depends_on: [c1-mosquitto]
+  c1-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c1-mosquitto}, depends_on: [c1-mosquitto]}
+  c1-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c1-mosquitto}, depends_on: [c1-mosquitto]}
+  c1-gateway:
+    <<: *gateway
+    environment: {<<: *brokers, HYPS_ID: c1, HYPS_HTTP_ADDRESS: 0.0.0.0}
+    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    depends_on: [c1-mosquitto]
+
+  c2-mosquitto:
+    <<: *broker
+    depends_on: [c1-mosquitto]
+    ports: ["${BROKER_BIND:-127.0.0.1}:${C2_PORT:-1884}:1883"]
+  c2-hub:
+    <<: *hub
+    environment:
+      HYPS_BROKER_HOST: c2-mosquitto
+      HYPS_CONTROL_NAME: c2
+      HYPS_CONTROL_ADDRESS: c2-hub
+      HYPS_CONTROL_JOIN: c1-mosquitto,c2-mosquitto,c3-mosquitto
+    volumes: ["c2:/var/lib/hyps/hub"]
+    depends_on: [c2-mosquitto]
+  c2-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c2-mosquitto}, depends_on: [c2-mosquitto]}
+  c2-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c2-mosquitto}, depends_on: [c2-mosquitto]}
+  c2-gateway:
+    <<: *gateway
+    environment: {<<: *brokers, HYPS_ID: c2, HYPS_HTTP_ADDRESS: 0.0.0.0}
+    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    depends_on: [c2-mosquitto]
+
+  c3-mosquitto:
+    <<: *broker
+    depends_on: [c1-mosquitto]
+    ports: ["${BROKER_BIND:-127.0.0.1}:${C3_PORT:-1885}:1883"]
+  c3-hub:
+    <<: *hub
+    environment:
+      HYPS_BROKER_HOST: c3-mosquitto
+      HYPS_CONTROL_NAME: c3
+      HYPS_CONTROL_ADDRESS: c3-hub
+      HYPS_CONTROL_JOIN: c1-mosquitto,c2-mosquitto,c3-mosquitto
+    volumes: ["c3:/var/lib/hyps/hub"]
+    depends_on: [c3-mosquitto]
+  c3-manager: {<<: *manager, environment: {HYPS_BROKER_HOST: c3-mosquitto}, depends_on: [c3-mosquitto]}
+  c3-voter: {<<: *voter, environment: {HYPS_BROKER_HOST: c3-mosquitto}, depends_on: [c3-mosquitto]}
+  c3-gateway:
+    <<: *gateway
+    environment: {<<: *brokers, HYPS_ID: c3, HYPS_HTTP_ADDRESS: 0.0.0.0}
+    ports: ["${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"]
+    depends_on: [c3-mosquitto]
+
+  worker1: {<<: *worker, environment: {<<: *brokers, HYPS_ID: worker1, HYPS_ZONE: safe}, depends_on: [c1-mosquitto]}
+  worker2: {<<: *worker, environment: {<<: *brokers, HYPS_ID: worker2, HYPS_ZONE: safe}, depends_on: [c1-mosquitto]}
+  worker3: {<<: *worker, environment: {<<: *brokers, HYPS_ID: worker3, HYPS_ZONE: safe}, depends_on: [c1-mosquitto]}
+
+volumes:
+  c1:
+  c2:
+  c3:

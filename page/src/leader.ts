@@ -1,0 +1,27 @@
+// Chooses the broker to which the dashboard connects when there are several control nodes.
+import type {Control} from './api';
+
+export class Brokers {
+  private urls = new Map<string, string>();  // by node
+
+  constructor(private readonly first: string, public current = first) {}
+
+  /** Takes the announcement of the current broker, and returns whether to move to the leader. */
+  follow(control: Control): boolean {
+    // A secured broker serves browsers only through its gateway, which has the same port everywhere.
+    const {protocol, port} = new URL(this.first);
+    this.urls = new Map(control.nodes.map(node =>
+      [node.name, `${protocol}//${node.host}:${protocol === 'wss:' ? port : node.page_port}`]));
+    const leader = this.urls.get(control.leader);
+    if (leader === undefined || control.leader === control.node) return false;
+    this.current = leader;
+    return true;
+  }
+
+  /** Returns whether there is another broker to try after a lost connection. */
+  next(): boolean {
+    const all = [...new Set([this.first, ...this.urls.values()])];
+    this.current = all[(all.indexOf(this.current) + 1) % all.length] ?? this.first;
+    return all.length > 1;
+  }
+}
