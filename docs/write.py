@@ -149,6 +149,17 @@ def engine() -> str:
                          for name, row in one.items())) + source("onnxruntime")
 
 
+def failover() -> str:
+    cases, origin = script_result("failover")
+    return figure_table(["Fault", "Trials", "Median gap", "Worst gap"], ([name, *cells] for name, cells in cases.items())) + origin
+
+
+def failover_cost() -> str:
+    return figure_table(["Case", "Three control nodes", "One", "Ratio", "Target"],
+                        ([name, median(row), *([median(row, "b"), f"{row['ratio']:.2f}"] if "b" in row else ["", ""]), target(row) if row.get("aim") else ""]
+                         for name, row in rows("cameras-control", "yolo11n, (.*)").items())) + source("cameras-control")
+
+
 def frame() -> str:
     row = rows("frame")["1080p frame"]
     return (f"Decoding and letterboxing a 1080p JPEG, plus YOLO11n's postprocessing, take {median(row)} in hyps and {median(row, 'b')} with OpenCV.\n"
@@ -295,7 +306,7 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, gateway, recovery, memory, engine, frame, instructions, overhead, hybrid,
+    headline, cameras, gateway, recovery, failover, failover_cost, memory, engine, frame, instructions, overhead, hybrid,
     tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 

@@ -88,6 +88,13 @@ if(HYPS_TESTS)
     set_tests_properties(gateway_${part} PROPERTIES LABELS integration COST 400 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
+  add_test(NAME failover_history COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/run.py
+           wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment)
+  foreach(part operation install)
+    add_test(NAME failover_${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/${part}_test.py)
+  endforeach()
+  set_tests_properties(failover_history failover_operation failover_install PROPERTIES LABELS chaos COST 600
+                       TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)
   add_test(NAME architecture COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/architecture.py)

@@ -120,7 +120,7 @@ say "The page in a browser"
 logged tests/page/run.sh
 
 say "Containers"
-E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
+ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 
 say "Linting"
 logged tests/lint/run.sh
@@ -130,7 +130,7 @@ wait $builder || { tail -n 60 build/rest.log; exit 1; }
 trap - EXIT
 
 say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
-logged tests/package/run.sh arm64 13
+PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
 
 say "AddressSanitizer and UndefinedBehaviorSanitizer"
 # A program in one go: each start takes half a second there, and there are thousands of tests.
@@ -152,11 +152,15 @@ if [[ $extent == --all ]]; then
   say "The gateway with real clients, and four streams for 30 minutes"
   logged tests/gateway/clients.sh
   tests/gateway/soak.py
+  say "20,000 jobs through every fault of the control nodes"
+  logged tests/failover/run.py --rounds 2 --jobs 20000
+  logged tests/failover/run.py --unfenced --rounds 3 delay_commit
   say "This machine's Debian package"
   logged tests/package/run.sh
 else
   skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
   skip "tritonclient, Ultralytics and the camera soak test; only with --all"
+  skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "fuzzing; only with --all"
   skip "this machine's Debian package; only with --all"
 fi

@@ -61,7 +61,8 @@ nlohmann::json json_of(const Announcement& announcement) {
           {"leader", announcement.leader},
           {"nodes", nodes},
           {"survives_failure", announcement.survives_failure},
-          {"problem", announcement.problem}};
+          {"problem", announcement.problem},
+          {"retired", announcement.is_retired}};
 }
 
 std::string encode(const Announcement& announcement) {
@@ -78,6 +79,7 @@ std::optional<Announcement> decode_announcement(std::string_view text) {
     json.at("leader").get_to(announcement.leader);
     json.at("survives_failure").get_to(announcement.survives_failure);
     json.at("problem").get_to(announcement.problem);
+    json.at("retired").get_to(announcement.is_retired);
     if (json.at("nodes").size() > kMaxAnnouncedNodes) return std::nullopt;
     for (const auto& node : json.at("nodes")) {
       announcement.nodes.push_back({node.at("name"),

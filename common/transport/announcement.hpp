@@ -44,6 +44,7 @@ struct Announcement {
   std::vector<Node> nodes;
   bool survives_failure = false;
   std::string problem;
+  bool is_retired = false;  // Another node has become the only hub.
 
   [[nodiscard]] bool is_from_leader() const { return !leader.empty() && leader == node; }
   // Why the announcing hub does not serve, and what to do. It is empty if the hub serves.

@@ -21,23 +21,31 @@ void BrokerChoice::adopt(const Announcement& announcement) {
   for (auto& node : directory_.nodes) node.state.clear();
 }
 
+void BrokerChoice::move_to_other(bool (*is_wanted)(const Announcement&)) {
+  const auto found =
+      std::ranges::find_if(others_, [&](const auto& other) { return is_wanted(other.second); });
+  if (found == others_.end()) return;
+  const auto entry = others_.extract(found);
+  broker_ = entry.key();
+  adopt(entry.mapped());
+}
+
 void BrokerChoice::receive(const Address& from, const Announcement& announcement) {
-  if (from == broker_) return adopt(announcement);
-  leaderless_.erase(from);
-  const bool is_foreign = !directory_.cluster.empty() && announcement.cluster != directory_.cluster;
-  if (announcement.cluster.empty() || is_foreign) return;
-  if (announcement.leader.empty() && !announcement.problem.empty())
-    leaderless_[from] = announcement;
-  if (!announcement.is_from_leader() || announcement.term < term_) return;
-  broker_ = from;
-  adopt(announcement);
+  const bool is_foreign = !directory_.cluster.empty() && !announcement.cluster.empty() &&
+                          announcement.cluster != directory_.cluster;
+  others_.erase(from);
+  if (from == broker_ ||
+      (!is_foreign && announcement.is_from_leader() && announcement.term >= term_)) {
+    broker_ = from;
+    adopt(announcement);
+  } else if (!is_foreign) {
+    others_[from] = announcement;
+  }
+  if (current_.is_retired) move_to_other([](const auto& other) { return other.cluster.empty(); });
 }
 
 void BrokerChoice::note_unreachable() {
-  if (leaderless_.empty()) return;
-  const auto entry = leaderless_.extract(leaderless_.begin());
-  broker_ = entry.key();
-  adopt(entry.mapped());
+  move_to_other([](const auto& other) { return other.leader.empty() && !other.problem.empty(); });
 }
 
 std::vector<Address> BrokerChoice::other_brokers() const {

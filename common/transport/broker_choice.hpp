@@ -27,13 +27,14 @@ class BrokerChoice {
 
  private:
   void adopt(const Announcement& announcement);
+  void move_to_other(bool (*is_wanted)(const Announcement&));
 
   std::vector<Address> given_;
   Address broker_;
   Announcement current_;  // From broker_.
   Announcement directory_;
-  std::int64_t term_ = 0;  // The highest that any node has announced.
-  std::map<Address, Announcement> leaderless_;
+  std::int64_t term_ = 0;                   // The highest that any node has announced.
+  std::map<Address, Announcement> others_;  // The latest from each watched broker.
 };
 
 }  // namespace hyps::bus

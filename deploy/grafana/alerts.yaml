@@ -77,3 +77,10 @@ groups:
         annotations:
           summary: An unfinished task may be crashing its workers
           description: Check `hyps get jobs` and the log of the last worker that crashed.
+      - alert: HypsNotRedundant
+        expr: hyps_control_nodes > 0 and hyps_control_leading == 1 and hyps_control_survives_failure == 0 or hyps_control_has_leader == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster would not survive the loss of another control node, or has no leader
+          description: Run `hyps get status` to see which node is missing.

@@ -19,7 +19,6 @@ class Election {
     bool lacks_quorum = false;
   };
 
-  static constexpr Milliseconds kEtcdTimeout{3000};
   static constexpr Milliseconds kLeaderTimeout{2000};
   static constexpr Milliseconds kQuorumTimeout{5000};
 
@@ -29,7 +28,7 @@ class Election {
     if (seen.leader == Leader::self || seen.leader == Leader::other) leader_seen_ = now;
     // A busy etcd may miss a request. Fencing keeps it safe to continue meanwhile.
     leads_ = seen.leader == Leader::self ||
-             (leads_ && seen.leader == Leader::unknown && now - leader_seen_ < kEtcdTimeout);
+             (leads_ && seen.leader == Leader::unknown && now - leader_seen_ < kQuorumTimeout);
     if (seen.leader != Leader::other || seen.other_is_healthy) healthy_seen_ = now;
     const bool takes_over = seen.can_serve && now - healthy_seen_ >= kLeaderTimeout;
     if (takes_over) healthy_seen_ = now;

@@ -55,7 +55,7 @@ EtcdProcess::EtcdProcess(std::filesystem::path folder, const Membership& members
       "--experimental-peer-skip-client-san-verification", "--pre-vote", "--max-txn-ops=100000",
       "--max-request-bytes=10000000",
       // The rest limits memory and writes to the SD card.
-      "--snapshot-count=1000", "--max-snapshots=2", "--max-wals=2", "--backend-batch-interval=1s",
+      "--snapshot-count=1000", "--max-snapshots=2", "--max-wals=2", "--backend-batch-interval=5s",
       "--auto-compaction-retention=30s", "--logger=zap", "--log-level=error"};
   for (const char* side : {"", "peer-"}) {
     arguments_.insert(arguments_.end(),

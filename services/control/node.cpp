@@ -13,6 +13,7 @@ namespace {
 constexpr const char* kHealthPath = "/v1/health";
 constexpr Milliseconds kMonitorPeriod{200};
 constexpr Milliseconds kRequestTimeout{700};
+constexpr Milliseconds kOwnEtcdTimeout{3000};    // etcd does not reply while it syncs its database.
 constexpr Milliseconds kStartAllowance{30'000};  // For loading the ledger.
 constexpr Milliseconds kTickAllowance{1000};
 constexpr std::size_t kMaxJoiners = 8;
@@ -45,7 +46,7 @@ Node::Node(Options options, Membership membership, http::Identity identity,
       identity_(std::move(identity)),
       store_(std::move(store)),
       replica_(std::make_shared<LocalReplica>(store_)),
-      etcd_({"127.0.0.1", membership_.self.port}, identity_, kRequestTimeout) {}
+      etcd_({"127.0.0.1", membership_.self.port}, identity_, kOwnEtcdTimeout) {}
 
 Status Node::listen() {
   const http::Options options{
@@ -218,8 +219,8 @@ void Node::monitor(const std::stop_token& stop) {
       take_over();
     }
     if (term_) continue;
-    // The roster names this node until its successor has begun.
-    const bool knows_leader = seen.leader == Election::Leader::other;
+    // A slow disk makes etcd miss requests, so the last known leader counts until the timeout.
+    const bool knows_leader = health_.leader != health_.self;
     publish(
         report_as_follower(roster_, knows_leader ? health_.leader : "none", decision.lacks_quorum));
   }

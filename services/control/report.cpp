@@ -59,6 +59,7 @@ bus::Announcement report_as_follower(const Roster& roster, const std::string& et
                                      bool lacks_quorum) {
   bus::Announcement report = list_nodes(roster);
   const auto leader = std::ranges::find(roster.peers, roster.leader, &Peer::name);
+  report.is_retired = roster.is_dissolved;
   if (roster.is_dissolved) {
     report.problem = "is retired, because " + roster.leader +
                      " is the only hub now; run `sudo hyps leave` here, and join that machine";

@@ -1,4 +1,5 @@
 // Frame rate, result age and disk writes of an emulated cluster that cameras keep busy.
+#include "tests/bench/cameras/followers.hpp"
 #include "tests/bench/cameras/roles.hpp"
 #include "tests/bench/cameras/site.hpp"
 #include "tests/bench/support/cluster.hpp"
@@ -150,6 +151,40 @@ void slow_disk(Bench& b) {
         fast.of(&Measured::fps, "fast disk"), ratio_at_least(0.95));
 }
 
+// Converts the same cluster back and forth, so that both modes alternate.
+void control_nodes(Bench& b) {
+  Site site(kSixDevices, b.photo);
+  site.deploy(b.model, "net");
+  const double capacity = 6 * site.baseline_fps(b.model, "0.2", b.seconds / 5);
+  const auto measure = [&](const char* durability) {
+    return site.measure("net",
+                        {.capacity = capacity, .seconds = b.seconds, .durability = durability});
+  };
+  std::array<Series, 2> durable;  // With one control node, and with three.
+  std::array<Series, 2> volatile_frames;
+  Samples writes;
+  Samples memory;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    volatile_frames[0].runs.push_back(measure("none"));
+    durable[0].runs.push_back(measure("full"));
+    const double single_mb = resident_mb(site.cluster().pid("hub"));
+    const Followers followers(site);
+    const double before = followers.etcd_writes();
+    volatile_frames[1].runs.push_back(measure("none"));
+    writes.push_back(followers.etcd_writes() - before);
+    durable[1].runs.push_back(measure("full"));
+    memory.push_back(resident_mb(site.cluster().pid("hub")) +
+                     resident_mb(followers.leaders_etcd()) - single_mb);
+    followers.dissolve();
+  }
+  b.add("three control nodes", "frames/s", durable[1].of(&Measured::fps),
+        durable[0].of(&Measured::fps, "one control node"), ratio_at_least(0.85));
+  b.add("three control nodes, durability none", "frames/s", volatile_frames[1].of(&Measured::fps),
+        volatile_frames[0].of(&Measured::fps, "one control node"), ratio_at_least(0.97));
+  b.add("durability none, etcd writes per round", "writes", {"cluster", writes}, {}, {});
+  b.add("extra memory of the leader", "MB", {"cluster", memory}, {}, max_at_most(150));
+}
+
 void pipelines(Bench& b) {
   b.model = save_model(zoo_model("vgg16"), b.folder.path());
   const auto fps = [&](std::size_t count, const std::vector<std::string>& options) {
@@ -234,6 +269,7 @@ int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::
     run_if_chosen("faults", faults);
     run_if_chosen("unequal", unequal_devices);
     run_if_chosen("slow-disk", slow_disk);
+    if (std::ranges::count(parts, "control") > 0) control_nodes(b);
   }
   b.model = models.front();
   run_if_chosen("disk", disk);
@@ -258,8 +294,9 @@ int main(int argc, char** argv) {
     arguments.option("--photo", &b.photo, "The frame that the cameras send");
     arguments.option("--seconds", &b.seconds, "Length of each measurement").show_default();
     arguments.option("--frames", &b.frames, "Length of the endurance run").show_default();
-    arguments.option("--parts", &parts, "Run only these parts")
-        .one_of({"one", "six", "faults", "unequal", "slow-disk", "disk", "pipelines", "endurance"});
+    arguments.option("--parts", &parts, "Run only these parts. control runs only if it is named")
+        .one_of({"one", "six", "faults", "unequal", "slow-disk", "disk", "pipelines", "endurance",
+                 "control"});
     arguments.option("--role", &role, "Internal: the order for a process on a device, as JSON");
     if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
     if (role.empty()) return bench::run_parts(b, models, parts);

@@ -137,6 +137,7 @@ sudo() {
   "$@"
 }
 systemctl() { # restart|reload|stop|start hyps-SERVICE
+  [[ ${*: -1} != etcd ]] || return 0
   if [[ $1 == reload ]]; then kill -HUP "${pids[${2#hyps-}]}"; else service "$1" "${2#hyps-}"; fi
 }
 apt() { # install FILE|PACKAGE…

@@ -61,7 +61,8 @@ make_base_image() {
 build_image() {
   local name=$1 way=$2 programs=$3 log=$work/build.log
   # The host's network, so that apt-get works where containers have no way out.
-  local build=(docker build --network host --build-arg "DEBIAN=$release" --build-arg "FFMPEG=${FFMPEG:-no}")
+  local build=(docker build --network host --build-arg "DEBIAN=$release" --build-arg "FFMPEG=${FFMPEG:-no}"
+    --build-arg "ETCD=${ETCD:-no}")
   if [[ $way == source ]]; then
     "${build[@]}" -f "$root/docker/Dockerfile" -t "$name" "$root" >"$log" 2>&1 || build_failed "$log"
     return

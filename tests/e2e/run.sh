@@ -65,9 +65,13 @@ second_machine() {
   BROKER_HOST=$gateway WORKER_NAME=second "${compose_program[@]}" --project-name hyps-e2e-second \
     -f "$root/deploy/compose.worker.yaml" "$@"
 }
+failover() {
+  C1_PORT=$((port + 6)) C2_PORT=$((port + 7)) C3_PORT=$((port + 8)) "${compose_program[@]}" \
+    --project-name hyps-e2e-failover -f "$root/deploy/compose.failover.yaml" "$@"
+}
 take_down() {
   local cluster
-  for cluster in south east second_machine compose; do $cluster down --volumes >/dev/null 2>&1; done
+  for cluster in failover south east second_machine compose; do $cluster down --volumes >/dev/null 2>&1; done
 }
 container() { compose ps --quiet "$1"; }
 cli() { compose exec -T manager hyps "$@"; }
@@ -241,6 +245,14 @@ say "$(cat "$work/verdict"), with a worker, a hub and a manager killed, each at 
 
 # shellcheck source=tests/e2e/secure.sh
 source "$here/secure.sh"
+
+if [[ ${ETCD:-no} == yes && -x $programs/hyps ]]; then
+  take_down
+  # shellcheck source=tests/e2e/failover.sh
+  source "$here/failover.sh"
+else
+  say "SKIPPED: three control nodes in containers; only with --all"
+fi
 
 say "taking everything down"
 take_down

@@ -34,6 +34,24 @@ def pause_leaders_hub(site, machines, recorder):
     machines[0].signal(signal.SIGCONT, "hub")
 
 
+def delay_commit(site, machines, recorder):
+    """A commit of the old leader reaches etcd during the next term. Only fencing stops it."""
+    old = machines[0]
+    sockets = subprocess.check_output([*old.inside, "ss", "-Htnp", "dport = 2390"], text=True)
+    ports = [line.split()[3].split(":")[1] for line in sockets.splitlines() if "hyps-hub" in line]
+    old.run("iptables", "-A", "INPUT", "-i", "lo", "-p", "tcp", "-m", "multiport", "--sports",
+            ",".join(ports), "-j", "DROP")
+    time.sleep(0.3)
+    old.signal(signal.SIGSTOP, "hub")
+    recorder.wait_for_results(30)
+    recorder.is_sending = False
+    old.reconnect()
+    time.sleep(4)  # TCP sends the commit again.
+    old.signal(signal.SIGCONT, "hub")
+    next(machine for machine in machines if machine.name == recorder.leader_name).kill()
+    recorder.is_sending = True
+
+
 def pause_leader(site, machines, recorder):
     machines[0].signal(signal.SIGSTOP)
     time.sleep(1)
@@ -66,7 +84,7 @@ def wipe_leader(site, machines, recorder):
 def slow_syncs(site, machines, recorder):
     for machine in machines:
         machine.slow_syncs(500)
-    time.sleep(6)
+    time.sleep(3)
 
 
 def cut_all_power(site, machines, recorder):
@@ -86,7 +104,7 @@ def kill_leader_during_deployment(site, machines, recorder):
         site.hyps("make-model", "squeezenet1_1", "-o", model)
     site.hyps("remove", "net", check=False)
     first = subprocess.Popen([BIN / "hyps", "--broker", site.broker, "deploy", model],
-                             stdout=subprocess.DEVNULL)
+                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     time.sleep(0.35)
     machines[0].kill()
     if first.wait(120) != 0:
@@ -96,7 +114,7 @@ def kill_leader_during_deployment(site, machines, recorder):
 
 ALL = [kill_leader, pause_leaders_hub, wipe_leader, unplug_leader, cut_all_power, partition_leader,
        kill_leader_during_deployment, slow_syncs, kill_follower, deafen_leader, pause_leader,
-       mute_leader_to_one, kill_leaders_broker, unplug_follower]
+       mute_leader_to_one, kill_leaders_broker, delay_commit, unplug_follower]
 
 
 def inject(fault, site, machines, recorder):

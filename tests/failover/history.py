@@ -13,7 +13,8 @@ from machines import ROOT, wait_until
 
 IMAGES = [(path.stem, path.read_bytes()) for path in sorted(ROOT.glob("models/images/*.jpg"))]
 WINDOW = 12
-RECHECKED = 40  # The hub keeps far more results, so it must know these.
+KEPT = 800  # The hub keeps 1000 results.
+RECHECKED = 40  # Each new leader is asked for so many of the latest.
 
 
 def violations(history):
@@ -47,16 +48,18 @@ class Recorder:
         self._lock = threading.RLock()
         self._open = {}  # Job to the time at which it was last sent or asked for.
         self._finished = {}  # An ordered set.
+        self._interrupted = []  # Jobs that were open at the last change of leader.
         self._sent = 0
+        self.leader_name = ""
         self._leader, self.term = None, -1
-        self._is_sending = True
+        self.is_sending = True
         self._is_running = True
         self._clients = [self._connect(machine) for machine in site.machines]
         self._thread = threading.Thread(target=self._drive, daemon=True)
         self._thread.start()
 
     def finish(self):
-        self._is_sending = False
+        self.is_sending = False
         wait_until(lambda: not self._open, "the last jobs")
         self._is_running = False
         self._thread.join()
@@ -103,7 +106,11 @@ class Recorder:
         if announcement["leader"] != announcement["node"] or announcement["term"] <= self.term:
             return
         self._leader, self.term = client, announcement["term"]
-        self._open = dict.fromkeys([*self._open, *list(self._finished)[-RECHECKED:]], 0)
+        self.leader_name = announcement["leader"]
+        kept = list(self._finished)[-KEPT:]
+        earlier = [job for job in self._interrupted if job in kept or job not in self._finished]
+        self._interrupted = list(self._open)
+        self._open = dict.fromkeys([*self._open, *earlier, *kept[-RECHECKED:]], 0)
 
     def _take_reply(self, client, job, reply):
         if client is not self._leader or job not in self._open:
@@ -125,7 +132,7 @@ class Recorder:
             self.times.append(time.monotonic())
 
     def _fill_window(self):
-        while self._is_sending and self._leader and len(self._open) < WINDOW:
+        while self.is_sending and self._leader and len(self._open) < WINDOW:
             label, image = IMAGES[self._sent % len(IMAGES)]
             self._sent += 1
             job = f"job-{self._sent}"

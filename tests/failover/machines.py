@@ -200,7 +200,7 @@ class Site:
         done = subprocess.run([BIN / "hyps", "--broker", broker or self.broker, *map(str, words)],
                               capture_output=True, text=True, timeout=120,
                               env={**os.environ, **self.cli_environment})
-        assert done.returncode == 0 or not check, f"hyps {words}: {done.stderr}"
+        assert done.returncode == 0 or not check, f"hyps {words}: {done.stdout}{done.stderr}"
         return done
 
     def status(self):
@@ -222,7 +222,7 @@ class Site:
     def heal(self):
         for machine in self.machines:
             machine.reconnect()
-            machine.signal(signal.SIGTERM, "strace")
+            machine.signal(signal.SIGKILL, "strace")  # It can hang while it detaches itself.
             machine.signal(signal.SIGCONT)
             machine.start()
         return self.wait_until_redundant()

@@ -2,7 +2,6 @@
 """Runs jobs through three control nodes while they fail, and checks the history (README.md)."""
 import argparse
 import itertools
-import json
 import statistics
 import sys
 from collections import defaultdict
@@ -40,7 +39,6 @@ def main():
     parser.add_argument("--jobs", type=int, default=0, help="continue until so many have finished")
     parser.add_argument("--unfenced", action="store_true",
                         help="disable fencing, and expect a violation")
-    parser.add_argument("--json", type=Path, help="write the measurements to this file")
     options = parser.parse_args()
     isolate()
     gaps = defaultdict(list)
@@ -65,11 +63,9 @@ def main():
         found = recorder.finish()
         print(*found[:20], f"{len(recorder.times)} jobs, {len(found)} violations", sep="\n")
         assert bool(found) == options.unfenced
-    summary = {name: {"trials": len(all), "median_s": round(statistics.median(all), 2),
-                      "worst_s": round(max(all), 2)} for name, all in gaps.items()}
-    if options.json:
-        options.json.write_text(json.dumps({"jobs": len(recorder.times), "gaps": summary,
-                                            "hub_and_etcd_mb": memory}, indent=1) + "\n")
+    for name, all in gaps.items():
+        print(f"| {name} | {len(all)} | {statistics.median(all):.1f} s | {max(all):.1f} s |")
+    print("Resident memory of each hub with its etcd, in MB:", *memory)
 
 
 if __name__ == "__main__":

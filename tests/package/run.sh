@@ -98,6 +98,13 @@ if [[ -z ${PACKAGE_INSIDE:-} ]]; then
   if command -v systemd-nspawn >/dev/null; then
     make_bootable_machine
     boot fresh
+    if [[ ${PACKAGE_CONTROL:-0} != 0 ]]; then
+      chroot "$work/bootable" apt-get install --yes --quiet=2 --no-install-recommends etcd-server >"$work/etcd.log" 2>&1 ||
+        fail "etcd cannot be installed"
+      boot control
+    else
+      say "SKIPPED: three control nodes under systemd; only with --all"
+    fi
     if [[ -n ${PACKAGE_OLD:-} ]]; then
       cp "$PACKAGE_OLD" "$work/bootable/root/old.deb"
       # The booted machine has no network, and earlier releases need other libraries.

@@ -145,6 +145,25 @@ test('Without show_pictures, a camera has a card and a hint', async context => {
   await page.close();
 });
 
+describe('Three control nodes', () => {
+  const cluster = new Cluster();
+  before(() => cluster.up(1, {}, '--control-nodes', '3'));
+  after(() => cluster.stop());
+
+  test('are shown, and the page follows the leader', async () => {
+    await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
+    const page = await open(cluster.gatewayUrl);
+    await page.getByText('c1 leads').waitFor();
+    await page.getByText('survives a failure').waitFor();
+    const {stdout} = await cluster.hyps('chaos', 'kill', 'leader', '--watch', '1');
+    assert.match(stdout, /c1 killed[^]* 0 failed, 0 wrong/);
+    await page.getByText(/^c[23] leads$/).waitFor();
+    await page.getByText('c1 is offline').waitFor();
+    await shoot(page, 'failover');
+    assert.deepEqual(page.faults, []);
+  });
+});
+
 describe('A broker that wants passwords', () => {
   const hub = new GuardedHub();
   before(() => hub.up());

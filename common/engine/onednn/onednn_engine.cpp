@@ -24,7 +24,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 7;
+constexpr int kLayoutVersion = 8;
 
 bool chooses_xnnpack(Kernels kernels) {
   if (kernels == Kernels::automatic) {

@@ -7,6 +7,7 @@
 #include "common/engine/native/kernels.hpp"
 #include "common/engine/winograd/emitter.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
+#include "common/engine/xnnpack/depthwise.hpp"
 #include "common/engine/xnnpack/dilated.hpp"
 #include "common/engine/xnnpack/kernels.hpp"
 
@@ -232,7 +233,9 @@ bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kern
     if (!inputs[i].empty() && !builder.graph().is_weight(inputs[i])) return false;
   }
   if (kernel.window.kernel.size() > 2 || !builder.is_floats(group.head.outputs[0])) return false;
-  if (!emit_by_taps(builder, group, kernel)) LastConvEmitter(builder, group, kernel).run();
+  if (emit_wide_depthwise(builder, group, kernel) || emit_by_taps(builder, group, kernel))
+    return true;
+  LastConvEmitter(builder, group, kernel).run();
   return true;
 }
 

@@ -9,6 +9,7 @@
 #include "common/messaging/access.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
+#include "services/cli/install/control_node.hpp"
 #include "services/cli/install/installed.hpp"
 #include "services/cli/install/settings.hpp"
 #include "services/cli/local/command.hpp"
@@ -41,6 +42,12 @@ void tell_broker(const CertsOptions& options, const char* how) {
         "To apply the change, run `systemctl {0} hyps-broker`, or `deploy/secure.sh {0}` for "
         "containers.\n",
         how);
+  }
+  if (options.folder == kCertificates && is_control_node()) {
+    fmt::print(
+        "The other control nodes do not know this yet. Copy {} to each of them, and repeat its "
+        "`hyps join --control` command.\n",
+        kCertificates);
   }
 }
 

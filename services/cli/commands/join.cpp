@@ -1,6 +1,7 @@
 // hyps join: adds this machine's worker to a cluster that `hyps init` made elsewhere.
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 
@@ -65,12 +66,18 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
                                  const std::string& name, Settings worker,
                                  const std::string& gateway_identity) {
   const bool is_secure = !options.identity.empty();
+  std::error_code ignored;
+  const auto certificates = std::filesystem::canonical(options.identity, ignored).parent_path();
   if (is_secure) {
-    std::error_code ignored;
-    const auto identity = std::filesystem::canonical(options.identity, ignored);
-    HYPS_CHECK(install_cluster_certificates(identity.parent_path()));
+    if (!std::filesystem::exists(certificates / "acl", ignored)) {
+      return invalid(
+          fmt::format("a control node's --identity must lie in a copy of the first machine's {}",
+                      kCertificates));
+    }
+    ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
   }
   HYPS_TRY(const bool is_member, check_control_cluster(cli, name));
+  if (is_secure) HYPS_CHECK(install_cluster_certificates(certificates));
   if (!is_member) HYPS_CHECK(set_store_aside());
   if (is_secure) HYPS_CHECK(secure_broker(name));
   HYPS_TRY(const int port, own_broker_port());

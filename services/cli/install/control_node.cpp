@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
+#include <algorithm>
+#include <array>
 #include <thread>
 
 #include "common/base/file.hpp"
@@ -22,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kDefaultDataFolder = "/var/lib/hyps/hub";
+constexpr std::size_t kMaxCertificateFileBytes = 4U << 20U;
 constexpr Milliseconds kCopyTimeout{600'000};
 constexpr Milliseconds kPollPeriod{200};
 
@@ -96,19 +99,22 @@ bool is_control_node() {
 bool is_joining() { return !is_control_node() && !hub_problem().empty(); }
 
 Status install_cluster_certificates(const fs::path& from) {
-  if (!fs::exists(from / "acl")) {
-    return invalid("a control node's --identity must lie in a copy of the first machine's " +
-                   std::string(kCertificates));
-  }
   const fs::path to = kCertificates;
+  // The broker reads its certificate and the revocation list only when it starts.
+  const bool needs_restart =
+      std::ranges::any_of(std::array{"revoked.crl", "broker/broker.crt"}, [&](const char* name) {
+        const auto old = read_file(to / name, kMaxCertificateFileBytes);
+        const auto given = read_file(from / name, kMaxCertificateFileBytes);
+        return !old || !given || *old != *given;
+      });
   for (const char* name : {"broker", "hub", "manager", "voter", "operator"}) {
     HYPS_CHECK(install_identity(from / name, to));
   }
   for (const char* name : {"ca.crt", "revoked.crl", "acl", "passwords"}) {
-    HYPS_TRY(const Blob file, read_file(from / name, 4U << 20U));
+    HYPS_TRY(const Blob file, read_file(from / name, kMaxCertificateFileBytes));
     HYPS_CHECK(write_private_file(to / name, file.text()));
   }
-  return reload_broker();
+  return reload_broker(needs_restart);
 }
 
 Status set_store_aside() {

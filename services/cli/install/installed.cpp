@@ -215,8 +215,9 @@ Status secure_broker(const std::string& worker) {
   return give_operator_to_user(certificates / "operator");
 }
 
-Status reload_broker() {
-  return runs_here("broker") ? systemctl({"reload", unit_of("broker")}) : Status();
+Status reload_broker(bool restarts) {
+  return runs_here("broker") ? systemctl({restarts ? "restart" : "reload", unit_of("broker")})
+                             : Status();
 }
 
 bool broker_needs_password() {

@@ -31,7 +31,7 @@ bool has_settings(const std::string& service, const Settings& settings);
 // `worker`, unless they are there. From here on this process is the operator.
 Status secure_broker(const std::string& worker);
 bool is_broker_secured();
-Status reload_broker();
+Status reload_broker(bool restarts = false);
 // Whether the broker's own settings refuse clients without a password.
 bool broker_needs_password();
 // The setting for a service called `name`, if its certificate is on this machine.

@@ -24,13 +24,16 @@ Result<std::string> read_key(const fs::path& file) {
     return invalid("store_key_file: " + file.string() + " has " + std::to_string(key->size()) +
                    " bytes, but a key must have " + std::to_string(store::kKeyBytes));
   }
+  return std::string(key->text());
+}
+
+void warn_if_readable(const fs::path& file) {
   std::error_code error;
   const auto mode = fs::status(file, error).permissions();
   if ((mode & fs::perms::others_all) != fs::perms::none) {
     runtime::log_warn("store.key_readable", {{"why", "everybody on this machine may read it"},
                                              {"do", "chmod o= " + file.string()}});
   }
-  return std::string(key->text());
 }
 
 // Copies of the store from before it was encrypted are not touched, but told.
@@ -72,6 +75,7 @@ Result<std::shared_ptr<store::Store>> open_store(const Config& config,
                                           {"bytes", std::to_string(bytes)}});
   };
   HYPS_TRY(encryption.key, read_store_key(config));
+  if (!encryption.key.empty()) warn_if_readable(config.store_key_file);
   for (bool is_told = false; !stopped.load(); is_told = true) {
     auto store = store::open_rocksdb(config.data_folder, encryption);
     if (store.ok()) {

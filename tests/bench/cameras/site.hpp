@@ -37,10 +37,9 @@ class Site {
         photo_(std::move(photo)),
         cluster_({.count = workers_,
                   .rate = rate,
-                  .cpu = fmt::format("{},none,none", fmt::join(cores, ",")),
+                  .cpu = fmt::format("{},none,none,none,none", fmt::join(cores, ",")),
                   .worker = memory,
-
-                  .spare = 2},
+                  .spare = 4},
                  [this](test::Cluster& services) {
                    services.run_under("hub", {"env", "LD_PRELOAD=" HYPS_FAULTS_LIBRARY,
                                               "HYPS_FAULTS=" + faults_.path().string()});
@@ -49,6 +48,7 @@ class Site {
   }
 
   DeviceCluster& cluster() { return cluster_; }
+  [[nodiscard]] std::array<int, 2> follower_devices() const { return {workers_ + 3, workers_ + 4}; }
   void set_fsync_ms(int ms) { (void)write_file(faults_.path() / "fsync_ms", std::to_string(ms)); }
 
   void deploy(const std::string& model, const std::string& name,

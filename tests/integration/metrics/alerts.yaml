@@ -42,6 +42,9 @@ tests:
       - {series: 'hyps_jobs_waiting{model="m"}', values: 5x60}
       - {series: 'hyps_jobs_running{model="m"}', values: 4x60}
       - {series: hyps_suspects, values: 0x30 1x30}
+      - {series: hyps_control_nodes, values: 3x60}
+      - {series: hyps_control_leading, values: 1x60}
+      - {series: hyps_control_survives_failure, values: 1x30 0x30}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: []}
       - expr: sum by (alertname) (ALERTS{alertstate="firing"})
@@ -58,3 +61,4 @@ tests:
           - {labels: '{alertname="HypsJobsStandStill"}', value: 1}
           - {labels: '{alertname="HypsWorkerLies"}', value: 1}
           - {labels: '{alertname="HypsJobKillsWorkers"}', value: 1}
+          - {labels: '{alertname="HypsNotRedundant"}', value: 1}

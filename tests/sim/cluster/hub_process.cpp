@@ -5,6 +5,7 @@
 
 #include "common/messaging/topics.hpp"
 #include "describe.hpp"
+#include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/restore.hpp"
 
 namespace hyps::sim {
@@ -225,6 +226,18 @@ void HubProcess::on_crash() {
   const std::size_t unsynced = world_.disk.unsynced();
   const bool power_cut = world_.random.below(2) == 0;
   world_.disk.crash(power_cut ? world_.random.below(unsynced + 1) : unsynced);
+  if (world_.random.below(4) == 0) change_leader();
+}
+
+// The next hub runs on another control node, which has only what is replicated.
+void HubProcess::change_leader() {
+  say([] { return "is replaced by the hub of another control node"; });
+  std::vector<std::string> local;
+  (void)world_.disk.now().scan_keys("", [&](std::string_view key) {
+    if (hub::placement_of(key) == control::Placement::local) local.emplace_back(key);
+    return true;
+  });
+  for (const std::string& key : local) world_.disk.rot(key, std::nullopt);
 }
 
 void HubProcess::may_die() {

@@ -36,6 +36,7 @@ class HubProcess final : public Process {
   template <typename Work>
   void run(Work work);
   void end_round();
+  void change_leader();
   void may_die();
 
   Ledger& ledger_;

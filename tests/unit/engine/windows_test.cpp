@@ -62,6 +62,21 @@ TEST(Conv, MatchesReferenceDepthwise) {
   });
 }
 
+TEST(Conv, MatchesReferenceDepthwiseWithLargeWindows) {
+  sweep(3500, 1, [](Net& net, Random& random) {
+    const auto channels = random.between(2, 80);
+    const bool is_flat = random.below(4) == 0;
+    auto window = random_window(random, random.between(1, 2), channels, is_flat ? 1 : 2);
+    window.attributes["group"] = channels;
+    Ints pads(is_flat ? 2 : 4);
+    for (auto& pad : pads) pad = is_flat ? random.between(10, 32) : random.between(3, 8);
+    window.attributes["pads"] = pads;
+    const cnn::Shape weights =
+        is_flat ? cnn::Shape{channels, 1, 31} : cnn::Shape{channels, 1, 7, random.between(4, 7)};
+    return net.conv(net.input(window.x), weights, window.attributes, random.below(2) == 0);
+  });
+}
+
 TEST(Conv, MatchesReferenceInOneAndThreeDimensions) {
   sweep(4000, 2, [](Net& net, Random& random) {
     const auto channels = random.between(1, 36);

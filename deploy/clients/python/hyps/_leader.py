@@ -25,6 +25,8 @@ class Leader:
         self._directory: Dict[str, Any] = {"cluster": "", "nodes": []}
         self._term = 0
         self._leading_term = 0
+        self._is_retired = False  # Another node has become the only hub.
+        self._single: Optional[Address] = None
         self._memory = _memory_file(*given[0])
         if self._memory:
             with contextlib.suppress(OSError):
@@ -44,6 +46,13 @@ class Leader:
         said = _decode(payload)
         if said is None:
             return False
+        if not said["cluster"] and sender != self.current:
+            self._single = sender
+        if sender == self.current:
+            self._is_retired = said.get("retired") is True
+        if self._is_retired and self._single:
+            self.current, self._single, self._is_retired = self._single, None, False
+            return True
         if said["cluster"] != self._directory["cluster"]:
             if sender != self.current and (self._directory["cluster"] or not said["cluster"]):
                 return False

@@ -1,0 +1,236 @@
+#!/usr/bin/python3
+"""What operators and clients can do with three control nodes, on real processes."""
+import functools
+import http.server
+import json
+import os
+import socket
+import ssl
+import subprocess
+import sys
+import threading
+import unittest
+
+from history import violations
+from machines import BIN, OBSERVER, ROOT, Site, isolate, run, wait_until
+
+sys.path.insert(0, str(ROOT / "deploy/clients/python"))
+import hyps  # noqa: E402
+
+STAR = ROOT / "models/images/star.jpg"
+RELEASES = sorted(path.parent for path in ROOT.parent.glob("*/released/*/hub.tar.zst"))
+FLOATING = "10.77.0.50"
+
+
+def listed(site, what, **how):
+    done = site.hyps("get", what, "-o", "json", check=False, **how)
+    return json.loads(done.stdout)[what] if done.returncode == 0 else []
+
+
+def is_online(site, worker):
+    return any(one["id"] == worker and one["online"] for one in listed(site, "workers"))
+
+
+class Checker(unittest.TestCase):
+    def test_it_finds_each_kind_of_violation(self):
+        result = {"state": "done", "top": [{"label": "star"}], "sequence": 1}
+        good = [("sent", "j", "star"), ("accepted", "j", None), ("result", "j", result)]
+        self.assertEqual(violations(good + [("result", "j", {**result, "latency_ms": 5})]), [])
+        for history in (good[:2], good + [("unknown", "j", None)], good + [("refused", "j", {})],
+                        good + [("result", "j", {**result, "sequence": 2})],
+                        [("sent", "j", "ring")] + good[1:]):
+            self.assertEqual(len(violations(history)), 1, history)
+
+
+class Operation(unittest.TestCase):
+    def start_elsewhere(self, site, program, *settings):
+        """Starts a service on a fourth machine."""
+        with open(site.folder / "elsewhere.log", "a") as log:
+            process = subprocess.Popen([program, *(word for setting in settings
+                                                   for word in ("--set", setting))], stderr=log)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def add_camera(self, site):
+        handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=STAR.parent)
+        handler.func.log_message = lambda *_: None
+        server = http.server.ThreadingHTTPServer((OBSERVER, 0), handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        site.hyps("camera", "add", "door", f"http://{OBSERVER}:{server.server_port}/star.jpg",
+                  "--model", "shapes")
+
+    def camera_host(self, site):
+        done = site.hyps("camera", "list", "-o", "json", check=False)
+        cameras = json.loads(done.stdout) if done.returncode == 0 else []
+        return next((one["runs_on"] for one in cameras if one.get("state") == "online"), None)
+
+    def test_clients_follow_and_a_minority_refuses(self):
+        with Site(("hub", "manager", "worker", "gateway")) as site:
+            first, second, third = site.machines
+            one_address = f"{first.address}:1883"
+            first.start()
+            second.start()
+            site.deploy()
+            wait_until(lambda: "c2 learner" in site.hyps("get", "status").stdout, "two nodes")
+            self.assertIn("three control nodes are needed", site.hyps("get", "status").stdout)
+            self.assertIs(site.heal()[0], first)
+            site.hyps("get", "status", broker=one_address)
+            worker = (BIN / "hyps-worker", "id=outside", f"broker_host={first.address}")
+            outside = self.start_elsewhere(site, *worker)
+            wait_until(lambda: is_online(site, "outside"), "the worker")
+            self.add_camera(site)
+            wait_until(lambda: self.camera_host(site), "the camera")
+
+            with hyps.Cluster(one_address) as cluster:
+                self.assertEqual(cluster.infer(STAR, "shapes")["top"][0]["label"], "star")
+                first.unplug()
+                self.assertEqual(cluster.infer(STAR, "shapes", timeout=20)["state"], "done")
+            wait_until(lambda: is_online(site, "outside"), "the worker to follow")
+            # Programs that start now remember the other addresses.
+            outside.terminate()
+            wait_until(lambda: not is_online(site, "outside"), "the worker to leave")
+            self.start_elsewhere(site, *worker)
+            wait_until(lambda: is_online(site, "outside"), "the restarted worker")
+            self.assertIn(" star ", site.hyps("infer", STAR, broker=one_address).stdout)
+            with hyps.Cluster(one_address) as cluster:
+                wait_until(lambda: "c1 is offline" in cluster.query("status")["control"]["problem"],
+                           "the status")
+
+            site.heal()
+            host = wait_until(lambda: self.camera_host(site), "the camera")
+            victim, *others = sorted(site.machines, key=lambda machine: machine.name != host)
+            victim.kill()
+            wait_until(lambda: self.camera_host(site) not in (None, host), "the camera to move")
+
+            others[0].kill()
+            wait_until(lambda: "cannot reach a majority" in
+                       site.hyps("get", "status", check=False).stderr, "the refusal")
+            with hyps.Cluster(f"{others[1].address}:1883") as cluster:
+                with self.assertRaisesRegex(hyps.HypsError, "cannot reach a majority"):
+                    cluster.infer(STAR, "shapes", timeout=1)
+
+            (others[1].disk / "hub/control/dissolve").write_text("force")
+            wait_until(lambda: not (others[1].disk / "hub/control").exists(), "a single hub")
+            self.assertIn(" star ", site.hyps("infer", STAR,
+                                              broker=f"{others[1].address}:1883").stdout)
+
+    def secure(self, site):
+        certs = site.folder / "certs"
+        site.hyps("certs", "init", "--folder", certs)
+        for machine in site.machines:
+            site.hyps("certs", "issue", machine.name, "--as", "worker", "--folder", certs)
+        tls = (f"cafile {certs}/ca.crt\ncertfile {certs}/broker/broker.crt\n"
+               f"keyfile {certs}/broker/broker.key\nrequire_certificate true\n"
+               "use_identity_as_username true\n")
+        site.broker_settings.write_text(
+            f"user root\nset_tcp_nodelay true\nacl_file {certs}/acl\n"
+            f"listener 1883\n{tls}use_username_as_clientid true\nlistener 8883\n{tls}")
+
+        def credentials(machine, service):
+            name = machine.name if service == "worker" else service
+            return {"broker_certificate": certs / name / f"{name}.crt",
+                    "broker_sealing": "required"}
+        site.credentials = credentials
+        site.cli_environment = {"HYPS_BROKER_CERTIFICATE": str(certs / "operator/operator.crt")}
+        site.broker = f"mqtts://{site.machines[0].address}:8883"
+        return certs
+
+    def expect_closed(self, machine, certs):
+        for name in "c1", "operator", "hub":
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.check_hostname = False
+            context.verify_mode = ssl.CERT_NONE
+            context.load_cert_chain(certs / name / f"{name}.crt", certs / name / f"{name}.key")
+            for port in 2390, 2391, 2392:
+                with self.assertRaises((ssl.SSLError, ConnectionError), msg=f"{name} {port}"):
+                    with context.wrap_socket(socket.create_connection((machine.address, port),
+                                                                      5)) as link:
+                        link.sendall(b"GET /version HTTP/1.0\r\n\r\n")
+                        if not link.recv(1):
+                            raise ConnectionError
+
+    def test_certificates_encryption_backups_and_the_way_back(self):
+        with Site(("hub", "manager", "worker")) as site:
+            certs = self.secure(site)
+            key = site.folder / "store.key"
+            key.write_bytes(os.urandom(32))
+            key.chmod(0o600)
+            first, second, third = site.machines
+            for machine in first, second:
+                machine.settings["hub"]["store_key_file"] = key
+            first.start()
+            site.deploy("--name", "confidential")
+            third.start()
+            problem = third.disk / "hub/control/problem"
+            wait_until(problem.exists, "the refusal of a node without the key")
+            self.assertIn("same store_key_file", problem.read_text())
+            third.kill()
+            third.settings["hub"]["store_key_file"] = key
+            site.heal()
+            self.expect_closed(first, certs)
+            first.kill()
+            done = json.loads(site.hyps("infer", STAR, "-o", "json").stdout)
+            site.hyps("backup", "one")
+            leader = site.heal()[0]
+            for machine in site.machines:
+                found = subprocess.run(["grep", "-rl", "confidential", machine.disk / "hub"],
+                                       capture_output=True, text=True)
+                self.assertEqual(found.stdout, "")
+            self.assertEqual(sum(one["online"] for one in listed(site, "workers")), 3)
+
+            (first.disk / "hub/control/dissolve").touch()
+            wait_until(lambda: not (first.disk / "hub/control").exists(), "a single hub")
+            self.assertNotIn("control", site.status())
+            self.assertIn(" star ", site.hyps("infer", STAR).stdout)
+            retired = f"mqtts://{second.address}:8883"
+            self.assertNotIn("control", site.hyps("get", "status", broker=retired).stdout)
+
+            first.kill("hub")
+            first.start_service("hub", data_folder=leader.disk / "hub/backups/one")
+            self.assertIn(done["job"], site.hyps("get", "jobs").stdout)
+            self.assertIn(" star ", site.hyps("infer", STAR).stdout)
+
+    @unittest.skipUnless(RELEASES, "earlier releases are not beside the checkout")
+    def test_released_stores_convert_and_old_workers_use_the_floating_address(self):
+        for release in RELEASES:
+            with self.subTest(release.name), Site(("hub", "manager", "voter")) as site:
+                first = site.machines[0]
+                run("tar", "-C", first.disk, "-xf", release / "hub.tar.zst")
+                first.start()
+                before = {what: listed(site, what) for what in ("jobs", "models")}
+                site.heal()
+                for machine in site.machines:
+                    settings = machine.disk / "keepalived.conf"
+                    settings.write_bytes(subprocess.check_output(
+                        [*machine.inside, ROOT / "deploy/package/floating-address", FLOATING,
+                         machine.disk / "hub"]))
+                    machine.spawn("keepalived", "keepalived", "--dont-fork", "--vrrp", "-l", "-f",
+                                  settings, "-p", f"{settings}.pid", "-r", f"{settings}.vrrp")
+                old = self.start_elsewhere(site, release / "bin/hyps-worker", "id=old", "zone=safe",
+                                           f"broker_host={FLOATING}")
+                wait_until(lambda: is_online(site, "old"), "the old worker")
+                first.unplug()
+                first.wipe()
+                wait_until(lambda: is_online(site, "old") and
+                           site.status()["control"]["leader"] != "c1", "the worker to follow")
+                self.assertEqual([model["name"] for model in listed(site, "models")],
+                                 [model["name"] for model in before["models"]])
+                self.assertGreater(len(before["jobs"]), 4)
+                self.assertLessEqual({job["job"] for job in before["jobs"]},
+                                     {job["job"] for job in listed(site, "jobs")})
+                for machine in site.machines[1:]:
+                    machine.start_service("worker")
+                waiting = {job["job"] for job in before["jobs"] if job["job"].startswith("waits")}
+                wait_until(lambda: waiting <= {job["job"] for job in listed(site, "jobs")
+                                               if job["state"] == "done"}, "the accepted jobs")
+                self.assertIn(" star ", site.hyps("infer", "--model", "shapes", STAR,
+                                                  broker=f"{FLOATING}:1883").stdout)
+                old.kill()
+
+
+if __name__ == "__main__":
+    isolate()
+    unittest.main()
