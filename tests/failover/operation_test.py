@@ -190,7 +190,7 @@ class Operation(unittest.TestCase):
 
             first.kill("hub")
             first.start_service("hub", data_folder=leader.disk / "hub/backups/one")
-            self.assertIn(done["job"], site.hyps("get", "jobs").stdout)
+            self.assertIn(done[0]["job"], site.hyps("get", "jobs").stdout)
             self.assertIn(" star ", site.hyps("infer", STAR).stdout)
 
     @unittest.skipUnless(RELEASES, "earlier releases are not beside the checkout")
