@@ -92,6 +92,12 @@ Status remove_membership(store::Store& store) {
   return flush(store, batch);
 }
 
+Status discard_copies(store::Store& store) {
+  bool has_copies = false;
+  HYPS_CHECK(store.scan_keys(kCopyPrefix, [&](std::string_view) { return !(has_copies = true); }));
+  return has_copies ? store.write({{}, {}, {kCopyPrefix}}) : Status();
+}
+
 Status discard_local_values(store::Store& store, const PlacementOf& placement_of) {
   store::Batch batch;
   HYPS_TRY(batch.deletes, hub_keys(store));

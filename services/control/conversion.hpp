@@ -17,6 +17,8 @@ Status write_plain_records(const Records& records, store::Store& target, const V
 // Makes the store that of a single hub, in one atomic write.
 Status remove_membership(store::Store& store);
 
+// Deletes what an unfinished conversion has left in the store of a single hub.
+Status discard_copies(store::Store& store);
 Status discard_local_values(store::Store& store, const PlacementOf& placement_of);
 
 }  // namespace hyps::control

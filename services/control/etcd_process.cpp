@@ -74,7 +74,9 @@ bool EtcdProcess::has_data(const std::filesystem::path& folder) {
 Status EtcdProcess::keep_running() {
   if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) {
     pid_ = 0;
-    return Error{ErrorKind::io, "etcd has exited; see " + (folder_ / "etcd.log").string()};
+    std::error_code ignored;
+    std::filesystem::rename(folder_ / "etcd.log", folder_ / "etcd.log.1", ignored);
+    return Error{ErrorKind::io, "etcd has exited; see " + (folder_ / "etcd.log.1").string()};
   }
   return pid_ != 0 || runtime::now().steady < next_start_ ? Status() : start();
 }

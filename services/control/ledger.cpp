@@ -7,7 +7,6 @@ namespace hyps::control {
 namespace {
 
 constexpr std::size_t kMaxChangesPerCommit = 200;  // A single write may exceed it.
-constexpr std::size_t kMaxWorkBytes = 4U << 20U;
 constexpr std::size_t kMaxRepairsPerWork = 4;
 constexpr std::size_t kMaxDeletesPerWork = 1000;
 
@@ -81,10 +80,11 @@ std::size_t Ledger::uncommitted_bytes() const {
   return bytes;
 }
 
-const Changes* Ledger::next_commit(std::size_t copies) {
+const Changes* Ledger::next_commit(std::size_t copies, const std::string& leader) {
   Commit& commit = commits_.front();
   commit.is_closed = true;
   const auto is_safe = [&](const std::string& location) {
+    if (copies == 1) return has_copy(leader, location);
     const auto has_it = [&](const auto& node) { return holds(node.second, location); };
     return std::cmp_greater_equal(std::ranges::count_if(nodes_, has_it), copies);
   };
@@ -169,7 +169,7 @@ void Ledger::finish_work(const std::string& name, const Work& work) {
   for (const Copy& copy : work.copies) {
     if (copy.value) node.copies[copy.location] = copy.digest;
     // The value may have been released meanwhile.
-    if (!holds(node, copy.location)) node.to_check.push_back(copy.location);
+    if (!copy.is_lost && !holds(node, copy.location)) node.to_check.push_back(copy.location);
   }
 }
 

@@ -16,12 +16,15 @@ class Ledger {
     std::string location;
     Digest digest;
     std::optional<Blob> value;  // The ledger holds a value until it is committed.
+    bool is_lost = false;       // No node has it any more.
   };
   struct Work {
     std::vector<Copy> copies;
     std::vector<std::string> deletes;
     [[nodiscard]] bool empty() const { return copies.empty() && deletes.empty(); }
   };
+
+  static constexpr std::size_t kMaxWorkBytes = 4U << 20U;
 
   explicit Ledger(Records committed);
 
@@ -35,8 +38,9 @@ class Ledger {
   [[nodiscard]] std::uint64_t last_commit() const { return committed_ + commits_.size(); }
   [[nodiscard]] std::uint64_t committed() const { return committed_; }
   // Closes the oldest commit to further writes, and returns it once so many nodes have its values.
-  // The changes stay valid until finish_commit(). REQUIRES: committed() < last_commit().
-  const Changes* next_commit(std::size_t copies);
+  // A single copy must be the leader's. The changes stay valid until finish_commit(). REQUIRES:
+  // committed() < last_commit().
+  const Changes* next_commit(std::size_t copies, const std::string& leader);
   void finish_commit();
 
   // Copies. A node is known from set_inventory() until forget().
@@ -49,7 +53,8 @@ class Ledger {
   // A node has one piece of work at a time. Without `may_delete`, only uncommitted values are
   // copied. REQUIRES: knows(node).
   Work take_work(const std::string& node, bool may_delete = true);
-  // Copies without a value could not be read, and are tried again after all others.
+  // Copies without a value could not be read, and are tried again after all others unless they are
+  // lost.
   void finish_work(const std::string& node, const Work& work);
 
  private:

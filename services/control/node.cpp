@@ -31,6 +31,9 @@ Result<std::unique_ptr<Node>> Node::start(Options options, Membership membership
                                          " is missing; join this node again with an empty store"};
   }
   HYPS_TRY(auto identity, issue_identity(options.folder / "tls", membership));
+  HYPS_CHECK(write_file(options.folder / kNameFile, membership.self.name));
+  std::error_code ignored;  // A request from before this start may have been given up long ago.
+  std::filesystem::remove(options.folder / kDissolveFile, ignored);
   std::unique_ptr<Node> node(
       new Node(std::move(options), std::move(membership), std::move(identity), std::move(store)));
   HYPS_CHECK(node->listen());
@@ -221,8 +224,13 @@ void Node::monitor(const std::stop_token& stop) {
     if (term_) continue;
     // A slow disk makes etcd miss requests, so the last known leader counts until the timeout.
     const bool knows_leader = health_.leader != health_.self;
-    publish(
-        report_as_follower(roster_, knows_leader ? health_.leader : "none", decision.lacks_quorum));
+    auto report =
+        report_as_follower(roster_, knows_leader ? health_.leader : "none", decision.lacks_quorum);
+    if (decision.lacks_quorum && seen.leader == Election::Leader::unknown && !is_retired) {
+      report.problem = "has no working etcd; see " + options_.folder.string() +
+                       "/etcd.log.1, or join it again if it has been replaced";
+    }
+    publish(std::move(report));
   }
   resign();
   publish({});

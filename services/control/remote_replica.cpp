@@ -10,8 +10,8 @@ namespace hyps::control {
 namespace {
 
 constexpr int kGone = 410;  // The replica has no intact copy.
-constexpr Milliseconds kWriteTimeout{20'000};
-constexpr Milliseconds kReadTimeout{3000};
+constexpr Milliseconds kWriteTimeout{30'000};
+constexpr Milliseconds kReadTimeout{10'000};
 
 using Locations = std::vector<std::string>;
 using Puts = std::vector<std::pair<std::string, std::string>>;
@@ -49,11 +49,14 @@ class RemoteReplica final : public Replica {
     return locations;
   }
 
-  Status apply(Stamp stamp, store::Batch batch) override {
+  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override {
     Puts puts;
     for (const auto& [location, value] : batch.puts) puts.emplace_back(location, value.text());
-    HYPS_CHECK(writer_.call("/v1/apply", pack(stamp.term, stamp.serial, batch.deletes, puts)));
-    return {};
+    HYPS_TRY(const std::string reply,
+             writer_.call("/v1/apply", pack(stamp.term, stamp.serial, batch.deletes, puts)));
+    std::int64_t free_bytes = 0;
+    HYPS_CHECK(unpack(reply, free_bytes));
+    return free_bytes;
   }
 
   Result<Blob> get(const std::string& location) override {
@@ -99,8 +102,8 @@ Result<std::string> execute(Replica& replica, const std::string& path, std::stri
   HYPS_CHECK(unpack(body, stamp.term, stamp.serial, batch.deletes, puts));
   for (auto& [location, value] : puts)
     batch.puts.emplace_back(location, Blob::of(std::move(value)));
-  HYPS_CHECK(replica.apply(stamp, std::move(batch)));
-  return std::string();
+  HYPS_TRY(const std::int64_t free_bytes, replica.apply(stamp, std::move(batch)));
+  return pack(free_bytes);
 }
 
 }  // namespace

@@ -1,11 +1,14 @@
 #include "services/control/replica.hpp"
 
 #include <cstdlib>
+#include <utility>
 
 #include "services/control/records.hpp"
 
 namespace hyps::control {
 namespace {
+
+constexpr std::int64_t kEtcdReserveBytes = 128 << 20;  // etcd shares the disk.
 
 Error stale_request() { return {ErrorKind::unsupported, "the replica has seen a later request"}; }
 
@@ -33,13 +36,20 @@ Result<std::vector<std::string>> LocalReplica::list(Stamp stamp) {
   return locations;
 }
 
-Status LocalReplica::apply(Stamp stamp, store::Batch batch) {
+Result<std::int64_t> LocalReplica::apply(Stamp stamp, store::Batch batch) {
   const std::lock_guard lock(mutex_);
   if (stamp.term != last_.term || stamp <= last_) return stale_request();
   last_ = stamp;
-  if (batch.empty()) return {};
-  HYPS_CHECK(store_->write(batch));
-  return batch.puts.empty() ? Status() : store_->sync();
+  if (!batch.deletes.empty()) {
+    HYPS_CHECK(store_->write({{}, std::exchange(batch.deletes, {}), {}}));
+    if (store_->free_bytes() < 2 * kEtcdReserveBytes) HYPS_CHECK(store_->reclaim());
+  }
+  if (!batch.puts.empty()) {
+    if (store_->free_bytes() < kEtcdReserveBytes) return Error{ErrorKind::io, "its disk is full"};
+    HYPS_CHECK(store_->write(batch));
+    HYPS_CHECK(store_->sync());
+  }
+  return store_->free_bytes();
 }
 
 }  // namespace hyps::control

@@ -24,7 +24,8 @@ class Replica {
   // Lists the copies. From then on, the replica rejects earlier terms, even after a restart.
   virtual Result<std::vector<std::string>> list(Stamp stamp) = 0;
   // The batch is on disk when this returns. It fails if the replica has restarted since list().
-  virtual Status apply(Stamp stamp, store::Batch batch) = 0;
+  // Returns the free bytes of the disk.
+  virtual Result<std::int64_t> apply(Stamp stamp, store::Batch batch) = 0;
   virtual Result<Blob> get(const std::string& location) = 0;
   // Makes running and later calls to another machine fail.
   virtual void cancel() {}
@@ -35,7 +36,7 @@ class LocalReplica final : public Replica {
   explicit LocalReplica(std::shared_ptr<store::Store> store) : store_(std::move(store)) {}
 
   Result<std::vector<std::string>> list(Stamp stamp) override;
-  Status apply(Stamp stamp, store::Batch batch) override;
+  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override;
   Result<Blob> get(const std::string& location) override { return store_->get(location); }
 
  private:

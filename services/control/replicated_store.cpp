@@ -15,6 +15,7 @@ namespace {
 constexpr Milliseconds kLazyCommitDelay{1000};  // For writes that no sync waits for.
 constexpr Milliseconds kCommitRetryDelay{100};
 constexpr Milliseconds kHeartbeatPeriod{500};
+constexpr Milliseconds kReplicaTimeout{10'000};
 constexpr std::size_t kBacklogBytes = 4U << 20U;
 constexpr std::size_t kMaxUncommittedBytes = 32U << 20U;
 
@@ -102,6 +103,36 @@ std::map<std::string, ReplicatedStore::NodeState> ReplicatedStore::nodes() const
   return states;
 }
 
+// Small records get extra space, so that accepted jobs can still finish.
+Status ReplicatedStore::check_capacity(std::size_t bytes) const {
+  const bool is_small = bytes <= kMaxLedgerValueBytes;
+  if (ledger_.uncommitted_bytes() >= kMaxUncommittedBytes * (is_small ? 2 : 1)) {
+    return Error{ErrorKind::overloaded,
+                 "the control nodes' disks or links are too slow; send fewer images, or use "
+                 "--durability none"};
+  }
+  std::size_t working = 0;
+  std::string failures;
+  for (const Node& node : nodes_) {
+    const bool works = runtime::now().steady - node.last_reply < kReplicaTimeout;
+    working += works ? 1 : 0;
+    if (!works)
+      failures += "; " + node.name + ": " + (node.error.empty() ? "no reply" : node.error);
+  }
+  if (is_small || working >= required_copies_) return {};
+  return Error{ErrorKind::io, "too few control nodes can store a copy" + failures};
+}
+
+std::int64_t ReplicatedStore::free_bytes() const {
+  const std::int64_t own = parts_.local->free_bytes();
+  const Lock lock(mutex_);
+  std::optional<std::int64_t> most;
+  for (const Node& node : nodes_) {
+    if (&node != &nodes_.front()) most = std::max(most, node.free_bytes);
+  }
+  return required_copies_ > 1 ? std::min(own, most.value_or(own)) : own;
+}
+
 Status ReplicatedStore::write(std::span<const store::Batch> batches) {
   std::vector<store::Batch> local;
   std::size_t bytes = 0;
@@ -110,13 +141,7 @@ Status ReplicatedStore::write(std::span<const store::Batch> batches) {
     bytes += batch.value_bytes() - local.back().value_bytes();
   }
   Lock lock(mutex_);
-  // Small records get extra space, so that accepted jobs can still finish.
-  if (ledger_.uncommitted_bytes() >=
-      kMaxUncommittedBytes * (bytes > kMaxLedgerValueBytes ? 1 : 2)) {
-    return Error{ErrorKind::overloaded,
-                 "the control nodes' disks or links are too slow; send fewer images, or use "
-                 "--durability none"};
-  }
+  HYPS_CHECK(check_capacity(bytes));
   lock.unlock();
   if (!std::ranges::all_of(local, &store::Batch::empty)) HYPS_CHECK(parts_.local->write(local));
   lock.lock();
@@ -151,7 +176,9 @@ void ReplicatedStore::run_commits() {
     if (ledger_.committed() == ledger_.last_commit()) continue;
     const Changes* changes = nullptr;
     changed_.wait(lock, [&] {
-      return has_ended_ || (changes = ledger_.next_commit(required_copies_)) != nullptr;
+      if (required_copies_ > 0)
+        changes = ledger_.next_commit(required_copies_, nodes_.front().name);
+      return has_ended_ || changes != nullptr;
     });
     if (has_ended_) break;
     lock.unlock();
@@ -178,22 +205,33 @@ Status ReplicatedStore::send_work(Node& node, Ledger::Work& work, Lock& lock) {
   }
   store::Batch batch;
   batch.deletes = work.deletes;
+  std::size_t repaired_bytes = 0;
   for (Ledger::Copy& copy : work.copies) {
-    if (!copy.value) {
-      if (const auto value = read_copy(copy.location, copy.digest)) copy.value = *value;
+    if (!copy.value && repaired_bytes < Ledger::kMaxWorkBytes) {
+      const auto value = read_copy(copy.location, copy.digest);
+      if (value) repaired_bytes += copy.value.emplace(*value).size();
+      copy.is_lost = !value && is_lost(value.error());
+      if (copy.is_lost) runtime::log_error("copy.lost", {{"why", value.error().message}});
     }
     if (copy.value) batch.puts.emplace_back(copy.location, *copy.value);
   }
-  Status status = node.replica->apply(stamp, std::move(batch));
+  const auto free_bytes = node.replica->apply(stamp, std::move(batch));
   lock.lock();
-  status ? ledger_.finish_work(node.name, work) : ledger_.forget(node.name);
-  return status;
+  if (!free_bytes) {
+    ledger_.forget(node.name);
+    return free_bytes.error();
+  }
+  ledger_.finish_work(node.name, work);
+  node.free_bytes = *free_bytes;
+  return {};
 }
 
 void ReplicatedStore::run_copies(Node& node) {
   Lock lock(mutex_);
   const auto is_over = [&] { return has_ended_ || node.is_removed; };
+  changed_.wait(lock, [&] { return is_over() || required_copies_ > 0; });
   while (!is_over()) {
+    const bool is_listing = !ledger_.knows(node.name);
     Ledger::Work work;
     changed_.wait_for(lock, kHeartbeatPeriod, [&] {
       if (is_over() || !ledger_.knows(node.name)) return true;
@@ -202,13 +240,15 @@ void ReplicatedStore::run_copies(Node& node) {
     });
     if (is_over()) break;
     const Status status = send_work(node, work, lock);
-    node.error = status ? "" : status.error().message;
-    if (status) node.last_reply = runtime::now().steady;
+    if (!status) node.free_bytes.reset();
+    // A node with a full disk can still list its copies.
+    if (!status || !is_listing) node.error = status ? "" : status.error().message;
+    if (status && !is_listing) node.last_reply = runtime::now().steady;
     changed_.notify_all();
     const bool is_stuck = !work.copies.empty() && std::ranges::none_of(work.copies, [](auto& copy) {
       return copy.value.has_value();
     });
-    if (!status || is_stuck) changed_.wait_for(lock, kCommitRetryDelay, is_over);
+    if (!status || is_stuck) changed_.wait_for(lock, kHeartbeatPeriod, is_over);
   }
 }
 

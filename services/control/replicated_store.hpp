@@ -39,6 +39,7 @@ class ReplicatedStore final : public store::Store {
   // One thread at a time may add and remove nodes.
   void add_node(const std::string& name, std::shared_ptr<Replica> replica);
   void remove_node(const std::string& name);
+  // Call this once all nodes have been added. Nothing is replicated before.
   void set_required_copies(std::size_t copies);
   [[nodiscard]] std::map<std::string, NodeState> nodes() const;
 
@@ -64,7 +65,8 @@ class ReplicatedStore final : public store::Store {
   // The backup is the store of a single hub.
   Status backup(const std::filesystem::path& folder) const override;
   Status reclaim() override { return parts_.local->reclaim(); }
-  [[nodiscard]] std::int64_t free_bytes() const override { return parts_.local->free_bytes(); }
+  // A single full disk among three is a failed node, and does not stop the cluster.
+  [[nodiscard]] std::int64_t free_bytes() const override;
   [[nodiscard]] std::int64_t total_bytes() const override { return parts_.local->total_bytes(); }
   [[nodiscard]] std::int64_t written_bytes() const override {
     return parts_.local->written_bytes();
@@ -77,11 +79,13 @@ class ReplicatedStore final : public store::Store {
     std::shared_ptr<Replica> replica;
     Milliseconds last_reply{0};
     std::string error = {};
+    std::optional<std::int64_t> free_bytes = {};
     bool is_removed = false;
     std::jthread thread = {};
   };
 
   ReplicatedStore(Parts parts, Records records);
+  [[nodiscard]] Status check_capacity(std::size_t bytes) const;  // REQUIRES: mutex_ is held.
   void run_commits();
   void run_copies(Node& node);
   Status send_work(Node& node, Ledger::Work& work, Lock& lock);
@@ -91,7 +95,7 @@ class ReplicatedStore final : public store::Store {
   mutable std::mutex mutex_;  // Guards the rest.
   mutable std::condition_variable changed_;
   Ledger ledger_;
-  std::size_t required_copies_ = 2;
+  std::size_t required_copies_ = 0;
   std::uint64_t awaited_commit_ = 0;
   std::uint64_t next_serial_ = 1;
   mutable int exports_ = 0;  // No copy is deleted during an export.

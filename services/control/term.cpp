@@ -56,8 +56,8 @@ Status Term::refresh() {
   roster_ = std::move(roster);
   stored_roster_ = std::move(stored);
   const auto voters = std::ranges::count(members_, false, &Etcd::Member::is_learner);
-  store_->set_required_copies(voters > 1 ? 2 : 1);
   connect_replicas();
+  store_->set_required_copies(voters > 1 ? 2 : 1);
   return {};
 }
 

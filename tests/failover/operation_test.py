@@ -108,9 +108,13 @@ class Operation(unittest.TestCase):
             others[0].kill()
             wait_until(lambda: "cannot reach a majority" in
                        site.hyps("get", "status", check=False).stderr, "the refusal")
-            with hyps.Cluster(f"{others[1].address}:1883") as cluster:
+            with hyps.Cluster(site.broker) as cluster:
                 with self.assertRaisesRegex(hyps.HypsError, "cannot reach a majority"):
                     cluster.infer(STAR, "shapes", timeout=1)
+            refusal = subprocess.check_output(
+                ["mosquitto_rr", "-h", others[1].address, "-t", "hyps/shapes/input", "-e", "reply",
+                 "-m", "image", "-W", "10"], text=True)
+            self.assertRegex(refusal, 'cannot reach a majority.*"state":"refused"')
 
             (others[1].disk / "hub/control/dissolve").write_text("force")
             wait_until(lambda: not (others[1].disk / "hub/control").exists(), "a single hub")

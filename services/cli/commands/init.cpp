@@ -86,6 +86,8 @@ Result<int> make_single(bool is_forced) {
   HYPS_CHECK(check_installed());
   if (!is_control_node()) return invalid("this machine is not one of several control nodes");
   HYPS_CHECK(dissolve_control_nodes(is_forced));
+  HYPS_TRY(const int port, own_broker_port());
+  HYPS_CHECK(write_settings({"worker", {{"broker_host", "127.0.0.1"}, {"broker_port", port}}, {}}));
   fmt::print(
       "This machine is now the cluster's only hub. On the other control nodes, run\n"
       "  sudo hyps leave\n"

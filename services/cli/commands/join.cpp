@@ -54,11 +54,17 @@ Service joined_gateway(Settings settings, const std::string& host, const std::st
 }
 
 // Returns whether this machine is a working control node of that cluster already.
-Result<bool> check_control_cluster(const Cli& cli, const std::string& name) {
+Result<bool> check_control_cluster(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto status, client->query("status", {}, Milliseconds(5000)));
-  const std::string state = control_node_state(status, name);
-  return is_control_node() && !state.empty() && state != "offline" && state != "joining";
+  if (!is_control_node()) return false;
+  const std::string state = control_node_state(status, own_control_name());
+  if (state.empty() && runs_here("hub")) {
+    return invalid(
+        "this machine is a control node that this cluster does not list; run `sudo hyps leave` "
+        "first");
+  }
+  return !state.empty() && state != "offline";
 }
 
 // `worker` holds the settings of an ordinary worker of the cluster at `first`.
@@ -76,8 +82,9 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
     }
     ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
   }
-  HYPS_TRY(const bool is_member, check_control_cluster(cli, name));
+  HYPS_TRY(const bool is_member, check_control_cluster(cli));
   if (is_secure) HYPS_CHECK(install_cluster_certificates(certificates));
+  const std::string node = is_member ? own_control_name() : name;
   if (!is_member) HYPS_CHECK(set_store_aside());
   if (is_secure) HYPS_CHECK(secure_broker(name));
   HYPS_TRY(const int port, own_broker_port());
@@ -88,7 +95,7 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
   std::vector<Service> services =
       control_services(broker, is_secure,
                        {{"control_join", fmt::format("{}:{}", first.host, first.port)},
-                        {"control_name", name},
+                        {"control_name", node},
                         {"control_page_port", own_page_port().value_or(0)}});
   services.push_back({"worker", std::move(worker), control_worker_defaults()});
   if (!is_secure || !gateway_identity.empty()) {
@@ -96,8 +103,8 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
     add_gateway_certificate(gateway_identity, broker);
     services.push_back(serving_gateway(std::move(broker), is_secure));
   }
-  return run_services(cli, services, name, name + " is a control node.\n",
-                      [&] { return wait_for_control_node(cli, name); });
+  return run_services(cli, services, name, node + " is a control node.\n",
+                      [&] { return wait_for_control_node(cli, node); });
 }
 
 Result<int> join(Cli& cli, JoinOptions options) {

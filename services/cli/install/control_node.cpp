@@ -96,6 +96,11 @@ bool is_control_node() {
   return fs::exists(control_folder() / control::kStandbyFile, ignored);
 }
 
+std::string own_control_name() {
+  const auto name = read_text_file(control_folder() / control::kNameFile, 256);
+  return name ? *name : "";
+}
+
 bool is_joining() { return !is_control_node() && !hub_problem().empty(); }
 
 Status install_cluster_certificates(const fs::path& from) {

@@ -16,6 +16,8 @@ Settings control_worker_defaults();
 
 // Whether this machine's hub has joined other control nodes, or has been converted.
 bool is_control_node();
+// Its name among them, or "".
+std::string own_control_name();
 // Whether it is trying to, without success.
 bool is_joining();
 // Copies the first machine's certificates, without the authority's key, and reloads the broker.

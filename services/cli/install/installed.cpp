@@ -52,15 +52,6 @@ Status systemctl(std::vector<std::string> words) {
   return output.ok() ? Status() : output.error();
 }
 
-Status write_settings(const Service& service) {
-  const fs::path file = file_of(service.name);
-  std::string text = text_in(file);
-  if (text.empty()) text = fmt::format("# All keys: hyps-{} --print-config\n", service.name);
-  // A password may be in it: for root and the user hyps, whose group the folder's files have.
-  return write_private_file(file,
-                            with_defaults(with_settings(text, service.settings), service.defaults));
-}
-
 // As in the services' units. This process may have somebody's certificate (secure_broker); each of
 // them has its own.
 std::vector<std::string> command_of(const std::string& service) {
@@ -275,6 +266,15 @@ void add_password(Settings& settings) {
 bool has_settings(const std::string& service, const Settings& settings) {
   const std::string text = text_in(file_of(service));
   return !text.empty() && with_settings(text, settings) == text;
+}
+
+Status write_settings(const Service& service) {
+  const fs::path file = file_of(service.name);
+  std::string text = text_in(file);
+  if (text.empty()) text = fmt::format("# All keys: hyps-{} --print-config\n", service.name);
+  // A password may be in it: for root and the user hyps, whose group the folder's files have.
+  return write_private_file(file,
+                            with_defaults(with_settings(text, service.settings), service.defaults));
 }
 
 Result<int> run_services(Cli& cli, const std::vector<Service>& services, const std::string& worker,

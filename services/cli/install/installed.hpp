@@ -50,6 +50,8 @@ struct Service {
   Settings settings;
   Settings defaults;  // where the file says nothing yet
 };
+// The service reads them at its next start.
+Status write_settings(const Service& service);
 // Writes their settings, starts them, for the next start of the machine too, and waits until the
 // cluster of the broker cli.broker has `worker`; prints `welcome`. Without systemd it returns only
 // when this process is told to stop. Twice is as good as once. The text that `wait_first` returns

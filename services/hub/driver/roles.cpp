@@ -10,6 +10,7 @@
 #include "common/service/options.hpp"
 #include "common/service/program.hpp"
 #include "common/transport/leader_tracker.hpp"
+#include "services/control/conversion.hpp"
 #include "services/control/node.hpp"
 #include "services/hub/driver/follower.hpp"
 #include "services/hub/driver/seat.hpp"
@@ -91,6 +92,7 @@ class Roles {
 
   Status be_single() {
     if (!seat_) seat_ = make_seat(config_);
+    (void)control::discard_copies(*store_);  // The next start tries again.
     HYPS_TRY(auto shell, make_shell(store_));
     if (!seat_->wait(stopped_, is_displaced_)) return {};
     seat_.reset();

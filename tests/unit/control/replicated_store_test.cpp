@@ -26,8 +26,10 @@ class UnpluggableReplica final : public Replica {
   Result<std::vector<std::string>> list(Stamp stamp) override {
     return is_up ? replica_.list(stamp) : down_;
   }
-  Status apply(Stamp stamp, store::Batch batch) override {
-    return is_up ? replica_.apply(stamp, std::move(batch)) : down_;
+  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override {
+    if (!is_up) return down_;
+    HYPS_CHECK(replica_.apply(stamp, std::move(batch)));
+    return free_bytes.load();
   }
   Result<Blob> get(const std::string& location) override {
     return is_up ? replica_.get(location) : down_;
@@ -35,6 +37,7 @@ class UnpluggableReplica final : public Replica {
 
   const std::shared_ptr<store::Store> disk = store::make_memory_store();
   std::atomic<bool> is_up = true;
+  std::atomic<std::int64_t> free_bytes = 0;
 
  private:
   LocalReplica replica_{disk};
@@ -47,7 +50,7 @@ class Replicated : public testing::Test {
     for (auto& node : nodes_) node = std::make_shared<UnpluggableReplica>();
   }
 
-  std::shared_ptr<ReplicatedStore> lead(std::size_t leader) {
+  std::shared_ptr<ReplicatedStore> lead(std::size_t leader, std::size_t copies = 2) {
     auto journal = std::make_unique<MemoryJournal>(consensus_);
     const auto open = [](const auto& folder) { return store::open_rocksdb(folder); };
     auto store = ReplicatedStore::open(
@@ -57,6 +60,7 @@ class Replicated : public testing::Test {
       const std::size_t node = (leader + i) % nodes_.size();
       store->add_node(std::to_string(node), nodes_[node]);
     }
+    store->set_required_copies(copies);
     return store;
   }
 
@@ -104,6 +108,30 @@ TEST_F(Replicated, ASyncWaitsForASecondCopy) {
   EXPECT_EQ(synced.wait_for(Milliseconds(100)), std::future_status::timeout);
   nodes_[2]->is_up = true;
   EXPECT_TRUE(synced.get());
+}
+
+TEST_F(Replicated, ASingleCopyIsTheLeadersOwn) {
+  nodes_[0]->is_up = false;
+  const auto store = lead(0, 1);
+  ASSERT_TRUE(store->write(put("image/1", "pixels")));
+  auto synced = std::async([&] { return store->sync(); });
+  EXPECT_EQ(synced.wait_for(Milliseconds(100)), std::future_status::timeout);
+  nodes_[0]->is_up = true;
+  EXPECT_TRUE(synced.get());
+}
+
+TEST_F(Replicated, NodesCatchUpDespiteALostValueAndReportTheirSpace) {
+  consensus_.records["image/lost"].digest = digest_of("pixels");
+  nodes_[1]->free_bytes = 10;
+  nodes_[2]->free_bytes = 20;
+  const auto store = lead(0);
+  const auto is_ready = [&] {
+    return store->nodes().at("1").has_caught_up && store->free_bytes() == 20;
+  };
+  for (int tries = 0; tries < 3000 && !is_ready(); ++tries)
+    std::this_thread::sleep_for(Milliseconds(10));
+  EXPECT_TRUE(is_ready());
+  EXPECT_EQ(store->get("image/lost").error().kind, ErrorKind::corrupt);
 }
 
 TEST_F(Replicated, LocalValuesCauseNoCommit) {

@@ -86,7 +86,7 @@ class Simulation {
   void commit(Leader& leader) {
     Ledger& ledger = leader.ledger;
     if (ledger.committed() == ledger.last_commit() || (is_fenced_ && leader.term != term_)) return;
-    const Changes* changes = ledger.next_commit(copies_);
+    const Changes* changes = ledger.next_commit(copies_, "0");
     if (changes == nullptr) return;
     apply_changes(*changes, committed_);
     if (random_.below(4) > 0) ledger.finish_commit();  // Otherwise, the reply is lost.
