@@ -155,7 +155,8 @@ struct LayerNormKernel {
   float epsilon = 0;
 };
 
-// inputs: x; y = values[the level of x, counted from the lowest]
+// inputs: x; y = values[the level of x, counted from the lowest]. If x or y is uint8, it holds
+// that count instead of a value.
 struct QuantiseKernel {
   Quantiser input;
   std::vector<float> values;

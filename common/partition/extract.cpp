@@ -10,6 +10,7 @@
 #include "common/cnn/weight_scales.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/flow.hpp"
+#include "common/partition/levels.hpp"
 #include "common/partition/overlaps.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/reuse_grid.hpp"
@@ -420,19 +421,23 @@ Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Part
                  fmt::format("plan '{}' was made for another graph than '{}': plan it again",
                              plan.id().text, graph.name)};
   }
-  auto part = Extraction(graph, plan, partition, 1).run();
-  if (partition.kind != Kind::tile || !part.ok()) return part;
-  for (int strips = 2; strips <= kMostStrips; ++strips) {
-    if (whole_footprint(*part).activation_bytes <= partition.activation_bytes) break;
-    auto other = Extraction(graph, plan, partition, strips).run();
-    if (other.ok()) part = std::move(other);
+  const Partition floats = with_float_maps(graph, partition);
+  HYPS_TRY(cnn::Graph part, Extraction(graph, plan, floats, 1).run());
+  for (int strips = 2; partition.kind == Kind::tile && strips <= kMostStrips; ++strips) {
+    if (whole_footprint(part).activation_bytes <= partition.activation_bytes) break;
+    auto other = Extraction(graph, plan, floats, strips).run();
+    if (other.ok()) part = std::move(*other);
   }
+  HYPS_CHECK(convert_levels(graph, partition, part));
   return part;
 }
 
 Result<cnn::Graph> extract_reusing(const cnn::Graph& graph, const Plan& plan,
                                    const Partition& tile) {
-  return Extraction(graph, plan, tile, 1, /*reuses=*/true).run();
+  const Partition floats = with_float_maps(graph, tile);
+  HYPS_TRY(cnn::Graph part, Extraction(graph, plan, floats, 1, /*reuses=*/true).run());
+  HYPS_CHECK(convert_levels(graph, tile, part));
+  return part;
 }
 
 void save_memory(const cnn::Graph& graph, Plan& plan, std::int64_t bytes_of_strip) {

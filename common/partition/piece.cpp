@@ -9,11 +9,12 @@ namespace hyps::partition {
 
 namespace {
 
-// `shape`: of the piece, which is as long as the whole along all other axes.
-std::optional<Blob> cut_along(std::size_t axis, cnn::Range range, const cnn::Shape& shape,
+// The piece is as long as the whole along all other axes.
+std::optional<Blob> cut_along(std::size_t axis, cnn::Range range, const cnn::Value& piece,
                               const Blob& whole) {
+  const cnn::Shape& shape = piece.shape;
   std::size_t outer = 1;
-  std::size_t inner = sizeof(float);
+  std::size_t inner = cnn::size_of(piece.type);
   for (std::size_t i = 0; i < shape.size(); ++i) {
     const auto extent = static_cast<std::size_t>(shape[i]);
     if (i < axis) outer *= extent;
@@ -49,13 +50,13 @@ std::optional<Blob> piece_of(const Blob& whole, const cnn::Value& value, const P
   if (!band) {
     const auto axis = static_cast<std::size_t>(maker.slice_axis);
     if (maker.slice_axis < 0 || axis >= value.shape.size()) return std::nullopt;
-    return cut_along(axis, maker.slice, value.shape, whole);
+    return cut_along(axis, maker.slice, value, whole);
   }
-  if (band->columns.size() == 0) return cut_along(kBandAxis, band->rows, value.shape, whole);
-  cnn::Shape rows = value.shape;
-  rows.back() = width_of(band->whole, plan);
+  if (band->columns.size() == 0) return cut_along(kBandAxis, band->rows, value, whole);
+  cnn::Value rows = value;
+  rows.shape.back() = width_of(band->whole, plan);
   const auto cut = cut_along(kBandAxis, band->rows, rows, whole);
-  return cut ? cut_along(rows.size() - 1, band->columns, value.shape, *cut) : std::nullopt;
+  return cut ? cut_along(rows.shape.size() - 1, band->columns, value, *cut) : std::nullopt;
 }
 
 }  // namespace hyps::partition

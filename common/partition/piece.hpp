@@ -8,7 +8,7 @@
 
 namespace hyps::partition {
 
-// Its float32 elements, out of the whole map's. `value` is an output of `maker`, which is the
+// Its elements, out of the whole map's. `value` is an output of `maker`, which is the
 // plan's. nullopt: a map of this size has no such piece.
 std::optional<Blob> piece_of(const Blob& whole, const cnn::Value& value, const Partition& maker,
                              const Plan& plan);

@@ -45,7 +45,7 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
       const double own_s = value.name == partition::kImageTensor
                                ? image_bytes * byte_s
                                : moving_s(static_cast<double>(value.bytes()),
-                                          part_on_its_way(value.name, device), byte_s);
+                                          part_on_its_way(value, device), byte_s);
       return own_s * std::min(1.0, hub_s / byte_s);
     };
     for (const auto& input : part.inputs) {

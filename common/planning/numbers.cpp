@@ -140,7 +140,7 @@ Network network_of(const partition::Plan& plan, const std::vector<Device>& devic
       makers.push_back(maker->second);
       const bool is_picture = maker->second == 0;
       taken_bytes += static_cast<double>(input.bytes()) *
-                     (is_picture ? kPictureOnItsWay : part_on_its_way(input.name, devices[0]));
+                     (is_picture ? kPictureOnItsWay : part_on_its_way(input, devices[0]));
     }
     for (const auto& output : part.outputs) maker_of[output.name] = network.stretches.size();
     network.stretches.push_back({{part.memory_bytes(), static_cast<std::int64_t>(taken_bytes)}});

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/partition/levels.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/shortcuts.hpp"
 
@@ -28,6 +29,7 @@ void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<De
 
 void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
             partition::KnowBands known) {
+  for (auto& one : plan.partitions) one = partition::with_float_maps(graph, std::move(one));
   // Cutting a map into bands holds it twice, which must not leave a partition without a worker.
   partition::Plan refined = plan;
   refine(graph, refined, devices, known);

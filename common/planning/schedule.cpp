@@ -213,9 +213,8 @@ std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& pl
     slot.sent_s = leaves_s;
     for (const auto& output : part.outputs) {
       const auto bytes = fused ? 0 : static_cast<double>(output.bytes());
-      const double compressed = part.kind == partition::Kind::ingest
-                                    ? kPictureOnItsWay
-                                    : part_on_its_way(output.name, device);
+      const double compressed =
+          part.kind == partition::Kind::ingest ? kPictureOnItsWay : part_on_its_way(output, device);
       const double alone_s = moving_s(bytes, compressed, byte.sending_s);
       slot.sent_s =
           std::max(slot.sent_s + alone_s, hub_in.transfer(slot.sent_s, alone_s, byte.sending_s));

@@ -136,8 +136,7 @@ double moving_maps_s(const std::vector<cnn::Value>& values, const Device& device
   double seconds = 0;
   for (const auto& value : values) {
     if (value.shape.empty()) continue;
-    seconds +=
-        moving_s(static_cast<double>(value.bytes()), part_on_its_way(value.name, device), byte_s);
+    seconds += moving_s(static_cast<double>(value.bytes()), part_on_its_way(value, device), byte_s);
   }
   return seconds;
 }

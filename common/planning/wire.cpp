@@ -59,8 +59,9 @@ void take_map_parts(const cnn::Graph& graph, std::vector<Device>& devices) {
   for (Device& device : devices) device.map_parts = parts;
 }
 
-double part_on_its_way(const std::string& tensor, const Device& device) {
-  if (!device.map_parts) return 1;
+double part_on_its_way(const cnn::Value& map, const Device& device) {
+  if (!device.map_parts || (map.type == cnn::DType::u8 && !map.shape.empty())) return 1;
+  const std::string& tensor = map.name;
   auto known = device.map_parts->find(tensor);
   // Of tiles, slices and bands that of the whole.
   if (known == device.map_parts->end()) {

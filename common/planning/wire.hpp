@@ -8,7 +8,7 @@
 namespace hyps::planning {
 
 // Of its size, by what made it. A map that the device knows nothing of goes as it is.
-double part_on_its_way(const std::string& tensor, const Device& device);
+double part_on_its_way(const cnn::Value& map, const Device& device);
 
 // How long a map takes that comes to `part` of its size where a link compresses it, at so many
 // seconds a byte: fast links do not.

@@ -9,7 +9,8 @@ Capabilities worker_capabilities() {
 
 Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
-           capability::kModelOptions, capability::kGateways, capability::kOverlaps}};
+           capability::kModelOptions, capability::kGateways, capability::kOverlaps,
+           capability::kLevels}};
 }
 
 }  // namespace hyps::protocol

@@ -23,6 +23,7 @@ inline constexpr const char* kLiveReplanning = "live-replanning";  // Changes pl
 inline constexpr const char* kModelOptions = "model-options";      // Accepts DeployWithOptions.
 inline constexpr const char* kGateways = "gateways";  // Accepts SubmitWithOptions and PutRecord.
 inline constexpr const char* kOverlaps = "overlaps";  // Accepts plans whose tiles reuse overlaps.
+inline constexpr const char* kLevels = "levels";  // Spot-checks and migrates uint8 feature maps.
 }  // namespace capability
 
 // A worker sends this after each Hello. The hub includes its own in HubReport and in its status.

@@ -12,6 +12,7 @@
 #include "common/image/placement.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
+#include "common/partition/levels.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/shortcuts.hpp"
 #include "common/planning/copies.hpp"
@@ -120,6 +121,7 @@ void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::
       partition::has_shortcuts(plan)) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
   }
+  if (hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
 }
 
 constexpr double kWorthwhile = 0.8;  // of what it takes now: predictions are no better

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/partition/banding.hpp"
+#include "common/partition/levels.hpp"
 #include "tests/support/random_plans.hpp"
 
 namespace hyps::test {
@@ -64,6 +65,8 @@ inline Tally expect_plans_equal_the_whole(const cnn::Graph& graph, int plans) {
     EXPECT_TRUE(plan.ok()) << plan.error().message;
     if (!plan.ok()) break;
     if (seed % 2 == 0) partition::add_bands(graph, *plan, {}, 0);
+    if (seed % 3 != 0) partition::send_levels(graph, *plan);
+    EXPECT_TRUE(partition::check(*plan).ok());
     const auto got = run_in_partitions(graph, *plan, inputs, *engine);
     EXPECT_TRUE(got.ok()) << got.error().message;
     if (!got.ok()) break;

@@ -72,6 +72,19 @@ void IntegerEmitter::convolve(const Operation& op, const cnn::IntegerConvKernel&
 
 bool IntegerEmitter::quantise(const Operation& op, const cnn::QuantiseKernel& kernel) {
   const std::string& x = op.inputs[0];
+  const cnn::Shape& shape = builder_.shape(x);
+  if (cnn::element_count(shape) == 0) return false;
+  if (builder_.value(x).type == cnn::DType::u8) {
+    const Levels levels = new_levels(builder_, shape, kernel.values);
+    add_unpacking(builder_, levels, builder_.bytes_of(x), shape[0]);
+    define(op.outputs[0], {levels});
+    return true;
+  }
+  if (builder_.value(op.outputs[0]).type == cnn::DType::u8) {
+    const Levels levels = to_levels(x, kernel.input);
+    add_packing(builder_, builder_.define_bytes(op.outputs[0]), levels, shape[0]);
+    return true;
+  }
   if (!maps_.contains(x)) {
     // A channels-last result is probably on its way to a convolution.
     if (!builder_.is_floats(x) || builder_.shape(x).size() != 4) return false;

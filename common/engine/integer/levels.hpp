@@ -31,4 +31,8 @@ void add_requantising(Builder& builder, const Levels& to, const Levels& from,
                       const cnn::Quantiser& quantiser);
 void add_dequantising(Builder& builder, const Place& to, const Levels& from);
 
+// These convert to and from a plain uint8 tensor that counts levels from the lowest.
+void add_packing(Builder& builder, BufferId to, const Levels& from, std::int64_t images);
+void add_unpacking(Builder& builder, const Levels& to, BufferId from, std::int64_t images);
+
 }  // namespace hyps::engine

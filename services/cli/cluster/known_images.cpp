@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/base/file.hpp"
+#include "common/partition/levels.hpp"
 #include "common/partition/partition.hpp"
 #include "common/voting/known.hpp"
 #include "services/cli/models/local_run.hpp"
@@ -61,8 +62,17 @@ Result<std::string> known_maps(const Model& model, const std::string& image,
   HYPS_TRY(KnownTensors tensors, between_layers(model, made.tensors, engine));
   HYPS_CHECK(add_within_layers(model, made.tensors, engine, tensors));
   std::vector<std::pair<std::string, Blob>> maps;
+  const auto codes = partition::level_codes(model.graph);
   for (const auto& [name, tensor] : tensors) {
     if (tensor.type == cnn::DType::f32) maps.emplace_back(name, tensor.data);
+    if (!codes.contains(name)) continue;
+    const cnn::Quantiser& quantiser = codes.at(name).quantiser;
+    std::vector<std::uint8_t> levels;
+    for (const float value : tensor.f32()) {
+      levels.push_back(
+          static_cast<std::uint8_t>(quantiser.level_of(value) - cnn::Quantiser::kLowest));
+    }
+    maps.emplace_back(partition::levels_name(name), Blob::of(std::move(levels)));
   }
   std::vector<cnn::Tensor> outputs;
   for (const cnn::Value& output : model.graph.outputs) outputs.push_back(tensors.at(output.name));

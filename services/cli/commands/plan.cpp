@@ -9,6 +9,7 @@
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
 #include "common/exposure/leaves.hpp"
+#include "common/partition/levels.hpp"
 #include "common/planning/copies.hpp"
 #include "common/planning/planning.hpp"
 #include "common/planning/refine.hpp"
@@ -195,7 +196,10 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   HYPS_TRY(const auto devices, devices_for(options.cut));
   // As the manager does it; to JSON it does so itself.
-  if (!cli.json()) planning::finish(model.graph, plan, devices);
+  if (!cli.json()) {
+    planning::finish(model.graph, plan, devices);
+    partition::send_levels(model.graph, plan);
+  }
   const auto placement = planning::place(plan, devices, {}, {});
   if (!devices.empty()) {
     for (const auto& unplaced : placement.unplaced) {

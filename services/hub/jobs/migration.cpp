@@ -71,7 +71,12 @@ void migrate_jobs(State& s) {
     if (current == nullptr || next == nullptr) continue;
     if (model->state != "ready" && !can_run(s, *next)) continue;
     if (current->plan.model_digest == next->plan.model_digest) {
-      migrate(s, job, *next, "continues with plan ", is_of_any_plan);
+      migrate(s, job, *next, "continues with plan ", [&](const std::string& tensor) {
+        // One plan may send a feature map as uint8, and the other as fp32.
+        const cnn::Value* was = find_output(*current, tensor);
+        const cnn::Value* is = find_output(*next, tensor);
+        return is_of_any_plan(tensor) && (is == nullptr || was == nullptr || is->type == was->type);
+      });
     } else if (current->stands_since && s.now.steady - *current->stands_since > kGivenUp) {
       migrate(s, job, *next,
               "the job's original model version has no workers left; restarts with plan ",

@@ -7,6 +7,14 @@
 
 namespace hyps::hub {
 
+const cnn::Value* find_output(const PlanState& plan, const std::string& tensor) {
+  const auto producer = plan.producer.find(tensor);
+  if (producer == plan.producer.end()) return nullptr;
+  const auto& outputs = plan.plan.partitions[producer->second].outputs;
+  const auto found = std::ranges::find(outputs, tensor, &cnn::Value::name);
+  return found == outputs.end() ? nullptr : &*found;
+}
+
 std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition) {
   const auto& partitions = plan.plan.partitions;
   const auto at = std::find_if(partitions.begin(), partitions.end(),

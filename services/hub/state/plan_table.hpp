@@ -56,6 +56,8 @@ struct PlanState {
 };
 
 // The partition's index in the plan.
+// The tensor as a partition of the plan produces it, or null.
+const cnn::Value* find_output(const PlanState& plan, const std::string& tensor);
 std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition);
 // nullptr: none.
 const protocol::Route* route_to(const PlanState& plan, const PartitionName& partition,

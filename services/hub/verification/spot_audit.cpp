@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/partition/levels.hpp"
 #include "common/partition/piece.hpp"
 #include "common/protocol/isa.hpp"
 #include "common/voting/audit.hpp"
@@ -31,6 +32,11 @@ using AuditPtr = std::shared_ptr<Audit>;
 
 // "t#1.3", slice 1 of 3, is a piece of "t".
 std::string whole_of(const std::string& tensor) { return tensor.substr(0, tensor.find('#')); }
+
+bool holds_levels(const Job& job, const std::string& tensor) {
+  const cnn::Value* value = job.plan == nullptr ? nullptr : find_output(*job.plan, tensor);
+  return value != nullptr && value->type == cnn::DType::u8 && !value->shape.empty();
+}
 
 std::vector<WorkerId> makers_of(const Job& job) {
   std::set<WorkerId> workers;
@@ -142,7 +148,9 @@ void compare(State& s, const AuditPtr& audit, const std::string& tensor, const B
   if (job == nullptr) return;
   const bool readable =
       made.ok() && digest_of(made->bytes()) == job->stored.at(tensor).digest;  // no rot
-  if (readable) {
+  if (readable && holds_levels(*job, tensor)) {
+    audit->tensors[tensor] = Likeness::beyond;  // Integer arithmetic has no tolerance.
+  } else if (readable) {
     audit->tensors[tensor] = tensor == partition::kAnswerTensor
                                  ? voting::likeness_of_answers(*made, known)
                                  : voting::likeness(*made, known);
@@ -154,13 +162,10 @@ void compare(State& s, const AuditPtr& audit, const std::string& tensor, const B
 std::optional<Blob> known_bytes(const PlanState& plan, const std::string& tensor,
                                 const Blob& whole) {
   if (tensor == whole_of(tensor)) return whole;
-  const auto producer = plan.producer.find(tensor);
-  if (producer == plan.producer.end()) return std::nullopt;
-  const auto& partition = plan.plan.partitions[producer->second];
-  for (const auto& output : partition.outputs) {
-    if (output.name == tensor) return partition::piece_of(whole, output, partition, plan.plan);
-  }
-  return std::nullopt;
+  const cnn::Value* output = find_output(plan, tensor);
+  if (output == nullptr) return std::nullopt;
+  const auto& partition = plan.plan.partitions[plan.producer.at(tensor)];
+  return partition::piece_of(whole, *output, partition, plan.plan);
 }
 
 void on_known_read(State& s, const AuditPtr& audit, const std::string& tensor,
@@ -187,9 +192,11 @@ void look_at_next(State& s, const AuditPtr& audit) {
   while (!audit->left.empty()) {
     const std::string tensor = audit->left.back();
     audit->left.pop_back();
-    const auto known = audit->known.find(whole_of(tensor));
+    const std::string map = whole_of(tensor);
+    const auto known =
+        audit->known.find(holds_levels(*job, tensor) ? partition::levels_name(map) : map);
     if (known == audit->known.end()) continue;
-    if (tensor == known->first && known->second.digest == job->stored.at(tensor).digest) {
+    if (tensor == map && known->second.digest == job->stored.at(tensor).digest) {
       audit->tensors[tensor] = Likeness::same;
       continue;
     }

@@ -144,6 +144,31 @@ TEST(IntegerNetwork, CanBeSlicedAndTiled) {
   (void)test::expect_plans_equal_the_whole(whole_network(), 10);
 }
 
+TEST(IntegerNetwork, FeatureMapsCrossCutsInEightBits) {
+  const cnn::Graph graph = backbone_network();
+  partition::Request request;
+  request.model_name = "net";
+  request.threshold.value = 1 << 30;
+  for (const auto& layer : partition::layers_of(graph)) request.cut_after.push_back(layer.name);
+  partition::Plan plan = checked(partition::make_plan(graph, request));
+  partition::send_levels(graph, plan);
+  ASSERT_GT(plan.partitions.size(), 4U);
+  const TemporaryFolder folder;
+  for (std::size_t i = 2; i + 1 < plan.partitions.size(); ++i) {
+    for (const cnn::Value& input : plan.partitions[i].inputs) {
+      EXPECT_EQ(input.type, cnn::DType::u8) << input.name;
+    }
+    const cnn::Graph part = checked(partition::extract(graph, plan, plan.partitions[i]));
+    ASSERT_TRUE(onnx::save(part, folder.path() / "part.onnx").ok());
+    expect_the_bits_of_the_reference(checked(onnx::load(folder.path() / "part.onnx")));
+  }
+  EXPECT_EQ(plan.partitions.back().inputs[0].type, cnn::DType::f32);
+
+  partition::replicate(plan, {.replicas = 3, .quorum = 2});
+  partition::send_levels(graph, plan);
+  EXPECT_EQ(plan.partitions[2].inputs[0].type, cnn::DType::f32);
+}
+
 TEST(IntegerNetwork, IsSavedWithoutChange) {
   const cnn::Graph graph = whole_network();
   const TemporaryFolder folder;

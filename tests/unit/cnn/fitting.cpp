@@ -77,6 +77,18 @@ void fit_quantise(Random& random, Case& test) {
   test.attributes["values"] = values_of(random_tensor(random, {random.between(255, 256)}));
 }
 
+void fit_to_levels(Random& random, Case& test) {
+  fit_quantise(random, test);
+  test.attributes.erase("values");
+}
+
+void fit_from_levels(Random& random, Case& test) {
+  std::vector<std::uint8_t> levels(static_cast<std::size_t>(element_count(test.inputs[0]->shape)));
+  for (auto& level : levels) level = static_cast<std::uint8_t>(random.next());
+  test.inputs = {Tensor{DType::u8, test.inputs[0]->shape, Blob::of(std::move(levels))}};
+  test.attributes = {{"values", values_of(random_tensor(random, {random.between(255, 256)}))}};
+}
+
 // The list as an attribute before an opset, as an input after.
 void give_list(Case& test, int input_since, const char* attribute, const Ints& list) {
   test.inputs.resize(1);
@@ -370,6 +382,8 @@ std::map<std::string, Fit> windows_and_products() {
       {"ConvTranspose", fit_conv_transpose},
       {"IntegerConv", fit_integer_conv},
       {"Quantise", fit_quantise},
+      {"ToLevels", fit_to_levels},
+      {"FromLevels", fit_from_levels},
       {"Conv",
        [](Random& random, Case& test) {
          test.inputs = {test.inputs[0], random_tensor(random, {2, 4, random.between(1, 3), 2})};

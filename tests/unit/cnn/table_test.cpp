@@ -99,7 +99,7 @@ std::string table() {
           "\n"
           "The importer also accepts Attention, CastLike, If, Loop, sequences and quantised\n"
           "operators, and [rewrites them](../onnx/README.md#lowering) as the operators below.\n"
-          "IntegerConv and Quantise are internal: ONNX does not have them.\n"
+          "IntegerConv, Quantise, ToLevels and FromLevels are internal: ONNX does not have them.\n"
           "\n"
           "- *Layer*: whether the operator starts a layer, or belongs to the previous layer\n"
           "  (follows) or the next one (leads).\n"
