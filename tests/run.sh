@@ -101,16 +101,25 @@ say "Unit, contract and conformance tests"
 run_tests release '^(unit|contract|conformance|sim)$'
 if [[ $extent == --quick ]]; then finish; fi
 
+# Runs a command on the CPU time that the tests leave over. There is one such command at a time.
+in_background() {
+  set -m
+  (
+    renice -n 19 $BASHPID >/dev/null
+    set -e
+    "$@"
+  ) >build/background.log 2>&1 &
+  background=$!
+  set +m
+  trap 'kill -- -$background 2>/dev/null || true' EXIT
+}
+wait_for_background() {
+  wait $background || { tail -n 200 build/background.log; exit 1; }
+  trap - EXIT
+}
+
 # The tests that follow wait more than they compute: meanwhile, what comes after them is built.
-set -m
-(
-  renice -n 19 $BASHPID
-  set -e
-  build_the_rest
-) >build/rest.log 2>&1 &
-builder=$!
-set +m
-trap 'kill -- -$builder 2>/dev/null || true' EXIT
+in_background build_the_rest
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos, earlier releases"
 # They wait more than they compute.
@@ -122,12 +131,9 @@ logged tests/page/run.sh
 say "Containers"
 ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 
-say "Linting"
-logged tests/lint/run.sh
-
 say "Checking benchmarks; building for sanitizers and for the Raspberry Pi"
-wait $builder || { tail -n 60 build/rest.log; exit 1; }
-trap - EXIT
+wait_for_background
+in_background tests/lint/run.sh
 
 say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
 PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
@@ -143,6 +149,10 @@ for program in "${sanitized[@]}"; do cat "build/asan/$program.log"; done >>"$log
 say "Event loop and bus under ThreadSanitizer"
 TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
   run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
+
+say "Linting"
+wait_for_background
+logged cat build/background.log
 
 if [[ $extent == --all ]]; then
   say "Fuzzing"

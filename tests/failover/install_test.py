@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The commands of docs/failover.md, on three machines that have the package's files but no systemd."""
+"""The commands of docs/failover.md, on three machines with the package's files but no systemd."""
 import subprocess
 import unittest
 
@@ -8,7 +8,8 @@ from machines import BIN, ROOT, Site, isolate, run, wait_until
 INSTALL = f"""
 for folder in etc usr var/lib; do
   mkdir -p "$0/$folder/upper" "$0/$folder/work"
-  mount -t overlay -o "lowerdir=/$folder,upperdir=$0/$folder/upper,workdir=$0/$folder/work" none /$folder
+  layers="lowerdir=/$folder,upperdir=$0/$folder/upper,workdir=$0/$folder/work"
+  mount -t overlay -o "$layers" none /$folder
 done
 hostname "$1"
 rm -rf /etc/hyps /var/lib/hyps

@@ -86,8 +86,8 @@ class Machine:
                "gateway": {"id": self.name, "http_address": self.address}}.get(service, {})
         settings = {**own, **self.site.credentials(self, service),
                     **self.settings.get(service, {}), **settings}
-        self.spawn(service, BIN / f"hyps-{service}",
-                   *(word for key, value in settings.items() for word in ("--set", f"{key}={value}")),
+        options = [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
+        self.spawn(service, BIN / f"hyps-{service}", *options,
                    **(self.site.hub_environment if service == "hub" else {}))
 
     def start(self):
