@@ -1,6 +1,7 @@
 // hyps verify: a model, whole and cut, against recorded outputs.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 

@@ -55,9 +55,9 @@ struct PlanState {
   void set_routes(const std::vector<protocol::Route>& all);
 };
 
-// The partition's index in the plan.
 // The tensor as a partition of the plan produces it, or null.
 const cnn::Value* find_output(const PlanState& plan, const std::string& tensor);
+// The partition's index in the plan.
 std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& partition);
 // nullptr: none.
 const protocol::Route* route_to(const PlanState& plan, const PartitionName& partition,

@@ -391,5 +391,23 @@ TEST_F(HubModels, JobStuckOnAnOldPlanGoesOnWithTheNewOne) {
   EXPECT_EQ(w.state().plans.size(), 1U);
 }
 
+TEST_F(HubModels, ACheckpointIsRecomputedIfTheNewPlanSendsItInAnotherType) {
+  w.deploy();
+  w.infer("job1");
+  while (w.events("job1", "stored").size() < 2) ASSERT_TRUE(w.deliver_next());
+  w.kill_worker("w1");
+  w.network.clear();
+  w.kill_worker("w2");
+  w.add_worker("w5", true);
+  w.run_dry();
+  send_as_levels(w.plan, "t");
+  const auto files = w.state().models.at(kNet).files;
+  w.from_manager(protocol::SetPlan{kNet, files, partition::to_json(w.plan), {}});
+  w.from_manager(routes("w5", 9));
+  w.settle();
+  EXPECT_EQ(w.answers("job1").at(0)["top"], w.expected_top("image"));
+  EXPECT_EQ(w.computed("job1", "v01"), 2);
+}
+
 }  // namespace
 }  // namespace hyps::hub

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/json.hpp"
+#include "common/partition/levels.hpp"
 #include "common/protocol/isa.hpp"
 #include "common/voting/known.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -23,7 +24,9 @@ Config often() {
 // The diamond with one known image, over two safe workers and an open one.
 class SpotWorld : public World {
  public:
-  explicit SpotWorld(const Config& configuration = often()) : World(configuration) {
+  explicit SpotWorld(const Config& configuration = often(), bool is_quantised = false)
+      : World(configuration) {
+    if (is_quantised) send_as_levels(plan, "t");
     add_worker("w1", true);
     add_worker("w2", true);
     add_worker("w3", false);
@@ -52,7 +55,12 @@ class SpotWorld : public World {
     for (const auto& part : plan.partitions) {
       for (auto& [name, data] : compute(part, tensors)) {
         tensors[name] = data;
-        if (name.find('#') == std::string::npos) maps.emplace_back(name, data);
+        if (name == "t" && part.outputs[0].type == cnn::DType::u8) {
+          maps.emplace_back(name, Blob::copy_of("the same map in fp32"));
+          maps.emplace_back(partition::levels_name(name), data);
+        } else if (name.find('#') == std::string::npos) {
+          maps.emplace_back(name, data);
+        }
       }
     }
     return voting::encode_known(maps).value();
@@ -95,6 +103,16 @@ TEST(HubSpotChecks, FollowUsersJobsAndAreRight) {
   ASSERT_EQ(checks.size(), 5U);
   for (const json& check : checks) EXPECT_EQ(check["outcome"], "right") << check;
   EXPECT_TRUE(w.accused().empty());
+}
+
+TEST(HubSpotChecks, CompareAnEightBitFeatureMapWithItsLevels) {
+  SpotWorld w(often(), /*is_quantised=*/true);
+  w.ask(1);
+  EXPECT_EQ(w.checks().at(0)["outcome"], "right");
+  const std::string liar = w.holder("v01");
+  lie(w, liar);
+  w.ask(1);
+  EXPECT_EQ(w.accused(), std::set<std::string>{liar});
 }
 
 TEST(HubSpotChecks, DoNotWaitBehindAllThatWaits) {

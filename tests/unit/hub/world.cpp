@@ -99,6 +99,16 @@ partition::Plan uncut_plan() {
   return plan;
 }
 
+void send_as_levels(partition::Plan& plan, const std::string& tensor) {
+  for (auto& partition : plan.partitions) {
+    for (auto* values : {&partition.inputs, &partition.outputs}) {
+      for (auto& value : *values) {
+        if (value.name == tensor) value.type = cnn::DType::u8;
+      }
+    }
+  }
+}
+
 World::World(Config configuration) : config(std::move(configuration)) { start_hub(); }
 World::World() { start_hub(); }
 World::~World() {

@@ -28,6 +28,9 @@ partition::Plan diamond_plan(const std::string& model = "net");
 // ingest → v01 → report
 partition::Plan uncut_plan();
 
+// Changes the feature map's type to uint8 in all partitions.
+void send_as_levels(partition::Plan& plan, const std::string& tensor);
+
 // All tasks and jobs count, though they are small: what tests are about that count them.
 inline Config counted_config() {
   Config config;
