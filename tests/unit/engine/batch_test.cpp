@@ -159,6 +159,7 @@ TEST(Batch, OfALayerInManyPiecesKeepsArgumentsOfTheirShapesOnly) {
   net.output(dense(net, net.input({1, 5000}), 5000, 1600));
   const auto graph = net.graph();
   ASSERT_TRUE(graph.ok());
+  ::mallopt(M_ARENA_MAX, 1);  // A thread that starts late would add its heap's header to the count.
   const auto engine = make_onednn_engine(16);
   ASSERT_TRUE(engine->compile(*graph).ok());  // oneDNN keeps the code
   const auto before = ::mallinfo2().uordblks;
