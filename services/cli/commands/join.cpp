@@ -80,6 +80,7 @@ Result<int> join_as_control_node(Cli& cli, const JoinOptions& options, const Bro
           fmt::format("a control node's --identity must lie in a copy of the first machine's {}",
                       kCertificates));
     }
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
     ::setenv("HYPS_BROKER_CERTIFICATE", (certificates / "operator/operator.crt").c_str(), 1);
   }
   HYPS_TRY(const bool is_member, check_control_cluster(cli));

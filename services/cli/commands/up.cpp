@@ -122,6 +122,7 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   HYPS_CHECK(start("mosquitto", {mosquitto, "-c", path("mosquitto.conf").string()}));
   const std::string broker = fmt::format("broker_port={}", ports.broker);
   // Not as --set, which a hub of an earlier release would refuse, and one may stand beside this.
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
   ::setenv("HYPS_METRICS_PORT", std::to_string(nodes[0].metrics).c_str(), 1);
   std::vector<std::string> hub{program("hyps-hub"), "--set", broker, "--set",
                                setting("data_folder", path("hub"))};
@@ -158,6 +159,7 @@ Status start_services(Children& children, const UpOptions& options, const fs::pa
     HYPS_CHECK(start_control_node(children, options, folder, nodes, i));
   }
   const std::string broker = fmt::format("broker_port={}", nodes[0].broker);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
   ::setenv("HYPS_BROKER_FALLBACKS", broker_list(nodes, 1).c_str(), 1);
   for (int i = 1; i <= options.workers; ++i) {
     const std::string name = fmt::format("w{}", i);

@@ -12,6 +12,15 @@ namespace {
 
 constexpr std::string_view kTlsScheme = "mqtts://";
 
+// The other control nodes of the running `hyps up`, if `node` is one of its brokers.
+std::vector<bus::Address> local_peers_of(const bus::Address& node) {
+  const auto file = read_file(broker_file(), 256);
+  if (!file) return {};
+  const std::string text(file->text());
+  auto nodes = bus::parse_addresses(text.substr(0, text.find('\n')), node.port);
+  return nodes && std::erase(*nodes, node) > 0 ? *nodes : std::vector<bus::Address>();
+}
+
 }  // namespace
 
 std::string environment(const char* name) {
@@ -39,6 +48,7 @@ Result<BrokerAddress> find_broker(const std::string& given) {
   address.host = address.fallbacks.front().host;
   address.port = address.fallbacks.front().port;
   address.fallbacks.erase(address.fallbacks.begin());
+  if (address.fallbacks.empty()) address.fallbacks = local_peers_of({address.host, address.port});
   return address;
 }
 
