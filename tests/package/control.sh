@@ -16,7 +16,7 @@ eventually prints 'survives the loss' hyps get status
 expect_right_result
 
 hyps leave
-eventually prints 'NOT REDUNDANT' hyps --broker 127.0.0.1:1901 get status
+eventually prints 'NOT REDUNDANT.* offline' hyps --broker 127.0.0.1:1901 get status
 prints 'now survives the loss' hyps join 127.0.0.1:1901 --control
 # Repeating the command keeps the store.
 hyps join 127.0.0.1:1901 --control
