@@ -23,7 +23,7 @@ struct Address {
   int port = 0;
 
   [[nodiscard]] std::string text() const { return host + ":" + std::to_string(port); }
-  auto operator<=>(const Address&) const = default;
+  auto operator<=>(const Address&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 // Parses HOST[:PORT],HOST[:PORT],...
 Result<std::vector<Address>> parse_addresses(const std::string& text, int default_port);

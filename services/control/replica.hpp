@@ -14,7 +14,7 @@ namespace hyps::control {
 struct Stamp {
   std::int64_t term = 0;
   std::uint64_t serial = 0;
-  auto operator<=>(const Stamp&) const = default;
+  auto operator<=>(const Stamp&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // It is thread-safe.
