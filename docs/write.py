@@ -150,8 +150,13 @@ def engine() -> str:
 
 
 def failover() -> str:
-    cases, origin = script_result("failover")
-    return figure_table(["Fault", "Trials", "Median gap", "Worst gap"], ([name, *cells] for name, cells in cases.items())) + origin
+    def part(title: str, cases: dict[str, list[str]], origin: str) -> str:
+        return figure_table([title, "Trials", "Median gap", "Worst gap"], ([f"`{name}`", *cells] for name, cells in cases.items())) + origin
+
+    losses, losses_origin = script_result("failover")
+    faults, origin = script_result("failover-history")
+    others = {name: cells for name, cells in faults.items() if name not in losses}
+    return part("Loss of a node", losses, losses_origin) + "\n" + part("Other fault", others, origin)
 
 
 def failover_cost() -> str:
