@@ -42,7 +42,7 @@ class Term {
   std::string stored_roster_;  // As it is in etcd.
   std::vector<Etcd::Member> members_;
   std::map<std::string, std::uint64_t> replicas_;  // The incarnations in store_, by name.
-  std::optional<Error> refusal_;                   // Of the last joiner.
+  std::optional<Error> refusal_;                   // Why the latest join was refused.
   Milliseconds next_refresh_{0};
 };
 
