@@ -133,6 +133,12 @@ on() { # MACHINE COMMAND…
   shift
   chroot "$work/$machine" "${clean[@]}" "$@"
 }
+# Runs a command in the background; $! is its process. The log is emptied first, because the background shell
+# could do so only after until_says has found the previous command's output in it.
+start() { # MACHINE LOG COMMAND…
+  : >"$work/$2"
+  chroot "$work/$1" "${clean[@]}" "${@:3}" >>"$work/$2" 2>&1 &
+}
 until_says() { # SECONDS FILE TEXT
   local end=$((SECONDS + $1))
   until grep -q "$3" "$2"; do
@@ -159,8 +165,7 @@ expect 0 "_hyps hyps" on first bash -c 'source /usr/share/bash-completion/comple
 
 say "the first machine, where Debian's own broker has 127.0.0.1:1883"
 on first mosquitto -d
-# Not by a function, whose shell would be what $! names.
-chroot "$work/first" "${clean[@]}" hyps init --name first >"$work/first.log" 2>&1 &
+start first first.log hyps init --name first
 first=$!
 until_says 120 "$work/first.log" "sudo hyps join"
 
@@ -174,7 +179,7 @@ lease() { # ADDRESS: the first machine's only LAN address, inside this network n
 }
 lease 192.0.2.1
 expect 4 "another machine's worker" on second hyps join 127.0.0.1 --name first
-chroot "$work/second" "${clean[@]}" hyps join first.local --name second --safe >"$work/second.log" 2>&1 &
+start second second.log hyps join first.local --name second --safe
 second=$!
 until_says 120 "$work/second.log" "second is in the cluster"
 [[ $(on second stat --format=%U:%G:%a /etc/hyps/worker.yaml) == root:hyps:640 ]] ||
@@ -219,7 +224,7 @@ expect 0 "All hyps services on this machine are stopped" on second hyps leave
 expect 0 "star" on first hyps infer $models/images/star.jpg
 kill $first
 wait $first || fail "init did not end well"
-chroot "$work/first" "${clean[@]}" hyps init --secure --name first >"$work/secure.log" 2>&1 &
+start first secure.log hyps init --secure --name first
 first=$!
 until_says 120 "$work/secure.log" "needs a certificate"
 expect 0 "star" on first hyps infer $models/images/star.jpg
@@ -230,10 +235,10 @@ cp -a "$work/first/etc/hyps/certs/second" "$work/second/root/"
 say "the second joins with its own"
 kill $first # as systemd would have the broker read its list anew
 wait $first || fail "init did not end well"
-chroot "$work/first" "${clean[@]}" hyps init --name first >"$work/secure.log" 2>&1 &
+start first secure.log hyps init --name first
 first=$!
 until_says 120 "$work/secure.log" "needs a certificate"
-chroot "$work/second" "${clean[@]}" hyps join 127.0.0.1 --identity /root/second --safe >"$work/second.log" 2>&1 &
+start second second.log hyps join 127.0.0.1 --identity /root/second --safe
 second=$!
 until_says 120 "$work/second.log" "second is in the cluster"
 expect 0 "second *online" on first hyps get workers
