@@ -1,6 +1,9 @@
 // Decides when a hub leads. etcd elects, and the hub beside etcd's leader serves. It is pure.
 #pragma once
 
+#include <string>
+#include <utility>
+
 #include "common/base/time.hpp"
 
 namespace hyps::control {
@@ -12,6 +15,7 @@ class Election {
     Leader leader = Leader::unknown;
     bool other_is_healthy = false;  // The hub beside that leader serves, or is about to.
     bool can_serve = false;         // This node's broker is reachable.
+    std::string other = {};         // That leader's identity.
   };
   struct Decision {
     bool leads = false;
@@ -29,7 +33,9 @@ class Election {
     // A busy etcd may miss a request. Fencing keeps it safe to continue meanwhile.
     leads_ = seen.leader == Leader::self ||
              (leads_ && seen.leader == Leader::unknown && now - leader_seen_ < kQuorumTimeout);
-    if (seen.leader != Leader::other || seen.other_is_healthy) healthy_seen_ = now;
+    // A new leader does not inherit the silence of its predecessor.
+    const bool is_new = std::exchange(other_, seen.other) != seen.other;
+    if (seen.leader != Leader::other || seen.other_is_healthy || is_new) healthy_seen_ = now;
     const bool takes_over = seen.can_serve && now - healthy_seen_ >= kLeaderTimeout;
     if (takes_over) healthy_seen_ = now;
     return {leads_, takes_over, now - leader_seen_ >= kQuorumTimeout};
@@ -38,6 +44,7 @@ class Election {
  private:
   Milliseconds leader_seen_;
   Milliseconds healthy_seen_;
+  std::string other_;
   bool leads_ = false;
 };
 

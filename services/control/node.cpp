@@ -128,7 +128,19 @@ Election::Observation Node::observe() {
   http::Client& hub =
       hubs_.try_emplace(leader->incarnation, leader->replica_address(), identity_).first->second;
   const auto reply = hub.post(kHealthPath, {}, kRequestTimeout);
-  return {Leader::other, reply && reply->status == 200, has_broker_};
+  return {Leader::other, reply && reply->status == 200, has_broker_, health_.leader};
+}
+
+// After an outage, etcd's connections may recover seconds later than the hubs'. A read through the
+// leader shows that they work in both directions.
+void Node::check_consensus(Election::Leader leader, bool lacks_quorum) {
+  using Leader = Election::Leader;
+  if (leader == Leader::self) confirmed_leader_ = health_.self;
+  if (leader == Leader::none || lacks_quorum) confirmed_leader_.clear();
+  if (leader == Leader::other && confirmed_leader_ != health_.leader && !health_.is_learner) {
+    confirmed_leader_ = etcd_.get(kRosterKey) ? health_.leader : "";
+  }
+  replica_->set_consensus(!confirmed_leader_.empty());
 }
 
 void Node::take_over() {
@@ -156,11 +168,11 @@ void Node::lead() {
   }
   lock.unlock();
   for (const Peer& peer : waiting) {
-    term_->maintain(peer);
+    JoinReply reply = term_->admit(peer);
     const std::lock_guard replying(mutex_);
-    joiners_.insert_or_assign(peer.incarnation, Joiner{peer, term_->reply_to(peer), false});
+    joiners_.insert_or_assign(peer.incarnation, Joiner{peer, std::move(reply), false});
   }
-  term_->maintain(std::nullopt);
+  term_->maintain();
   publish(term_->report());
   lock.lock();
   leader_store_ = term_->store();
@@ -210,6 +222,7 @@ void Node::monitor(const std::stop_token& stop) {
     }
     const Election::Observation seen = observe();
     Election::Decision decision = election.step(seen, now());
+    check_consensus(seen.leader, decision.lacks_quorum);
     const bool is_retired = roster_.is_dissolved && roster_.leader != membership_.self.name;
     decision.leads = decision.leads && !is_retired;
     if (!decision.leads || (term_ && term_->store()->has_ended())) resign();

@@ -39,6 +39,7 @@ class Node {
   Status listen();
   void monitor(const std::stop_token& stop);
   Election::Observation observe();
+  void check_consensus(Election::Leader leader, bool lacks_quorum);
   void lead();
   void resign();
   void dissolve(EtcdProcess& process, const Election::Decision& decision, bool is_forced);
@@ -50,7 +51,7 @@ class Node {
   Membership membership_;
   const http::Identity identity_;
   const std::shared_ptr<store::Store> store_;
-  const std::shared_ptr<Replica> replica_;
+  const std::shared_ptr<LocalReplica> replica_;
   std::atomic<Milliseconds> healthy_until_{};
   std::atomic<bool> has_broker_ = false;
   std::atomic<bool> is_dissolved_ = false;
@@ -62,6 +63,7 @@ class Node {
   std::map<std::uint64_t, http::Client> hubs_;  // By incarnation.
   std::unique_ptr<Term> term_;
   std::optional<bool> is_standby_;
+  std::string confirmed_leader_;  // The etcd leader through which a read has succeeded.
 
   mutable std::mutex mutex_;  // Guards the next three.
   std::shared_ptr<ReplicatedStore> leader_store_;

@@ -49,14 +49,14 @@ class RemoteReplica final : public Replica {
     return locations;
   }
 
-  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override {
+  Result<ReplicaState> apply(Stamp stamp, store::Batch batch) override {
     Puts puts;
     for (const auto& [location, value] : batch.puts) puts.emplace_back(location, value.text());
     HYPS_TRY(const std::string reply,
              writer_.call("/v1/apply", pack(stamp.term, stamp.serial, batch.deletes, puts)));
-    std::int64_t free_bytes = 0;
-    HYPS_CHECK(unpack(reply, free_bytes));
-    return free_bytes;
+    ReplicaState state;
+    HYPS_CHECK(unpack(reply, state.free_bytes, state.has_consensus));
+    return state;
   }
 
   Result<Blob> get(const std::string& location) override {
@@ -102,8 +102,8 @@ Result<std::string> execute(Replica& replica, const std::string& path, std::stri
   HYPS_CHECK(unpack(body, stamp.term, stamp.serial, batch.deletes, puts));
   for (auto& [location, value] : puts)
     batch.puts.emplace_back(location, Blob::of(std::move(value)));
-  HYPS_TRY(const std::int64_t free_bytes, replica.apply(stamp, std::move(batch)));
-  return pack(free_bytes);
+  HYPS_TRY(const ReplicaState state, replica.apply(stamp, std::move(batch)));
+  return pack(state.free_bytes, state.has_consensus);
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ Result<std::vector<std::string>> LocalReplica::list(Stamp stamp) {
   return locations;
 }
 
-Result<std::int64_t> LocalReplica::apply(Stamp stamp, store::Batch batch) {
+Result<ReplicaState> LocalReplica::apply(Stamp stamp, store::Batch batch) {
   const std::lock_guard lock(mutex_);
   if (stamp.term != last_.term || stamp <= last_) return stale_request();
   last_ = stamp;
@@ -49,7 +49,7 @@ Result<std::int64_t> LocalReplica::apply(Stamp stamp, store::Batch batch) {
     HYPS_CHECK(store_->write(batch));
     HYPS_CHECK(store_->sync());
   }
-  return store_->free_bytes();
+  return ReplicaState{store_->free_bytes(), has_consensus_};
 }
 
 }  // namespace hyps::control

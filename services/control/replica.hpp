@@ -1,6 +1,7 @@
 // A node's copies of large values. A replica only obeys the leader, and never reads the ledger.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -17,6 +18,11 @@ struct Stamp {
   auto operator<=>(const Stamp&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
+struct ReplicaState {
+  std::int64_t free_bytes = 0;
+  bool has_consensus = false;  // The node's etcd member follows the leader.
+};
+
 // It is thread-safe.
 class Replica {
  public:
@@ -24,8 +30,7 @@ class Replica {
   // Lists the copies. From then on, the replica rejects earlier terms, even after a restart.
   virtual Result<std::vector<std::string>> list(Stamp stamp) = 0;
   // The batch is on disk when this returns. It fails if the replica has restarted since list().
-  // Returns the free bytes of the disk.
-  virtual Result<std::int64_t> apply(Stamp stamp, store::Batch batch) = 0;
+  virtual Result<ReplicaState> apply(Stamp stamp, store::Batch batch) = 0;
   virtual Result<Blob> get(const std::string& location) = 0;
   // Makes running and later calls to another machine fail.
   virtual void cancel() {}
@@ -36,13 +41,15 @@ class LocalReplica final : public Replica {
   explicit LocalReplica(std::shared_ptr<store::Store> store) : store_(std::move(store)) {}
 
   Result<std::vector<std::string>> list(Stamp stamp) override;
-  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override;
+  Result<ReplicaState> apply(Stamp stamp, store::Batch batch) override;
   Result<Blob> get(const std::string& location) override { return store_->get(location); }
+  void set_consensus(bool has_consensus) { has_consensus_ = has_consensus; }
 
  private:
   const std::shared_ptr<store::Store> store_;
   std::mutex mutex_;  // Serialises list() and apply().
   Stamp last_;
+  std::atomic<bool> has_consensus_ = false;
 };
 
 }  // namespace hyps::control

@@ -98,7 +98,7 @@ std::map<std::string, ReplicatedStore::NodeState> ReplicatedStore::nodes() const
   std::map<std::string, NodeState> states;
   for (const Node& node : nodes_) {
     states[node.name] = {runtime::now().steady - node.last_reply, ledger_.has_caught_up(node.name),
-                         node.error};
+                         node.error, node.has_consensus};
   }
   return states;
 }
@@ -215,14 +215,15 @@ Status ReplicatedStore::send_work(Node& node, Ledger::Work& work, Lock& lock) {
     }
     if (copy.value) batch.puts.emplace_back(copy.location, *copy.value);
   }
-  const auto free_bytes = node.replica->apply(stamp, std::move(batch));
+  const auto state = node.replica->apply(stamp, std::move(batch));
   lock.lock();
-  if (!free_bytes) {
+  if (!state) {
     ledger_.forget(node.name);
-    return free_bytes.error();
+    return state.error();
   }
   ledger_.finish_work(node.name, work);
-  node.free_bytes = *free_bytes;
+  node.free_bytes = state->free_bytes;
+  node.has_consensus = state->has_consensus;
   return {};
 }
 

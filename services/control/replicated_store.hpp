@@ -28,6 +28,7 @@ class ReplicatedStore final : public store::Store {
     Milliseconds silence{0};
     bool has_caught_up = false;
     std::string error;  // That of the last request.
+    bool has_consensus = false;
   };
 
   // Discards the local values of earlier terms. Add this node's replica first.
@@ -80,6 +81,7 @@ class ReplicatedStore final : public store::Store {
     Milliseconds last_reply{0};
     std::string error = {};
     std::optional<std::int64_t> free_bytes = {};
+    bool has_consensus = false;
     bool is_removed = false;
     std::jthread thread = {};
   };

@@ -16,6 +16,25 @@ bus::Announcement list_nodes(const Roster& roster) {
   return report;
 }
 
+struct Description {
+  std::string state;
+  std::string problem;
+};
+
+Description describe(const ReplicatedStore::NodeState& node, const Etcd::Member& member,
+                     const Roster& roster) {
+  const bool has_failed = !node.error.empty();
+  if (node.silence >= kOfflineAfter || (has_failed && !node.has_caught_up)) {
+    return {"offline", "is offline" + (has_failed ? " (" + node.error + ")" : "")};
+  }
+  if (!node.has_caught_up) return {"catching-up", "is catching up"};
+  if (member.is_learner) {
+    return {"learner", roster.peers.size() == kControlNodes ? "is catching up" : ""};
+  }
+  if (!node.has_consensus) return {"catching-up", "has no connection to etcd's leader"};
+  return {"online", ""};
+}
+
 }  // namespace
 
 bus::Announcement report_as_leader(const Roster& roster, const NodeStates& states,
@@ -29,22 +48,11 @@ bus::Announcement report_as_leader(const Roster& roster, const NodeStates& state
     const Peer& peer = roster.peers[i];
     const auto state = states.find(peer.name);
     const auto member = std::ranges::find(members, peer.etcd_id, &Etcd::Member::id);
-    std::string& text = report.nodes[i].state;
-    if (state == states.end() || member == members.end()) {
-      text = "joining";
-    } else if (state->second.silence >= kOfflineAfter) {
-      text = "offline";
-    } else if (!state->second.has_caught_up) {
-      text = "catching-up";
-    } else {
-      text = member->is_learner ? "learner" : "online";
-    }
-    if (text == "offline") {
-      const std::string& error = state->second.error;
-      add_problem(peer.name + " is offline" + (error.empty() ? "" : " (" + error + ")"));
-    } else if (text != "online" && (text != "learner" || roster.peers.size() == kControlNodes)) {
-      add_problem(peer.name + " is catching up");
-    }
+    const auto [text, problem] = state == states.end() || member == members.end()
+                                     ? Description{"joining", "is catching up"}
+                                     : describe(state->second, *member, roster);
+    report.nodes[i].state = text;
+    if (!problem.empty()) add_problem(peer.name + " " + problem);
   }
   if (roster.peers.size() < kControlNodes) {
     add_problem(

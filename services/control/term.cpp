@@ -101,27 +101,27 @@ Status Term::change_members() {
   return save(roster);
 }
 
-void Term::maintain(const std::optional<Peer>& joiner) {
-  if (!joiner && runtime::now().steady < next_refresh_) return;
+void Term::maintain() {
+  if (runtime::now().steady < next_refresh_) return;
   next_refresh_ = runtime::now().steady + Milliseconds(1000);
   Status status = refresh();
-  if (status && joiner) {
-    std::set<std::string> failed;
-    for (const auto& [name, state] : store_->nodes()) {
-      if (name != roster_.leader && state.silence >= kFailedAfter) failed.insert(name);
-    }
-    const auto roster = admit(roster_, *joiner, failed);
-    refusal_ = roster ? std::nullopt : std::optional(roster.error());
-    if (roster) status = save(*roster);
-  }
   if (status) status = change_members();
   // etcd refuses changes for a few seconds after the last one, so failures are usual.
   if (!status) runtime::log_debug("control.retrying", {{"why", status.error().message}});
 }
 
-JoinReply Term::reply_to(const Peer& joiner) const {
+JoinReply Term::admit(const Peer& joiner) {
+  if (!refresh()) return std::nullopt;  // The joiner asks again.
+  std::set<std::string> failed;
+  for (const auto& [name, state] : store_->nodes()) {
+    if (name != roster_.leader && state.silence >= kFailedAfter) failed.insert(name);
+  }
+  const auto roster = control::admit(roster_, joiner, failed);
+  if (!roster) return roster.error();
+  if (!save(*roster)) return std::nullopt;
+  next_refresh_ = {};
+  maintain();
   const auto found = std::ranges::find(roster_.peers, joiner.incarnation, &Peer::incarnation);
-  if (found == roster_.peers.end() && refusal_) return *refusal_;
   if (found == roster_.peers.end() || found->etcd_id.empty()) return std::nullopt;
   Membership membership = context_.membership;
   membership.self = *found;

@@ -6,7 +6,7 @@
 
 namespace hyps::control {
 
-// Only the node's monitor thread calls maintain().
+// Only the node's monitor thread calls it.
 class Term {
  public:
   struct Context {
@@ -21,9 +21,10 @@ class Term {
   static Result<std::unique_ptr<Term>> begin(const Context& context);
 
   [[nodiscard]] const std::shared_ptr<ReplicatedStore>& store() const { return store_; }
-  // Takes the next step towards the roster, with the joiner in it if there is one.
-  void maintain(const std::optional<Peer>& joiner);
-  [[nodiscard]] JoinReply reply_to(const Peer& joiner) const;
+  // Takes the next step that moves etcd's members towards the roster.
+  void maintain();
+  // Adds the joiner to the roster. The reply is empty until it is also a member of etcd.
+  JoinReply admit(const Peer& joiner);
   [[nodiscard]] bus::Announcement report() const;
   // Turns the local store into that of a single hub, and retires the other nodes.
   Status dissolve(bool is_forced);
@@ -42,7 +43,6 @@ class Term {
   std::string stored_roster_;  // As it is in etcd.
   std::vector<Etcd::Member> members_;
   std::map<std::string, std::uint64_t> replicas_;  // The incarnations in store_, by name.
-  std::optional<Error> refusal_;                   // Why the latest join was refused.
   Milliseconds next_refresh_{0};
 };
 

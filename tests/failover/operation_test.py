@@ -4,6 +4,7 @@ import functools
 import http.server
 import json
 import os
+import signal
 import socket
 import ssl
 import subprocess
@@ -98,6 +99,12 @@ class Operation(unittest.TestCase):
             with hyps.Cluster(one_address) as cluster:
                 wait_until(lambda: "c1 is offline" in cluster.query("status")["control"]["problem"],
                            "the status")
+
+            follower = site.heal()[1]
+            follower.signal(signal.SIGSTOP)
+            follower.signal(signal.SIGCONT, "broker", *site.services)  # Its etcd stays paused.
+            wait_until(lambda: f"{follower.name} has no connection to etcd's leader" in
+                       site.hyps("get", "status").stdout, "the warning")
 
             site.heal()
             host = wait_until(lambda: self.camera_host(site), "the camera")

@@ -16,6 +16,8 @@ namespace hyps::hub {
 namespace {
 
 constexpr Milliseconds kLately{600};  // three heartbeats
+// Workers move to a new leader immediately, but its broker has no last will of those that failed.
+constexpr Milliseconds kTimeToFollow{700};
 constexpr std::size_t kMaxText = WorkerRegistry::kMaxText;
 
 protocol::Assign work_of(const State& s, const Worker& worker) {
@@ -233,7 +235,12 @@ void lose_silent_workers(State& s) {
   const auto heard = std::count_if(s.workers.begin(), s.workers.end(),
                                    [&](const auto& entry) { return is_heard(entry.second); });
   for (const auto& [id, worker] : s.workers) {
-    if (!worker.online || !s.io.is_connected()) continue;
+    if (!s.io.is_connected()) continue;
+    if (!worker.known && heard > 0 && s.control.is_from_leader() &&
+        worker.detector.is_silent_for(s.now.steady, kTimeToFollow)) {
+      set_offline(s, worker, "the worker did not follow the new leader");
+    }
+    if (!worker.online) continue;
     // Where all are silent at once it is more likely we who hear nothing.
     const bool is_anyone_else_heard = heard > (is_heard(worker) ? 1 : 0);
     if (is_anyone_else_heard ? worker.detector.is_silent(s.now.steady, options)

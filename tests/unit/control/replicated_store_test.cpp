@@ -26,10 +26,10 @@ class UnpluggableReplica final : public Replica {
   Result<std::vector<std::string>> list(Stamp stamp) override {
     return is_up ? replica_.list(stamp) : down_;
   }
-  Result<std::int64_t> apply(Stamp stamp, store::Batch batch) override {
+  Result<ReplicaState> apply(Stamp stamp, store::Batch batch) override {
     if (!is_up) return down_;
     HYPS_CHECK(replica_.apply(stamp, std::move(batch)));
-    return free_bytes.load();
+    return ReplicaState{free_bytes};
   }
   Result<Blob> get(const std::string& location) override {
     return is_up ? replica_.get(location) : down_;

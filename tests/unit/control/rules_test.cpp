@@ -42,6 +42,17 @@ TEST(Election, OnlyANodeThatCanServeTakesOverFromAnUnhealthyLeader) {
   EXPECT_FALSE(election.step({Leader::other, false, true}, Milliseconds(5200)).takes_over);
 }
 
+TEST(Election, ANewLeaderGetsTheWholeTimeout) {
+  Election election(Milliseconds(0));
+  const auto takes_over = [&](const char* leader, int at) {
+    return election.step({Leader::other, false, true, leader}, Milliseconds(at)).takes_over;
+  };
+  EXPECT_FALSE(takes_over("a", 0));
+  EXPECT_FALSE(takes_over("b", 2100));
+  EXPECT_FALSE(takes_over("b", 4000));
+  EXPECT_TRUE(takes_over("b", 4100));
+}
+
 TEST(Roster, AJoinerReplacesOnlyItsPredecessorOrAFailedNode) {
   const Roster full = roster_of({peer("a"), peer("b"), peer("c")});
   EXPECT_EQ(*admit(full, peer("b"), {}), full);
@@ -75,7 +86,7 @@ TEST(Roster, TheSecondNodeVotesOnlyWhenItHasCaughtUpAndAThirdWaits) {
 
 TEST(Report, OnlyThreeVotersWithAllCopiesSurviveAFailure) {
   const Roster full = roster_of({peer("a"), peer("b"), peer("c")});
-  const ReplicatedStore::NodeState healthy{Milliseconds(0), true, ""};
+  const ReplicatedStore::NodeState healthy{Milliseconds(0), true, "", true};
   const auto report = [&](const ReplicatedStore::NodeState& state, bool is_learner) {
     return report_as_leader(full, {{"a", healthy}, {"b", healthy}, {"c", state}},
                             {member("a"), member("b"), member("c", is_learner)});
@@ -83,6 +94,9 @@ TEST(Report, OnlyThreeVotersWithAllCopiesSurviveAFailure) {
   EXPECT_TRUE(report(healthy, false).survives_failure);
   EXPECT_FALSE(report(healthy, true).survives_failure);
   EXPECT_EQ(report({Milliseconds(0), false, ""}, false).problem, "c is catching up");
+  EXPECT_EQ(report({Milliseconds(0), true, "", false}, false).problem,
+            "c has no connection to etcd's leader");
+  EXPECT_EQ(report({Milliseconds(0), false, "refused"}, false).problem, "c is offline (refused)");
   EXPECT_EQ(report({Milliseconds(9000), true, "disk full"}, false).problem,
             "c is offline (disk full)");
   EXPECT_EQ(report_as_follower(full, "id-a", false).leader, "a");

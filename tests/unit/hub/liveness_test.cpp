@@ -46,6 +46,25 @@ TEST_F(HubLiveness, SilentWorkerIsGivenUp) {
   EXPECT_EQ(w.answers("job1")[0]["top"], w.expected_top("image"));
 }
 
+TEST_F(HubLiveness, ANewLeaderDoesNotWaitLongForAMissingWorker) {
+  const auto is_known = [&] { return w.state().workers.at(WorkerId("w1")).known; };
+  w.infer("job1");  // This syncs the workers' records.
+  w.settle();
+  w.crash_hub();
+  w.alive.erase("w1");
+  w.start_hub();
+  w.run_dry();
+  beat_for(1000);
+  EXPECT_FALSE(is_known()) << "the workers of a single hub may still be reconnecting";
+
+  bus::Announcement leader;
+  leader.node = leader.leader = "c2";
+  w.step(ControlChanged{std::make_shared<const bus::Announcement>(leader)});
+  beat_for(200);
+  EXPECT_TRUE(is_known());
+  EXPECT_TRUE(w.state().workers.at(WorkerId("w2")).online);
+}
+
 TEST_F(HubLiveness, ManagersAreToldHowFastWorkersAre) {
   const protocol::Pace pace{12.5, 2, "laptop", 4};
   w.from_worker("w1", pace);
