@@ -131,6 +131,14 @@ bool Ledger::has_copy(const std::string& node, const std::string& location) cons
   return knows(node) && holds(nodes_.at(node), location);
 }
 
+void Ledger::distrust(const std::string& name, const std::string& location,
+                      const Digest& expected) {
+  if (!has_copy(name, location) || wanted_.at(location).digest != expected) return;
+  Node& node = nodes_.at(name);
+  node.copies[location] = Digest();
+  node.to_check.push_back(location);
+}
+
 bool Ledger::has_caught_up(const std::string& node) const {
   return knows(node) && nodes_.at(node).has_caught_up;
 }

@@ -48,6 +48,8 @@ class Ledger {
   void forget(const std::string& node) { nodes_.erase(node); }
   [[nodiscard]] bool knows(const std::string& node) const { return nodes_.contains(node); }
   [[nodiscard]] bool has_copy(const std::string& node, const std::string& location) const;
+  // The node's copy is missing or corrupt, and will be written again.
+  void distrust(const std::string& node, const std::string& location, const Digest& expected);
   // Whether the node has had every committed value since its inventory was taken.
   [[nodiscard]] bool has_caught_up(const std::string& node) const;
   // A node has one piece of work at a time. Without `may_delete`, only uncommitted values are

@@ -257,23 +257,27 @@ Result<Blob> ReplicatedStore::read_copy(const std::string& location, const Diges
   Lock lock(mutex_);
   if (auto value = ledger_.uncommitted_value(location)) return std::move(*value);
   // This node comes first, then the nodes that are known to have a copy.
-  std::vector<std::shared_ptr<Replica>> sources;
+  std::vector<std::pair<std::string, std::shared_ptr<Replica>>> sources;
   for (const bool is_likely : {true, false}) {
     for (const Node& node : nodes_) {
       const bool is_first = &node == &nodes_.front();
       if (is_likely == (is_first || ledger_.has_copy(node.name, location))) {
-        sources.push_back(node.replica);
+        sources.emplace_back(node.name, node.replica);
       }
     }
   }
   lock.unlock();
   Error error{ErrorKind::corrupt, "no control node has an intact copy of " + location};
-  for (const auto& source : sources) {
-    auto value = source->get(location);
+  for (const auto& [name, replica] : sources) {
+    auto value = replica->get(location);
     if (value && digest_of(value->bytes()) == digest) return value;
     if (!value && !is_lost(value.error())) {
       error = {ErrorKind::overloaded, "cannot fetch " + location + ": " + value.error().message};
+      continue;
     }
+    const Lock repairing(mutex_);
+    ledger_.distrust(name, location, digest);
+    changed_.notify_all();
   }
   return error;
 }

@@ -96,7 +96,7 @@ class ReplicatedStore final : public store::Store {
   const Parts parts_;
   mutable std::mutex mutex_;  // Guards the rest.
   mutable std::condition_variable changed_;
-  Ledger ledger_;
+  mutable Ledger ledger_;  // A read may find that a copy needs repair.
   std::size_t required_copies_ = 0;
   std::uint64_t awaited_commit_ = 0;
   std::uint64_t next_serial_ = 1;

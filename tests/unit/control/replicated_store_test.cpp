@@ -92,12 +92,17 @@ TEST_F(Replicated, ALeaderWithoutCopiesFetchesThemAndHasNoCheckpoints) {
   EXPECT_EQ(consensus_.records.at("plan").value.size(), 0U);
 }
 
-TEST_F(Replicated, ACorruptCopyIsReadFromAnotherNode) {
+TEST_F(Replicated, ACorruptCopyIsReadFromAnotherNodeAndRewritten) {
   const auto store = lead(0);
   nodes_[2]->is_up = false;
   fill(*store);
   ASSERT_TRUE(nodes_[0]->disk->write(put("f/model/0", "rotten")));
-  EXPECT_EQ(store->get("f/model/0")->text(), "weights");
+  const auto is_repaired = [&] {
+    EXPECT_EQ(store->get("f/model/0")->text(), "weights");
+    return nodes_[0]->disk->get("f/model/0")->text() == "weights";
+  };
+  for (int i = 0; i < 1000 && !is_repaired(); ++i) std::this_thread::sleep_for(Milliseconds(10));
+  EXPECT_TRUE(is_repaired());
 }
 
 TEST_F(Replicated, ASyncWaitsForASecondCopy) {
