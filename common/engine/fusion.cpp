@@ -118,7 +118,22 @@ class Fuser {
   bool absorb_add(std::size_t i) {
     const auto inputs = groups_[i].head.inputs;
     if (inputs.size() != 2 || inputs[0] == inputs[1]) return false;
-    return absorb_add(i, inputs[0], inputs[1]) || absorb_add(i, inputs[1], inputs[0]);
+    return absorb_add(i, inputs[0], inputs[1]) || absorb_add(i, inputs[1], inputs[0]) ||
+           absorb_bias(i, inputs[0], inputs[1]) || absorb_bias(i, inputs[1], inputs[0]);
+  }
+
+  // Exporters write a linear layer on a sequence as MatMul and Add.
+  bool absorb_bias(std::size_t i, const std::string& value, const std::string& bias) {
+    Group* host = host_of(value);
+    if (host == nullptr || !is_product(*host) || !graph_.is_weight(bias)) return false;
+    if (host->head.inputs.size() > 2 || !host->absorbed.empty()) return false;
+    const cnn::Tensor& row = graph_.weights.at(bias);
+    const cnn::Shape& shape = graph_.value(value).shape;
+    if (row.type != cnn::DType::f32 || shape.empty() || row.shape != cnn::Shape{shape.back()})
+      return false;
+    const auto shift = row.f32();
+    host->scaling = {std::vector<float>(shift.size(), 1), {shift.begin(), shift.end()}};
+    return take(*host, i);
   }
 
   bool absorb_add(std::size_t i, const std::string& value, const std::string& residual) {

@@ -3,6 +3,7 @@
 namespace hyps::engine {
 
 BiasRow bias_row(const Builder& builder, const Group& group, float beta, std::int64_t columns) {
+  if (group.scaling) return {true, group.scaling->shift};  // A product is only ever shifted.
   const auto& inputs = group.head.inputs;
   if (inputs.size() < 3 || inputs[2].empty()) return {};
   const auto found = builder.graph().weights.find(inputs[2]);

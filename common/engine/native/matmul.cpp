@@ -12,21 +12,37 @@ struct MatrixSizes {
   std::int64_t columns = 0;
 };
 
+// Adds left(r) times a row of `b` to each row r of the sums.
+template <int lanes, int rows, int vectors, typename Left>
+HYPS_INLINE void add_term(VectorOf<lanes> (&sums)[rows][vectors], const float* b,
+                          const Left& left) {
+  VectorOf<lanes> right[vectors];
+#pragma GCC unroll 4
+  for (int v = 0; v < vectors; ++v) right[v] = load<lanes>(b + v * lanes);
+#pragma GCC unroll 8
+  for (int r = 0; r < rows; ++r) {
+#pragma GCC unroll 4
+    for (int v = 0; v < vectors; ++v) sums[r][v] += left(r) * right[v];
+  }
+}
+
 // Computes `rows` x `vectors` vectors of the result in registers.
 template <int lanes, int rows, int vectors>
 HYPS_INLINE void multiply_block(MatrixSizes sizes, float* y, const float* a, const float* b) {
   VectorOf<lanes> sums[rows][vectors] = {};
-  for (std::int64_t k = 0; k < sizes.depth; ++k) {
-    VectorOf<lanes> right[vectors];
-#pragma GCC unroll 4
-    for (int v = 0; v < vectors; ++v) right[v] = load<lanes>(b + k * sizes.columns + v * lanes);
+  std::int64_t k = 0;
+#if defined(__aarch64__)  // It multiplies by any lane of a register, so one load serves four terms.
+  for (; k + 4 <= sizes.depth; k += 4) {
+    VectorOf<4> left[rows];
 #pragma GCC unroll 8
-    for (int r = 0; r < rows; ++r) {
-      const float left = a[r * sizes.depth + k];
+    for (int r = 0; r < rows; ++r) left[r] = load<4>(a + r * sizes.depth + k);
 #pragma GCC unroll 4
-      for (int v = 0; v < vectors; ++v) sums[r][v] += left * right[v];
-    }
+    for (int j = 0; j < 4; ++j)
+      add_term<lanes>(sums, b + (k + j) * sizes.columns, [&](int r) { return left[r][j]; });
   }
+#endif
+  for (; k < sizes.depth; ++k)
+    add_term<lanes>(sums, b + k * sizes.columns, [&](int r) { return a[r * sizes.depth + k]; });
 #pragma GCC unroll 8
   for (int r = 0; r < rows; ++r) {
 #pragma GCC unroll 4

@@ -24,7 +24,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 8;
+constexpr int kLayoutVersion = 9;
 
 bool chooses_xnnpack(Kernels kernels) {
   if (kernels == Kernels::automatic) {

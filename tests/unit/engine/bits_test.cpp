@@ -36,10 +36,10 @@ Digest digest_of_results() {
 TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu ";
   const std::map<std::string, std::string> known{
-      {"avx512_core" + same + "GenuineIntel 6 85 r8", "59cac0e9171b52a089f125ed0893f592"},
-      {"sse41" + same + "GenuineIntel 6 85 r8", "e9c019a6b57f3500ad5efeb7be9e2988"},
-      {"avx2" + same + "AuthenticAMD 25 1 r8", "b84e0b0f530b4fae9cd6633f339a52d4"},
-      {"sse41" + same + "AuthenticAMD 25 1 r8", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      {"avx512_core" + same + "GenuineIntel 6 85 r9", "59cac0e9171b52a089f125ed0893f592"},
+      {"sse41" + same + "GenuineIntel 6 85 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      {"avx2" + same + "AuthenticAMD 25 1 r9", "b84e0b0f530b4fae9cd6633f339a52d4"},
+      {"sse41" + same + "AuthenticAMD 25 1 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
   };
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();

@@ -34,6 +34,21 @@ TEST(Fusion, NormThatStaysTakesTheReluAfterIt) {
   EXPECT_EQ(groups_of("Sigmoid"), 2U);
 }
 
+TEST(Fusion, ARowThatIsAddedToAProductIsItsBias) {
+  const auto groups_of = [](const cnn::Shape& x, const cnn::Shape& w, const cnn::Shape& addend) {
+    Net net(1);
+    const auto product = net.add("MatMul", {net.input(x), net.weight(w)});
+    net.output(net.add("Relu", {net.add("Add", {net.weight(addend), product})}));
+    const auto graph = *net.graph();
+    expect_like_reference(*make_onednn_engine(2), graph, net.inputs());
+    return fused(graph).size();
+  };
+  EXPECT_EQ(groups_of({1, 20, 32}, {32, 20}, {20}), 1U);
+  EXPECT_EQ(groups_of({1, 7}, {7, 5}, {5}), 1U);
+  EXPECT_EQ(groups_of({2, 6, 7}, {2, 7, 5}, {5}), 1U);
+  EXPECT_EQ(groups_of({1, 20, 32}, {32, 20}, {20, 1}), 3U);
+}
+
 TEST(Fusion, ValueWithAnotherReaderStays) {
   Net net(1);
   const auto x = net.conv(net.input({1, 3, 8, 8}), {3, 3, 3, 3}, kSame);
