@@ -85,7 +85,7 @@ Status EtcdProcess::start() {
   next_start_ = runtime::now().steady + Milliseconds(1000);
   HYPS_TRY(const std::string program, find_etcd());
   const std::string log = folder_ / "etcd.log";
-  std::vector<std::string> environment{"GOGC=50"};
+  std::vector<std::string> environment{"GOGC=20"};
 #ifdef __aarch64__
   environment.emplace_back("ETCD_UNSUPPORTED_ARCH=arm64");  // etcd 3.4 may refuse to run otherwise.
 #endif

@@ -4,12 +4,15 @@
 
 #include <utility>
 
+#include "common/compression/text.hpp"
+
 namespace hyps::control {
 namespace {
 
 constexpr const char* kHeadKey = "head";
 constexpr const char* kRecordPrefix = "r/";
 constexpr char kInline = '=';
+constexpr char kCompressed = '~';
 constexpr char kCopied = '#';
 
 std::string head_of(std::int64_t term, std::uint64_t commits) {
@@ -18,9 +21,9 @@ std::string head_of(std::int64_t term, std::uint64_t commits) {
 
 // etcd sees only a pseudonym of the key, so the value repeats it.
 std::string encode_record(const std::string& key, const Record& record) {
-  return key + '\0' +
-         (record.digest ? kCopied + record.digest->hex()
-                        : kInline + std::string(record.value.text()));
+  if (record.digest) return key + '\0' + kCopied + record.digest->hex();
+  const auto frame = compression::compress_text(record.value.text());
+  return key + '\0' + (frame ? kCompressed + *frame : kInline + std::string(record.value.text()));
 }
 
 Status decode_record(std::string_view text, Records& into) {
@@ -29,8 +32,12 @@ Status decode_record(std::string_view text, Records& into) {
     const std::string_view body = text.substr(end + 2);
     Record& record = into[std::string(text.substr(0, end))];
     if (text[end + 1] == kCopied) record.digest = Digest::from_hex(body);
-    if (text[end + 1] == kInline) record.value = Blob::copy_of(body);
-    if (text[end + 1] == kInline || record.digest) return {};
+    std::optional<std::string> value;
+    if (text[end + 1] == kInline) value = body;
+    if (text[end + 1] == kCompressed)
+      value = compression::decompress_text(body, kMaxLedgerValueBytes);
+    if (value) record.value = Blob::copy_of(*value);
+    if (value || record.digest) return {};
   }
   return Error{ErrorKind::corrupt, "the ledger has a record of an unknown form; upgrade this node"};
 }

@@ -12,7 +12,6 @@ from paho.mqtt.properties import Properties
 from machines import ROOT, wait_until
 
 IMAGES = [(path.stem, path.read_bytes()) for path in sorted(ROOT.glob("models/images/*.jpg"))]
-WINDOW = 12
 KEPT = 800  # The hub keeps 1000 results.
 RECHECKED = 40  # Each new leader is asked for so many of the latest.
 
@@ -42,7 +41,8 @@ def violations(history):
 class Recorder:
     """Sends each image once, because a second attempt would hide the loss of the first."""
 
-    def __init__(self, site):
+    def __init__(self, site, window=12):
+        self._window = window  # The number of open jobs.
         self.history = []
         self.times = []  # When each job's first result arrived.
         self._lock = threading.RLock()
@@ -132,7 +132,7 @@ class Recorder:
             self.times.append(time.monotonic())
 
     def _fill_window(self):
-        while self.is_sending and self._leader and len(self._open) < WINDOW:
+        while self.is_sending and self._leader and len(self._open) < self._window:
             label, image = IMAGES[self._sent % len(IMAGES)]
             self._sent += 1
             job = f"job-{self._sent}"

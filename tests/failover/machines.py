@@ -149,6 +149,12 @@ class Machine:
                                 capture_output=True, text=True)
         return listed.stdout.split()
 
+    def resident_mb(self):
+        """Of the hub with its etcd."""
+        return sum(int(line.split()[1]) / 1024 for pid in self.pids("hub")
+                   for line in Path(f"/proc/{pid}/status").read_text().splitlines()
+                   if line.startswith("VmRSS"))
+
     def remove(self):
         self._unmount()
         run("ip", "link", "delete", self.name)

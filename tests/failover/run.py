@@ -5,7 +5,6 @@ import itertools
 import statistics
 import sys
 from collections import defaultdict
-from pathlib import Path
 
 import faults
 from history import Recorder
@@ -24,12 +23,6 @@ def convert_under_load(site, recorder):
     wait_until((second.disk / "hub/control/etcd").exists, "the second node")
     second.kill()
     return site.heal()
-
-
-def resident_mb(machine):
-    return sum(int(line.split()[1]) / 1024 for pid in machine.pids("hub")
-               for line in Path(f"/proc/{pid}/status").read_text().splitlines()
-               if line.startswith("VmRSS"))
 
 
 def main():
@@ -59,13 +52,11 @@ def main():
                 machines = site.heal()
                 print(f"{name}: gap {gaps[name][-1]:.2f} s, term {recorder.term}, "
                       f"{len(recorder.times)} jobs", flush=True)
-        memory = [round(resident_mb(machine)) for machine in machines]
         found = recorder.finish()
         print(*found[:20], f"{len(recorder.times)} jobs, {len(found)} violations", sep="\n")
         assert bool(found) == options.unfenced
     for name, all in gaps.items():
         print(f"| {name} | {len(all)} | {statistics.median(all):.1f} s | {max(all):.1f} s |")
-    print("Resident memory of each hub with its etcd, in MB:", *memory)
 
 
 if __name__ == "__main__":
