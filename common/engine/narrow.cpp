@@ -18,7 +18,7 @@ std::int64_t blocks_from(std::int64_t block, std::int64_t blocks) {
 }
 
 template <int pixels, int blocks>
-HYPS_AVX2 void compute(const Form& form, const Form::Memory& memory) {
+HYPS_INLINE void compute_tile(const Form& form, const Form::Memory& memory) {
   V sums[pixels][blocks];
   const float* from[pixels];
 #pragma GCC unroll 12
@@ -58,11 +58,11 @@ HYPS_AVX2 void compute(const Form& form, const Form::Memory& memory) {
 
 // As many pixels as there are, at most `most`.
 template <int blocks, int most = kSums / blocks>
-void compute(std::int64_t pixels, const Form& form, const Form::Memory& memory) {
+HYPS_AVX2 void compute(std::int64_t pixels, const Form& form, const Form::Memory& memory) {
   if constexpr (most > 1) {
     if (pixels < most) return compute<blocks, most - 1>(pixels, form, memory);
   }
-  compute<most, blocks>(form, memory);
+  compute_tile<most, blocks>(form, memory);
 }
 
 template <int blocks>

@@ -1,6 +1,6 @@
 // Vectors of floats, for code that is compiled once for each instruction set. Functions that take
 // or return vectors must be inlined where the set is chosen, because each set passes them
-// differently.
+// differently. clang also forbids a HYPS_AVX2 function to pass vectors to a HYPS_INLINE one.
 #pragma once
 
 #define HYPS_INLINE [[gnu::always_inline]] inline

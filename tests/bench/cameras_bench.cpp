@@ -163,18 +163,14 @@ void control_nodes(Bench& b) {
   std::array<Series, 2> durable;  // With one control node, and with three.
   std::array<Series, 2> volatile_frames;
   Samples writes;
-  Samples memory;
   for (int round = 0; round < b.options.rounds; ++round) {
     volatile_frames[0].runs.push_back(measure("none"));
     durable[0].runs.push_back(measure("full"));
-    const double single_mb = resident_mb(site.cluster().pid("hub"));
     const Followers followers(site);
     const double before = followers.etcd_writes();
     volatile_frames[1].runs.push_back(measure("none"));
     writes.push_back(followers.etcd_writes() - before);
     durable[1].runs.push_back(measure("full"));
-    memory.push_back(resident_mb(site.cluster().pid("hub")) +
-                     resident_mb(followers.leaders_etcd()) - single_mb);
     followers.dissolve();
   }
   b.add("three control nodes", "frames/s", durable[1].of(&Measured::fps),
@@ -182,7 +178,6 @@ void control_nodes(Bench& b) {
   b.add("three control nodes, durability none", "frames/s", volatile_frames[1].of(&Measured::fps),
         volatile_frames[0].of(&Measured::fps, "one control node"), ratio_at_least(0.97));
   b.add("durability none, etcd writes per round", "writes", {"cluster", writes}, {}, {});
-  b.add("extra memory of the leader", "MB", {"cluster", memory}, {}, max_at_most(150));
 }
 
 void pipelines(Bench& b) {

@@ -6,6 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
+#include "tests/bench/limit/peak.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"
 #include "tests/bench/support/peer.hpp"
@@ -58,6 +59,8 @@ class Pairing {
  public:
   Pairing(const std::filesystem::path& file, const cnn::Graph& graph, int threads, bool cpu)
       : cpu_(cpu),
+        multiply_adds_(cnn::cost_of(graph).flops / 2),
+        pool_(threads),
         inputs_{random_input(graph.inputs[0].shape)},
         peer_(fmt::format("node '{}' '{}' {} input output {} {}",
                           (folder_of_script() / "onnxruntime.js").string(), file.string(),
@@ -86,6 +89,13 @@ class Pairing {
     rest();
     return peer_.run_ms();
   }
+  double peak_ms() {
+    rest();
+    multiply_in_registers(multiply_adds_, pool_);
+    const auto begin = now_ms(cpu_);
+    multiply_in_registers(multiply_adds_, pool_);
+    return now_ms(cpu_) - begin;
+  }
 
  private:
   // The other runtime's threads spin for a while. After this pause, caches are cold and threads
@@ -93,6 +103,8 @@ class Pairing {
   static void rest() { std::this_thread::sleep_for(std::chrono::milliseconds(100)); }
 
   const bool cpu_;
+  const std::int64_t multiply_adds_;
+  engine::Pool pool_;
   const std::vector<cnn::Tensor> inputs_;
   Peer peer_;
   std::unique_ptr<engine::Executable> executable_;
@@ -111,20 +123,26 @@ void measure(const EngineNetwork& network, const std::vector<int>& threads, bool
     Pairing* pairing = &pairings.emplace_back(*file, *graph, count, cpu);
     subjects.emplace_back([pairing] { return pairing->our_ms(); });
     subjects.emplace_back([pairing] { return pairing->their_ms(); });
+    subjects.emplace_back([pairing] { return pairing->peak_ms(); });
   }
   const auto samples = alternate(options.rounds, std::move(subjects));
   for (std::size_t i = 0; i < threads.size(); ++i) {
     report.add({.name = fmt::format("{}, threads: {}", network.name, threads[i]),
                 .unit = "ms",
-                .a = {"engine", samples[2 * i]},
-                .b = Side{"ONNX Runtime", samples[2 * i + 1]},
+                .a = {"engine", samples[3 * i]},
+                .b = Side{"ONNX Runtime", samples[3 * i + 1]},
                 .aim = ratio_at_most(network.time_target)});
+    if (!can_measure_peak()) continue;
+    report.add({.name = fmt::format("{}, share of the peak on {}", network.name, threads[i]),
+                .unit = "ms",
+                .a = {"multiply-adds in registers", samples[3 * i + 2]},
+                .b = Side{"engine", samples[3 * i]}});
   }
   if (threads != std::vector{1, 2}) return;
   report.add({.name = fmt::format("{}, speedup", network.name),
               .unit = "ms",
               .a = {"one thread", samples[0]},
-              .b = Side{"two threads", samples[2]},
+              .b = Side{"two threads", samples[3]},
               .aim = ratio_at_least(1.7)});
 }
 

@@ -35,11 +35,21 @@ struct Tile {
   const float* weights;
   const float* bias;  // Null if the sums continue from y.
   float* y;
+  const Ending* ending;   // Null if nothing is applied to these sums.
   std::int64_t prefetch;  // The distance to the weights that this tile prefetches.
 };
 
+// Left to itself, GCC reorders the products and then spills sums to the stack.
+HYPS_INLINE void multiply_add(V& sum, V a, V b) {
+#if defined(__x86_64__) && !defined(__clang__)
+  asm volatile("vfmadd231ps %2, %1, %0" : "+x"(sum) : "x"(a), "x"(b));
+#else
+  sum += a * b;
+#endif
+}
+
 template <int pixels, int blocks>
-HYPS_AVX2 void multiply(const Tile& tile, const Map& y) {
+HYPS_INLINE void multiply(const Tile& tile, const Map& y) {
   const auto result = [&](int p, int b) { return tile.y + p * y.next_pixel + b * y.next_block; };
   V sums[pixels][blocks];
 #pragma GCC unroll 6
@@ -63,8 +73,9 @@ HYPS_AVX2 void multiply(const Tile& tile, const Map& y) {
         for (int b = 0; b < blocks; ++b) w[b] = load<kBlock>(weights + (k * blocks + b) * kBlock);
 #pragma GCC unroll 6
         for (int p = 0; p < pixels; ++p) {
+          const V input = x[p][k] - V{};
 #pragma GCC unroll 2
-          for (int b = 0; b < blocks; ++b) sums[p][b] += x[p][k] * w[b];
+          for (int b = 0; b < blocks; ++b) multiply_add(sums[p][b], input, w[b]);
         }
       }
       weights += kBlock * blocks * kBlock;
@@ -74,14 +85,11 @@ HYPS_AVX2 void multiply(const Tile& tile, const Map& y) {
   }
 #pragma GCC unroll 6
   for (int p = 0; p < pixels; ++p) {
+    if (tile.ending != nullptr) finish<kBlock>(sums[p], *tile.ending);
 #pragma GCC unroll 2
     for (int b = 0; b < blocks; ++b) store<kBlock>(result(p, b), sums[p][b]);
   }
 }
-
-template <int blocks>
-constexpr std::array kKernels{multiply<1, blocks>, multiply<2, blocks>, multiply<3, blocks>,
-                              multiply<4, blocks>, multiply<5, blocks>, multiply<6, blocks>};
 
 // The input position that one tap reads for consecutive output pixels.
 class TapCursor {
@@ -174,6 +182,23 @@ class Run {
   std::array<std::array<Reads, kSliceBlocks>, kRunTiles> reads_;
 };
 
+// `tile` describes the run's first tile, except for its taps.
+template <int blocks>
+[[gnu::flatten]] HYPS_AVX2 void multiply_run(const Run& run, Tile tile, const Map y) {
+  for (std::size_t i = 0; i < run.tiles(); ++i) {
+    const std::int64_t pixels = run.pixels(i).size();
+    tile.taps = run.taps(i);
+    if (pixels == 6) multiply<6, blocks>(tile, y);
+    if (pixels == 5) multiply<5, blocks>(tile, y);
+    if (pixels == 4) multiply<4, blocks>(tile, y);
+    if (pixels == 3) multiply<3, blocks>(tile, y);
+    if (pixels == 2) multiply<2, blocks>(tile, y);
+    if (pixels == 1) multiply<1, blocks>(tile, y);
+    tile.y += pixels * y.next_pixel;
+    tile.prefetch += kLine;  // Each tile prefetches a different part of the weights that follow.
+  }
+}
+
 }  // namespace
 
 bool Convolution::is_possible() { return widest_vector() == kBlock; }
@@ -238,23 +263,18 @@ void Convolution::compute(const Memory& memory, std::int64_t image, cnn::Range p
     run.locate(form_, memory.x + image * form_.x.next_image, slice);
     for (std::int64_t block = blocks.begin; block < blocks.end; block += kTileBlocks) {
       const std::int64_t count = std::min<std::int64_t>(kTileBlocks, blocks.end - block);
-      const auto& kernels = count == 1 ? kKernels<1> : kKernels<kTileBlocks>;
-      const std::int64_t plane = image * y.next_image + block * y.next_block;
-      const float* weights =
-          memory.weights + (slice.begin * y.blocks + block * slice.size()) * kBlock * kBlock;
-      // Each tile prefetches a different part of the weights that follow.
-      std::int64_t prefetch = slice.size() * count * kBlock * kBlock;
-      for (std::size_t tile = 0; tile < run.tiles(); ++tile, prefetch += kLine) {
-        kernels[static_cast<std::size_t>(run.pixels(tile).size() - 1)](
-            {.taps = run.taps(tile),
-             .weights = weights,
-             .bias = slice.begin == 0 ? memory.bias + block * kBlock : nullptr,
-             .y = memory.y + plane + run.pixels(tile).begin * y.next_pixel,
-             .prefetch = prefetch},
-            y);
-      }
-      if (slice.end < depth_) continue;
-      const std::int64_t offset = plane + pixels.begin * y.next_pixel;
+      const bool is_last = slice.end == depth_;
+      const std::int64_t offset =
+          image * y.next_image + block * y.next_block + pixels.begin * y.next_pixel;
+      const Tile first{.taps = {},
+                       .weights = memory.weights +
+                                  (slice.begin * y.blocks + block * slice.size()) * kBlock * kBlock,
+                       .bias = slice.begin == 0 ? memory.bias + block * kBlock : nullptr,
+                       .y = memory.y + offset,
+                       .ending = is_last && form_.ending ? &*form_.ending : nullptr,
+                       .prefetch = slice.size() * count * kBlock * kBlock};
+      (count == 1 ? multiply_run<1> : multiply_run<kTileBlocks>)(run, first, y);
+      if (!is_last || !finish) continue;
       finish(y.next_pixel == kBlock ? Region{offset, count, pixels.size() * kBlock, y.next_block}
                                     : Region{offset, pixels.size(), count * kBlock, y.next_pixel});
     }

@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "common/cnn/kernel.hpp"
 #include "common/cnn/operator.hpp"
+#include "common/engine/ending.hpp"
 #include "common/engine/pool.hpp"
 
 namespace hyps::engine::direct {
@@ -30,6 +32,7 @@ struct Form {
   cnn::Window window;
   Map x;
   Map y;
+  std::optional<Ending> ending = {};
 };
 
 // Finished sums: `rows` runs of `length` floats, from `offset` floats into the output.
@@ -49,6 +52,7 @@ class Convolution {
     float* y = nullptr;
   };
   // Called for each region of the output while it is in the cache, possibly on several threads.
+  // It may be empty.
   using Finish = std::function<void(const Region&)>;
 
   // Whether AVX2 is this processor's widest instruction set.

@@ -7,6 +7,7 @@
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/maps.hpp"
 #include "common/engine/native/kernels.hpp"
+#include "common/engine/onednn/attributes.hpp"
 
 namespace hyps::engine {
 namespace {
@@ -62,7 +63,7 @@ class DirectStep : public Step {
                       .weights = reinterpret_cast<const float*>(weights.data(memory_.weights)),
                       .bias = reinterpret_cast<const float*>(addresses[memory_.bias]),
                       .y = floats(memory_.y)},
-                     finish, pool);
+                     passes_.empty() ? direct::Convolution::Finish() : finish, pool);
     weights.after(used);
   }
   [[nodiscard]] std::vector<std::size_t> streams() const override { return {memory_.weights}; }
@@ -116,6 +117,11 @@ bool keeps_zero(const PostOp& op) {
 void add_layer(Builder& builder, Layer layer, const Place& x, const Place& y) {
   std::vector<BufferId> used{x.buffer, y.buffer};
   std::vector<DirectStep::Pass> passes;
+  const Absorbed absorbed = absorbed_of({layer.post.begin(), layer.post.end()});
+  if (absorbed.count == 1 && !absorbed.adds) {
+    layer.form.ending = absorbed.ending;
+    layer.post = layer.post.subspan(1);
+  }
   for (const PostOp& op : layer.post) {
     const bool adds = op.kind == PostOp::Kind::add;
     passes.push_back({post_op_loop(op), adds ? builder.place_as(op.operand, y.desc) : y});

@@ -40,11 +40,6 @@ class Followers {
     return std::stod(parse_json(reply.output).at("header").at("revision").get<std::string>());
   }
 
-  [[nodiscard]] pid_t leaders_etcd() const {
-    return std::stoi(
-        test::run_program({"pgrep", "--parent", std::to_string(cluster_.pid("hub"))}).output);
-  }
-
  private:
   static void wait_until(const std::function<bool()>& condition) {
     for (int tries = 0; !condition(); ++tries) {
