@@ -20,8 +20,20 @@ LoopKernel mapping(double cost, Function f) {
 
 template <typename Function>
 LoopKernel combining(Function f) {
-  return {"arithmetic", kMoveCost,
-          by_vectors<3>([f](const auto& at) { at.write(f(at.read(1), at.read(2))); })};
+  const auto body = [f](const LoopTile& tile) {
+    vectorised([&]<int lanes>() {
+      if (tile.step[2] != 0 || (tile.row_step[2] != 0 && tile.rows > 1)) {
+        return for_each_vector<lanes, 3>(
+            tile, [f](const auto& at) { at.write(f(at.read(1), at.read(2))); });
+      }
+      // A scalar operand would otherwise make all operands take the strided path.
+      for_each_vector<lanes, 2>(tile, [f, scalar = *tile.data[2]](const auto& at) {
+        const auto x = at.read(1);
+        at.write(f(x, splat<std::remove_const_t<decltype(x)>>(scalar)));
+      });
+    });
+  };
+  return {"arithmetic", kMoveCost, body};
 }
 
 LoopKernel loop_of(const cnn::UnaryKernel& kernel) {

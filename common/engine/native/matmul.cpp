@@ -37,12 +37,14 @@ HYPS_INLINE void multiply_block(MatrixSizes sizes, float* y, const float* a, con
 #pragma GCC unroll 8
     for (int r = 0; r < rows; ++r) left[r] = load<4>(a + r * sizes.depth + k);
 #pragma GCC unroll 4
-    for (int j = 0; j < 4; ++j)
-      add_term<lanes>(sums, b + (k + j) * sizes.columns, [&](int r) { return left[r][j]; });
+    for (int j = 0; j < 4; ++j, b += sizes.columns) {
+      asm volatile("" : "+r"(b));  // This keeps the loads of a row together, in pairs.
+      add_term<lanes>(sums, b, [&](int r) { return left[r][j]; });
+    }
   }
 #endif
-  for (; k < sizes.depth; ++k)
-    add_term<lanes>(sums, b + k * sizes.columns, [&](int r) { return a[r * sizes.depth + k]; });
+  for (; k < sizes.depth; ++k, b += sizes.columns)
+    add_term<lanes>(sums, b, [&](int r) { return a[r * sizes.depth + k]; });
 #pragma GCC unroll 8
   for (int r = 0; r < rows; ++r) {
 #pragma GCC unroll 4
@@ -71,7 +73,7 @@ template <int lanes>
 HYPS_INLINE void multiply_rows(MatrixSizes sizes, std::int64_t count, float* y, const float* a,
                                const float* b) {
 #if defined(__aarch64__)  // It has 32 registers.
-  constexpr int kRows = 5;
+  constexpr int kRows = 4;
   constexpr int kVectors = 4;
 #else
   constexpr int kRows = lanes == 16 ? 8 : 6;

@@ -74,10 +74,15 @@ LoopKernel softmax_loop(std::int64_t length, std::int64_t step) {
     float* y = data[0];
     const float* x = data[1];
     const float largest = reduce_line<lanes>(x, length, -INFINITY, kLarger, -INFINITY);
-    for_each_chunk<lanes>(length, [&](std::int64_t i, std::int64_t count) {
-      scatter<lanes>(y + i, 1, count, softmax_term(gather<lanes>(x + i, 1, count) - largest));
-    });
-    const float factor = 1 / reduce_line<lanes>(y, length, 0, std::plus(), 0);
+    const auto power = [&](std::int64_t i, std::int64_t count) {
+      const auto term = softmax_term(gather<lanes>(x + i * lanes, 1, count, -INFINITY) - largest);
+      scatter<lanes>(y + i * lanes, 1, count, term);
+      return term;
+    };
+    auto sum = accumulate<VectorOf<lanes>>(length / lanes, 0, std::plus(),
+                                           [&](std::int64_t i) { return power(i, lanes); });
+    if (length % lanes != 0) sum += power(length / lanes, length % lanes);
+    const float factor = 1 / fold_lanes<lanes>(sum, std::plus());
     for_each_chunk<lanes>(length, [&](std::int64_t i, std::int64_t count) {
       scatter<lanes>(y + i, 1, count, factor * gather<lanes>(y + i, 1, count));
     });

@@ -120,6 +120,20 @@ class LastConvEmitter {
     form.y_stride = pixels_of(y.desc)->stride;
     form.least = limits_.least;
     form.most = limits_.most;
+    return with_merged_columns(form);
+  }
+
+  // If windows tile the rows, as in a patch embedding, each row of a window is one wide pixel.
+  // XNNPACK is slow on the three channels of an image.
+  static ConvolutionForm with_merged_columns(ConvolutionForm form) {
+    const std::int64_t columns = form.kernel.width;
+    if (form.strides.width != columns || form.dilations.width != 1 || form.x.width % columns != 0 ||
+        form.pads_begin.width + form.pads_end.width != 0 || form.x_stride != form.inputs) {
+      return form;
+    }
+    form.x.width /= columns;
+    form.x_stride = form.inputs *= columns;
+    form.kernel.width = form.strides.width = 1;
     return form;
   }
 

@@ -284,6 +284,14 @@ TEST(Native, RunsATransposedConvolutionWithoutOverlapAsAProduct) {
   EXPECT_THAT(step_labels(net, Kernels::xnnpack), Contains("n_" + y + ": xnnpack"));
 }
 
+TEST(Native, EmbedsPatchesWhetherOrNotTheyTileTheRows) {
+  sweep(28000, 2, [](Net& net, Random& random) {
+    const auto patch = random.between(2, 5);
+    const auto x = net.input({random.between(1, 2), 3, 11, 3 * patch + random.between(0, 1)});
+    return net.conv(x, {8, 3, random.between(1, 4), patch}, {{"strides", Ints{2, patch}}});
+  });
+}
+
 TEST(Native, LargeMapsGiveTheSameBitsForAnyThreadCount) {
   Net net(1);
   net.use_opset(20);
