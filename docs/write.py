@@ -142,10 +142,14 @@ def memory() -> str:
 
 def engine() -> str:
     one, two = (rows("onnxruntime", f"(.*), threads: {count}") for count in (1, 2))
-    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Ratio of the fastest runs", "Ratio with two threads",
+    peak, gain = rows("onnxruntime", "(.*), share of the peak on 1"), rows("onnxruntime", "(.*), speedup")
+
+    def ratios(row: Json) -> str:
+        return f"{row['ratio']:.2f} ({row['ratio_of_minima']:.2f})"
+
+    return figure_table(["Network", "hyps, one thread", "ONNX Runtime", "Ratio", "Target", "Share of the peak", "Ratio with two threads",
                          "Gain from the second thread"],
-                        ([name, median(row), median(row, "b"), f"{row['ratio']:.2f}", target(row), f"{row['a']['min'] / row['b']['min']:.2f}",
-                          f"{two[name]['ratio']:.2f}", f"{row['a']['median'] / two[name]['a']['median']:.2f}"]
+                        ([name, median(row), median(row, "b"), ratios(row), target(row), ratios(peak[name]), ratios(two[name]), ratios(gain[name])]
                          for name, row in one.items())) + source("onnxruntime")
 
 
@@ -163,6 +167,11 @@ def failover_cost() -> str:
     return figure_table(["Case", "Three control nodes", "One", "Ratio", "Target"],
                         ([name, median(row), *([median(row, "b"), f"{row['ratio']:.2f}"] if "b" in row else ["", ""]), target(row) if row.get("aim") else ""]
                          for name, row in rows("cameras-control", "yolo11n, (.*)").items())) + source("cameras-control")
+
+
+def failover_memory() -> str:
+    cases, origin = script_result("failover-memory")
+    return figure_table(["Open jobs", "Single hub", "Hub with etcd", "Extra"], ([jobs, *cells] for jobs, cells in cases.items())) + origin
 
 
 def frame() -> str:
@@ -311,7 +320,7 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, gateway, recovery, failover, failover_cost, memory, engine, frame, instructions, overhead, hybrid,
+    headline, cameras, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, instructions, overhead, hybrid,
     tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 
