@@ -13,7 +13,8 @@ std::optional<std::string> compress_text(std::string_view text) {
 }
 
 std::optional<std::string> decompress_text(std::string_view frame, std::size_t max_bytes) {
-  const auto size = ZSTD_getFrameContentSize(frame.data(), frame.size());  // Errors are huge.
+  // zstd reports errors as sizes near 2^64, so the limit rejects them too.
+  const auto size = ZSTD_getFrameContentSize(frame.data(), frame.size());
   if (size > max_bytes) return std::nullopt;
   std::string text(size, '\0');
   if (ZSTD_decompress(text.data(), text.size(), frame.data(), frame.size()) != size) {

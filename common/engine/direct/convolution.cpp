@@ -73,7 +73,7 @@ HYPS_INLINE void multiply(const Tile& tile, const Map& y) {
         for (int b = 0; b < blocks; ++b) w[b] = load<kBlock>(weights + (k * blocks + b) * kBlock);
 #pragma GCC unroll 6
         for (int p = 0; p < pixels; ++p) {
-          const V input = x[p][k] - V{};
+          const V input = x[p][k] - V{};  // This copies the value to every lane.
 #pragma GCC unroll 2
           for (int b = 0; b < blocks; ++b) multiply_add(sums[p][b], input, w[b]);
         }

@@ -3,7 +3,8 @@
 namespace hyps::engine {
 
 BiasRow bias_row(const Builder& builder, const Group& group, float beta, std::int64_t columns) {
-  if (group.scaling) return {true, group.scaling->shift};  // A product is only ever shifted.
+  // fuse() stores an absorbed bias as a shift, with a scale of 1.
+  if (group.scaling) return {true, group.scaling->shift};
   const auto& inputs = group.head.inputs;
   if (inputs.size() < 3 || inputs[2].empty()) return {};
   const auto found = builder.graph().weights.find(inputs[2]);
