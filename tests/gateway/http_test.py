@@ -245,8 +245,12 @@ class Http(unittest.TestCase):
         site.service("gateway", http_port=site.http_port)
         for folder in releases:
             site.service("hub", folder=folder, data_folder=folder.parent.name)
-            self.assertIn("upgrade the hub", site.hyps("camera", "list", code=4))
-            eventually(lambda: "upgrade the hub" in site.call(INFER, jpeg())[1]["error"])
+            if (folder / "hyps-gateway").exists():  # Hubs serve gateways since 0.3.0.
+                site.hyps("camera", "list")
+                eventually(lambda: site.call(INFER, jpeg())[0] == 404)  # No model is deployed.
+            else:
+                self.assertIn("upgrade the hub", site.hyps("camera", "list", code=4))
+                eventually(lambda: "upgrade the hub" in site.call(INFER, jpeg())[1]["error"])
             self.assertEqual(site.json("get", "status")["dropped_frames"], 0)
             site.kill("hub")
         site.service("hub")

@@ -25,6 +25,11 @@ std::vector<std::string> released_workers() {
   return found;
 }
 
+bool is_before_durability_option(const std::filesystem::path& programs) {
+  const std::string version = run_program({(programs / "hyps").string(), "--version"}).output;
+  return version.starts_with("0.1.") || version.starts_with("0.2.");
+}
+
 class Mixed : public ShapesCluster {
  protected:
   Mixed() : ShapesCluster(workers(3, "8M")) {}
@@ -106,7 +111,8 @@ TEST_P(MixedReleases, AStreamIsServedBesideEachServiceOfAnEarlierRelease) {
       ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
       EXPECT_EQ(client.answer_of(picture.file).at("top").at(0).at("label"), picture.label);
     }
-    EXPECT_EQ(cluster.hyps({"deploy", model, "--durability", "none"}).code, old == "hub" ? 4 : 0);
+    const bool is_refused = old == "hub" && is_before_durability_option(released);
+    EXPECT_EQ(cluster.hyps({"deploy", model, "--durability", "none"}).code, is_refused ? 4 : 0);
   }
 }
 
