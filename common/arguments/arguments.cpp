@@ -29,11 +29,18 @@ int tell(const CLI::App& app, const CLI::ParseError& error) {
     say(error.what());
     return kNotFound;
   }
-  const auto words = app.remaining();
-  if (error.get_name() == "RequiredError" && app.get_subcommands().empty() && !words.empty() &&
-      !words[0].starts_with("-")) {
-    say(no_such_verb(app, words[0]));
-    return kUsage;
+  const CLI::App* last = &app;
+  while (!last->get_subcommands().empty()) last = last->get_subcommands().front();
+  const auto words = app.remaining(true);
+  if (error.get_name() == "RequiredError" && last->get_require_subcommand_min() > 0) {
+    if (words.empty()) {
+      std::fputs(app.help().c_str(), stderr);
+      return kUsage;
+    }
+    if (!words[0].starts_with("-")) {
+      say(no_such_verb(*last, words[0]));
+      return kUsage;
+    }
   }
   return app.exit(error) == 0 ? 0 : kUsage;
 }

@@ -111,7 +111,7 @@ void Inbox::take_input(const InputTopic& to, Message message) {
   input.model = to.model;
   input.job_id = message.property("job-id");
   input.source = message.property("source");
-  if (input.source.empty()) input.source = to.source;
+  if (input.source.empty() || to.source.find('/') != std::string::npos) input.source = to.source;
   input.user = to.source;
   input.is_retained = message.published_retained;
   input.keep = message.property("keep");

@@ -127,12 +127,16 @@ std::string events_topic(const ModelName& model) { return join(model.text, "even
 
 std::optional<InputTopic> parse_input_topic(const std::string& topic) {
   const auto levels = levels_of(topic);
-  const bool fits =
-      (levels.size() == 3 || levels.size() == 4) && levels[0] == kRoot && levels[2] == "input";
-  if (!fits || !is_valid_name(levels[1])) return std::nullopt;
+  if (levels.size() < 3 || levels[0] != kRoot || levels[2] != "input") return std::nullopt;
+  // The refusal of an invalid name is published on a topic that contains it.
+  constexpr std::size_t kMaxModelBytes = 256;
+  if (levels[1].empty() || levels[1].size() > kMaxModelBytes ||
+      levels[1].find_first_of("+#") != std::string::npos) {
+    return std::nullopt;
+  }
   const ModelName model(levels[1]);
   if (is_reserved(model)) return std::nullopt;  // "hyps/worker/input/status"
-  return InputTopic{model, levels.size() == 4 ? levels[3] : ""};
+  return InputTopic{model, levels.size() > 3 ? topic.substr(input_topic(model).size() + 1) : ""};
 }
 
 bool is_reserved(const ModelName& model) {

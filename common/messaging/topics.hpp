@@ -47,7 +47,8 @@ inline constexpr const char* kAllStatus = "hyps/+/+/status";
 
 bool is_ours(const std::string& topic);  // below hyps/
 
-// "hyps/<model>/input", or "hyps/<model>/input/<source>".
+// "hyps/<model>/input", or "hyps/<model>/input/<source>". Parsed names may be invalid, so that the
+// hub can refuse them.
 std::string input_topic(const ModelName& model, const std::string& source = {});
 std::string output_topic(const ModelName& model);
 std::string events_topic(const ModelName& model);

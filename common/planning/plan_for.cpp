@@ -47,7 +47,7 @@ Status check_devices(const std::vector<Device>& devices) {
   if (largest_safe_budget(devices) >= 0) return {};
   return invalid(
       "there is no worker in the safe zone, which is required for images and results: start one "
-      "with zone: safe");
+      "with zone: safe (WORKER_ZONE=safe with compose)");
 }
 
 // Where nobody wants another one.

@@ -41,8 +41,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION science)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procps")
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
-# libnss-mdns lets workers join HOST.local.
-set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns")
+# libnss-mdns lets workers join HOST.local. The manual's examples use mosquitto-clients.
+set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "curl, ca-certificates, libheif-plugin-libde265, libnss-mdns, mosquitto-clients")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "ffmpeg, etcd-server, keepalived")
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${scripts}/preinst ${scripts}/postinst ${scripts}/prerm ${scripts}/postrm ${scripts}/conffiles)

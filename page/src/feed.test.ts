@@ -35,6 +35,13 @@ test('services come and go', () => {
 
 test('nothing happened, nothing is told', () => assert.deepEqual(texts(cluster(), cluster()), []));
 
+test('a new leader is named', () => {
+  const led = (leader: string) =>
+    cluster({status: {...cluster().status, control: {node: leader, leader, nodes: [], survives_failure: true, problem: ''}}});
+  assert.deepEqual(texts(led('c1'), led('c2')), ['c2 was elected as the new leader']);
+  assert.deepEqual(texts(led('c1'), led('c1')), []);
+});
+
 test('a loss is one sentence, which grows while its partitions move', () => {
   const gone = {workers: [worker('w1'), worker('w2', {online: false})]};
   const first = cluster(gone);

@@ -103,6 +103,11 @@ function jobsNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
   return entries;
 }
 
+function controlNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
+  const [old, leader] = [before, after].map(({status}) => status.control?.leader);
+  return old && leader && leader !== old ? [{text: `${leader} was elected as the new leader`}] : [];
+}
+
 // Of a service without which jobs wait, or some of them. Workers have better sentences.
 export function serviceNews(service: string, id: string, online: boolean): Omit<Entry, 'at'> {
   const name = id === service ? `the ${service}` : `the ${service} ${id}`;
@@ -112,7 +117,7 @@ export function serviceNews(service: string, id: string, online: boolean): Omit<
 
 // Newest first.
 export function tell(feed: Entry[], before: Cluster, after: Cluster, at: Date): Entry[] {
-  const entries = [workersNews, moves, modelsNews, jobsNews].flatMap(news => news(before, after));
+  const entries = [controlNews, workersNews, moves, modelsNews, jobsNews].flatMap(news => news(before, after));
   const old = feed.map(entry => {
     if (!entry.loss || at.getTime() - entry.at.getTime() > MOVING_MS) return entry;
     const {worker, had, jobs} = entry.loss;

@@ -355,13 +355,17 @@
     if (accepting && !before.status.accepting) entries.push({ text: "new jobs are accepted again" });
     return entries;
   }
+  function controlNews(before, after) {
+    const [old, leader] = [before, after].map(({ status }) => status.control?.leader);
+    return old && leader && leader !== old ? [{ text: `${leader} was elected as the new leader` }] : [];
+  }
   function serviceNews(service, id, online) {
     const name = id === service ? `the ${service}` : `the ${service} ${id}`;
     if (online) return { text: `${name} is back${service === "hub" ? ": jobs resume from their checkpoints" : ""}` };
     return { text: `${name} is offline${service === "hub" ? ": jobs wait for it" : ""}`, bad: true };
   }
   function tell(feed, before, after, at) {
-    const entries = [workersNews, moves, modelsNews, jobsNews].flatMap((news) => news(before, after));
+    const entries = [controlNews, workersNews, moves, modelsNews, jobsNews].flatMap((news) => news(before, after));
     const old = feed.map((entry) => {
       if (!entry.loss || at.getTime() - entry.at.getTime() > MOVING_MS) return entry;
       const { worker, had, jobs } = entry.loss;

@@ -156,6 +156,8 @@ expect() { # EXIT-CODE TEXT COMMAND…
 
 say "nothing runs before it is asked for, and nobody but root may ask"
 expect 7 "sudo" on first setpriv --reuid=nobody --regid=nogroup --clear-groups hyps init
+expect 5 "sudo hyps init" on first hyps get workers
+expect 0 "Recommends: .*mosquitto-clients" on first dpkg --status hyps
 expect 5 "nothing was changed" on second hyps join 127.0.0.1
 [[ ! -e $work/second/etc/hyps/worker.yaml ]] || fail "join wrote settings though nobody answered"
 
@@ -165,6 +167,7 @@ expect 0 "_hyps hyps" on first bash -c 'source /usr/share/bash-completion/comple
 
 say "the first machine, where Debian's own broker has 127.0.0.1:1883"
 on first mosquitto -d
+expect 5 "sudo hyps init" on first hyps get workers
 start first first.log hyps init --name first
 first=$!
 until_says 120 "$work/first.log" "sudo hyps join"

@@ -156,7 +156,8 @@ describe('Three control nodes', () => {
     await page.getByText('c1 leads').waitFor();
     await page.getByText('survives a failure').waitFor();
     const {stdout} = await cluster.hyps('chaos', 'kill', 'leader', '--watch', '1');
-    assert.match(stdout, /c1 killed[^]* 0 failed, 0 wrong/);
+    assert.match(stdout, /c1 killed[^]* c[23] was elected as the new leader[^]* 0 failed, 0 wrong/);
+    await page.getByText(/c[23] was elected as the new leader/).waitFor();
     await page.getByText(/^c[23] leads$/).waitFor();
     await page.getByText('c1 is offline').waitFor();
     await shoot(page, 'failover');

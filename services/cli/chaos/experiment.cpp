@@ -9,6 +9,7 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/runtime/process.hpp"
+#include "common/transport/announcement.hpp"
 #include "services/cli/models/pictures.hpp"
 
 namespace hyps::cli {
@@ -26,7 +27,8 @@ constexpr Milliseconds kSlice{50};
 Result<std::unique_ptr<Experiment>> Experiment::make(const Cli& cli, std::unique_ptr<Nodes> nodes,
                                                      const Options& options) {
   HYPS_TRY(auto client,
-           connect_client(cli, Milliseconds(5000), {"hyps/+/events", bus::kAllStatus}));
+           connect_client(cli, Milliseconds(5000),
+                          {"hyps/+/events", bus::kAllStatus, bus::kAnnouncementTopic}));
   std::unique_ptr<Experiment> experiment(
       new Experiment(std::move(client), std::move(nodes), options));
   if (options.no_jobs) {
@@ -167,6 +169,11 @@ void Experiment::ask_again_if_due() {
 void Experiment::take(const bus::Message& message) {
   if (const auto status = bus::parse_status_topic(message.topic)) {
     return timeline_.take_status(now_ms(), status->id, message.payload.text() == bus::kOnline);
+  }
+  if (message.topic == bus::kAnnouncementTopic) {
+    const auto control = bus::decode_announcement(message.payload.text());
+    if (control && control->is_from_leader()) timeline_.take_leader(now_ms(), control->leader);
+    return;
   }
   if (message.topic == client_->answer_topic()) {
     const auto answer = parse_json_or_discard(message.payload.text());

@@ -62,4 +62,9 @@ void ChaosTimeline::take_status(double ms, const std::string& node, bool online)
   note(ms, node + (online ? " is online" : " is offline"));
 }
 
+void ChaosTimeline::take_leader(double ms, const std::string& node) {
+  if (!leader_.empty() && node != leader_) note(ms, node + " was elected as the new leader");
+  leader_ = node;
+}
+
 }  // namespace hyps::cli

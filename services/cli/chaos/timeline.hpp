@@ -15,6 +15,7 @@ class ChaosTimeline {
   void note(double ms, std::string text);  // what we did ourselves
   void take_event(double ms, const nlohmann::json& event);
   void take_status(double ms, const std::string& node, bool online);
+  void take_leader(double ms, const std::string& node);
 
   struct Line {
     double ms = 0;
@@ -38,6 +39,7 @@ class ChaosTimeline {
   std::size_t left_out_ = 0;
   std::map<Place, double> taken_back_;  // since when
   std::map<std::string, bool> online_;
+  std::string leader_;
   std::size_t recovered_ = 0;
   std::size_t resumed_ = 0;
   double longest_recovery_ms_ = 0;

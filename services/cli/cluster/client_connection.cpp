@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <thread>
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
@@ -23,6 +24,8 @@ namespace {
 
 constexpr Milliseconds kLookAgain{100};
 constexpr int kProbeMs = 1000;
+// The time for a hub on the default port to show itself, or for `hyps up` to write its address.
+constexpr Milliseconds kWaitBeforeInit{2000};
 
 // This user's, unless another one is said.
 Result<std::string> own_certificate() {
@@ -99,11 +102,18 @@ Error no_broker(const BrokerAddress& broker, const std::string& reason) {
                       broker.host, broker.port)};
 }
 
+Error not_initialized() {
+  return {ErrorKind::disconnected,
+          "this machine is not in a cluster yet; run `sudo hyps init` to start one, or `sudo hyps "
+          "join HOST --safe` to join one. For another cluster, pass --broker"};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
                                                const std::vector<std::string>& watched) {
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const auto start = std::chrono::steady_clock::now();
+  const auto deadline = start + timeout;
   for (;;) {
     HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
     HYPS_TRY(Client::Options options, client_options(broker));
@@ -112,13 +122,21 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
     // A `hyps up` that was begun just before says only now where its broker is.
     for (bool is_elsewhere = false; !is_elsewhere;) {
       const Status connected = client->wait_for_broker(kLookAgain);
-      if (connected) return client;
-      const std::string& reason = connected.error().message;
-      if (reason.starts_with(bus::kTlsFailure) || std::chrono::steady_clock::now() >= deadline) {
-        return no_broker(broker, reason);
-      }
+      const std::string reason = connected ? "" : connected.error().message;
+      const auto now = std::chrono::steady_clock::now();
+      // Debian's own Mosquitto has the default port, so a connection does not prove a cluster.
+      const bool has_no_cluster = needs_init(cli.broker) && !client->is_hub_online() &&
+                                  environment("HYPS_BROKER_USERNAME").empty();
       const auto found = find_broker(cli.broker);
       is_elsewhere = found.ok() && *found != broker;
+      if (has_no_cluster) {
+        if (now - start >= std::min(timeout, kWaitBeforeInit)) return not_initialized();
+        if (connected) std::this_thread::sleep_for(kLookAgain);
+      } else if (connected) {
+        if (!is_elsewhere) return client;
+      } else if (reason.starts_with(bus::kTlsFailure) || now >= deadline) {
+        return no_broker(broker, reason);
+      }
     }
   }
 }

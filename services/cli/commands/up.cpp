@@ -227,6 +227,13 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
                   log_text(children, options, hub, children.last_words_of(hub)))};
 }
 
+void print_dashboards(const std::vector<Ports>& nodes) {
+  if (nodes.size() == 1) return fmt::print("Dashboard: http://127.0.0.1:{}\n", nodes[0].http);
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    fmt::print("Dashboard and HTTP API of c{}: http://127.0.0.1:{}\n", i + 1, nodes[i].http);
+  }
+}
+
 Result<int> run(Cli& cli, const UpOptions& options) {
   HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
   if (options.control_nodes == 2) {
@@ -274,8 +281,10 @@ Result<int> run(Cli& cli, const UpOptions& options) {
     fmt::print(", w{} {}", i, children.pid_of(fmt::format("w{}", i)));
   }
   print_pids({"gateway"});
+  fmt::print("\n\n");
+  print_dashboards(nodes);
   fmt::print(
-      "\n\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
+      "\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
       "  hyps deploy MODEL.onnx\n  hyps infer IMAGE\n  hyps watch\n");
   (void)std::fflush(stdout);
   supervise(children, note);

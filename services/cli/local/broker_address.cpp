@@ -1,6 +1,7 @@
 #include "services/cli/local/broker_address.hpp"
 
 #include <cstdlib>
+#include <filesystem>
 #include <string_view>
 
 #include "common/base/file.hpp"
@@ -21,14 +22,8 @@ std::vector<bus::Address> local_peers_of(const bus::Address& node) {
   return nodes && std::erase(*nodes, node) > 0 ? *nodes : std::vector<bus::Address>();
 }
 
-}  // namespace
-
-std::string environment(const char* name) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return value == nullptr ? "" : value;
-}
-
-Result<BrokerAddress> find_broker(const std::string& given) {
+// Empty if no option, variable or file names a broker.
+std::string configured_broker(const std::string& given) {
   std::string text = given.empty() ? environment("HYPS_BROKER") : given;
   if (text.empty()) {
     if (const auto file = read_file(broker_file(), 256)) text = file->text();
@@ -36,6 +31,25 @@ Result<BrokerAddress> find_broker(const std::string& given) {
   if (text.empty()) {
     if (const auto file = read_file(kMachineBrokerFile, 256)) text = file->text();
   }
+  return text;
+}
+
+}  // namespace
+
+std::string environment(const char* name) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
+  return value == nullptr ? "" : value;
+}
+
+bool needs_init(const std::string& given) {
+  std::error_code ignored;
+  const auto folder = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
+  return configured_broker(given).empty() &&
+         std::filesystem::exists(folder / "../lib/hyps/broker", ignored);
+}
+
+Result<BrokerAddress> find_broker(const std::string& given) {
+  std::string text = configured_broker(given);
   if (text.empty()) text = "127.0.0.1:1883";
   while (!text.empty() && text.back() == '\n') text.pop_back();
   BrokerAddress address;

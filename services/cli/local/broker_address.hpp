@@ -18,6 +18,8 @@ struct BrokerAddress {
 };
 // See README.md, "Which cluster".
 Result<BrokerAddress> find_broker(const std::string& given);
+// Whether this is the package's program, on a machine where nothing names a broker.
+bool needs_init(const std::string& given);
 
 std::string environment(const char* name);  // empty: not set
 

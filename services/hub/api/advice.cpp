@@ -17,14 +17,17 @@ std::string why_unused(const State& s, const Worker& worker) {
   }
   if (!worker.info.safe_zone) {
     return "outside the safe zone. If you trust a device with images, run `sudo hyps join HUB "
-           "--safe` on it, or set `zone: safe`.";
+           "--safe` on it, or set `zone: safe`. With compose, set WORKER_ZONE=safe, or use "
+           "`deploy/cluster.sh up --safe HOST`.";
   }
   const bool could_help = std::any_of(s.plans.begin(), s.plans.end(), [&](const auto& plan) {
     return std::ranges::any_of(plan.second.declared(), [&](const auto& part) {
       return partition::has_layers(part.kind) && may_run(worker, part);
     });
   });
-  if (!could_help) return "no partition fits. Raise the worker's `memory`, or upgrade it.";
+  if (!could_help)
+    return "no partition fits. Raise the worker's `memory` (WORKER_MEMORY with compose), or "
+           "upgrade it.";
   return "not needed by the current plans. By default, a backlog of images brings more workers in; "
          "`hyps deploy --objective throughput` does so immediately.";
 }

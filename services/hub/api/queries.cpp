@@ -94,8 +94,11 @@ void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
   }
   answer_question(api, {query.what, query.name},
                   [&io, peer, request = query.request](const Result<std::string>& reply) {
-                    if (!reply.ok()) return io.refuse(peer, request, reply.error());
-                    io.send(peer, protocol::Reply{request, *reply});
+                    if (reply.ok()) return io.send(peer, protocol::Reply{request, *reply});
+                    // Clients ask for things that need not exist, such as a worker's profile.
+                    const bool is_absent = reply.error().kind == ErrorKind::not_found;
+                    io.refuse(peer, request, reply.error(),
+                              is_absent ? Log::Level::debug : Log::Level::warn);
                   });
 }
 

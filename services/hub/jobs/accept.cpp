@@ -73,7 +73,7 @@ std::string fault_of(const State& s, const UserInput& input) {
   }
   if (!is_source(input.source)) {
     return "a source is 1 to 64 of A-Z a-z 0-9 . _ -, does not begin with . or - and is not "
-           "called status";
+           "called status; in a topic, it is the one level after input/";
   }
   if (!input.keep.empty() && input.keep != "all" && input.keep != kNewest) {
     return "keep must be 'all' or 'newest'";

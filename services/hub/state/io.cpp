@@ -28,9 +28,8 @@ void Io::confirm(const Peer& to, std::uint64_t request, std::string json) {
   });
 }
 
-void Io::refuse(const Peer& to, std::uint64_t request, const Error& error) {
-  log(Log::Level::warn, "request.refused",
-      {{"peer", bus::to_string(to)}, {"error", error.message}});
+void Io::refuse(const Peer& to, std::uint64_t request, const Error& error, Log::Level level) {
+  log(level, "request.refused", {{"peer", bus::to_string(to)}, {"error", error.message}});
   send(to, protocol::Refused{request, {}, 0, to_string(error.kind), error.message});
 }
 

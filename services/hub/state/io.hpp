@@ -44,7 +44,8 @@ class Io {
   void publish(std::string topic, std::string payload, bool retained);
   // Sends the reply once all earlier writes are durable.
   void confirm(const Peer& to, std::uint64_t request, std::string json);
-  void refuse(const Peer& to, std::uint64_t request, const Error& error);
+  void refuse(const Peer& to, std::uint64_t request, const Error& error,
+              Log::Level level = Log::Level::warn);
 
   // The store.
   void write(store::Batch batch, OnWrite then);

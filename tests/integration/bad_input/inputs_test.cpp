@@ -32,8 +32,9 @@ class BadInputs : public ShapesCluster {
   void SetUp() override { start_and_deploy(); }
 
   // The latest answer to this input.
-  json answer_to(const std::string& model, const std::string& job, const std::string& payload) {
-    client_.ask(model, job, Blob::copy_of(payload));
+  json answer_to(const std::string& model, const std::string& job, const std::string& payload,
+                 const std::string& source = {}) {
+    client_.ask(model, job, Blob::copy_of(payload), source);
     EXPECT_TRUE(client_.wait_answered(30'000)) << job << " has no answer";
     json latest = json::object();
     for (const auto& [id, answers] : client_.answers()) {
@@ -80,6 +81,9 @@ TEST_F(BadInputs, WhatCannotBecomeAJobIsRefusedWithTheReason) {
   };
   refused("shapes", "empty", "", "empty");
   refused("nobody", "unknown-model", good, "nobody");
+  refused("my shapes", "invalid-model", good, "my shapes");
+  EXPECT_THAT(answer_to("shapes", "nested", good, "home/door").value("error", ""),
+              testing::HasSubstr("the one level after input/"));
   refused("shapes", "a/b", good, "job-id");
   refused("shapes", "-x", good, "job-id");
   refused("shapes", std::string(65, 'j'), good, "job-id");

@@ -96,6 +96,15 @@ TEST_F(Files, AnUnknownCommandIsNamedWithThoseThatThereAre) {
   EXPECT_THAT(unknown.errors, HasSubstr("there is no command 'gett'; there are: up deploy"));
 }
 
+TEST_F(Files, WithoutACommandTheHelpIsPrinted) {
+  EXPECT_EQ(hyps({}).errors, hyps({"--help"}).output);
+  for (const char* group : {"camera", "certs", "key"}) {
+    EXPECT_EQ(hyps({group}).code, 2);
+    EXPECT_EQ(hyps({group}).errors, hyps({group, "--help"}).output);
+    EXPECT_THAT(hyps({group, "ad"}).errors, HasSubstr("there is no command 'ad'"));
+  }
+}
+
 TEST_F(Files, AnEmptyFileSaysNothingAndThatIsTold) {
   std::ofstream(at("empty")) << "\r\n";
   const Outcome names = hyps({"run", shapes_, "--input", star_, "--labels", at("empty")});

@@ -27,6 +27,12 @@ TEST_F(Logs, EveryServiceLogsJsonIfAsked) {
   }
 }
 
+TEST_F(Logs, AHealthyClusterRefusesNoRequest) {
+  start_and_deploy();
+  expect_still_answering();
+  EXPECT_THAT(cluster_.log("hub"), testing::Not(testing::HasSubstr("refused")));
+}
+
 TEST_F(Logs, AJobIsWrittenAsATrace) {
   start_and_deploy();
   expect_still_answering();

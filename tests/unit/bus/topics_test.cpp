@@ -40,9 +40,8 @@ TEST(Topics, foreign_ones_name_nobody) {
         "hyps/w/../out", "other/w/w1/out", "hyps/w/a b/out"}) {
     EXPECT_FALSE(peer_of_outbox(topic)) << topic;
   }
-  for (const char* topic :
-       {"hyps/input", "hyps//input", "hyps/a/b/input", "hyps/+/input", "input", "hyps/a/output",
-        "HYPS/a/input", "hyps/a/input/b/c", "hyps/worker/input/status"}) {
+  for (const char* topic : {"hyps/input", "hyps//input", "hyps/a/b/input", "hyps/+/input", "input",
+                            "hyps/a/output", "HYPS/a/input", "hyps/worker/input/status"}) {
     EXPECT_FALSE(parse_input_topic(topic)) << topic;
   }
   for (const char* topic :
@@ -57,7 +56,7 @@ TEST(Topics, of_models_and_services_round_trip) {
   EXPECT_EQ(output_topic(model), "hyps/vgg16/output");
   EXPECT_EQ(events_topic(model), "hyps/vgg16/events");
   EXPECT_EQ(input_topic(model, "door"), "hyps/vgg16/input/door");
-  for (const char* source : {"", "door"}) {
+  for (const char* source : {"", "door", "home/door"}) {
     const auto input = parse_input_topic(input_topic(model, source));
     ASSERT_TRUE(input);
     EXPECT_EQ(input->model, model);

@@ -99,6 +99,13 @@ TEST(Timeline, TellsChangesOfStatusOnly) {
   EXPECT_EQ(timeline.lines().size(), 2U);
 }
 
+TEST(Timeline, NamesOnlyANewLeader) {
+  ChaosTimeline timeline;
+  for (const char* leader : {"c1", "c1", "c3", "c3"}) timeline.take_leader(0, leader);
+  ASSERT_EQ(timeline.lines().size(), 1U);
+  EXPECT_EQ(timeline.lines()[0].text, "c3 was elected as the new leader");
+}
+
 TEST(Timeline, IsBounded) {
   ChaosTimeline timeline;
   for (int i = 0; i < 1500; ++i) timeline.note(i, "again");
