@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Makes the Debian package of hyps on any PC with Debian or Ubuntu, in a root of the release it is for, so that
-# compiler and libraries are that release's; with a container engine also the image hyps:ARCH.
+# compiler and libraries are that release's; with a container engine also the image hyps:ARCH, with
+# ffmpeg and etcd, and its archive for `docker load`.
 #
 #   deploy/package.sh [arm64|amd64] [12|13]     by default for a Raspberry Pi (arm64) with Debian 12
 #   IMAGE=no …                                  only the package
+#   IMAGE=yes …                                 installs a container engine if there is none
 #
 # The first time takes minutes for the root (deploy/cross/root.sh) and for compiling. Asks sudo for root's
 # rights, which working in a root needs.
@@ -17,10 +19,26 @@ fail() {
 
 target=${1:-arm64}
 release=${2:-12}
+mkdir -p build # It must belong to the caller.
 if [[ $(id -u) != 0 ]]; then
   command -v sudo >/dev/null || fail "working in a root needs root's rights: run this as root, or install sudo"
   exec sudo --preserve-env=IMAGE,CCACHE_DIR "$0" "$@"
 fi
+tools=()
+command -v mmdebstrap >/dev/null || tools+=(mmdebstrap)
+[[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]] || tools+=(debian-archive-keyring)
+if [[ ${IMAGE:-} == yes ]]; then
+  command -v docker >/dev/null || tools+=(docker.io)
+  # The packages of another architecture are installed under qemu-user.
+  [[ $target == "$(dpkg --print-architecture)" || -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ]] ||
+    tools+=(qemu-user-static binfmt-support)
+fi
+if ((${#tools[@]})); then
+  echo "package.sh: installing ${tools[*]}"
+  apt-get update --quiet=2
+  apt-get install --yes --quiet=2 "${tools[@]}" >/dev/null
+fi
+[[ ${IMAGE:-} != yes ]] || docker info >/dev/null || fail "the image needs a running Docker engine"
 root=build/root-$target-$release
 build=build/package-$target-$release
 deploy/cross/root.sh "$target" "$release"
@@ -42,12 +60,15 @@ package=build/${package##*/}
 
 if [[ ${IMAGE:-} != no ]] && command -v docker >/dev/null && docker info >/dev/null 2>&1; then
   echo "package.sh: making the image hyps:$target"
-  # The packages of another architecture are installed by qemu-user: sudo apt install qemu-user-static binfmt-support
   suite=$([[ $release == 12 ]] && echo bookworm || echo trixie)
-  docker build --platform "linux/$target" --build-arg "DEBIAN=$suite" -f docker/Dockerfile --target runtime \
-    -t "hyps-runtime:$target" .
+  docker build --platform "linux/$target" --network host --build-arg "DEBIAN=$suite" --build-arg FFMPEG=yes \
+    --build-arg ETCD=yes -f docker/Dockerfile --target runtime -t "hyps-runtime:$target" .
   docker build --platform "linux/$target" -f docker/Dockerfile.prebuilt \
     --build-arg "RUNTIME=hyps-runtime:$target" -t "hyps:$target" "$build/bin"
+  archive=${package%.deb}.image.tar.gz
+  docker save "hyps:$target" | gzip --no-name >"$archive.part"
+  mv "$archive.part" "$archive"
+  echo "package.sh: made $archive"
 fi
-[[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID:${SUDO_GID:-0}" "$build" "$package"
+[[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID:${SUDO_GID:-0}" "$build" "${package%.deb}".*
 echo "package.sh: made $package; on a machine: sudo apt install ./${package##*/}"

@@ -167,12 +167,15 @@ if [[ $extent == --all ]]; then
   logged tests/failover/run.py --unfenced --rounds 3 delay_commit
   say "This machine's Debian package"
   logged tests/package/run.sh
+  say "deploy/cluster.sh on four machines"
+  logged tests/cluster/run.sh
 else
   skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
   skip "tritonclient, Ultralytics and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "fuzzing; only with --all"
   skip "this machine's Debian package; only with --all"
+  skip "deploy/cluster.sh on four machines; only with --all"
 fi
 
 finish

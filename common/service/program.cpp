@@ -57,7 +57,14 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
   mqtt.will_topic = bus::status_topic(service, id);
   mqtt.will_payload = bus::kOffline;
   mqtt.live_filter = bus::kAllInputs;
-  mqtt.report = runtime::log_warn;
+  // Services start in any order, so a short wait for the broker is normal. A longer one is reported
+  // again.
+  const Milliseconds started = runtime::now().steady + Milliseconds(5000);
+  mqtt.report = [started](std::string_view event, const auto& fields) {
+    const bool is_normal =
+        event == "bus.connected" || (event == "bus.waiting" && runtime::now().steady < started);
+    (is_normal ? runtime::log_info : runtime::log_warn)(event, fields);
+  };
   return mqtt;
 }
 

@@ -379,8 +379,11 @@ void Core::report_drops() {
   const Counters& now = tasks_.counters();
   if (now == reported_ || now_.steady - last_report_ < kHeartbeat) return;
   last_report_ = now_.steady;
+  // Delivery is at least once, so repeated messages alone are no fault.
+  reported_.repeated = now.repeated;
+  const auto level = now == reported_ ? Log::Level::debug : Log::Level::warn;
   reported_ = now;
-  log(Log::Level::warn, "dropped",
+  log(level, "dropped",
       {{"malformed", std::to_string(now.malformed)},
        {"stale", std::to_string(now.stale)},
        {"mismatched", std::to_string(now.mismatched)},

@@ -31,6 +31,9 @@ echo "lint: flake8, ${#python[@]} files; mypy, ${#typed[@]}"
 flake8 --max-line-length 100 "${python[@]}"
 mypy --strict --follow-imports silent --cache-dir /dev/null "${typed[@]}"
 
+echo "lint: ansible-lint"
+(cd deploy/ansible && LC_ALL=C.UTF-8 PYTHONDONTWRITEBYTECODE=1 ansible-lint --offline --strict -q .)
+
 if command -v npm >/dev/null; then
   echo "lint: ESLint, ${#scripts[@]} files"
   npm ci --prefix tests/lint --loglevel error >/dev/null

@@ -27,10 +27,12 @@ TEST_F(Logs, EveryServiceLogsJsonIfAsked) {
   }
 }
 
-TEST_F(Logs, AHealthyClusterRefusesNoRequest) {
+TEST_F(Logs, AHealthyClusterLogsNoWarning) {
   start_and_deploy();
   expect_still_answering();
-  EXPECT_THAT(cluster_.log("hub"), testing::Not(testing::HasSubstr("refused")));
+  for (const char* service : {"hub", "manager", "voter", "w1", "w2"}) {
+    EXPECT_THAT(cluster_.log(service), testing::Not(testing::HasSubstr(" warning ")));
+  }
 }
 
 TEST_F(Logs, AJobIsWrittenAsATrace) {

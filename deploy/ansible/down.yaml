@@ -1,0 +1,50 @@
+# Stops hyps on the machines. With hyps_delete_data, it also deletes their data, settings and certificates.
+- name: Stop the machines
+  hosts: hyps
+  gather_facts: false
+  vars:
+    deletes: "{{ hyps_delete_data | default(false) | bool }}"
+  tasks:
+    - name: Probe the machines
+      ansible.builtin.import_tasks: tasks/probe.yaml
+
+    - name: Report a machine that cannot be stopped
+      ansible.builtin.fail:
+        msg: "{{ inventory_hostname }} {{ probe.error }}"
+      when: probe.error is defined
+
+    - name: Stop hyps
+      become: true
+      when: probe.record | length > 0
+      block:
+        - name: Remove the containers
+          ansible.builtin.command:
+            cmd: "{{ probe.compose }} down --remove-orphans"
+            chdir: /opt/hyps
+          changed_when: true
+          when: not probe.record.package
+
+        # Volumes of services that the machine no longer runs are not in its compose file.
+        - name: Delete the volumes and the images
+          ansible.builtin.shell: |
+            set -e
+            for volume in $(docker volume ls --quiet --filter label=com.docker.compose.project=hyps); do
+              docker volume rm "$volume"
+            done
+            . /opt/hyps/.env
+            docker image rm --force "$IMAGE"
+            rm -f /usr/local/bin/hyps
+          changed_when: true
+          when: deletes and not probe.record.package
+
+        - name: Stop the package's services
+          ansible.builtin.command: "{{ 'apt-get purge --yes --quiet=2 hyps' if deletes else 'hyps leave' }}"
+          changed_when: true
+          when: probe.record.package
+
+        - name: Delete the settings and the certificates
+          ansible.builtin.file:
+            path: "{{ item }}"
+            state: absent
+          loop: "{{ ['/etc/hyps/certs'] * probe.record.secure + ['/opt/hyps'] }}"
+          when: deletes

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# Runs on the first machine. It creates the authority and the certificates that are missing, and
+# prints a line for each change.
+#
+#   WORKERS, GATEWAYS   the names that need a certificate
+#   OPEN                the gateways of open machines, which must not have one
+#   HOSTS               the names and addresses of the control nodes
+set -euo pipefail
+cd /
+certs=/etc/hyps/certs
+hosts=()
+for host in $HOSTS; do hosts+=(--host "$host"); done
+is_package() { [[ -x /usr/bin/hyps && ! -e /usr/local/bin/hyps ]]; }
+# The script itself is on standard input.
+certs() { hyps certs "$@" </dev/null; }
+
+if [[ ! -e $certs/ca.crt ]]; then
+  if is_package; then
+    certs init "${hosts[@]}"
+  else
+    mkdir -p $certs
+    certs init --broker-settings /etc/hyps/mosquitto.conf "${hosts[@]}"
+    # Browsers reach the dashboard through the gateway's HTTPS, so that passwords stay encrypted.
+    sed -i 's/^listener 8080 .*/listener 8080 127.0.0.1/' $certs/mosquitto.conf
+  fi
+fi
+for host in $HOSTS; do
+  grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${hosts[@]}"
+done
+for name in $WORKERS; do [[ -e $certs/$name ]] || certs issue "$name" --as worker; done
+for name in $GATEWAYS; do [[ -e $certs/$name ]] || certs issue "$name" --as gateway; done
+for name in $OPEN; do
+  [[ -e $certs/$name ]] || continue
+  ! grep -qF "\"$name\"" $certs/identities.json || certs revoke "$name"
+  rm -r "${certs:?}/$name"
+done
+
+if [[ ! -e $certs/guest ]]; then
+  (umask 077 && head -c 12 /dev/urandom | basenc --base64url >$certs/guest-password)
+  set -- mosquitto_passwd -b $certs/passwords guest "$(<$certs/guest-password)"
+  # shellcheck disable=SC1091
+  is_package || set -- docker run --rm --user 0 --volume $certs:$certs "$(. /opt/hyps/.env && echo "$IMAGE")" "$@"
+  "$@" </dev/null
+  certs issue guest --as guest
+fi

@@ -1,0 +1,42 @@
+"""Waits until a worker is online and, with `redundant`, until the cluster survives a failure.
+
+Usage: wait.py WORKER [redundant]
+"""
+import json
+import subprocess
+import sys
+import time
+from typing import Any, Callable
+
+WORKER_TIMEOUT_S = 120
+COPY_TIMEOUT_S = 600  # A new control node copies the whole store.
+
+
+def wait(what: str, timeout_s: int, problem_of: Callable[[Any], str]) -> None:
+    deadline = time.monotonic() + timeout_s
+    while True:
+        run = subprocess.run(["hyps", "get", what, "-o", "json"], stdin=subprocess.DEVNULL,
+                             capture_output=True, text=True)
+        problem = problem_of(json.loads(run.stdout)) if run.returncode == 0 else run.stderr
+        if run.returncode == 0 and not problem:
+            return
+        if time.monotonic() > deadline:
+            sys.exit(f"After {timeout_s} s: {problem}")
+        time.sleep(1)
+
+
+def worker_problem(reply: Any) -> str:
+    online = [worker["id"] for worker in reply["workers"] if worker["online"]]
+    return "" if sys.argv[1] in online else f"the worker {sys.argv[1]} is not online"
+
+
+def control_problem(status: Any) -> str:
+    control = status.get("control", {})
+    if control.get("survives_failure"):
+        return ""
+    return control.get("problem") or "the cluster does not have three control nodes"
+
+
+wait("workers", WORKER_TIMEOUT_S, worker_problem)
+if "redundant" in sys.argv[2:]:
+    wait("status", COPY_TIMEOUT_S, control_problem)

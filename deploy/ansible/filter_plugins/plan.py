@@ -1,0 +1,240 @@
+"""Decides what each machine runs, from the options and from what the machines report.
+
+The functions are pure. A machine's record holds the options of the last run, so an option that is
+left out keeps its value.
+"""
+import re
+from typing import Any, Callable
+
+Json = dict[str, Any]
+
+SERVICES = ["hub", "manager", "voter", "gateway", "worker"]
+# A certificate cannot have one of these names.
+RESERVED_NAMES = {*SERVICES, "broker", "operator", "guest", "in", "out", "beat", "status"}
+SYSTEM_MEMORY_MB = 160  # The operating system and Docker.
+MIN_MEMORY_MB = {"control": 800, "worker": 400}
+MIN_FREE_MB = {"containers": 2048, "package": 1024}
+# Each container's percentage of the remaining memory. With three control nodes, the hub's container
+# also runs etcd.
+MEMORY_SHARES = {
+    "open": {"worker": 100},
+    "safe": {"gateway": 40, "worker": 60},
+    "single": {"broker": 8, "hub": 26, "manager": 14, "voter": 5, "gateway": 26, "worker": 21},
+    "replicated": {"broker": 8, "hub": 36, "manager": 12, "voter": 4, "gateway": 22, "worker": 18},
+}
+
+
+def worker_name(hostname: str) -> str:
+    is_reserved = hostname in RESERVED_NAMES or hostname.startswith("hyps-")
+    return f"pi-{hostname}" if is_reserved else hostname
+
+
+def cluster_options(given: Json, records: list[Json]) -> Json:
+    """The first machine is changed first, so the first record is the latest."""
+    last = records[0] if records else {}
+    defaults = {
+        "control_nodes": max((record["control_nodes"] for record in records), default=1),
+        "secure": any(record["secure"] for record in records),
+        "package": last.get("package", False),
+        "source": last.get("source", ""),
+    }
+    options = {key: value if given.get(key) is None else given[key]
+               for key, value in defaults.items()}
+    settings = {key: str(value).lower() if isinstance(value, bool) else str(value)
+                for key, value in given.get("settings", {}).items()}
+    return options | {"control_nodes": {"1": 1, "3": 3}.get(str(options["control_nodes"]), 0),
+                      "settings": last.get("settings", {}) | settings}
+
+
+def option_problems(given: Json, options: Json, hosts: list[str]) -> list[str]:
+    problems = []
+    control = hosts[:options["control_nodes"]]
+    if options["control_nodes"] == 0:
+        problems.append("The number of control nodes must be 1 or 3.")
+    if len(hosts) < options["control_nodes"]:
+        problems.append("Three control nodes need three machines. List the control nodes first.")
+    for host in given.get("open", []) + given.get("safe", []):
+        if host not in hosts:
+            problems.append(f"{host} has a zone, but is not in the list of machines.")
+    for host in given.get("open", []):
+        if host in control:
+            problems.append(f"{host} cannot be open, because control nodes see all images.")
+        elif host in given.get("safe", []):
+            problems.append(f"{host} cannot be both open and safe.")
+    for key in options["settings"]:
+        if not re.fullmatch(rf"({'|'.join(SERVICES)})\.[a-z_]+", key):
+            problems.append(f"The setting '{key}' is not SERVICE.KEY. The services are "
+                            f"{', '.join(SERVICES)}.")
+    return problems
+
+
+def system_problems(machine: Json, probe: Json) -> list[str]:
+    problems = []
+    if probe["architecture"] in ("armhf", "armel", "i386"):
+        problems.append("runs a 32-bit system. Install Raspberry Pi OS (64-bit)")
+    elif (probe["system"] != "debian" or probe["release"] not in ("12", "13")
+          or probe["architecture"] not in ("arm64", "amd64")):
+        problems.append(f"runs {probe['system']} {probe['release']} on {probe['architecture']}, "
+                        "but hyps needs Debian or Raspberry Pi OS 12 or 13 on arm64 or amd64")
+    needed = MIN_FREE_MB["package" if machine["package"] else "containers"]
+    if probe["free_mb"] < needed:
+        problems.append(f"has only {probe['free_mb']} MB of free disk space. Free {needed} MB")
+    role = "control" if machine["control"] else "worker"
+    if probe["memory_mb"] < MIN_MEMORY_MB[role]:
+        problems.append(f"has {probe['memory_mb']} MB of memory, but a {role} node needs "
+                        f"{MIN_MEMORY_MB[role]} MB")
+    if not machine["address"]:
+        problems.append("has no known IPv4 address. Connect to it by IPv4, or set hyps_address")
+    if probe["runs_package"] and not machine["package"] and not probe["record"]:
+        problems.append("runs the hyps package. Use --package, or run `sudo hyps leave` there")
+    is_serving = probe["record"].get("control") or (machine["package"] and probe["runs_package"])
+    if machine["control"] and not is_serving:
+        ports = [machine["port"], 8080, 9184, 32168] + [8883] * machine["secure"]
+        ports += [2390, 2391, 2392] * (machine["control_nodes"] == 3)
+        problems += [f"has another program on port {port}. Stop it; `sudo ss -ltnp` names it"
+                     for port in ports if port in probe["ports"]]
+    return problems
+
+
+def change_problems(host: str, machine: Json, record: Json) -> list[str]:
+    """Refuses changes that would lose data, split the cluster or remove its protection."""
+    if not record:
+        return []
+    reset = f"`deploy/cluster.sh down --delete-data {host}`"
+    was_replicated = record["control"] and record["control_nodes"] == 3
+    rules = [
+        (record["package"] != machine["package"],
+         f"runs {'the package' if record['package'] else 'containers'}, and cannot switch. "
+         f"To start again without its data, run {reset}"),
+        (record["control"] and not was_replicated and not machine["first"],
+         f"is the first machine of a cluster. List it first, or delete that cluster with {reset}"),
+        (was_replicated and (not machine["control"] or machine["control_nodes"] != 3),
+         "is one of three control nodes. List those first, and keep --control-nodes 3"),
+        (not record["control"] and machine["first"],
+         f"is a worker of {record['brokers'][0]}. List that cluster's first machine first"),
+        (record["secure"] and not machine["secure"], "is secured, and cannot be opened again"),
+        (was_replicated and machine["secure"] and not record["secure"],
+         "is one of three control nodes, which cannot be secured afterwards"),
+        (was_replicated and record["address"] != machine["address"],
+         f"is a control node whose address was {record['address']}. Restore that address, or "
+         f"let it join again after {reset}"),
+    ]
+    return [text for applies, text in rules if applies]
+
+
+def missing_packages(machine: Json, probe: Json) -> list[str]:
+    wanted = ["mosquitto-clients"]
+    if machine["package"]:
+        wanted += ["ffmpeg"] * (machine["zone"] == "safe")
+        wanted += ["etcd-server"] * (machine["control"] and machine["control_nodes"] == 3)
+    else:
+        if not probe["has_docker"]:
+            wanted += ["apparmor", "docker.io"] + ["docker-cli"] * (probe["release"] == "13")
+        wanted += ["docker-compose"] * (not probe["compose"])
+    return [name for name in wanted if name not in probe["installed"]]
+
+
+def memory_shares(machine: Json) -> dict[str, int]:
+    if not machine["control"]:
+        return MEMORY_SHARES[machine["zone"]]
+    return MEMORY_SHARES["replicated" if machine["control_nodes"] == 3 else "single"]
+
+
+def memory_limits_mb(machine: Json, memory_mb: int) -> dict[str, int]:
+    return {service: (memory_mb - SYSTEM_MEMORY_MB) * share // 100
+            for service, share in memory_shares(machine).items()}
+
+
+def certificates_of(machine: Json) -> list[str]:
+    """The parts of the authority's folder that a machine receives."""
+    names = [machine["name"]] + [machine["name"] + "-gateway"] * (machine["zone"] == "safe")
+    if machine["control"]:
+        names += ["broker", "hub", "manager", "voter", "operator"]
+        names += ["ca.crt", "revoked.crl", "acl", "passwords"]
+        names += ["mosquitto.conf"] * (not machine["package"])
+    return names
+
+
+def describe(host: str, given: Json, options: Json, probes: dict[str, Json]) -> Json:
+    """The machine's record: everything that later runs compare or remember."""
+    probe, record = probes[host], probes[host]["record"]
+    control = list(probes)[:options["control_nodes"]]
+    is_open = host in given.get("open", []) or (
+        record.get("zone") == "open" and host not in given.get("safe", []))
+    # Only a new cluster's first machine starts without joining the others.
+    is_replacement = not record and any(probes[other]["record"].get("control") for other in control)
+    machine = options | {
+        "cluster": worker_name(probes[control[0]]["hostname"]),
+        "name": worker_name(probe["hostname"]),
+        "address": probe["address"],
+        "zone": "open" if is_open else "safe",
+        "first": host == control[0],
+        "control": host in control,
+        "joins": host in control and (
+            record["joins"] if record.get("control") else host != control[0] or is_replacement),
+        "brokers": [probes[other]["address"] for other in control],
+        "port": 1884 if options["package"] else 1883,
+    }
+    return machine | {"services": list(memory_shares(machine))}
+
+
+def build_of(options: Json, probe: Json, prefix: str) -> list[str]:
+    """The arguments of deploy/package.sh, and the file that it writes."""
+    release = probe["release"] if options["package"] else "13"
+    suffix = "deb" if options["package"] else "image.tar.gz"
+    architecture = probe["architecture"]
+    return [architecture, release, f"{prefix}+deb{release}_{architecture}.{suffix}"]
+
+
+def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) -> Json:
+    """`probed` has each host with its probe, in order. The plan has either problems or machines."""
+    probes = dict(probed)
+    failed = [f"{host} {probe['error']}" for host, probe in probes.items() if "error" in probe]
+    records = [probe["record"] for probe in probes.values() if probe.get("record")]
+    options = cluster_options(given, records)
+    hosts = list(probes)
+    problems = failed or option_problems(given, options, hosts)
+    if problems:
+        return {"problems": problems}
+    machines = {host: describe(host, given, options, probes) for host in hosts}
+    owners: dict[str, str] = {}
+    for host, machine in machines.items():
+        found = system_problems(machine, probes[host])
+        found += change_problems(host, machine, probes[host]["record"])
+        if machine["control"] and machine["zone"] == "open":
+            found.append(f"is open, but control nodes see all images. Add --safe {host}")
+        owner = owners.setdefault(machine["name"], host)
+        if owner != host:
+            found.append(f"has the same host name as {owner}: {probes[host]['hostname']}. "
+                         "Rename it with `sudo raspi-config`")
+        problems += [f"{host} {text}." for text in found]
+    first = probes[hosts[0]]
+    if any(record["secure"] for record in records) and not first["has_authority"]:
+        problems.append(f"{hosts[0]} does not have the cluster's certificate authority. "
+                        "Restore /etc/hyps/certs there, or list the machine that has it first.")
+    if problems:
+        return {"problems": problems}
+
+    control = hosts[:options["control_nodes"]]
+    was_redundant = all(probes[host]["record"].get("control") for host in control)
+    builds = {host: build_of(options, probes[host], build_prefix) for host in hosts}
+    return {
+        "problems": [],
+        "builds": [] if options["source"] else sorted({" ".join(b) for b in builds.values()}),
+        "machines": {host: machine | {
+            "record": machine,
+            "gateway": machine["name"] + "-gateway",
+            "peers": [address for address in machine["brokers"] if address != machine["address"]],
+            "artifact": options["source"] or builds[host][2],
+            "missing_packages": missing_packages(machine, probes[host]),
+            "limits_mb": memory_limits_mb(machine, probes[host]["memory_mb"]),
+            "certificates": certificates_of(machine),
+            "waits_for_redundancy": len(control) == 3 and machine["control"] and (
+                was_redundant or host == control[-1]),
+        } for host, machine in machines.items()},
+    }
+
+
+class FilterModule:
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        return {"hyps_plan": make_plan}

@@ -1,0 +1,72 @@
+# Two builds may have the same version, so the file's digest decides whether it is installed.
+- name: Install the package
+  ansible.builtin.shell: |
+    set -e
+    apt-get update --quiet=2
+    apt-get install --yes --quiet=2 --no-install-recommends --reinstall -o DPkg::Lock::Timeout=300 \
+      -o Dpkg::Options::=--force-confold /opt/hyps/hyps.deb curl ca-certificates
+    rm -f /opt/hyps/installed-*
+    touch /opt/hyps/installed-{{ artifact.stat.checksum }}
+  args:
+    creates: /opt/hyps/installed-{{ artifact.stat.checksum }}
+  environment:
+    DEBIAN_FRONTEND: noninteractive
+
+- name: Check the settings
+  ansible.builtin.command:
+    cmd: sh -e
+    stdin: "{{ lookup('template', 'validate.sh.j2') }}"
+  changed_when: false
+
+# `hyps join` discards the store of a control node that the cluster sees as offline.
+- name: Wait for a restarted control node
+  ansible.builtin.import_tasks: wait.yaml
+  when: machine.waits_for_redundancy and probe.record.control | default(false)
+
+- name: Distribute the certificates
+  ansible.builtin.include_tasks: certificates.yaml
+  when: machine.secure
+
+- name: Start the cluster, or join it
+  vars:
+    identity: /opt/hyps/certs/{{ machine.name }}
+    is_safe: "{{ machine.zone == 'safe' }}"
+  ansible.builtin.command: >-
+    {% if machine.control and not machine.joins %}
+    hyps init --name {{ machine.name }} {{ '--secure' if machine.secure else '' }}
+    {% else %}
+    hyps join {{ machine.peers[0] }} --name {{ machine.name }}
+    {{ '--control' if machine.control else '--safe' if is_safe else '' }}
+    {{ '--identity ' ~ identity if machine.secure else '' }}
+    {{ '--gateway-identity ' ~ identity ~ '-gateway' if machine.secure and is_safe else '' }}
+    {% endif %}
+  changed_when: true
+  when: >-
+    not probe.runs_package or
+    probe.record != machine.record | combine({'certificates': certificates_digest | default('')})
+
+- name: Write the settings
+  vars:
+    service: "{{ item.key.split('.')[0] }}"
+    key: "{{ item.key.split('.')[1] }}"
+  ansible.builtin.lineinfile:
+    path: /etc/hyps/{{ service }}.yaml
+    regexp: "^{{ key }}:"
+    line: "{{ key }}: {{ item.value | to_json }}"
+    state: "{{ 'present' if item.value else 'absent' }}"
+  loop: "{{ machine.settings | dict2items }}"
+  register: written
+  when: service in machine.services
+
+- name: Restart the services # noqa: no-handler command-instead-of-module
+  ansible.builtin.command: systemctl try-restart hyps-*.service
+  changed_when: true
+  when: >-
+    written is changed or
+    certificates_digest | default('') != probe.record.certificates | default(certificates_digest) | default('')
+
+- name: Record the machine's role
+  ansible.builtin.import_tasks: record.yaml
+
+- name: Wait for the cluster
+  ansible.builtin.import_tasks: wait.yaml

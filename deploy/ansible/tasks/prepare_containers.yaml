@@ -1,0 +1,88 @@
+# Sets `image`, a tag that is named after the image's contents. Running containers are left alone.
+- name: Start Docker
+  ansible.builtin.systemd:
+    name: docker
+    state: started
+    enabled: true
+
+- name: Let the SSH user run docker
+  ansible.builtin.user:
+    name: "{{ probe.user }}"
+    groups: docker
+    append: true
+  when: probe.user != 'root'
+
+- name: Enable the memory cgroup
+  ansible.builtin.lineinfile:
+    path: /boot/firmware/cmdline.txt
+    regexp: '^(?!.*cgroup_enable=memory)(.*root=.*?)\s*$'
+    line: '\1 cgroup_enable=memory cgroup_memory=1'
+    backrefs: true
+  when: probe.has_kernel_options and not probe.has_memory_cgroup
+
+- name: Copy the image
+  when: artifact.stat.exists
+  block:
+    - name: Name the image
+      ansible.builtin.set_fact:
+        image: hyps:{{ artifact.stat.checksum[:12] }}
+
+    - name: Look for the image
+      ansible.builtin.command: docker image ls --quiet {{ image }}
+      register: present
+      changed_when: false
+
+    - name: Send the image
+      ansible.builtin.copy:
+        src: "{{ machine.artifact }}"
+        dest: /opt/hyps/image.tar
+        mode: "600"
+      when: present.stdout == ''
+
+    - name: Load the image
+      ansible.builtin.shell: |
+        set -e
+        trap 'rm /opt/hyps/image.tar' EXIT
+        loaded=$(docker load --quiet --input /opt/hyps/image.tar)
+        docker tag "${loaded##* }" {{ image }}
+        case ${loaded##* } in sha256:*) ;; *) docker image rm "${loaded##* }" ;; esac
+      changed_when: true
+      when: present.stdout == ''
+
+- name: Pull the image
+  when: not artifact.stat.exists
+  block:
+    # Compose gets a fixed tag, so that a moving one cannot upgrade a machine out of turn.
+    - name: Pull the image
+      ansible.builtin.shell: |
+        set -e
+        name={{ machine.artifact | quote }}
+        docker pull --quiet "$name" >/dev/null
+        tag=hyps:$(expr substr "$(docker image ls --quiet --no-trunc "$name")" 8 12)
+        [ -n "$(docker image ls --quiet "$tag")" ] || echo pulled
+        docker tag "$name" "$tag"
+        docker image rm "$name" >/dev/null
+        echo "$tag"
+      register: pulled
+      changed_when: "'pulled' in pulled.stdout_lines"
+
+    - name: Name the image
+      ansible.builtin.set_fact:
+        image: "{{ pulled.stdout_lines[-1] }}"
+
+- name: Check the image and the settings
+  ansible.builtin.command:
+    cmd: docker run --rm --interactive --network none {{ image }} sh -e
+    stdin: "{{ lookup('template', 'validate.sh.j2') }}"
+  changed_when: false
+
+- name: Choose the compose command
+  ansible.builtin.set_fact:
+    compose: "{{ probe.compose or ('docker-compose' if probe.release == '12' else 'docker compose') }}"
+
+# Control nodes need each other, so those of a stopped cluster cannot start one at a time.
+- name: Start stopped containers
+  ansible.builtin.include_tasks: compose_up.yaml
+  vars:
+    compose_options: --no-recreate
+  when: probe.record | length > 0

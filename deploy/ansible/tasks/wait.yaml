@@ -1,0 +1,14 @@
+- name: Wait until the machine serves
+  block:
+    - name: Wait for the worker and the control nodes
+      ansible.builtin.command:
+        cmd: python3 - {{ machine.name }} {{ 'redundant' if machine.waits_for_redundancy else '' }}
+        stdin: "{{ lookup('file', 'wait.py') }}"
+      delegate_to: "{{ groups.hyps[0] }}"
+      changed_when: false
+  rescue:
+    - name: Report the failure
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }} did not come up, and the machines after it were left as they were. For its logs, run
+          `{{ "journalctl --unit 'hyps-*'" if machine.package else 'cd /opt/hyps && ' ~ compose ~ ' logs' }}` there.

@@ -1,0 +1,244 @@
+#!/usr/bin/python3 -B
+"""Runs deploy/cluster.sh against booted machines. run.sh builds what it needs."""
+import json
+import os
+import re
+import subprocess
+import tempfile
+import time
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+
+import paho.mqtt.client as mqtt
+
+from pis import MEMORY_KB, ROOT, Pis, cluster_sh, make_system, output_of, run, wait_until
+from history import Recorder
+from machines import isolate
+
+OLD_IMAGE = os.environ.get("HYPS_OLD_IMAGE")
+VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{output_of('dpkg', '--print-architecture').strip()}.deb"
+THREE = ["pi1", "pi2", "pi3"]
+FOUR = [*THREE, "pi4"]
+
+
+def shell(commands):
+    return output_of("bash", "-ec", f"cd {ROOT}; {commands}")
+
+
+def in_background(command):
+    return subprocess.Popen(["timeout", "120", "bash", "-c", command], text=True,
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+
+
+def ask(pi, what):
+    return json.loads(pi.ssh(f"sudo hyps get {what} -o json"))
+
+
+def dashboard_login(pi, keys, password):
+    """The broker's return code for a browser that connects through the gateway."""
+    versions = getattr(mqtt, "CallbackAPIVersion", None)
+    client = mqtt.Client(*([versions.VERSION2] if versions else []), client_id="hyps-browser",
+                         transport="websockets")
+    codes = []
+    client.on_connect = lambda _client, _data, _flags, code, *_: codes.append(code)
+    client.username_pw_set("guest", password)
+    client.tls_set(keys / "ca.crt")
+    client.ws_set_options("/")
+    client.connect(pi.address, 32168)
+    wait_until(lambda: client.loop(1) or codes, "the broker's reply")
+    client.disconnect()
+    return codes[0] if codes else -1
+
+
+class Cluster(unittest.TestCase):
+    def setUp(self):
+        self.pis = self.enterContext(Pis(Path(os.environ["HYPS_SYSTEM"]), 4))
+
+    def assert_printed_commands_work(self, report):
+        subscribe, publish = re.findall(r"^  (mosquitto_.*)", report, re.M)
+        with in_background(subscribe + " -C 1") as listener:
+            wait_until(lambda: shell(publish + "; sleep 1") or listener.poll() is not None,
+                       "a result")
+            self.assertEqual(json.loads(listener.stdout.read())["top"][0]["label"], "star")
+
+    def assert_up_changes_nothing(self, hosts):
+        def processes():
+            return output_of("pgrep", "^(hyps-|mosquitto$|etcd$)")
+        before = processes()
+        report = cluster_sh("up", *hosts)
+        self.assertNotRegex(report, r"changed=[1-9]")
+        self.assertEqual(processes(), before)
+
+    def assert_down_keeps_the_data(self, hosts):
+        self.pis[0].ssh("sudo hyps deploy --name kept $(find /usr/share/hyps/models -name shapes.onnx "
+                        "2>/dev/null || echo /usr/local/share/hyps/models/shapes.onnx)")
+        cluster_sh("down", *hosts)
+        self.assertIn("pi2 does not run: ", cluster_sh("status", *hosts, code=1))
+        self.assertIn("kept: ready", cluster_sh("up", *hosts))
+
+    def assert_secured(self, report, port):
+        self.assertIn("survives the loss", report)
+        self.assert_printed_commands_work(report)
+        keys = Path.home() / ".hyps/clusters/pi1"
+        for pi in self.pis[:3]:
+            anonymous = ["mosquitto_pub", "-h", pi.name, "-p", port, "-t", "hyps/query", "-n"]
+            self.assertNotEqual(subprocess.run(anonymous, capture_output=True).returncode, 0)
+            self.assertIn("<title>hyps", output_of("curl", "--silent", "--cacert", keys / "ca.crt",
+                                                   f"https://{pi.address}:32168/"))
+            self.assertEqual(dashboard_login(pi, keys, (keys / "guest-password").read_text().strip()), 0)
+            self.assertNotEqual(dashboard_login(pi, keys, "wrong"), 0)
+        self.assertEqual({key.name for key in self.pis[3].root.glob("*/hyps/certs/**/*.key")},
+                         {"pi4.key", "pi4-pulse.key"})
+        self.assertEqual([pi.name for pi in self.pis if list(pi.root.glob("*/hyps/certs/ca.key"))],
+                         ["pi1"])
+        zones = {worker["id"]: worker["zone"] for worker in ask(self.pis[1], "workers")["workers"]}
+        self.assertEqual(zones, {"pi1": "safe", "pi2": "safe", "pi3": "safe", "pi4": "open"})
+
+    def test_unfit_machines_are_named_before_anything_changes(self):
+        self.assertIn("pi5 is unreachable", cluster_sh("up", "pi1", "pi5", code=1))
+        self.pis[1].write("usr/local/bin/dpkg", "#!/bin/sh\necho armhf\n")
+        self.pis[1].ssh("sudo chmod +x /usr/local/bin/dpkg")
+        self.pis[2].ssh("sudo mount -t tmpfs -o size=1M none /var/tmp")
+        self.pis[3].ssh("sudo hostname pi1")
+        report = cluster_sh("up", *FOUR, code=1)
+        for text in "pi2 runs a 32-bit", "pi3 has only 1 MB", "pi4 has the same host name as pi1":
+            self.assertIn(text, report)
+        (self.pis[0].root / "etc/sudoers.d/pi").write_text("pi ALL=(ALL) ALL\n")
+        self.assertRegex(cluster_sh("up", "pi1", code=1), "pi1 cannot run .* --ask-become-pass")
+        for pi in self.pis:
+            self.assertFalse((pi.root / "opt/hyps").exists() or (pi.root / "usr/bin/docker").exists())
+
+    def test_the_manual(self):
+        page = (ROOT / "docs/containers.md").read_text()
+        up, split, listen, kill, logs, restart, *rest = re.findall(r"```sh\n(.*?)```", page, re.S)
+        report = shell(up)
+        self.assert_printed_commands_work(report)
+        self.assertIn("<title>hyps", output_of("curl", "--silent",
+                                               re.search(r"Dashboard: (\S+)", report)[1]))
+        for worker in ask(self.pis[0], "workers")["workers"]:
+            self.assertEqual((worker["zone"], worker["cores"]), ("safe", os.cpu_count()))
+        self.assertNotIn(" warning ", self.pis[0].ssh("cd /opt/hyps && docker compose logs"))
+        self.assertIn("horizontal", shell(split))
+
+        def assert_a_job_resumes(fault, victim):
+            with in_background(listen) as listener:
+                time.sleep(1)
+                fault()
+                event = json.loads(listener.stdout.readline())
+            self.assertEqual(event["worker"], victim)
+            wait_until(lambda: not any(ask(self.pis[0], "status")[f"jobs_{state}"]
+                                       for state in ("running", "waiting")), "all results")
+            timeline = shell(logs.replace("JOB", event["job"]))
+            self.assertRegex(timeline, r"(?s)recovered.*answered")
+            self.assertEqual(ask(self.pis[0], "status")["jobs_failed"], 0)
+
+        assert_a_job_resumes(lambda: shell(kill), "pi2")
+        shell(restart)
+        assert_a_job_resumes(lambda: (shell(kill.splitlines()[0]), self.pis[2].plug(False)), "pi3")
+        self.pis[2].plug(True)
+        for commands in rest:
+            shell(commands)
+        self.assert_up_changes_nothing(THREE)
+
+    def test_no_accepted_job_is_lost_in_faults_and_an_upgrade(self):
+        cluster_sh("up", "--control-nodes", 3, *(["--image", OLD_IMAGE] if OLD_IMAGE else []), *THREE)
+        recorder = Recorder(SimpleNamespace(machines=self.pis[:3]), window=4)
+        for is_leader in False, True:
+            recorder.wait_for_results(50)
+            pi = next(pi for pi in self.pis if (pi.name == recorder.leader_name) == is_leader)
+            since = time.monotonic()
+            pi.plug(False)
+            time.sleep(10)
+            recorder.wait_for_results(50)
+            print(f"{pi.name} unplugged, leader: {is_leader}; gap {recorder.longest_gap(since):.1f} s")
+            self.assertIn(f"{pi.name} is unreachable", cluster_sh("status", *THREE, code=1))
+            pi.plug(True)
+            wait_until(lambda: ask(pi, "status")["control"]["survives_failure"], "redundancy")
+        since = time.monotonic()
+        cluster_sh("up", "--build", "--set", "hub.show_pictures=true", *FOUR)
+        recorder.wait_for_results(50)
+        print(f"upgrade: gap {recorder.longest_gap(since):.1f} s")
+        self.assertEqual(recorder.finish(), [])
+        print(f"{len(recorder.times)} results, none lost or wrong")
+        for pi in self.pis:
+            self.assertEqual(pi.ssh("docker exec hyps-worker hyps --version").strip(), VERSION)
+            self.assertEqual(len(pi.ssh("docker image ls --quiet").split()), 1)
+        self.assertIn("show_pictures: true",
+                      self.pis[2].ssh("docker exec hyps-hub hyps-hub --print-config"))
+        self.assertIn("ghost", cluster_sh("up", "--set", "hub.ghost=1", *FOUR, code=1))
+        self.assert_up_changes_nothing(FOUR)
+
+        # A wiped first machine must join the others instead of founding a new cluster.
+        cluster_sh("down", "--delete-data", "pi1")
+        self.assertEqual(self.pis[0].ssh("docker ps -aq; docker volume ls -q; docker image ls -q"), "")
+        self.assertIn("survives the loss", cluster_sh("up", *FOUR))
+        self.assertGreater(ask(self.pis[0], "status")["jobs_done"], 100)
+
+    def test_a_reboot_enables_the_memory_limits_and_a_registry_supplies_the_image(self):
+        first, second = self.pis[:2]
+        first.ssh("sudo umount /sys/fs/cgroup/memory")
+        for pi in first, second:
+            pi.write("etc/docker/daemon.json", '{"insecure-registries": ["pi1:5000"]}')
+            pi.write("etc/hosts", f"127.0.0.1 localhost {pi.name}\n{first.address} pi1\n")
+        self.assertIn("pi1 needs a reboot", cluster_sh("up", "pi1"))
+        self.assert_up_changes_nothing(["pi1"])
+        self.assertRegex((first.root / "boot/firmware/cmdline.txt").read_text(),
+                         r"\Aconsole.* rootwait cgroup_enable=memory cgroup_memory=1\n\Z")
+        first.cut_power()
+        first.boot()
+        self.assertIn("star", first.ssh("hyps infer /usr/local/share/hyps/models/images/star.jpg"))
+        self.assertNotIn("reboot", cluster_sh("up", "pi1"))
+        limits = first.ssh("docker inspect --format '{{.HostConfig.Memory}}' $(docker ps -q)").split()
+        self.assertTrue(all(map(int, limits)) and sum(map(int, limits)) < MEMORY_KB * 1024)
+
+        first.ssh("sudo apt-get install -qq docker-registry >/dev/null && "
+                  "sudo sed -i '/^auth:/,+3d' /etc/docker/registry/config.yml && "
+                  "sudo systemctl restart docker-registry && sleep 2 && . /opt/hyps/.env && "
+                  "docker tag $IMAGE pi1:5000/hyps && docker push --quiet pi1:5000/hyps")
+        self.assert_printed_commands_work(cluster_sh("up", "--image", "pi1:5000/hyps", "pi1", "pi2"))
+        self.assert_up_changes_nothing(["pi1", "pi2"])
+
+    def test_secured_containers(self):
+        cluster_sh("up", *FOUR)
+        cluster_sh("up", "--secure", *FOUR)
+        report = cluster_sh("up", "--control-nodes", 3, "--open", "pi4", *FOUR)
+        self.assert_secured(report, "1883")
+        self.assertIn("star", self.pis[1].ssh("hyps infer /usr/local/share/hyps/models/images/star.jpg"))
+        self.assert_up_changes_nothing(FOUR)
+        self.assert_down_keeps_the_data(FOUR)
+
+    def test_the_secured_package(self):
+        report = cluster_sh("up", "--package", "--secure", "--control-nodes", 3, "--open", "pi4",
+                            "--set", "hub.show_pictures=true", *FOUR)
+        self.assert_secured(report, "1884")
+        self.assertIn("show_pictures: true", self.pis[2].ssh(
+            "sudo hyps-hub --config /etc/hyps/hub.yaml --print-config"))
+        self.assert_up_changes_nothing(FOUR)
+        self.assert_down_keeps_the_data(FOUR)
+        rebuilt = self.pis.folder / "rebuilt.deb"
+        run("dpkg-deb", "--raw-extract", PACKAGE, self.pis.folder / "deb")
+        (self.pis.folder / "deb/usr/share/hyps/rebuilt").touch()
+        output_of("dpkg-deb", "-Zgzip", "--build", self.pis.folder / "deb", rebuilt)
+        self.assertIn("kept: ready", cluster_sh("up", f"--package={rebuilt}", *FOUR))
+        for pi in self.pis:
+            self.assertTrue((pi.root / "usr/share/hyps/rebuilt").exists())
+            self.assertFalse(list(pi.root.glob("var/lib/hyps/hub.old-*")))
+        cluster_sh("down", "--delete-data", *FOUR)
+        for pi in self.pis:
+            self.assertFalse(list(pi.root.glob("*/hyps")) + list(pi.root.glob("var/lib/hyps")))
+
+
+def main():
+    if "HYPS_SYSTEM" in os.environ:
+        isolate()
+        unittest.main(verbosity=2)
+    with tempfile.TemporaryDirectory(prefix="hyps-system.", dir="/var/tmp") as folder:
+        os.environ["HYPS_SYSTEM"] = f"{folder}/root"
+        make_system(Path(folder, "root"), PACKAGE)
+        isolate()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# Builds the images and the package, and tests deploy/cluster.sh with them. See README.md.
+#
+#   tests/cluster/run.sh [TEST...]
+set -euo pipefail
+root=$(cd "$(dirname "$0")/../.." && pwd)
+work=$(mktemp -d /var/tmp/hyps-cluster.XXXXXX)
+
+say() { echo "cluster: $*"; }
+fail() {
+  echo "cluster: FAILED: $*" >&2
+  exit 1
+}
+skip() {
+  say "SKIPPED: $*"
+  exit 0
+}
+# shellcheck source=tests/e2e/engine.sh
+source "$root/tests/e2e/engine.sh"
+trap 'stop_engine; rm -rf --one-file-system "$work"' EXIT
+
+[[ $EUID == 0 ]] || skip "the test machines need root"
+start_engine
+release=trixie make_base_image
+IMAGE=yes "$root/deploy/package.sh" "$(dpkg --print-architecture)" 13
+
+for programs in "$root"/../*/released/793784c/bin; do
+  "$programs/hyps" --version >/dev/null 2>&1 || continue
+  say "building an image of release 0.3.0"
+  make_base_image
+  ETCD=yes build_image hyps-0.3.0 prebuilt "$programs"
+  export HYPS_OLD_IMAGE=$work/hyps-0.3.0.tar
+  docker save --output "$HYPS_OLD_IMAGE" hyps-0.3.0
+done
+stop_engine
+
+"$root/tests/cluster/cluster_test.py" "$@"
