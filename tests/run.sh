@@ -87,6 +87,27 @@ build_the_rest() {
   if [[ $EUID == 0 ]]; then IMAGE=no deploy/package.sh arm64 13; fi
 }
 
+# Runs a command on the CPU time that the tests leave over.
+declare -A background=()
+trap 'for group in "${background[@]}"; do kill -- "-$group" 2>/dev/null || true; done' EXIT
+in_background() { # NAME COMMAND...
+  set -m
+  (
+    renice -n 19 $BASHPID >/dev/null
+    set -e
+    "${@:2}"
+  ) >"build/$1.log" 2>&1 &
+  background[$1]=$!
+  set +m
+}
+wait_for_background() { # NAME
+  wait "${background[$1]}" || { tail -n 200 "build/$1.log"; exit 1; }
+  unset "background[$1]"
+}
+
+# Nothing depends on the linters, so they also yield to the builds in the background.
+[[ $extent == --quick ]] || in_background lint chrt --idle 0 tests/lint/run.sh
+
 say "Building"
 cmake --preset release -DHYPS_TESTS=ON -DHYPS_BENCH=ON >/dev/null
 cmake --build --preset release
@@ -101,25 +122,8 @@ say "Unit, contract and conformance tests"
 run_tests release '^(unit|contract|conformance|sim)$'
 if [[ $extent == --quick ]]; then finish; fi
 
-# Runs a command on the CPU time that the tests leave over. There is one such command at a time.
-in_background() {
-  set -m
-  (
-    renice -n 19 $BASHPID >/dev/null
-    set -e
-    "$@"
-  ) >build/background.log 2>&1 &
-  background=$!
-  set +m
-  trap 'kill -- -$background 2>/dev/null || true' EXIT
-}
-wait_for_background() {
-  wait $background || { tail -n 200 build/background.log; exit 1; }
-  trap - EXIT
-}
-
 # The tests that follow wait more than they compute: meanwhile, what comes after them is built.
-in_background build_the_rest
+in_background builds build_the_rest
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos, earlier releases"
 # They wait more than they compute.
@@ -132,8 +136,7 @@ say "Containers"
 ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 
 say "Checking benchmarks; building for sanitizers and for the Raspberry Pi"
-wait_for_background
-in_background tests/lint/run.sh
+wait_for_background builds
 
 say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
 PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
@@ -151,8 +154,8 @@ TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
   run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
 
 say "Linting"
-wait_for_background
-logged cat build/background.log
+wait_for_background lint
+logged cat build/lint.log
 
 if [[ $extent == --all ]]; then
   say "Fuzzing"

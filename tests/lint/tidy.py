@@ -3,13 +3,15 @@
 
 Usage: tidy.py BUILD_FOLDER FILE...
 
-Most checks spend their time in library headers, so they run once over a batch of files. Checks that
-see only the main file run on each file alone. A run that passed is skipped until an input changes.
+Most checks spend their time in library headers, so they run once over a batch of files. The static
+analyzer runs over each component's source files. A check that sees only the main file runs on each
+file that has the construct it examines. A run that passed is skipped until an input changes.
 """
 import functools
 import hashlib
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -20,8 +22,11 @@ from pathlib import Path
 ROOT = Path.cwd()
 BUILD = Path(sys.argv[1]).resolve()
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "hyps-tidy"
-MAIN_FILE_CHECKS = ("clang-analyzer-", "misc-unused-using-decls", "misc-unused-alias-decls",
-                    "readability-redundant-preprocessor")
+ANALYZER = "clang-analyzer-"
+FUNCTION_BODY = r"[)\]][^;{}]*\{"
+MAIN_FILE_CHECKS = {"misc-unused-using-decls": r"\busing\s+(?!namespace\b)[^=;]*;",
+                    "misc-unused-alias-decls": r"\bnamespace\s+\w+\s*=",
+                    "readability-redundant-preprocessor": r"(?s)#\s*if.*#\s*if"}
 
 
 def output_of(*command: str) -> str:
@@ -70,27 +75,43 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     return True
 
 
-def batch_of(file: str) -> str:
-    if "int main(" in Path(file).read_text():
-        return file
-    parts = Path(file).parts
-    return "/".join(parts[:2]) if parts[0] == "tests" else parts[0]
+def units_of(files: list[str], prefix: str, depth: int) -> list[tuple[str, list[str]]]:
+    """Writes one source file for each folder at this depth. A program stays alone."""
+    groups = defaultdict(list)
+    for file in files:
+        parts = Path(file).parts
+        is_program = "int main(" in Path(file).read_text()
+        groups[parts if is_program else parts[:2 if parts[0] == "tests" else depth]].append(file)
+    units = []
+    for parts, members in groups.items():
+        unit = BUILD / f"{prefix}-{'-'.join(parts)}.cpp"
+        unit.write_text("".join(f'#include "{member}"\n' for member in members))
+        units.append((str(unit), members))
+    return units
+
+
+def is_source(file: str) -> bool:
+    return file.endswith((".cpp", ".c"))
 
 
 def main() -> int:
     PASSED.mkdir(parents=True, exist_ok=True)
     files = sys.argv[2:]
-    alone = [check for check in CHECKS if check.startswith(MAIN_FILE_CHECKS)]
-    together = [check for check in CHECKS if check not in alone]
-    batches = defaultdict(list)
+    analyzer = [check for check in CHECKS if check.startswith(ANALYZER)]
+    together = [check for check in CHECKS if check not in [*analyzer, *MAIN_FILE_CHECKS]]
+    runs = [(*unit, together) for unit in units_of(files, "batch", 1)]
+    # The analyzer follows paths in included source files only if the main file has this name.
+    sources = [file for file in files if is_source(file)]
+    runs += [(*unit, analyzer) for unit in units_of(sources, "UnifiedSource", 2)]
     for file in files:
-        batches[batch_of(file)].append(file)
-    runs = []
-    for name, members in batches.items():
-        batch = BUILD / f"batch-{name.replace('/', '-')}.cpp"
-        batch.write_text("".join(f'#include "{member}"\n' for member in members))
-        runs.append((str(batch), members, together))
-    runs += [(file, [file], alone) for file in files]
+        code = re.sub(r"(?m)^\s*//.*", "", Path(file).read_text())
+        checks = [check for check, construct in MAIN_FILE_CHECKS.items()
+                  if check in CHECKS and re.search(construct, code)]
+        if not is_source(file) and re.search(FUNCTION_BODY, code):
+            checks += analyzer
+        if checks:
+            runs.append((file, [file], checks))
+    runs.sort(key=lambda run: -len(run[1]))  # No long run should be left for the end.
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = list(pool.map(lambda run: passes(*run), runs))
     return 0 if all(results) else 1
