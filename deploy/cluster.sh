@@ -139,7 +139,7 @@ build() { # ARCHITECTURE RELEASE FILE
 
 # The build runs between two playbooks, where it can show its progress and ask for a password.
 if [[ $action == up && -z ${source:-} ]]; then
-  play check
+  play check || exit 1
   mapfile -t builds <"$work/builds"
   for line in "${builds[@]}"; do
     read -r architecture release file <<<"$line"

@@ -6,7 +6,7 @@
 
 x-service: &service
   image: ${HYPS_IMAGE:-hyps-failover}
-  pull_policy: never # The first broker builds the shared image.
+  pull_policy: ${PULL_POLICY:-never} # The first broker builds the shared image.
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]

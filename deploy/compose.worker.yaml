@@ -4,10 +4,11 @@
 #
 # Set BROKER_BIND=0.0.0.0 in the first machine's deploy/.env, so that other machines can reach the broker.
 # WORKER_NAME is the prefix of the workers' names and must be unique to each machine.
+# Add WORKER_ZONE=safe for your own machines. Without it, the workers see no images and are rarely used.
 
 x-worker: &worker
   image: ${HYPS_IMAGE:-hyps}
-  pull_policy: never # worker1 builds the image for both workers.
+  pull_policy: ${PULL_POLICY:-never} # worker1 builds the image for both workers.
   restart: unless-stopped
   command: ["hyps-worker"]
   read_only: true

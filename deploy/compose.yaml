@@ -4,11 +4,11 @@
 #
 # It works with `docker compose` and docker-compose 1.29. To change settings, copy deploy/.env.example to
 # deploy/.env. Services read HYPS_<KEY> environment variables; `hyps-<service> --print-config` lists
-# the keys. To add machines, use deploy/compose.worker.yaml.
+# the keys. For several machines, use deploy/cluster.sh, or add them by hand with deploy/compose.worker.yaml.
 
 x-service: &service
   image: ${HYPS_IMAGE:-hyps}
-  pull_policy: never # The mosquitto service starts first and builds the shared image.
+  pull_policy: ${PULL_POLICY:-never} # The mosquitto service starts first and builds the shared image.
   restart: unless-stopped
   # Containers have no capabilities, write only to volumes and /tmp, and use the engine's default seccomp profile.
   read_only: true

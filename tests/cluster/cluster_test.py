@@ -18,7 +18,9 @@ from machines import isolate
 
 OLD_IMAGE = os.environ.get("HYPS_OLD_IMAGE")
 VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
-PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{output_of('dpkg', '--print-architecture').strip()}.deb"
+ARCHITECTURE = output_of("dpkg", "--print-architecture").strip()
+PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{ARCHITECTURE}.deb"
+INFER = "hyps infer /usr/local/share/hyps/models/images/star.jpg"
 THREE = ["pi1", "pi2", "pi3"]
 FOUR = [*THREE, "pi4"]
 
@@ -72,8 +74,8 @@ class Cluster(unittest.TestCase):
         self.assertEqual(processes(), before)
 
     def assert_down_keeps_the_data(self, hosts):
-        self.pis[0].ssh("sudo hyps deploy --name kept $(find /usr/share/hyps/models -name shapes.onnx "
-                        "2>/dev/null || echo /usr/local/share/hyps/models/shapes.onnx)")
+        output_of("scp", *ROOT.glob("models/shapes.*"), "pi1:")
+        self.pis[0].ssh("hyps deploy shapes.onnx --name kept")
         cluster_sh("down", *hosts)
         self.assertIn("pi2 does not run: ", cluster_sh("status", *hosts, code=1))
         self.assertIn("kept: ready", cluster_sh("up", *hosts))
@@ -82,12 +84,13 @@ class Cluster(unittest.TestCase):
         self.assertIn("survives the loss", report)
         self.assert_printed_commands_work(report)
         keys = Path.home() / ".hyps/clusters/pi1"
+        password = (keys / "guest-password").read_text().strip()
         for pi in self.pis[:3]:
             anonymous = ["mosquitto_pub", "-h", pi.name, "-p", port, "-t", "hyps/query", "-n"]
             self.assertNotEqual(subprocess.run(anonymous, capture_output=True).returncode, 0)
             self.assertIn("<title>hyps", output_of("curl", "--silent", "--cacert", keys / "ca.crt",
                                                    f"https://{pi.address}:32168/"))
-            self.assertEqual(dashboard_login(pi, keys, (keys / "guest-password").read_text().strip()), 0)
+            self.assertEqual(dashboard_login(pi, keys, password), 0)
             self.assertNotEqual(dashboard_login(pi, keys, "wrong"), 0)
         self.assertEqual({key.name for key in self.pis[3].root.glob("*/hyps/certs/**/*.key")},
                          {"pi4.key", "pi4-pulse.key"})
@@ -108,7 +111,8 @@ class Cluster(unittest.TestCase):
         (self.pis[0].root / "etc/sudoers.d/pi").write_text("pi ALL=(ALL) ALL\n")
         self.assertRegex(cluster_sh("up", "pi1", code=1), "pi1 cannot run .* --ask-become-pass")
         for pi in self.pis:
-            self.assertFalse((pi.root / "opt/hyps").exists() or (pi.root / "usr/bin/docker").exists())
+            self.assertFalse((pi.root / "opt/hyps").exists())
+            self.assertFalse((pi.root / "usr/bin/docker").exists())
 
     def test_the_manual(self):
         page = (ROOT / "docs/containers.md").read_text()
@@ -143,7 +147,10 @@ class Cluster(unittest.TestCase):
         self.assert_up_changes_nothing(THREE)
 
     def test_no_accepted_job_is_lost_in_faults_and_an_upgrade(self):
-        cluster_sh("up", "--control-nodes", 3, *(["--image", OLD_IMAGE] if OLD_IMAGE else []), *THREE)
+        if not OLD_IMAGE:
+            print("SKIPPED: the upgrade starts from this release; 0.3.0 is not beside the checkout")
+        image = ["--image", OLD_IMAGE] if OLD_IMAGE else []
+        cluster_sh("up", "--control-nodes", 3, *image, *THREE)
         recorder = Recorder(SimpleNamespace(machines=self.pis[:3]), window=4)
         for is_leader in False, True:
             recorder.wait_for_results(50)
@@ -152,7 +159,7 @@ class Cluster(unittest.TestCase):
             pi.plug(False)
             time.sleep(10)
             recorder.wait_for_results(50)
-            print(f"{pi.name} unplugged, leader: {is_leader}; gap {recorder.longest_gap(since):.1f} s")
+            print(f"{pi.name} unplugged ({is_leader=}): gap {recorder.longest_gap(since):.1f} s")
             self.assertIn(f"{pi.name} is unreachable", cluster_sh("status", *THREE, code=1))
             pi.plug(True)
             wait_until(lambda: ask(pi, "status")["control"]["survives_failure"], "redundancy")
@@ -172,7 +179,7 @@ class Cluster(unittest.TestCase):
 
         # A wiped first machine must join the others instead of founding a new cluster.
         cluster_sh("down", "--delete-data", "pi1")
-        self.assertEqual(self.pis[0].ssh("docker ps -aq; docker volume ls -q; docker image ls -q"), "")
+        self.assertFalse(self.pis[0].ssh("docker ps -aq; docker volume ls -q; docker image ls -q"))
         self.assertIn("survives the loss", cluster_sh("up", *FOUR))
         self.assertGreater(ask(self.pis[0], "status")["jobs_done"], 100)
 
@@ -188,16 +195,17 @@ class Cluster(unittest.TestCase):
                          r"\Aconsole.* rootwait cgroup_enable=memory cgroup_memory=1\n\Z")
         first.cut_power()
         first.boot()
-        self.assertIn("star", first.ssh("hyps infer /usr/local/share/hyps/models/images/star.jpg"))
+        self.assertIn("star", first.ssh(INFER))
         self.assertNotIn("reboot", cluster_sh("up", "pi1"))
-        limits = first.ssh("docker inspect --format '{{.HostConfig.Memory}}' $(docker ps -q)").split()
+        limits = first.ssh("docker inspect -f '{{.HostConfig.Memory}}' $(docker ps -q)").split()
         self.assertTrue(all(map(int, limits)) and sum(map(int, limits)) < MEMORY_KB * 1024)
 
         first.ssh("sudo apt-get install -qq docker-registry >/dev/null && "
                   "sudo sed -i '/^auth:/,+3d' /etc/docker/registry/config.yml && "
                   "sudo systemctl restart docker-registry && sleep 2 && . /opt/hyps/.env && "
                   "docker tag $IMAGE pi1:5000/hyps && docker push --quiet pi1:5000/hyps")
-        self.assert_printed_commands_work(cluster_sh("up", "--image", "pi1:5000/hyps", "pi1", "pi2"))
+        report = cluster_sh("up", "--image", "pi1:5000/hyps", "pi1", "pi2")
+        self.assert_printed_commands_work(report)
         self.assert_up_changes_nothing(["pi1", "pi2"])
 
     def test_secured_containers(self):
@@ -205,7 +213,7 @@ class Cluster(unittest.TestCase):
         cluster_sh("up", "--secure", *FOUR)
         report = cluster_sh("up", "--control-nodes", 3, "--open", "pi4", *FOUR)
         self.assert_secured(report, "1883")
-        self.assertIn("star", self.pis[1].ssh("hyps infer /usr/local/share/hyps/models/images/star.jpg"))
+        self.assertIn("star", self.pis[1].ssh(INFER))
         self.assert_up_changes_nothing(FOUR)
         self.assert_down_keeps_the_data(FOUR)
 

@@ -28,7 +28,7 @@ def make_system(folder, package):
     run("mmdebstrap", "--quiet", "--variant=apt",
         "--include=systemd-sysv,dbus,openssh-server,sudo,python3,iproute2,hostname",
         f'--customize-hook=chroot "$1" sh -c "{download}"',
-        '--customize-hook=mkdir "$1/srv/debs" && mv "$1"/var/cache/apt/archives/*.deb "$1/srv/debs"',
+        '--customize-hook=cd "$1" && mkdir srv/debs && mv var/cache/apt/archives/*.deb srv/debs',
         "trixie", folder)
     run("sh", "-c", 'cd "$0/srv/debs" && dpkg-scanpackages . >Packages 2>/dev/null', folder)
     (folder / "etc/apt/sources.list").write_text("deb [trusted=yes] file:/srv/debs ./\n")
@@ -84,7 +84,8 @@ class Pi:
         return output_of("ssh", self.name, command)
 
     def plug(self, is_connected):
-        run("ip", "link", "set", self.name, *(["master", "switch"] if is_connected else ["nomaster"]))
+        port = ["master", "switch"] if is_connected else ["nomaster"]
+        run("ip", "link", "set", self.name, *port)
 
     def boot(self):
         for group in self._cgroups:
@@ -107,7 +108,7 @@ class Pi:
                    f"{self.name} to boot")
 
     def cut_power(self):
-        """Kills every process. Unlike a real power cut, it keeps the writes that were not synced."""
+        """Kills every process. Unlike a real power cut, it keeps writes that were not synced."""
         if self._process and self._process.poll() is None:
             for init in output_of("pgrep", "--parent", self._process.pid).split():
                 os.kill(int(init), signal.SIGKILL)

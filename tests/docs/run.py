@@ -229,7 +229,8 @@ def main() -> None:
     for page in chosen:
         check_links(page)
     with tempfile.TemporaryDirectory(prefix="hyps-docs.") as folder, ThreadPoolExecutor(AT_A_TIME) as pool:
-        with_commands = [page for page in chosen if any(block.kind == "sh" for block in blocks_of(page))]
+        with_commands = [page for page in chosen if any(block.kind == "sh" for block in blocks_of(page))
+                         and page.stem != "containers"]  # tests/cluster runs that page.
         sandboxes = [Sandbox(Path(folder) / page.stem, programs) for page in with_commands]
         for _ in pool.map(check, with_commands, sandboxes):
             pass

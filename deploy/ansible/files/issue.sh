@@ -8,24 +8,24 @@
 set -euo pipefail
 cd /
 certs=/etc/hyps/certs
-hosts=()
-for host in $HOSTS; do hosts+=(--host "$host"); done
+names=()
+for host in $HOSTS; do names+=(--host "$host"); done
 is_package() { [[ -x /usr/bin/hyps && ! -e /usr/local/bin/hyps ]]; }
 # The script itself is on standard input.
 certs() { hyps certs "$@" </dev/null; }
 
 if [[ ! -e $certs/ca.crt ]]; then
   if is_package; then
-    certs init "${hosts[@]}"
+    certs init "${names[@]}"
   else
     mkdir -p $certs
-    certs init --broker-settings /etc/hyps/mosquitto.conf "${hosts[@]}"
+    certs init --broker-settings /etc/hyps/mosquitto.conf "${names[@]}"
     # Browsers reach the dashboard through the gateway's HTTPS, so that passwords stay encrypted.
     sed -i 's/^listener 8080 .*/listener 8080 127.0.0.1/' $certs/mosquitto.conf
   fi
 fi
 for host in $HOSTS; do
-  grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${hosts[@]}"
+  grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${names[@]}"
 done
 for name in $WORKERS; do [[ -e $certs/$name ]] || certs issue "$name" --as worker; done
 for name in $GATEWAYS; do [[ -e $certs/$name ]] || certs issue "$name" --as gateway; done

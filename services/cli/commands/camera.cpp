@@ -46,7 +46,7 @@ CameraStates listen_to(Client& client, const Cameras& cameras) {
     states[name].update({{"state", "unknown"},
                          {"problem",
                           "no gateway reports this camera; start one with `sudo hyps init` or "
-                          "`sudo hyps join --safe`"},
+                          "`sudo hyps join --safe`, or start its container"},
                          {"runs_on", ""},
                          {"warnings", nlohmann::json::array()},
                          {"measured_fps", 0.0}});

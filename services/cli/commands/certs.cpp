@@ -39,8 +39,8 @@ void tell_broker(const CertsOptions& options, const char* how) {
     (void)run_command({"systemctl", how, "hyps-broker"}, Milliseconds(100'000));
   } else {
     fmt::print(
-        "To apply the change, run `systemctl {0} hyps-broker`, or `deploy/secure.sh {0}` for "
-        "containers.\n",
+        "To apply the change, run `systemctl {0} hyps-broker`. For containers, run "
+        "`deploy/cluster.sh up` or `deploy/secure.sh {0}`.\n",
         how);
   }
   if (options.folder == kCertificates && is_control_node()) {

@@ -27,9 +27,9 @@ Feed::Feed(client::Client& client, const Options& options, Camera camera,
   if (camera_.gateway.empty() || camera_.gateway == options.id) {
     thread_ = std::jthread([this](const std::stop_token& stop) { supervise(stop); });
   } else {
-    step(Monitor::SourceFailed{
-        "the gateway '" + camera_.gateway +
-        "' is offline; run `sudo hyps join --safe` on that machine, or change --on"});
+    step(Monitor::SourceFailed{"the gateway '" + camera_.gateway +
+                               "' is offline; run `sudo hyps join --safe` on that machine, start "
+                               "its container, or change --on"});
   }
 }
 
