@@ -22,7 +22,8 @@ def output_of(*words):
 def make_system(folder, package):
     """A system with SSH. apt finds Docker and the package's dependencies without a network."""
     wanted = ("docker.io, docker-cli, docker-compose, docker-registry, apparmor, curl, ffmpeg, "
-              "etcd-server, mosquitto-clients, " + output_of("dpkg-deb", "-f", package, "Depends"))
+              "ca-certificates, etcd-server, mosquitto-clients, "
+              + output_of("dpkg-deb", "-f", package, "Depends"))
     download = ("apt-get update -qq && apt-get satisfy -qq --download-only "
                 f"--no-install-recommends '{wanted.strip()}' >/dev/null")
     run("mmdebstrap", "--quiet", "--variant=apt",

@@ -39,7 +39,7 @@ if [[ ! -e $certs/guest ]]; then
   (umask 077 && head -c 12 /dev/urandom | basenc --base64url >$certs/guest-password)
   set -- mosquitto_passwd -b $certs/passwords guest "$(<$certs/guest-password)"
   # shellcheck disable=SC1091
-  is_package || set -- docker run --rm --user 0 --volume $certs:$certs "$(. /opt/hyps/.env && echo "$IMAGE")" "$@"
+  is_package || set -- docker run --rm --network none --user 0 --volume $certs:$certs "$(. /opt/hyps/.env && echo "$IMAGE")" "$@"
   "$@" </dev/null
   certs issue guest --as guest
 fi
