@@ -8,7 +8,7 @@
 # A HOST is [USER@]NAME[:PORT]. The first one runs the broker and the hub.
 #
 # Options of `up`. The cluster remembers them, so later runs need only the hosts.
-#   --open HOST               keeps images and results from this machine (repeatable)
+#   --open HOST               gives this machine no work that shows images or results (repeatable)
 #   --safe HOST               undoes --open
 #   --control-nodes 3         lets the first three machines take over from each other
 #   --secure                  requires certificates

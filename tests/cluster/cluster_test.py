@@ -93,7 +93,7 @@ class Cluster(unittest.TestCase):
             self.assertEqual(dashboard_login(pi, keys, password), 0)
             self.assertNotEqual(dashboard_login(pi, keys, "wrong"), 0)
         self.assertEqual({key.name for key in self.pis[3].root.glob("*/hyps/certs/**/*.key")},
-                         {"pi4.key", "pi4-pulse.key"})
+                         {"pi4.key"})
         self.assertEqual([pi.name for pi in self.pis if list(pi.root.glob("*/hyps/certs/ca.key"))],
                          ["pi1"])
         zones = {worker["id"]: worker["zone"] for worker in ask(self.pis[1], "workers")["workers"]}
@@ -216,6 +216,9 @@ class Cluster(unittest.TestCase):
         self.assertIn("star", self.pis[1].ssh(INFER))
         self.assert_up_changes_nothing(FOUR)
         self.assert_down_keeps_the_data(FOUR)
+        self.pis[0].ssh("sudo hyps certs issue alice")
+        self.pis[3].ssh("sudo hostname alice")
+        self.assertIn("certificate alice", cluster_sh("up", *FOUR, code=1))
 
     def test_the_secured_package(self):
         report = cluster_sh("up", "--package", "--secure", "--control-nodes", 3, "--open", "pi4",

@@ -59,6 +59,8 @@ class Plan(unittest.TestCase):
             self.assertEqual(machine["record"], first[host]["record"])
         self.assertEqual(first["pi6"]["certificates"], ["pi6"])
         self.assertEqual(first["pi6"]["settings"], {"hub.show_pictures": "true"})
+        self.probes["pi6"] = fresh(6)
+        self.assertEqual(self.up()["pi6"]["zone"], "open")
         self.assertEqual(self.up(safe=["pi6"])["pi6"]["services"], ["gateway", "worker"])
 
     def test_all_unfit_machines_are_named_at_once(self):
@@ -86,6 +88,8 @@ class Plan(unittest.TestCase):
         self.up(open=["pi3"])
         self.assert_refused("pi2 is a worker of 192.0.2.1", "pi2 pi3")
         self.assert_refused("pi1 is the first machine of a cluster", "pi2 pi1")
+        self.probes["pi4"] = fresh(4)
+        self.assert_refused("pi2 belongs to the cluster of pi1", "pi4 pi2")
         self.assert_refused("pi3 is open", control_nodes=3)
         self.assert_refused("cannot switch", package=True)
 
@@ -111,6 +115,18 @@ class Plan(unittest.TestCase):
             return [host for host, machine in machines.items() if machine["waits_for_redundancy"]]
         self.assertEqual(waiting(self.up(control_nodes=3)), ["pi3"])
         self.assertEqual(waiting(self.up()), ["pi1", "pi2", "pi3"])
+        self.probes["pi2"] = fresh(2)
+        self.assertEqual(waiting(self.up()), ["pi2", "pi3"])
+
+    def test_an_installed_machine_needs_less_space(self):
+        self.up()
+        self.probes["pi1"]["free_mb"] = 1000
+        self.up()
+
+    def test_a_host_name_cannot_select_files_or_run_commands(self):
+        for name in "ca.key", "a;reboot", "-x", "pi1-gateway", "pi6\n":
+            self.probes["pi6"]["hostname"] = name
+            self.assert_refused("pi6 has the host name")
 
     def test_a_secured_cluster_never_gets_a_second_authority(self):
         self.up(secure=True)

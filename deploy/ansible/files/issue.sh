@@ -13,6 +13,15 @@ for host in $HOSTS; do names+=(--host "$host"); done
 is_package() { [[ -x /usr/bin/hyps && ! -e /usr/local/bin/hyps ]]; }
 # The script itself is on standard input.
 certs() { hyps certs "$@" </dev/null; }
+# A machine must not receive the key of a person who has the same name.
+provide() { # NAME ROLE
+  [[ -e $certs/$1 ]] || certs issue "$1" --as "$2"
+  python3 -c 'import json, sys
+path, name, role = sys.argv[1:]
+if json.load(open(path))["identities"].get(name, {}).get("kind") != role:
+    sys.exit(f"The certificate {name} is revoked or is not for a {role}. Rename that machine.")
+' $certs/identities.json "$1" "$2"
+}
 
 if [[ ! -e $certs/ca.crt ]]; then
   if is_package; then
@@ -27,8 +36,8 @@ fi
 for host in $HOSTS; do
   grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${names[@]}"
 done
-for name in $WORKERS; do [[ -e $certs/$name ]] || certs issue "$name" --as worker; done
-for name in $GATEWAYS; do [[ -e $certs/$name ]] || certs issue "$name" --as gateway; done
+for name in $WORKERS; do provide "$name" worker; done
+for name in $GATEWAYS; do provide "$name" gateway; done
 for name in $OPEN; do
   [[ -e $certs/$name ]] || continue
   ! grep -qF "\"$name\"" $certs/identities.json || certs revoke "$name"

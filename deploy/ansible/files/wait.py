@@ -1,6 +1,8 @@
-"""Waits until a worker is online and, with `redundant`, until the cluster survives a failure.
+"""Waits until a machine's worker is online.
 
-Usage: wait.py WORKER [redundant]
+Usage: wait.py NAME [member|redundant]
+
+With `member`, its control node must be online too. With `redundant`, all three must be.
 """
 import json
 import subprocess
@@ -32,11 +34,13 @@ def worker_problem(reply: Any) -> str:
 
 def control_problem(status: Any) -> str:
     control = status.get("control", {})
-    if control.get("survives_failure"):
+    states = {node["name"]: node["state"] for node in control.get("nodes", [])}
+    is_member = states.get(sys.argv[1]) not in (None, "offline")
+    if control.get("survives_failure") or (sys.argv[2] == "member" and is_member):
         return ""
     return control.get("problem") or "the cluster does not have three control nodes"
 
 
 wait("workers", WORKER_TIMEOUT_S, worker_problem)
-if "redundant" in sys.argv[2:]:
+if sys.argv[2:]:
     wait("status", COPY_TIMEOUT_S, control_problem)

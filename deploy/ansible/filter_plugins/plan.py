@@ -10,10 +10,13 @@ Json = dict[str, Any]
 
 SERVICES = ["hub", "manager", "voter", "gateway", "worker"]
 # A certificate cannot have one of these names.
-RESERVED_NAMES = {*SERVICES, "broker", "operator", "guest", "in", "out", "beat", "status"}
+RESERVED_NAMES = {*SERVICES, "broker", "operator", "guest", "in", "out", "beat", "status",
+                  "acl", "passwords", "guest-password"}
+# The name goes into commands on the first machine, and an open machine may report any name.
+VALID_HOSTNAME = r"[A-Za-z0-9][A-Za-z0-9_-]{0,47}(?<!-gateway)(?<!-pulse)"
 SYSTEM_MEMORY_MB = 160  # The operating system and Docker.
 MIN_MEMORY_MB = {"control": 800, "worker": 400}
-MIN_FREE_MB = {"containers": 2048, "package": 1024}
+MIN_FREE_MB = {"new": 2048, "installed": 512}
 # Each container's percentage of the remaining memory. With three control nodes, the hub's container
 # also runs etcd.
 MEMORY_SHARES = {
@@ -30,8 +33,8 @@ def worker_name(hostname: str) -> str:
 
 
 def cluster_options(given: Json, records: list[Json]) -> Json:
-    """The first machine is changed first, so the first record is the latest."""
-    last = records[0] if records else {}
+    """The first machine is changed first, so the first control node's record is the latest."""
+    last = next((record for record in records if record["control"]), {})
     defaults = {
         "control_nodes": max((record["control_nodes"] for record in records), default=1),
         "secure": any(record["secure"] for record in records),
@@ -42,7 +45,9 @@ def cluster_options(given: Json, records: list[Json]) -> Json:
                for key, value in defaults.items()}
     settings = {key: str(value).lower() if isinstance(value, bool) else str(value)
                 for key, value in given.get("settings", {}).items()}
+    open_hosts = {*last.get("open", []), *given.get("open", [])} - {*given.get("safe", [])}
     return options | {"control_nodes": {"1": 1, "3": 3}.get(str(options["control_nodes"]), 0),
+                      "open": sorted(open_hosts),
                       "settings": last.get("settings", {}) | settings}
 
 
@@ -76,13 +81,16 @@ def system_problems(machine: Json, probe: Json) -> list[str]:
           or probe["architecture"] not in ("arm64", "amd64")):
         problems.append(f"runs {probe['system']} {probe['release']} on {probe['architecture']}, "
                         "but hyps needs Debian or Raspberry Pi OS 12 or 13 on arm64 or amd64")
-    needed = MIN_FREE_MB["package" if machine["package"] else "containers"]
+    needed = MIN_FREE_MB["installed" if probe["record"] else "new"]
     if probe["free_mb"] < needed:
         problems.append(f"has only {probe['free_mb']} MB of free disk space. Free {needed} MB")
     role = "control" if machine["control"] else "worker"
     if probe["memory_mb"] < MIN_MEMORY_MB[role]:
         problems.append(f"has {probe['memory_mb']} MB of memory, but a {role} node needs "
                         f"{MIN_MEMORY_MB[role]} MB")
+    if not re.fullmatch(VALID_HOSTNAME, probe["hostname"]):
+        problems.append(f"has the host name {probe['hostname']!r}. Use up to 48 letters, digits "
+                        "and hyphens that do not end in -gateway or -pulse")
     if not machine["address"]:
         problems.append("has no known IPv4 address. Connect to it by IPv4, or set hyps_address")
     if probe["runs_package"] and not machine["package"] and not probe["record"]:
@@ -114,10 +122,12 @@ def change_problems(host: str, machine: Json, record: Json) -> list[str]:
          f"is a worker of {record['brokers'][0]}. List that cluster's first machine first"),
         (record["secure"] and not machine["secure"], "is secured, and cannot be opened again"),
         (was_replicated and machine["secure"] and not record["secure"],
-         "is one of three control nodes, which cannot be secured afterwards"),
+         "is one of three control nodes, which cannot be secured afterwards. Start again after "
+         "`deploy/cluster.sh down --delete-data` on all machines"),
         (was_replicated and record["address"] != machine["address"],
-         f"is a control node whose address was {record['address']}. Restore that address, or "
-         f"let it join again after {reset}"),
+         f"is a control node whose address was {record['address']}. Restore that address"
+         + ("" if machine["secure"] and machine["first"]  # It has the only authority.
+            else f", or let it join again after {reset}")),
     ]
     return [text for applies, text in rules if applies]
 
@@ -159,7 +169,7 @@ def describe(host: str, given: Json, options: Json, probes: dict[str, Json]) -> 
     """The machine's record: everything that later runs compare or remember."""
     probe, record = probes[host], probes[host]["record"]
     control = list(probes)[:options["control_nodes"]]
-    is_open = host in given.get("open", []) or (
+    is_open = host in options["open"] or (
         record.get("zone") == "open" and host not in given.get("safe", []))
     # Only a new cluster's first machine starts without joining the others.
     is_replacement = not record and any(probes[other]["record"].get("control") for other in control)
@@ -197,12 +207,18 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     if problems:
         return {"problems": problems}
     machines = {host: describe(host, given, options, probes) for host in hosts}
+    control = hosts[:options["control_nodes"]]
+    serving = [host for host in control if probes[host]["record"].get("control")]
     owners: dict[str, str] = {}
     for host, machine in machines.items():
         found = system_problems(machine, probes[host])
         found += change_problems(host, machine, probes[host]["record"])
         if machine["control"] and machine["zone"] == "open":
             found.append(f"is open, but control nodes see all images. Add --safe {host}")
+        cluster = probes[host]["record"].get("cluster", machine["cluster"])
+        if not serving and cluster != machine["cluster"] and not machine["first"]:
+            found.append(f"belongs to the cluster of {cluster}. List that machine first, or run "
+                         f"`deploy/cluster.sh down --delete-data {host}` to start a new cluster")
         owner = owners.setdefault(machine["name"], host)
         if owner != host:
             found.append(f"has the same host name as {owner}: {probes[host]['hostname']}. "
@@ -215,8 +231,6 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     if problems:
         return {"problems": problems}
 
-    control = hosts[:options["control_nodes"]]
-    was_redundant = all(probes[host]["record"].get("control") for host in control)
     builds = {host: build_of(options, probes[host], build_prefix) for host in hosts}
     return {
         "problems": [],
@@ -229,8 +243,9 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
             "missing_packages": missing_packages(machine, probes[host]),
             "limits_mb": memory_limits_mb(machine, probes[host]["memory_mb"]),
             "certificates": certificates_of(machine),
-            "waits_for_redundancy": len(control) == 3 and machine["control"] and (
-                was_redundant or host == control[-1]),
+            # The cluster cannot be redundant while a later control node has yet to join.
+            "waits_for_redundancy": len(control) == 3 and machine["control"] and all(
+                later in serving for later in control[control.index(host) + 1:]),
         } for host, machine in machines.items()},
     }
 

@@ -21,7 +21,9 @@
 # `hyps join` discards the store of a control node that the cluster sees as offline.
 - name: Wait for a restarted control node
   ansible.builtin.import_tasks: wait.yaml
-  when: machine.waits_for_redundancy and probe.record.control | default(false)
+  vars:
+    otherwise: member
+  when: machine.joins and probe.record.control | default(false)
 
 - name: Distribute the certificates
   ansible.builtin.include_tasks: certificates.yaml

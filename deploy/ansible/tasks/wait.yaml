@@ -2,7 +2,7 @@
   block:
     - name: Wait for the worker and the control nodes
       ansible.builtin.command:
-        cmd: python3 - {{ machine.name }} {{ 'redundant' if machine.waits_for_redundancy else '' }}
+        cmd: python3 - {{ machine.name }} {{ 'redundant' if machine.waits_for_redundancy else otherwise | default('') }}
         stdin: "{{ lookup('file', 'wait.py') }}"
       delegate_to: "{{ groups.hyps[0] }}"
       changed_when: false
