@@ -4,6 +4,9 @@
       ansible.builtin.command:
         cmd: python3 - {{ machine.name }} {{ 'redundant' if machine.waits_for_redundancy else otherwise | default('') }}
         stdin: "{{ lookup('file', 'wait.py') }}"
+      # `hyps leave` removes the package's note of the broker.
+      environment:
+        HYPS_BROKER: "{{ 'mqtts://127.0.0.1:8883' if machine.secure else '127.0.0.1:' ~ machine.port }}"
       delegate_to: "{{ groups.hyps[0] }}"
       changed_when: false
   rescue:
