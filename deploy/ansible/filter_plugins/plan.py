@@ -34,7 +34,7 @@ def worker_name(hostname: str) -> str:
 
 def cluster_options(given: Json, records: list[Json]) -> Json:
     """The first machine is changed first, so the first control node's record is the latest."""
-    last = next((record for record in records if record["control"]), {})
+    last: Json = next((record for record in records if record["control"]), {})
     defaults = {
         "control_nodes": max((record["control_nodes"] for record in records), default=1),
         "secure": any(record["secure"] for record in records),
