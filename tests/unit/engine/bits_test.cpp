@@ -38,6 +38,9 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::map<std::string, std::string> known{
       {"avx512_core" + same + "GenuineIntel 6 85 r9", "59cac0e9171b52a089f125ed0893f592"},
       {"sse41" + same + "GenuineIntel 6 85 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      {"avx512_core_vnni" + same + "GenuineIntel 6 106 r9", "59cac0e9171b52a089f125ed0893f592"},
+      {"avx2" + same + "GenuineIntel 6 106 r9", "b84e0b0f530b4fae9cd6633f339a52d4"},
+      {"sse41" + same + "GenuineIntel 6 106 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
       {"avx2" + same + "AuthenticAMD 25 1 r9", "b84e0b0f530b4fae9cd6633f339a52d4"},
       {"sse41" + same + "AuthenticAMD 25 1 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
   };

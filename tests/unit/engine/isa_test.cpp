@@ -14,9 +14,10 @@ namespace {
 class OtherIsa : public testing::TestWithParam<const char*> {};
 
 TEST_P(OtherIsa, MatchesTheReferenceAndKeepsBitsForAnyThreads) {
+  // Brief output omits the name of a skipped test, which the report of skips needs.
   const std::string command =
       std::string("ONEDNN_MAX_CPU_ISA=") + GetParam() + " '" + hyps::test::bin_dir().string() +
-      "/unit_engine' --gtest_brief=1 --gtest_filter='Bits.*:Determinism.*:Conv.*:"
+      "/unit_engine' --gtest_filter='Bits.*:Determinism.*:Conv.*:"
       "MatMul.*:Affine.*:Native.*:Softmax.*:Joins.*:Zoo/*Threads*/resnet18:Zoo/*Threads*/"
       "mobilenet_v2'";
   EXPECT_EQ(std::system(command.c_str()), 0) << command;  // NOLINT(concurrency-mt-unsafe)
