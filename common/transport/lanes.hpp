@@ -2,6 +2,7 @@
 // thread-safe; the bus's thread and its callbacks share it under the bus's mutex.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -34,6 +35,10 @@ class Lanes {
 
   // What a new connection takes at most. Returns the queued messages above it: dropped.
   std::vector<Message> limit_packets(std::size_t bytes);
+  // How many unacknowledged messages the broker of a new connection accepts.
+  void limit_in_flight(std::size_t receive_maximum) {
+    max_in_flight_ = std::clamp<std::size_t>(receive_maximum * 4 / 5, 1, 4 * kMaxInFlight);
+  }
 
   struct Next {
     std::uint64_t serial = 0;
@@ -79,6 +84,7 @@ class Lanes {
   [[nodiscard]] bool waits_for_socket() const {
     return !is_full() && (!queue_.empty() || (!sources_.empty() && window_.has_room()));
   }
+  [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
   [[nodiscard]] bool control_idle() const { return queue_.empty() && control_in_flight_ == 0; }
 
  private:
@@ -93,10 +99,11 @@ class Lanes {
     Milliseconds since{0};
   };
   [[nodiscard]] static bool fits(const Message& message, const Room& room);
-  [[nodiscard]] bool is_full() const { return in_flight_.size() >= kMaxInFlight; }
+  [[nodiscard]] bool is_full() const { return in_flight_.size() >= max_in_flight_; }
 
   std::size_t max_messages_;
   std::size_t max_bytes_;
+  std::size_t max_in_flight_ = kMaxInFlight;
   std::size_t max_packet_ = std::size_t{256} << 20U;  // MQTT's own maximum
   std::size_t max_chunk_ = max_packet_;
   std::deque<Control> queue_;

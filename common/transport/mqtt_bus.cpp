@@ -30,6 +30,8 @@ constexpr std::chrono::milliseconds kShortLife{1000};
 constexpr int kMaxShortLives = 5;
 constexpr std::chrono::milliseconds kIdleWait{100};
 constexpr std::chrono::milliseconds kSocketWait{1};
+constexpr std::chrono::milliseconds kStallTime{40};
+constexpr std::chrono::milliseconds kPahoSleep{1000};
 constexpr int kProbeTimeoutMs = 1000;
 // A message of so many bytes tells that many are on their way here.
 constexpr std::size_t kTellingBytes = 16U << 10U;
@@ -199,6 +201,7 @@ class MqttBus : public Bus {
     {
       const std::lock_guard lock(mutex_);
       too_large = lanes_.limit_packets(link.max_packet_bytes());
+      lanes_.limit_in_flight(link.receive_maximum());
       link_up_ = true;
       sending_.begin();
       arriving_.begin();
@@ -210,7 +213,9 @@ class MqttBus : public Bus {
     while (lost_reason_.empty() && !is_over_locked()) {
       measure(link);
       if (send_next(link, lock)) continue;
-      changed_.wait_for(lock, lanes_.waits_for_socket() ? kSocketWait : kIdleWait);
+      const auto wait = lanes_.has_in_flight() ? kStallTime : kIdleWait;
+      changed_.wait_for(lock, lanes_.waits_for_socket() ? kSocketWait : wait);
+      wake_if_stalled(link, lock);
       follow_leader(lock);
     }
     link_up_ = false;
@@ -222,6 +227,16 @@ class MqttBus : public Bus {
     if (reason.empty()) link.disconnect(with_will ? will() : std::nullopt);
     if (!reason.empty()) reporter_.lost(reason);
     if (!reason.empty() && handlers_.disconnected) handlers_.disconnected(reason);
+  }
+
+  // REQUIRES: the lock is held. It is released meanwhile.
+  void wake_if_stalled(MqttLink& link, std::unique_lock<std::mutex>& lock) {
+    const auto stalled = Clock::now() - sent_at_;
+    if (!lanes_.has_in_flight() || stalled < stall_limit_ || stall_limit_ > kPahoSleep) return;
+    stall_limit_ *= 4;
+    lock.unlock();
+    link.wake();
+    lock.lock();
   }
 
   // At every wake, so that what went through between two of them is known by the kernel's count,
@@ -291,6 +306,8 @@ class MqttBus : public Bus {
     lock.unlock();
     const Status status = link.publish(next->message, next->serial);
     lock.lock();
+    sent_at_ = Clock::now();
+    stall_limit_ = kStallTime;
     if (!status.ok() && lost_reason_.empty()) lost_reason_ = status.error().message;
     return true;
   }
@@ -340,6 +357,8 @@ class MqttBus : public Bus {
   std::thread thread_;
   Address broker_;  // The bus's thread changes it only between two connections.
   Clock::time_point next_follow_;
+  Clock::time_point sent_at_;
+  std::chrono::milliseconds stall_limit_ = kStallTime;
 
   mutable std::mutex mutex_;  // guards all below
   std::condition_variable changed_;

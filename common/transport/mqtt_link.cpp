@@ -23,8 +23,8 @@ constexpr int kRefused = 0x80;  // reason codes from here on are errors (MQTT 5,
 constexpr int kTooLarge = 0x95;
 
 mqtt::message_ptr to_paho(const Message& message) {
-  auto out = mqtt::make_message(message.topic, message.payload.data(), message.payload.size(), kQos,
-                                message.retained);
+  auto out = mqtt::make_message(message.topic, message.payload.data(), message.payload.size(),
+                                message.is_periodic ? 0 : kQos, message.retained);
   mqtt::properties properties;
   if (!message.response_topic.empty()) {
     properties.add({mqtt::property::RESPONSE_TOPIC, message.response_topic});
@@ -101,6 +101,9 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
       if (granted.contains(mqtt::property::MAXIMUM_PACKET_SIZE)) {
         max_packet_ = mqtt::get<std::uint32_t>(granted, mqtt::property::MAXIMUM_PACKET_SIZE);
       }
+      if (granted.contains(mqtt::property::RECEIVE_MAXIMUM)) {
+        receive_maximum_ = mqtt::get<std::uint16_t>(granted, mqtt::property::RECEIVE_MAXIMUM);
+      }
       sockets_ = Sockets(options.port, options.tracker ? options.host : "");
       sockets_.send_without_delay();
       // This comes first, so that the announcement arrives before the connection is used.
@@ -122,11 +125,21 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
     }
   }
 
+  // Only a command signals the thread. This one changes nothing, and needs no permission.
+  void wake() override {
+    try {
+      client_.unsubscribe("hyps/none");
+    } catch (const mqtt::exception& error) {
+      events_.lost(error.to_string());
+    }
+  }
+
   [[nodiscard]] Room room() override { return sockets_.room(); }
 
   [[nodiscard]] Through through() const override { return sockets_.through(); }
 
   [[nodiscard]] std::size_t max_packet_bytes() const override { return max_packet_; }
+  [[nodiscard]] std::size_t receive_maximum() const override { return receive_maximum_; }
 
   void disconnect(const std::optional<Message>& last_words) override {
     try {
@@ -232,6 +245,7 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
   const std::string live_filter_;
   Sockets sockets_;
   std::size_t max_packet_ = std::size_t{256} << 20U;
+  std::size_t receive_maximum_ = 20;  // Mosquitto's default.
   std::atomic<bool> is_live_{false};
   mqtt::async_client client_;
 };

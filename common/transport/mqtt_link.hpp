@@ -37,8 +37,11 @@ class MqttLink {
   [[nodiscard]] virtual Through through() const = 0;
   // The broker's maximum packet size, bytes.
   [[nodiscard]] virtual std::size_t max_packet_bytes() const = 0;
+  [[nodiscard]] virtual std::size_t receive_maximum() const = 0;
   // Says `last_words`, if any, then goodbye: the broker does not publish the will. (MQTT's
   // "disconnect with will" is out of reach: the C++ library drops the reason code.)
+  // Wakes Paho's send thread, which sleeps for a second if it misses the signal of a message.
+  virtual void wake() = 0;
   virtual void disconnect(const std::optional<Message>& last_words) = 0;
 };
 

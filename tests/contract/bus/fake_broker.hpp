@@ -52,6 +52,7 @@ class FakeBroker {
   [[nodiscard]] int port() const { return port_; }
   // How often a client said CONNECT; a plain probe of the port does not.
   [[nodiscard]] int connections() const { return connections_.load(); }
+  [[nodiscard]] int unsubscriptions() const { return unsubscriptions_.load(); }
   // Payloads acknowledged.
   [[nodiscard]] std::vector<std::string> taken() {
     const std::lock_guard lock(mutex_);
@@ -61,6 +62,7 @@ class FakeBroker {
  private:
   static constexpr unsigned kConnect = 1;
   static constexpr unsigned kPublish = 3;
+  static constexpr unsigned kUnsubscribe = 10;
   static constexpr unsigned kPing = 12;
 
   void run() {
@@ -82,6 +84,7 @@ class FakeBroker {
         if (mood == Mood::silent) continue;
         if (type == kConnect) say(fd, {0x20, 3, 0, 0, 0});
         if (type == kConnect && mood == Mood::rude) return reset(fd);
+        if (type == kUnsubscribe) ++unsubscriptions_;
         if (type == kPing) say(fd, {0xd0, 0});
         if (type == kPublish && mood == Mood::kind) acknowledge(fd, packet);
       }
@@ -146,6 +149,7 @@ class FakeBroker {
   int port_ = 0;
   std::atomic<bool> stopping_{false};
   std::atomic<int> connections_{0};
+  std::atomic<int> unsubscriptions_{0};
   std::mutex mutex_;
   std::vector<std::string> taken_;
   std::thread thread_;

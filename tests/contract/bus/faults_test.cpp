@@ -59,6 +59,26 @@ TEST(MqttBusFaults, stop_ends_while_the_broker_owes_answers) {
   bus->stop(100);
 }
 
+TEST(MqttBusFaults, PahoIsWokenWhileAMessageHasNoAcknowledgement) {
+  FakeBroker broker([](int) { return FakeBroker::Mood::deaf; });
+  const auto bus = bus_at(broker);
+  bus->start(no_handlers());
+  ASSERT_TRUE(bus->publish({.topic = "t", .payload = Blob::copy_of("x")}).ok());
+  EXPECT_TRUE(within_30s([&] { return broker.unsubscriptions() >= 3; }));
+}
+
+TEST(MqttBusFaults, APeriodicMessageNeedsNoAcknowledgement) {
+  FakeBroker broker([](int) { return FakeBroker::Mood::deaf; });
+  std::atomic<int> settled = 0;
+  const auto bus = bus_at(broker);
+  bus->start(no_handlers());
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(
+        bus->publish({.topic = "t", .settled = [&] { ++settled; }, .is_periodic = true}).ok());
+  }
+  EXPECT_TRUE(within_30s([&] { return settled == 100; }));
+}
+
 TEST(MqttBusFaults, a_message_whose_write_failed_was_taken_for_refused_and_lost) {
   for (int round = 0; round < 4; ++round) {
     FakeBroker broker(

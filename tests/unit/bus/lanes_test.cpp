@@ -142,6 +142,15 @@ TEST(Lanes, sends_control_in_order_and_before_bulk) {
   EXPECT_EQ(sent[2].message.topic, "bulk");
 }
 
+TEST(Lanes, StayBelowTheBrokersReceiveMaximum) {
+  for (const auto& [maximum, expected] : {std::pair{1U, 1U}, {20U, 16U}, {65'535U, 64U}}) {
+    Lanes lanes(100, 1 << 20);
+    lanes.limit_in_flight(maximum);
+    for (int i = 0; i < 100; ++i) ASSERT_TRUE(lanes.add_control(message_of("x")).ok());
+    EXPECT_EQ(send_all(lanes).size(), expected);
+  }
+}
+
 TEST(Lanes, keeps_at_most_sixteen_in_flight) {
   Lanes lanes(100, 1 << 20);
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(lanes.add_control(message_of("x")).ok());
