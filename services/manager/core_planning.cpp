@@ -180,13 +180,16 @@ bool Core::load_calls_for_new_plan(const ModelRecord& model) {
       now_.steady < settled_at_)
     return false;
   const std::string objective = objective_of(model);
+  Considered& last = considered_[model.name];
   // An uncut network needs only copies to serve a stream.
   if (objective == to_string(plan->objective) ||
       (objective == "throughput" && partition::is_fusable(*plan))) {
-    considered_[model.name] = {objective};
+    // The other objective may return soon, because a hub that restarts forgets a stream.
+    if (last.objective != objective) {
+      last.retry_at = std::min(last.retry_at, now_.steady + kCalmsBeforeRetry * config_.calm);
+    }
     return false;
   }
-  const Considered& last = considered_[model.name];
   return last.objective != objective || now_.steady >= last.retry_at;
 }
 
