@@ -8,6 +8,7 @@ x-service: &service
   image: ${HYPS_IMAGE:-hyps-failover}
   pull_policy: ${PULL_POLICY:-never} # The first broker builds the shared image.
   restart: unless-stopped
+  cpu_shares: 32768 # On a busy machine, coordination runs first, then video decoding, and then inference.
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -39,6 +40,7 @@ x-voter: &voter
 x-gateway: &gateway
   <<: *service
   command: ["hyps-gateway"]
+  cpu_shares: 8192
   mem_limit: 1g
 
 x-worker: &worker
@@ -47,6 +49,7 @@ x-worker: &worker
   volumes: ["/var/lib/hyps/cache"]
   mem_limit: ${WORKER_MEM_LIMIT:-512m}
   cpus: ${WORKER_CPUS:-1.0}
+  cpu_shares: 1024
 
 # Gateways and workers follow the leader.
 x-brokers: &brokers

@@ -58,6 +58,7 @@ services:
     command: ["sh", "-c", "[ $$HYPS_ZONE = safe ] && exec hyps-gateway; echo 'A gateway needs WORKER_ZONE=safe.' >&2; exit 1"]
     environment: {<<: *environment, HYPS_ID: "${WORKER_NAME:-second}-gateway", HYPS_HTTP_PORT: 0}
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
+    cpu_shares: 8192 # Video decoding runs before inference.
     healthcheck:
       <<: *health
       test: ["CMD-SHELL", "hyps-health gateway $$HYPS_ID"]

@@ -10,6 +10,7 @@ x-service: &service
   image: ${HYPS_IMAGE:-hyps}
   pull_policy: ${PULL_POLICY:-never} # The mosquitto service starts first and builds the shared image.
   restart: unless-stopped
+  cpu_shares: 32768 # On a busy machine, coordination runs first, then video decoding, and then inference.
   # Containers have no capabilities, write only to volumes and /tmp, and use the engine's default seccomp profile.
   read_only: true
   tmpfs: [/tmp]
@@ -39,6 +40,7 @@ x-worker: &worker
   volumes: ["/var/lib/hyps/cache"]
   mem_limit: ${WORKER_MEM_LIMIT:-512m}
   cpus: ${WORKER_CPUS:-1.0}
+  cpu_shares: 1024
   depends_on:
     mosquitto: {condition: service_healthy}
     hub: {condition: service_healthy}
@@ -123,6 +125,7 @@ services:
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"  # Docker uses the first free port.
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
+    cpu_shares: 8192
     depends_on:
       mosquitto: {condition: service_healthy}
     healthcheck:

@@ -18,6 +18,12 @@ inline std::optional<std::string> read_proc_file(const std::string& path) {
   return text;
 }
 
+// Identifies this boot of the kernel, so the containers of one machine share it.
+inline std::string machine_id() {
+  const std::string text = read_proc_file("/proc/sys/kernel/random/boot_id").value_or("");
+  return text.substr(0, text.find('\n'));
+}
+
 // Returns the bytes that a process ("self" or a PID) has caused to be written to disks, or 0.
 inline std::int64_t disk_bytes_written(const std::string& process) {
   const std::string key = "\nwrite_bytes:";

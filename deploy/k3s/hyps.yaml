@@ -42,7 +42,7 @@ spec:
           command: [mosquitto, -c, /etc/hyps/mosquitto.conf]
           ports: [{containerPort: 1883}, {containerPort: 8080}]
           resources:
-            requests: {cpu: 50m, memory: 32Mi}
+            requests: {cpu: 300m, memory: 32Mi} # CPU requests also set the priorities: coordination, then decoding, then inference.
             limits: {cpu: "1", memory: 512Mi} # The memory covers two clients with full queues.
           securityContext: &alone {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           readinessProbe: {tcpSocket: {port: 1883}}
@@ -59,7 +59,7 @@ spec:
             - {name: HYPS_SHOW_PICTURES, value: "false"}
             - {name: HYPS_METRICS_ADDRESS, value: 0.0.0.0} # http://POD:9184/metrics
           resources:
-            requests: {cpu: 100m, memory: 128Mi}
+            requests: {cpu: 300m, memory: 128Mi}
             limits: {cpu: "2", memory: 1Gi}
           securityContext: *alone
           readinessProbe:
@@ -78,7 +78,7 @@ spec:
           env:
             - {name: HYPS_ID, value: manager}
           resources:
-            requests: {cpu: 50m, memory: 128Mi}
+            requests: {cpu: 150m, memory: 128Mi}
             limits: {cpu: "2", memory: 2Gi}
           securityContext: *alone
           readinessProbe:
@@ -97,7 +97,7 @@ spec:
           env:
             - {name: HYPS_ID, value: voter}
           resources:
-            requests: {cpu: 10m, memory: 32Mi}
+            requests: {cpu: 150m, memory: 32Mi}
             limits: {cpu: "1", memory: 1Gi}
           securityContext: *alone
           readinessProbe:
@@ -116,7 +116,7 @@ spec:
           env:
             - {name: HYPS_HTTP_ADDRESS, value: 0.0.0.0}
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
+            requests: {cpu: 100m, memory: 64Mi}
             limits: {cpu: "2", memory: 1Gi} # Each camera takes about 100 MB.
           securityContext: *alone
           readinessProbe: {httpGet: {path: /v2/health/ready, port: 32168}, timeoutSeconds: 5}
@@ -157,7 +157,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - {name: HYPS_ZONE, value: safe} # An `open` worker sees no images or results. At least one must be `safe`.
           resources:
-            requests: {cpu: 100m, memory: 128Mi}
+            requests: {cpu: 30m, memory: 128Mi}
             limits: {cpu: "4", memory: 512Mi} # The worker uses up to 75% of this memory for partitions.
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           readinessProbe:

@@ -13,7 +13,9 @@ foreach(service broker hub manager voter worker gateway)
   endif()
   set(only_written_code yes)
   set(other_processes invisible)
+  set(cpu_weight 2000)
   if(service STREQUAL worker)
+    set(cpu_weight 100)
     set(other_processes default)
     set(only_written_code no)
   endif()
@@ -34,6 +36,7 @@ DevicePolicy=closed
 DeviceAllow=char-video4linux rw
 TemporaryFileSystem=/etc/hyps:ro
 BindReadOnlyPaths=/etc/hyps/gateway.yaml -/etc/hyps/gateway -/etc/hyps/certs/gateway -/etc/hyps/certs/broker]])
+    set(cpu_weight 400)
     set(hidden "-/var/lib/hyps -/media -/mnt -/srv")
     set(only_written_code no)
     # DeviceAllow ignores a class of devices whose driver is not loaded yet.

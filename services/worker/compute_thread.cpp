@@ -6,6 +6,7 @@
 #include <new>
 #include <utility>
 
+#include "common/base/priority.hpp"
 #include "common/runtime/log.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/process_memory.hpp"
@@ -74,6 +75,7 @@ ComputeThread::~ComputeThread() {
 void ComputeThread::add(Work work) { queue_.push(std::move(work)); }
 
 void ComputeThread::loop() {
+  lower_priority(kInferenceNiceness);
   constexpr auto kLong = std::chrono::hours(1);
   while (!stopping_) {
     const auto until = waits_until_.value_or(Clock::now() + kLong);

@@ -16,6 +16,7 @@ constexpr Milliseconds kResend{3000};  // results that are out and not forgotten
 constexpr Milliseconds kRetry{5000};   // a bundle that could not be fetched or loaded
 constexpr Milliseconds kInputSilence{5000};
 constexpr int kMaxSendsUnassigned = 4;
+constexpr int kMaxResendDoublings = 3;
 
 }  // namespace
 
@@ -324,11 +325,13 @@ void Core::resend_all() {
 void Core::resend_due() {
   std::vector<TaskKey> given_up;
   for (auto& [key, task] : tasks_.all()) {
-    const bool due = task.state == TaskState::sending && task.streams.empty() &&
-                     now_.steady - task.sent >= kResend;
-    if (!due) continue;
+    if (task.state != TaskState::sending || !task.streams.empty()) continue;
+    // The pause doubles, because a hub that is late would fall further behind with each copy.
+    const bool is_assigned = partitions_.find(key_of(key)) != nullptr;
+    const int doublings = is_assigned ? std::clamp(task.sends - 1, 0, kMaxResendDoublings) : 0;
+    if (now_.steady - task.sent < kResend * (1 << doublings)) continue;
     // Whoever has the partition now computes it; nobody needs to answer us.
-    if (task.sends >= kMaxSendsUnassigned && partitions_.find(key_of(key)) == nullptr) {
+    if (task.sends >= kMaxSendsUnassigned && !is_assigned) {
       given_up.push_back(key);
     } else {
       send_results(key, task);

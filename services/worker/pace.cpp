@@ -5,13 +5,14 @@
 #include <condition_variable>
 #include <cstdint>
 #include <ctime>
-#include <fstream>
 #include <mutex>
 #include <stop_token>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
+
+#include "common/base/proc_file.hpp"
 
 namespace hyps::worker {
 
@@ -94,14 +95,6 @@ double measured_gflops(engine::Kernels kernels) {
     least_s = least_s > 0 ? std::min(least_s, taken_s) : taken_s;
   }
   return least_s > 0 ? static_cast<double>(cnn::cost_of(graph).flops) / least_s * 1e-9 : 0;
-}
-
-// Of this start of the kernel: containers of one machine see the same.
-std::string machine_id() {
-  std::ifstream file("/proc/sys/kernel/random/boot_id");
-  std::string id;
-  file >> id;
-  return id;
 }
 
 constexpr double kAlike = 0.85;

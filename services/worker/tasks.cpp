@@ -73,6 +73,7 @@ Tasks::Outcome Tasks::on_run(const protocol::Run& run, Milliseconds now) {
     ++counters_.refused;
     return Outcome::too_large;
   }
+  std::erase(expired_, run.task);
   Task* task = find(run.task);
   if (task != nullptr && run.epoch < task->epoch) {
     ++counters_.stale;
@@ -125,6 +126,8 @@ bool Tasks::takes(const Task& task, const bus::TensorComing& input) {
 }
 
 bool Tasks::admit(const bus::TensorComing& input, Milliseconds now) {
+  // The input was late, not lost. With the same timeout, its repetition would expire too.
+  if (std::erase(expired_, input.task) > 0) stall_ = std::min(2 * stall_, kMaxStall);
   Task* task = find(input.task);
   if (task != nullptr && input.epoch < task->epoch) {
     ++counters_.stale;
@@ -184,15 +187,20 @@ void Tasks::on_lost(const bus::TensorLost& lost) {
 
 std::vector<TaskKey> Tasks::expire(Milliseconds now,
                                    const std::function<bool(const TaskKey&)>& is_assigned) {
+  if (now - last_expiry_ > 2 * kMaxStall) stall_ = kStall;
   std::vector<TaskKey> expired;
   for (const auto& [key, task] : tasks_) {
-    if (now - task.progress < kStall) continue;
+    if (now - task.progress < stall_) continue;
     const bool waits_for_hub =
         task.state == TaskState::receiving || (task.state == TaskState::ready && !is_assigned(key));
     if (waits_for_hub) expired.push_back(key);
   }
   for (const TaskKey& key : expired) erase(key);
   counters_.expired += expired.size();
+  if (!expired.empty()) {
+    expired_ = expired;
+    last_expiry_ = now;
+  }
   return expired;
 }
 

@@ -81,7 +81,8 @@ class Tasks {
   [[nodiscard]] const Counters& counters() const { return counters_; }
 
  private:
-  static constexpr Milliseconds kStall{5000};
+  static constexpr Milliseconds kStall{5000};  // It doubles whenever it proves too short.
+  static constexpr Milliseconds kMaxStall{40'000};
   static constexpr std::size_t kMaxInputs = 1024;  // of a task whose Run is not here yet
 
   Task* open(const protocol::TaskKey& key, Epoch epoch, Milliseconds now);
@@ -96,6 +97,9 @@ class Tasks {
   KeptResults kept_;
   TaskMap tasks_;
   TaskId last_id_ = 0;
+  Milliseconds stall_ = kStall;
+  Milliseconds last_expiry_{0};
+  std::vector<protocol::TaskKey> expired_;  // At that time, and not requested again since.
   std::vector<std::uint64_t> abandoned_;
   Counters counters_;
 };

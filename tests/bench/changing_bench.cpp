@@ -83,7 +83,8 @@ int main(int argc, char** argv) {
       if (!is_loaded) load.clear();
       while (is_loaded && static_cast<int>(load.size()) < settings.load) {
         auto command = cluster.testbed().run_on(2);
-        command.insert(command.end(), {"sh", "-c", "while :; do :; done"});
+        // It gets the same weight as inference, like another service under systemd.
+        command.insert(command.end(), {"nice", "-n", "10", "sh", "-c", "while :; do :; done"});
         load.emplace_back(command, folder.path() / "load.log");
       }
       for (const auto& model : models) {

@@ -208,6 +208,29 @@ TEST(WorkerTask, WithoutProgressItLeavesTheHeartbeat) {
   EXPECT_EQ(world.core.counters().expired, 1U);
 }
 
+TEST(WorkerTask, AnInputThatWasOnlyLateLengthensTheTimeout) {
+  World world;
+  world.ready({assigned("v1")});
+  for (const std::size_t computed : {0U, 1U}) {
+    world.run("v1", {ref("a", "AA")});
+    world.pass(7000);
+    EXPECT_EQ(world.settle(world.tensor("v1", "a", "AA")).size(), computed);
+    world.pass(11'000);
+  }
+}
+
+TEST(WorkerTask, ResendsAResultAtGrowingIntervals) {
+  World world;
+  world.ready({assigned("v1")});
+  world.receive(protocol::Run{task_key("v1", "j1"), 1, {ref("a", "in")}, true});
+  world.computed(effects_of<Compute>(world.tensor("v1", "a", "in")).at(0));
+  std::vector<int> resent_at;
+  for (int second = 1; second <= 70; ++second) {
+    if (!published<protocol::TaskDone>(world.pass(1000)).empty()) resent_at.push_back(second);
+  }
+  EXPECT_EQ(resent_at, (std::vector{3, 9, 21, 45, 69}));
+}
+
 TEST(WorkerTask, AChunkIsProgress) {
   World world;
   world.ready({assigned("v1")});
