@@ -56,7 +56,9 @@ bool Client::consume(const bus::Message& message) {
     return true;
   }
   if (message.topic == bus::inbox(self_)) {
-    if (auto frame = protocol::decode(message.payload)) take_frame(std::move(*frame));
+    auto frame = protocol::decode(message.payload);
+    if (frame && std::holds_alternative<protocol::FramePermit>(*frame)) return false;
+    if (frame) take_frame(std::move(*frame));
     return true;
   }
   const auto awaited = outcomes_.find(message.correlation);
@@ -65,12 +67,21 @@ bool Client::consume(const bus::Message& message) {
   return true;
 }
 
+std::optional<protocol::FramePermit> Client::permit_in(const bus::Message& message) const {
+  if (message.topic != bus::inbox(self_)) return std::nullopt;
+  const auto frame = protocol::decode(message.payload);
+  const auto* permit = frame ? std::get_if<protocol::FramePermit>(&*frame) : nullptr;
+  return permit == nullptr ? std::nullopt : std::optional(*permit);
+}
+
 void Client::take_frame(protocol::Message frame) {
   if (const auto* reply = std::get_if<protocol::Reply>(&frame)) {
     take_reply(reply->request, reply->json);
   } else if (const auto* refused = std::get_if<protocol::Refused>(&frame);
              refused != nullptr && refused->request != 0) {
     take_reply(refused->request, Error{kind_named(refused->kind), refused->message});
+  } else if (std::holds_alternative<protocol::RecordsChanged>(frame)) {
+    ++record_changes_;
   } else if (const auto* chunk = std::get_if<protocol::Chunk>(&frame)) {
     take_chunk(*chunk);
   } else {
@@ -112,9 +123,19 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
     return forbidden_.contains(message.topic) || !dropped_reason_.empty();
   };
   const auto is_settled = [&] { return awaited || is_refused(); };
-  while (!is_settled() && Clock::now() < deadline) {
+  // Repeating a request faster would add to the load of a hub that is late.
+  constexpr Milliseconds kFirstPause{1000};
+  constexpr Milliseconds kLongestPause{4000};
+  for (Milliseconds pause = kFirstPause; !is_settled() && Clock::now() < deadline;
+       pause = std::min(2 * pause, kLongestPause)) {
+    const int restarts = connections_ + hub_arrivals_;
     if (const Status sent = publish_unlocked(lock, message); !sent) awaited = sent.error();
-    wait(lock, Milliseconds(1000), is_settled);
+    // A restart ends the pause, but not its first second: the hub's first status can follow the
+    // request.
+    wait(lock, kFirstPause, is_settled);
+    wait(lock,
+         std::min(pause - kFirstPause, std::chrono::ceil<Milliseconds>(deadline - Clock::now())),
+         [&] { return is_settled() || connections_ + hub_arrivals_ != restarts; });
   }
   const auto reply = std::move(replies_.extract(number).mapped());
   if (!reply && is_refused()) return may_not();

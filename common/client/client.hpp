@@ -1,5 +1,5 @@
 // A connection to a cluster, for the command line and the gateway. Calls block, and are
-// thread-safe. Requests are repeated every second until they are answered or time out.
+// thread-safe. Requests are repeated until they are answered or time out.
 #pragma once
 
 #include <condition_variable>
@@ -74,6 +74,10 @@ class Client {
   Result<bool> submit(protocol::Submit picture, const Properties& properties = {});
   // The same for a hub with capability::kGateways.
   bool submit_with_options(protocol::SubmitWithOptions image);
+  // Sends a message that gets no reply.
+  void notify(const protocol::Message& message) { (void)publish(to_hub(message)); }
+  // Permits arrive through next_message().
+  [[nodiscard]] std::optional<protocol::FramePermit> permit_in(const bus::Message& message) const;
   // Whether the job's image still waits for the link.
   [[nodiscard]] bool is_queued(const JobId& job);
   // Submits an image, again if the broker or the hub restarts, and returns the outcome's JSON.
@@ -88,6 +92,8 @@ class Client {
   std::optional<bus::Message> next_message(Milliseconds timeout);
   // How often the connection came up; a rise means that what was in flight may be lost.
   [[nodiscard]] int connections() const;
+  // It rises when the hub's records may have changed since this client last asked for them.
+  [[nodiscard]] int record_changes() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -104,7 +110,7 @@ class Client {
   // Changes the state under the lock, and wakes the threads that wait for it.
   void update(const std::function<void()>& change);
   void receive(bus::Message message);
-  // Publishes the message every second until the reply with this number arrives.
+  // Publishes the message, at growing intervals, until the reply with this number arrives.
   Result<nlohmann::json> exchange(const bus::Message& message, std::uint64_t number,
                                   Milliseconds timeout);
   bool enqueue(const JobId& job, Blob frame);
@@ -136,6 +142,7 @@ class Client {
   bool is_closing_ = false;
   int connections_ = 0;
   int hub_arrivals_ = 0;
+  int record_changes_ = 0;
   std::set<std::string> online_hubs_;
   std::string waiting_reason_;             // why there is no connection, as the bus says it
   std::string dropped_reason_;             // why the broker did not take what was last refused

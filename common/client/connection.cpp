@@ -115,7 +115,8 @@ Status Client::wait_for_broker(Milliseconds timeout) {
 
 void Client::tick() {
   bus_->tick();
-  update([this] { forbidden_.clear(); });
+  const Lock lock(mutex_);
+  forbidden_.clear();
 }
 
 bool Client::is_hub_online() const {
@@ -126,6 +127,11 @@ bool Client::is_hub_online() const {
 int Client::connections() const {
   const Lock lock(mutex_);
   return connections_;
+}
+
+int Client::record_changes() const {
+  const Lock lock(mutex_);
+  return record_changes_ + hub_arrivals_;
 }
 
 bool Client::is_forbidden(const std::string& topic) const {

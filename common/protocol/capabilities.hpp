@@ -24,6 +24,7 @@ inline constexpr const char* kModelOptions = "model-options";      // Accepts De
 inline constexpr const char* kGateways = "gateways";  // Accepts SubmitWithOptions and PutRecord.
 inline constexpr const char* kOverlaps = "overlaps";  // Accepts plans whose tiles reuse overlaps.
 inline constexpr const char* kLevels = "levels";  // Spot-checks and migrates uint8 feature maps.
+inline constexpr const char* kOffers = "offers";  // Accepts FrameOffer and CameraReport.
 }  // namespace capability
 
 // A worker sends this after each Hello. The hub includes its own in HubReport and in its status.

@@ -177,6 +177,51 @@ struct PutRecord {
   }
 };
 
+// A gateway has a new frame of a camera, and sends it when the hub replies with FramePermit. Only
+// for hubs that have capability::kOffers. Repeating an offer is harmless.
+struct FrameOffer {
+  ModelName model;
+  std::string source;
+  std::uint32_t period_ms = 0;  // A newer frame replaces the offered one this often.
+  bool operator==(const FrameOffer&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(model, source, period_ms);
+  }
+};
+
+struct FramePermit {
+  std::string source;
+  double idle_share = 0;  // Of the workers' recent time.
+  double mean_fps = 0;    // The permits per second of the model's average camera.
+  bool operator==(const FramePermit&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(source, idle_share, mean_fps);
+  }
+};
+
+// The totals of a gateway's cameras, for the hub's status.
+struct CameraReport {
+  double asked_fps = 0;
+  double reused_fps = 0;
+  std::uint32_t skipping = 0;   // The number of cameras whose decoders skip frames.
+  std::uint32_t saturated = 0;  // Those of them whose decoders need a whole core.
+  WorkerId worker = {};         // The worker that normally shares the gateway's machine.
+  bool operator==(const CameraReport&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(asked_fps, reused_fps, skipping, saturated, worker);
+  }
+};
+
+// Tells a client that has recently asked for "records" with a revision to ask again.
+struct RecordsChanged {
+  bool operator==(const RecordsChanged&) const = default;
+  template <typename A>
+  void serialize(A& /*a*/) {}
+};
+
 // what: "workers" | "models" | "jobs" | "failed_jobs" | "partitions" | "worker" | "model" | "job" |
 // "status" | "profile" | "samples"
 struct Query {

@@ -23,7 +23,8 @@ struct Message
                    Replay, SayHello, Damaged, OutputGet, Lacking, Cancel, Submit, Pace, Paces,
                    ReadsPalettes, Drain, Draining, Condition, Conditions, KeepProfile, Sources,
                    SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces, Capabilities,
-                   DeployWithOptions, HubReport, SubmitWithOptions, PutRecord> {
+                   DeployWithOptions, HubReport, SubmitWithOptions, PutRecord, FrameOffer,
+                   FramePermit, CameraReport, RecordsChanged> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

@@ -19,6 +19,7 @@ struct Config {
   bool store_encrypted = true;
   std::string compression = "auto";
   runtime::LogConfig log;
+  std::string machine;  // Not a setting; see machine_id().
 
   std::string control_join;
   std::string control_name;

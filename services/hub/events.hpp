@@ -114,7 +114,10 @@ struct SpaceReclaimed {  // the answer to ReclaimSpace, when it comes
 struct ControlChanged {
   std::shared_ptr<const bus::Announcement> nodes;
 };
-struct Tick {};
+struct Tick {
+  Milliseconds lag{0};       // How late messages reach the core.
+  bool has_backlog = false;  // Messages are waiting for the hub's thread.
+};
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Event
@@ -190,6 +193,7 @@ struct Publish {
   JobId answer_of = {};  // not empty: AnswerSent or AnswerNotSent follows
   bool is_line = false;  // may be in one message with others of its topic (lines.hpp)
   std::vector<std::pair<std::string, std::string>> properties = {};
+  bool may_wait = false;  // It leaves with the next message that may not, or after a short time.
 };
 // All records of this job stay in memory, until the job's own record is deleted.
 struct KeepInMemory {

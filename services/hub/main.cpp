@@ -1,4 +1,5 @@
 // hyps-hub: wiring only.
+#include "common/base/proc_file.hpp"
 #include "common/runtime/process.hpp"
 #include "common/service/program.hpp"
 #include "services/hub/driver/heap.hpp"
@@ -18,6 +19,7 @@ Status serve(const hub::Config& config) {
 
 int main(int argc, char** argv) {
   hub::Config config;
+  config.machine = machine_id();
   return service::run_program(
       argc, argv,
       {"hyps-hub", [&](runtime::Schema& schema) { hub::declare(schema, config); },

@@ -14,6 +14,7 @@ struct Api {
   Backups backups{io};
   ClientRecords records{io};
   Milliseconds next_status{0};
+  bool status_has_frames = false;
 };
 
 }  // namespace hyps::hub

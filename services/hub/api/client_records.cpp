@@ -4,6 +4,25 @@
 
 namespace hyps::hub {
 
+void ClientRecords::restore(Records records) {
+  records_ = std::move(records);
+  update_digest();
+}
+
+void ClientRecords::update_digest() {
+  std::string digests;
+  for (const auto& [key, value] : records_)
+    digests += digest_of(key).hex() + digest_of(value).hex();
+  digest_ = digest_of(digests);
+}
+
+void ClientRecords::watch(const Peer& peer, Milliseconds now) {
+  constexpr std::size_t kMaxWatchers = 256;
+  std::erase_if(watchers_,
+                [now](const auto& one) { return now - one.second > std::chrono::minutes(1); });
+  if (watchers_.size() < kMaxWatchers || watchers_.contains(peer)) watchers_[peer] = now;
+}
+
 void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
   if (put.key.empty() || put.key.size() > 128 || put.value.size() > 8192) {
     return io_.refuse(
@@ -25,6 +44,10 @@ void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
     if (!status) return io_.refuse(peer, put.request, status.error());
     records_[put.key] = put.value;
     if (put.value.empty()) records_.erase(put.key);
+    update_digest();
+    for (const auto& [watcher, since] : std::exchange(watchers_, {})) {
+      io_.send(watcher, protocol::RecordsChanged{});
+    }
     io_.confirm(peer, put.request, "{}");
   });
 }

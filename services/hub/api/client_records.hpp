@@ -12,13 +12,20 @@ class ClientRecords {
   using Records = std::map<std::string, std::string>;
   explicit ClientRecords(Io& io) : io_(io) {}
 
-  void restore(Records records) { records_ = std::move(records); }
+  void restore(Records records);
   void put(const Peer& peer, const protocol::PutRecord& put);
+  // The peer is told of the next change. It must ask again after that, or after a minute.
+  void watch(const Peer& peer, Milliseconds now);
   [[nodiscard]] const Records& all() const { return records_; }
+  [[nodiscard]] const Digest& digest() const { return digest_; }
 
  private:
+  void update_digest();
+
   Io& io_;
   Records records_;
+  Digest digest_;
+  std::map<Peer, Milliseconds> watchers_;  // With the time at which each asked.
 };
 
 }  // namespace hyps::hub

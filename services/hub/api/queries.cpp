@@ -58,6 +58,18 @@ json list_json(const State& s, const Question& question) {
   return nullptr;
 }
 
+// Gateways name the revision that they already have.
+json records_json(const Api& api, const std::string& known_revision) {
+  json reply{{"home_assistant", sensor_settings(api.state.config)},
+             {"capabilities", protocol::hub_capabilities().names},
+             {"machine", api.state.config.machine}};
+  const std::string revision = digest_of(api.records.digest().hex() + dump(reply)).hex();
+  if (revision == known_revision) return {{"revision", revision}};
+  reply["revision"] = revision;
+  reply["records"] = api.records.all();
+  return reply;
+}
+
 }  // namespace
 
 void answer_question(const Api& api, const Question& question, const Replier& reply) {
@@ -88,9 +100,7 @@ void answer_question(const Api& api, const Question& question, const Replier& re
 void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
   Io& io = api.io;
   if (query.what == "records") {
-    const json records{{"records", api.records.all()},
-                       {"home_assistant", sensor_settings(api.state.config)}};
-    return io.send(peer, protocol::Reply{query.request, dump(records)});
+    return io.send(peer, protocol::Reply{query.request, dump(records_json(api, query.name))});
   }
   answer_question(api, {query.what, query.name},
                   [&io, peer, request = query.request](const Result<std::string>& reply) {

@@ -19,6 +19,33 @@ using nlohmann::json;
 namespace {
 
 constexpr Milliseconds kStatusPause{500};
+constexpr Milliseconds kFrameRatePause{1500};
+
+bool has_frames(const State& s) { return s.frame_load.totals(s.now.steady).asked_fps > 0; }
+
+// What keeps the cluster from serving all frames, or "".
+const char* limit_of(const State& s, const protocol::CameraReport& cameras, double computed_fps) {
+  constexpr double kServedShare = 0.9;
+  constexpr double kSlowMs = 300;
+  constexpr double kNotableShare = 0.3;
+  if (computed_fps + cameras.reused_fps >= kServedShare * cameras.asked_fps) return "";
+  const bool is_late =
+      static_cast<double>(s.lag.count()) > kSlowMs || std::ranges::any_of(s.offers, [](auto& one) {
+        return one.second.offers() > 0 && one.second.round_trip_ms() > kSlowMs;
+      });
+  if (is_late) return s.frame_load.backlog_share() > kNotableShare ? "hub" : "link";
+  return cameras.skipping > 0 && s.frame_load.idle_share() > kNotableShare ? "decoding" : "workers";
+}
+
+json frames_json(const State& s) {
+  const auto rounded = [](double fps) { return std::round(fps * 100) / 100; };
+  const protocol::CameraReport cameras = s.frame_load.totals(s.now.steady);
+  const double computed_fps = s.frame_load.computed_fps(s.now.steady);
+  return {{"asked_fps", rounded(cameras.asked_fps)},
+          {"computed_fps", rounded(computed_fps)},
+          {"reused_fps", rounded(cameras.reused_fps)},
+          {"limited_by", limit_of(s, cameras, computed_fps)}};
+}
 
 }  // namespace
 
@@ -94,13 +121,20 @@ json status_json(const Api& api) {
               {"problem", problem.empty() ? trouble : problem},
               {"dropped_frames", s.tally.dropped_frames}};
   if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
+  if (has_frames(s)) status["frames"] = frames_json(s);
   return status;
+}
+
+bool has_stale_frame_rates(const Api& api) {
+  return api.state.now.steady >= api.next_status + kFrameRatePause &&
+         (api.status_has_frames || has_frames(api.state));
 }
 
 bool publish_status(Api& api) {
   const Milliseconds now = api.state.now.steady;
   if (!api.io.is_connected() || now < api.next_status) return false;
   api.next_status = now + kStatusPause;
+  api.status_has_frames = has_frames(api.state);
   api.io.publish(bus::kClusterStatus, dump(status_json(api)), true);
   return true;
 }

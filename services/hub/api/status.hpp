@@ -15,4 +15,7 @@ nlohmann::json status_json(const Api& api);
 // Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
 bool publish_status(Api& api);
 
+// Rates change without an event, and they must disappear with the last camera.
+bool has_stale_frame_rates(const Api& api);
+
 }  // namespace hyps::hub

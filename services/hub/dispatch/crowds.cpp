@@ -88,11 +88,17 @@ void note_crowds(State& s) {
     }
   }
   // Fused camera frames wait before they start, so they have no task yet.
+  std::set<ModelName> with_frames;
   for (const auto& [line, frame] : s.jobs.newest()) {
-    const auto* model = s.models.find(line.first);
+    if (!s.jobs.find(frame)->summary.keeps_outputs) with_frames.insert(line.first);
+  }
+  for (const auto& [model, offers] : s.offers) {
+    if (offers.offers() > 0) with_frames.insert(model);
+  }
+  for (const ModelName& name : with_frames) {
+    const auto* model = s.models.find(name);
     const PlanState* plan = model == nullptr ? nullptr : s.plans.find(model->plan);
-    if (s.config.help_after_ms > 0 && plan != nullptr &&
-        should_fuse(s, *plan, *s.jobs.find(frame)) &&
+    if (s.config.help_after_ms > 0 && plan != nullptr && can_fuse(s, *plan) &&
         may_have_more(plan->plan, plan->plan.partitions.back())) {
       note_crowd(s, *plan, plan->plan.partitions.back());
     }

@@ -92,16 +92,17 @@ void double_stragglers(State& s) {
 }
 
 void note_computed(State& s, const WorkerId& id, const protocol::TaskDone& done) {
-  if (!s.workers.note_computed(id, done.task, s.now.steady)) return;
+  const double ms = static_cast<double>(done.compute_us) / 1000;
+  if (!s.workers.note_computed(id, done.task, ms, s.now.steady)) return;
   const Worker* worker = s.workers.find(id);
   s.due.schedule = true;
   const PlanState* plan = s.plans.find(done.task.plan);
   const auto index = plan == nullptr ? std::nullopt : index_of(*plan, done.task.partition);
   if (!index) return;
-  const double ms = static_cast<double>(done.compute_us) / 1000;
   const CostModel::Host host = host_of(*worker);
   const double sustained_ms = std::min(ms, compute_ms(s, *plan, *index, *worker));
-  s.plans.costs(plan->id).add_compute(*index, host, ms, s.now.steady);
+  const bool has_cameras = s.frame_load.computed_fps(s.now.steady) > 0;
+  s.plans.costs(plan->id).add_compute(*index, host, ms, s.now.steady, has_cameras);
   // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
   constexpr double kNoticeableMs = 50;
   const double limit_ms =

@@ -12,6 +12,7 @@
 #include "services/hub/dispatch/dispatch.hpp"
 #include "services/hub/dispatch/rebalance.hpp"
 #include "services/hub/dispatch/results.hpp"
+#include "services/hub/dispatch/starts.hpp"
 #include "services/hub/driver/begin.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/files/files.hpp"
@@ -101,13 +102,20 @@ struct FromClient {
     on_remove(s, peer, m);
     api.home_assistant.forget_last_answers();
   }
-  void operator()(const protocol::Query& m) const { on_query(api, peer, m); }
+  void operator()(const protocol::Query& m) const {
+    if (m.what == "records" && !m.name.empty()) api.records.watch(peer, s.now.steady);
+    on_query(api, peer, m);
+  }
   void operator()(const protocol::Replay& m) const { on_replay(s, peer, m); }
   void operator()(const protocol::Cancel& m) const { on_cancel(s, peer, m); }
   void operator()(const protocol::Drain& m) const { on_drain(s, peer, m); }
   void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s.io, peer, m); }
   void operator()(const protocol::OutputGet& m) const { on_output_get(s, peer, m); }
   void operator()(const protocol::PutRecord& m) const { api.records.put(peer, m); }
+  void operator()(const protocol::FrameOffer& m) const { on_offer(s, peer, m); }
+  void operator()(const protocol::CameraReport& m) const {
+    s.frame_load.report(peer.id, m, s.now.steady);
+  }
   void operator()(const protocol::Backup& m) const { api.backups.begin(peer, m); }
   void operator()(const protocol::PartPut& m) const { on_part_put(s, peer, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
@@ -238,7 +246,11 @@ struct Handle {
     s.control = *e.nodes;
     s.due.status = true;
   }
-  void operator()(const Tick&) const { core.tick(); }
+  void operator()(const Tick& e) const {
+    s.lag = e.lag;
+    update_frame_load(s, e.has_backlog);
+    core.tick();
+  }
 };
 
 Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
@@ -300,6 +312,7 @@ void Core::tick() {
     next_prune_ = s.now.steady + kPrunePeriod;
     s.due.prune = true;
   }
+  s.due.status = s.due.status || has_stale_frame_rates(api_);
   s.due.schedule = true;  // a pause before another try may be over
 }
 

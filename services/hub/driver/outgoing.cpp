@@ -1,5 +1,7 @@
 #include "services/hub/driver/outgoing.hpp"
 
+#include <algorithm>
+
 #include "common/messaging/parcel.hpp"
 #include "services/hub/driver/lines.hpp"
 
@@ -8,6 +10,7 @@ namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kMostFrameBytes = std::size_t{16} << 20U;
+constexpr Milliseconds kLongestWait{250};
 
 // Clients are given one message a packet.
 std::vector<Blob> packets_of(const Peer& peer, std::vector<Blob> frames) {
@@ -36,12 +39,15 @@ void Outgoing::send_frames() {
   frame_bytes_ = 0;
 }
 
-void Outgoing::leave(const std::function<void(const JobId&)>& not_published) {
+void Outgoing::leave(Milliseconds now, const std::function<void(const JobId&)>& not_published) {
   send_frames();
   for (Stream& stream : std::exchange(streams_, {})) {
     const Status status = bus_.send(bus::inbox(stream.to), std::move(stream.source));
     if (!status.ok()) stream.refused(status.error());
   }
+  if (now - published_at_ < kLongestWait && std::ranges::all_of(publications_, &Publish::may_wait))
+    return;
+  if (!publications_.empty()) published_at_ = now;
   for (Publish& e : join_lines(std::exchange(publications_, {}))) {
     bus::Message message{e.topic,       Blob::of(std::move(e.payload)), e.retained, {},
                          e.correlation, std::move(e.properties)};

@@ -27,7 +27,7 @@ class Outgoing {
   void add_stream(Peer to, bus::Source source, Refused refused);
   void add(Publish publication) { publications_.push_back(std::move(publication)); }
   // `not_published` is given the jobs whose answers the bus has refused.
-  void leave(const std::function<void(const JobId&)>& not_published);
+  void leave(Milliseconds now, const std::function<void(const JobId&)>& not_published);
 
  private:
   struct Stream {
@@ -43,6 +43,7 @@ class Outgoing {
   std::size_t frame_bytes_ = 0;  // in them
   std::vector<Stream> streams_;
   std::vector<Publish> publications_;
+  Milliseconds published_at_{0};
 };
 
 }  // namespace hyps::hub

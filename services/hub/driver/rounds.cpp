@@ -60,6 +60,7 @@ bus::Inbox::Bounds Rounds::arriving(const Config& config) {
 
 void Rounds::connected() {
   log(Log::Level::info, "bus.connected");
+  lag_probe_ = {};
   take(BusConnected{});
 }
 
@@ -93,7 +94,22 @@ void Rounds::tick() {
     if (auto* beat = std::get_if<Beat>(&event)) aliases_.reveal(beat->heartbeat);
     take(event);
   }
-  take(Tick{});
+  take(measure_lag());
+}
+
+bool Rounds::take_echo(const bus::Message& message) {
+  if (message.topic != kEchoTopic) return false;
+  lag_probe_.receive(message.payload.text(), ports_.now().steady);
+  return true;
+}
+
+Tick Rounds::measure_lag() {
+  if (!ports_.has_backlog || !state().io.is_connected()) return {};
+  const Milliseconds now = ports_.now().steady;
+  if (auto probe = state().jobs.empty() ? std::nullopt : lag_probe_.send(now)) {
+    (void)ports_.bus.publish({kEchoTopic, Blob::of(std::move(*probe))});
+  }
+  return {lag_probe_.lag(now), ports_.has_backlog()};
 }
 
 // ---- a round ------------------------------------------------------------------------------------
@@ -109,7 +125,8 @@ void Rounds::end() {
   do {
     answer_all();
     perform(core_.settle(ports_.now()));
-    outgoing_.leave([this](const JobId& job) { failures_.emplace_back(AnswerNotSent{job}); });
+    outgoing_.leave(ports_.now().steady,
+                    [this](const JobId& job) { failures_.emplace_back(AnswerNotSent{job}); });
   } while (!writes_.empty() || !answers_.empty() || !failures_.empty());
   read_parts();
 }

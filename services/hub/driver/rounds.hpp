@@ -20,6 +20,7 @@
 #include "common/transport/bus.hpp"
 #include "services/hub/driver/aliases.hpp"
 #include "services/hub/driver/core.hpp"
+#include "services/hub/driver/lag_probe.hpp"
 #include "services/hub/driver/mailbox.hpp"
 #include "services/hub/driver/outgoing.hpp"
 #include "services/hub/driver/pulses.hpp"
@@ -56,6 +57,8 @@ class Rounds {
     // Feature maps up to this size travel among the messages.
     std::uint64_t small_tensor_bytes = bus::kSmallTensorBytes;
     std::string alias_key = {};  // see Aliases
+    // Whether messages wait for the hub's thread. If this is set, the hub also probes its lag.
+    std::function<bool()> has_backlog = {};
   };
 
   // `seed` should differ at each start: streams are numbered from there on.
@@ -68,6 +71,7 @@ class Rounds {
   void disconnected();
   void take_news(bus::News news);
   void take_beat(const std::string& topic, Blob frame);  // any thread may call it
+  bool take_echo(const bus::Message& message);           // Returns false for other topics.
   static constexpr Milliseconds kTick{50};
   void tick();
   void take_mail();  // Takes what the bus's threads have reported. tick() does this too.
@@ -82,6 +86,7 @@ class Rounds {
  private:
   friend struct Act;
 
+  Tick measure_lag();
   void answer_all();
   void step(const Event& event);
   void perform(std::vector<Effect> effects);
@@ -100,6 +105,7 @@ class Rounds {
   Outgoing outgoing_;
   RelayStreams relays_;
   Pulses pulses_;
+  LagProbe lag_probe_;
   // Whether the values of a task that voters are sent are wanted no more.
   std::map<protocol::TaskKey, std::shared_ptr<std::atomic<bool>>> values_;
   std::uint64_t next_stream_;

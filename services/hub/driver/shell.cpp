@@ -75,7 +75,8 @@ Rounds::Ports Shell::ports(std::string alias_key) {
           .encoder = std::bind_front(&bus::Compressor::encoder, &compressor_),
           .aside = [this](const char* kind, auto work) { aside(kind, std::move(work)); },
           .log = runtime::log,
-          .alias_key = std::move(alias_key)};
+          .alias_key = std::move(alias_key),
+          .has_backlog = [this] { return host_.load().waiting > 0; }};
 }
 
 Status Shell::run(const std::atomic<bool>& stopped, Control control) {
@@ -87,6 +88,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   host_.subscribe(bus::kAllNamedClients);
   host_.subscribe(bus::kAllStatus);
   host_.subscribe(kClaimTopic);
+  host_.subscribe(kEchoTopic);
   host_.subscribe(control::kJoinTopic);
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
@@ -98,7 +100,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
   handlers.hub = std::bind_front(&Shell::look_for_others, this);
   handlers.intercept = [this](const bus::Message& message) {
-    return take_claim(message) || take_join(message);
+    return take_claim(message) || take_join(message) || rounds_.take_echo(message);
   };
   handlers.connected = [this] {
     announce(/*is_due=*/true);

@@ -214,6 +214,9 @@ void accept(State& s, const UserInput& input, const std::string& detail, const T
 
   job.summary.is_promised = false;
   s.models.demand(input.model).add_job(s.now.steady);
+  if (job.summary.keeps_newest && !s.offers[input.model].arrive(input.source, id, s.now.steady)) {
+    s.frame_load.note_published(s.now.steady);
+  }
   if (s.models.note_image(input.model, input.payload.size())) s.due.snapshot = true;
 
   store::Batch batch;

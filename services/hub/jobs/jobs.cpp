@@ -167,6 +167,9 @@ void finish_job(State& s, const JobId& id) {
   job.summary.state = outcome_of(job.summary);
   record_final_latency(s, job);
   count_outcome(s.tally.models[job.summary.model], job.summary);
+  if (job.summary.keeps_newest && job.summary.state == JobState::done) {
+    s.frame_load.note_computed(s.now.steady);
+  }
   tell_outcome(s, job);
   s.io.log(log_level_of(job.summary), "job.finished",
            {{"job", id.text},

@@ -25,7 +25,10 @@ void publish_answer(State& s, const JobId& job, const ModelName& model, const st
   std::string topic =
       asker.response_topic.empty() ? bus::output_topic(model) : asker.response_topic;
   s.finished.begin_message(job);
-  s.io.emit(Publish{std::move(topic), answer, false, asker.correlation, job});
+  Publish message{std::move(topic), answer, false, asker.correlation, job};
+  const Finished* finished = s.finished.find(job);
+  message.may_wait = finished != nullptr && finished->summary.state == JobState::superseded;
+  s.io.emit(std::move(message));
 }
 
 void publish_to_all(State& s, const JobId& id) {

@@ -26,7 +26,7 @@ TimelineEvent note(State& s, Job& job, TimelineEvent event) {
 
 void tell(State& s, const JobSummary& job, const TimelineEvent& event) {
   if (is_internal(job) || !job.is_promised) return;
-  s.io.publish_line(bus::events_topic(job.model), to_line(job, event));
+  s.io.publish_line(bus::events_topic(job.model), to_line(job, event), job.keeps_newest);
 }
 
 bool is_outcome(const TimelineEvent& event) {

@@ -91,8 +91,8 @@ void update_demands(State& s) {
       ++closing[job.summary.model];
   }
   for (const auto& [name, model] : s.models) {
-    const bool has_backlog =
-        model.state == "ready" && s.jobs.count(name).total() - closing[name] > 1;
+    const std::int64_t jobs = s.jobs.count(name).total() + s.offers[name].offers() - closing[name];
+    const bool has_backlog = model.state == "ready" && jobs > 1;
     Demand& demand = s.models.demand(name);
     if (!demand.update(has_backlog, Milliseconds(s.config.help_after_ms), s.now.steady)) continue;
     s.due.snapshot = true;

@@ -47,7 +47,7 @@ double transfer_ms(const PlanState& plan, const Job& job, std::size_t index, con
 
 bool is_overdue(const State& s, const PlanState& plan, std::size_t index, const Attempt& attempt,
                 double factor, Milliseconds minimum) {
-  const Milliseconds elapsed = s.now.steady - attempt.given;
+  const Milliseconds elapsed = s.silence_since(attempt.given);
   if (attempt.done || elapsed <= minimum) return false;
   const auto turnaround =
       attempt.turnaround_ms

@@ -5,7 +5,11 @@
 namespace hyps::hub {
 
 bool should_fuse(const State& s, const PlanState& plan, const Job& job) {
-  if (!plan.fused || job.summary.keeps_outputs) return false;
+  return !job.summary.keeps_outputs && can_fuse(s, plan);
+}
+
+bool can_fuse(const State& s, const PlanState& plan) {
+  if (!plan.fused) return false;
   const auto& fused = plan.plan.partitions[*plan.fused];
   const auto& network = plan.plan.partitions[1];
   // Fusion idles the workers that cannot take part, such as those of an earlier release.
@@ -15,9 +19,9 @@ bool should_fuse(const State& s, const PlanState& plan, const Job& job) {
     if (objection_to_partition(s, plan, network, route.worker, As::alone) != Objection::none) {
       continue;
     }
-    const bool can_fuse = route_to(plan, fused.name, route.worker) != nullptr &&
-                          may_run(s.workers.at(route.worker), fused);
-    ++(can_fuse ? capable : others);
+    const bool is_capable = route_to(plan, fused.name, route.worker) != nullptr &&
+                            may_run(s.workers.at(route.worker), fused);
+    ++(is_capable ? capable : others);
   }
   return capable > others;
 }

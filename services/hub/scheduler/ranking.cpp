@@ -20,6 +20,8 @@ constexpr double kMaxSlowdown = 8;
 // only if it adds this share of the throughput.
 constexpr double kHarmlessSlowdown = 3;
 constexpr double kMinShare = 0.08;
+// While the hub is late, a worker this much slower than the median is probably sharing its CPU.
+constexpr double kSlowdownForLateHub = 1.75;
 // A camera frame leaves this much earlier than its transfer requires.
 constexpr double kPrefetchMs = 25;
 
@@ -89,6 +91,13 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
 std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
   std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
   keep_worthwhile(candidates, kMaxSlowdown);
+  const auto would_starve_decoders = [&](const Candidate& c) {
+    const Worker& worker = s.workers.at(c.route->worker);
+    return s.frame_load.decoding_cores(worker.info.id) >= std::max(1U, worker.info.cores);
+  };
+  if (!std::ranges::all_of(candidates, would_starve_decoders)) {
+    std::erase_if(candidates, would_starve_decoders);
+  }
   double total_rate = 0;
   double best_rate = 0;
   for (const Candidate& c : candidates) {
@@ -97,18 +106,28 @@ std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
   }
   const double min_rate = std::min(best_rate / kHarmlessSlowdown, total_rate * kMinShare);
   std::erase_if(candidates, [&](const Candidate& c) { return 1 / c.compute_ms < min_rate; });
+  if (s.frame_load.is_hub_late(s.now.steady) && candidates.size() > 1) {
+    std::ranges::sort(candidates, {}, &Candidate::compute_ms);
+    const double median_ms = candidates[(candidates.size() - 1) / 2].compute_ms;
+    if (candidates.back().compute_ms > kSlowdownForLateHub * median_ms) candidates.pop_back();
+  }
   return candidates;
+}
+
+bool is_free_in(const State& s, const PlanState& plan, const Worker& worker, double ms) {
+  const bool has_frame = std::ranges::any_of(worker.credits.queue(), [&](const auto& queued) {
+    return queued.is_live && queued.task.plan == plan.id;
+  });
+  return !has_frame || worker.credits.backlog_ms(s.now.steady) <= ms;
 }
 
 // Frames wait in the hub, where a newer one can still replace them, and not in a worker's queue.
 bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
                const Candidate& candidate) {
   const Worker& worker = s.workers.at(candidate.route->worker);
-  const bool has_frame = std::ranges::any_of(worker.credits.queue(), [&](const auto& queued) {
-    return queued.is_live && queued.task.plan == plan.id;
-  });
-  return !has_frame || worker.credits.backlog_ms(s.now.steady) <=
-                           transfer_ms(plan, frame, *plan.fused, worker) + kPrefetchMs;
+  const double transfer = transfer_ms(plan, frame, *plan.fused, worker);
+  return is_free_in(s, plan, worker,
+                    std::max(transfer, worker.credits.round_trip_ms()) + kPrefetchMs);
 }
 
 // Includes the tasks whose inputs are being relayed to the worker.
@@ -185,6 +204,13 @@ bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, 
 std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame) {
   return std::ranges::count_if(camera_workers(s, plan),
                                [&](const Candidate& c) { return is_hungry(s, plan, frame, c); });
+}
+
+std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double ms) {
+  return std::ranges::count_if(camera_workers(s, plan), [&](const Candidate& c) {
+    const Worker& worker = s.workers.at(c.route->worker);
+    return is_free_in(s, plan, worker, ms + worker.credits.round_trip_ms());
+  });
 }
 
 }  // namespace hyps::hub

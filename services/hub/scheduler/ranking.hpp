@@ -34,5 +34,7 @@ bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, 
 // How many workers will need another camera frame by the time that `frame` could reach them.
 // REQUIRES: the plan has a fused task.
 std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame);
+// The same for a frame that needs this long to reach the hub.
+std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double ms);
 
 }  // namespace hyps::hub

@@ -20,7 +20,10 @@ class CostModel {
   CostModel() = default;
   explicit CostModel(const std::vector<partition::Partition>& partitions);
 
-  void add_compute(std::size_t index, const Host& host, double ms, Milliseconds now);
+  // With cameras, the sample expires sooner, because the load of decoding changes quickly, and
+  // trying a slow worker again costs only one frame.
+  void add_compute(std::size_t index, const Host& host, double ms, Milliseconds now,
+                   bool has_cameras = false);
   // Records the time that a task took beyond queueing and computing: transfers and loading.
   void add_overhead(std::size_t index, double ms);
 

@@ -20,6 +20,7 @@ class Credits {
     double compute_ms = 0;
     Milliseconds starts{0};  // At the earliest: its inputs must arrive, and earlier tasks finish.
     bool is_live = false;    // It is a frame of a camera (--keep newest).
+    Milliseconds given{0};
   };
 
   void take(Queued queued, bool is_quick) {
@@ -28,7 +29,10 @@ class Credits {
   }
   // The worker has computed the task. The credit stays taken until the result is stored.
   // Returns false if that was known already.
-  bool computed(const protocol::TaskKey& task, Milliseconds now) {
+  bool computed(const protocol::TaskKey& task, double compute_ms, Milliseconds now) {
+    if (!queue_.empty() && queue_.front().task == task && queue_.front().is_live) {
+      measure_round_trip(queue_.front(), compute_ms, now);
+    }
     if (!dequeue(task)) return false;
     if (!queue_.empty()) queue_.front().starts = std::max(queue_.front().starts, now);
     return true;
@@ -58,6 +62,8 @@ class Credits {
     }
     return ms;
   }
+  // How long a camera frame and its result recently spent on their way.
+  [[nodiscard]] double round_trip_ms() const { return round_trip_ms_; }
   [[nodiscard]] const std::vector<Queued>& queue() const { return queue_; }
   [[nodiscard]] std::size_t parked() const { return parked_.size(); }
   [[nodiscard]] bool contains(const protocol::TaskKey& task) const { return tasks_.contains(task); }
@@ -69,6 +75,19 @@ class Credits {
  private:
   static constexpr std::size_t kMaxParked = 64;  // A worker keeps at most 256 tasks.
 
+  // A frame that waited in the worker's queue shows only that it arrived in time.
+  void measure_round_trip(const Queued& frame, double compute_ms, Milliseconds now) {
+    constexpr double kNoticeableIdleMs = 10;
+    const auto beyond_computing = [&](Milliseconds since) {
+      return static_cast<double>((now - since).count()) - compute_ms;
+    };
+    if (beyond_computing(frame.starts) > kNoticeableIdleMs) {
+      round_trip_ms_ += (beyond_computing(frame.given) - round_trip_ms_) / 4;
+    } else {
+      round_trip_ms_ *= 0.97;
+    }
+  }
+
   bool dequeue(const protocol::TaskKey& task) {
     return std::erase_if(queue_, [&](const Queued& queued) { return queued.task == task; }) > 0;
   }
@@ -77,6 +96,7 @@ class Credits {
   std::set<protocol::TaskKey> parked_;
   std::set<protocol::TaskKey> tasks_;
   std::set<protocol::TaskKey> quick_;  // of those
+  double round_trip_ms_ = 0;
 };
 
 }  // namespace hyps::hub

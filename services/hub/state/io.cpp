@@ -14,8 +14,11 @@ void Io::send_worker(const WorkerId& to, protocol::Message message) {
   send({bus::Role::worker, to.text}, std::move(message));
 }
 
-void Io::publish_line(std::string topic, std::string line) {
-  emit(Publish{.topic = std::move(topic), .payload = std::move(line), .is_line = true});
+void Io::publish_line(std::string topic, std::string line, bool may_wait) {
+  emit(Publish{.topic = std::move(topic),
+               .payload = std::move(line),
+               .is_line = true,
+               .may_wait = may_wait});
 }
 
 void Io::publish(std::string topic, std::string payload, bool retained) {

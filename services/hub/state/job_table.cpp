@@ -91,6 +91,11 @@ Job* JobTable::enqueue(Job& job) {
   return other;
 }
 
+std::int64_t JobTable::waiting_sources(const ModelName& model) const {
+  const auto queue = queues_.find(model);
+  return queue == queues_.end() ? 0 : queue->second.order.sources();
+}
+
 Job* JobTable::next_waiting(const ModelName& model,
                             const std::function<bool(const Job&)>& can_start) {
   Queue& queue = queues_[model];

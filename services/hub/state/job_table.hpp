@@ -43,6 +43,7 @@ class JobTable {
   [[nodiscard]] const ByPlace& active() const { return active_; }
   Range active() { return {active_.begin(), active_.end()}; }
   [[nodiscard]] const ByPlace& waiting(const ModelName& model) const;
+  [[nodiscard]] std::int64_t waiting_sources(const ModelName& model) const;
   // The one waiting frame of each camera.
   [[nodiscard]] const std::map<Line, JobId>& newest() const { return newest_; }
   // All jobs, for a loop that may end or move them.

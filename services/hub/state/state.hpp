@@ -13,9 +13,11 @@
 #include "services/hub/state/ballot_box.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
+#include "services/hub/state/frame_load.hpp"
 #include "services/hub/state/io.hpp"
 #include "services/hub/state/job_table.hpp"
 #include "services/hub/state/model_catalog.hpp"
+#include "services/hub/state/offer_table.hpp"
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/relay_table.hpp"
 #include "services/hub/state/scale_out.hpp"
@@ -62,9 +64,15 @@ struct State {
     return finished.contains(id) ? &finished.at(id).summary : nullptr;
   }
 
+  // How long a peer has been silent, without the time for which its messages wait for the hub.
+  [[nodiscard]] Milliseconds silence_since(Milliseconds time) const {
+    return now.steady - lag - time;
+  }
+
   const Config config;
   Random random;
   Now now;
+  Milliseconds lag{0};  // See driver/lag_probe.hpp.
   Due due;
   std::deque<Notice> notices;
   Tally tally;
@@ -81,6 +89,8 @@ struct State {
   RelayTable relays;
   SuspectTable suspects;
   ScaleOut crowds;
+  OfferTable offers;
+  FrameLoad frame_load;
 
   // Each of these is changed only by the rules that its comment names.
   Allowance allowance;                                 // jobs/accept

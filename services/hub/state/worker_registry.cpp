@@ -76,12 +76,12 @@ void WorkerRegistry::release_credit(const WorkerId& id, const protocol::TaskKey&
 }
 
 bool WorkerRegistry::note_computed(const WorkerId& id, const protocol::TaskKey& task,
-                                   Milliseconds now) {
+                                   double compute_ms, Milliseconds now) {
   Worker* worker = lookup(rows_, id);
   if (worker == nullptr) return false;
   const bool was_late = worker->straggles_with == task;
   if (was_late) worker->straggles_with.reset();
-  return worker->credits.computed(task, now) || was_late;
+  return worker->credits.computed(task, compute_ms, now) || was_late;
 }
 
 void WorkerRegistry::note_stored(const WorkerId& id, std::int64_t compute_us) {

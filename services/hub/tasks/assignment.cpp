@@ -25,7 +25,7 @@ void take_credit(State& s, const TaskPlace& at, const Worker& worker) {
   const Milliseconds transfer(std::llround(transfer_ms(at.plan(), *at.job, at.index, worker)));
   s.workers.credits(worker.info.id)
       .take({at.key(), compute_ms(s, at.plan(), at.index, worker), s.now.steady + transfer,
-             at.job->summary.keeps_newest},
+             at.job->summary.keeps_newest, s.now.steady},
             most_quick_tasks(s, *at.job, at.plan(), at.index, worker.info.id) > 0);
 }
 

@@ -236,9 +236,9 @@ void expire_tasks(State& s) {
       for (const WorkerId& worker : job.tasks[i].workers()) {
         if (!job.tasks[i].is(Task::State::dispatched)) continue;
         const Attempt& given = *job.tasks[i].with(worker);
-        if (given.done && s.now.steady - given.done_at > result_timeout) {
+        if (given.done && s.silence_since(given.done_at) > result_timeout) {
           take_back(s, {&job, i}, worker, "its outputs did not arrive in time", TakeBack::moved);
-        } else if (s.now.steady - given.given > task_timeout) {
+        } else if (s.silence_since(given.given) > task_timeout) {
           fail_attempt(s, {&job, i}, worker, "the task timed out");
         }
       }

@@ -144,7 +144,7 @@ void expire_ballots(State& s) {
   expire_doubts(s);
   for (const auto& [key, ballot] : s.ballots) {
     const bool unanswered = ballot.number != ballot.answered;
-    const Milliseconds since = s.now.steady - ballot.shown;
+    const Milliseconds since = s.silence_since(ballot.shown);
     if (since > kShowAgain && (unanswered || (since > kVerdictLost && is_due(ballot)))) {
       send_ballot(s, key);
     }
@@ -154,7 +154,7 @@ void expire_ballots(State& s) {
     const Milliseconds patience =
         ballot.decided ? kLateVotes : Milliseconds(s.config.task_timeout_ms);
     for (const auto& [worker, copy] : ballot.copies) {
-      const bool late = copy.is_awaited() && s.now.steady - copy.given > patience;
+      const bool late = copy.is_awaited() && s.silence_since(copy.given) > patience;
       if (late) overdue.emplace_back(key, worker);
     }
   }

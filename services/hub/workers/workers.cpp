@@ -158,7 +158,7 @@ void renew_leases(State& s, const Worker& worker, const std::set<protocol::TaskK
     if (lease == nullptr) continue;
     if (listed.contains(key)) {
       lease->renew(s.now.steady);
-    } else if (lease->has_lapsed(s.now.steady, Milliseconds(s.config.lease_ms))) {
+    } else if (lease->has_lapsed(s.now.steady - s.lag, Milliseconds(s.config.lease_ms))) {
       lease->lapse(s.now.steady);
       lapsed.push_back(key);
     }

@@ -180,7 +180,8 @@ hub::Rounds::Ports HubProcess::ports(Life& life) {
           .log = [this](const hub::Log& e) { say([&] { return describe(e.event, e.fields); }); },
           .witness = &life.witness,
           .small_tensor_bytes = small_tensor_bytes_,
-          .alias_key = kAliasKey};
+          .alias_key = kAliasKey,
+          .has_backlog = [this] { return busy_until_ > world_.clock.now(); }};
 }
 
 void HubProcess::on_start() {
@@ -199,11 +200,15 @@ void HubProcess::connect() {
   filters.emplace_back(bus::kAllStatus);
   filters.emplace_back(bus::kAllBeats);
   filters.emplace_back(bus::kAllInputs);
+  filters.emplace_back(hub::kEchoTopic);
   const auto on_message = [this](bus::Message message) {
     if (bus::worker_of_beat(message.topic)) {
       return life_->rounds.take_beat(message.topic, std::move(message.payload));
     }
-    run([&](hub::Rounds&) { life_->inbox.take(std::move(message), now().steady); });
+    if (image_cost_ == Milliseconds(0)) return receive(std::move(message));
+    busy_until_ = std::max(busy_until_, world_.clock.now());
+    if (bus::parse_input_topic(message.topic)) busy_until_ += image_cost_;
+    later(busy_until_ - world_.clock.now(), [this, message] { receive(message); });
   };
   const auto on_connected = [this] {
     (void)life_->bus->publish(status_message("hub", config_.id, bus::kOnline));
@@ -216,6 +221,12 @@ void HubProcess::connect() {
   life_->bus = make_bus(std::move(filters), status_message("hub", config_.id, bus::kOffline),
                         {on_message, on_connected, on_disconnected});
   life_->bus->start();
+}
+
+void HubProcess::receive(bus::Message message) {
+  run([&](hub::Rounds& rounds) {
+    if (!rounds.take_echo(message)) life_->inbox.take(std::move(message), now().steady);
+  });
 }
 
 void HubProcess::on_crash() {

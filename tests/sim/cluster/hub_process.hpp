@@ -17,6 +17,8 @@ class HubProcess final : public Process {
   // Dies in the middle of its work: before the n-th effect, write or message from now (nothing: it
   // does not).
   void crash_at_effect(std::optional<int> n) { effects_to_live_ = n; }
+  // Limits its processor: other messages wait while it handles an image.
+  void set_cost_of_image(Milliseconds cost) { image_cost_ = cost; }
   // REQUIRES: alive().
   [[nodiscard]] const hub::State& state() const;
 
@@ -32,6 +34,7 @@ class HubProcess final : public Process {
   void on_tick() override;
   hub::Rounds::Ports ports(Life& life);
   void connect();
+  void receive(bus::Message message);
   // What it does may be the last it does.
   template <typename Work>
   void run(Work work);
@@ -43,6 +46,8 @@ class HubProcess final : public Process {
   const hub::Config config_;
   std::shared_ptr<Life> life_;
   std::optional<int> effects_to_live_;
+  Milliseconds image_cost_{0};
+  Milliseconds busy_until_{0};
   const std::size_t small_tensor_bytes_;
 };
 

@@ -96,7 +96,10 @@ inline std::vector<Message> samples() {
       SubmitWithOptions{
           {JobId("j"), model, "door", "newest", "a/b", Blob::copy_of("jpeg")}, false, false},
       PutRecord{9, "camera/door", "{}"},
-
+      FrameOffer{model, "door", 200},
+      FramePermit{"door", 0.5, 1.5},
+      CameraReport{10, 2.5, 2, 1, WorkerId("w1")},
+      RecordsChanged{},
   };
 }
 

@@ -1,0 +1,91 @@
+#include "services/hub/state/offer_table.hpp"
+
+#include <algorithm>
+
+namespace hyps::hub {
+namespace {
+
+constexpr std::size_t kMaxCameras = 256;
+constexpr Milliseconds kOfferLifetime{15'000};  // Gateways repeat an offer every five seconds.
+constexpr double kMinPermitMs = 500;
+constexpr double kMaxRoundTripMs = 2000;
+// A camera can catch up on this many turns.
+constexpr double kMaxDeficit = 3;
+// A frame that is this much older costs its camera one turn. This serves cameras that deliver only
+// key frames just after one has arrived.
+constexpr double kMsPerTurn = 1000;
+
+}  // namespace
+
+void OfferQueue::add(const bus::Peer& gateway, const protocol::FrameOffer& offer,
+                     Milliseconds now) {
+  if (cameras_.size() >= kMaxCameras && !cameras_.contains(offer.source)) return;
+  const auto [entry, is_new] = cameras_.try_emplace(offer.source);
+  Camera& camera = entry->second;
+  camera.gateway = gateway;
+  camera.turn = is_new ? clock_ : std::max(camera.turn, clock_ - kMaxDeficit);
+  camera.period = Milliseconds(std::max(offer.period_ms, 1U));
+  camera.offered_at = now;
+  camera.has_offer = true;
+}
+
+const OfferQueue::Cameras::value_type* OfferQueue::permit(
+    const std::function<bool(const std::string&)>& is_eligible, bool is_contended,
+    Milliseconds now) {
+  const auto rank = [now](const Camera& camera) {
+    const Milliseconds age = (now - camera.offered_at) % camera.period;
+    return camera.turn + std::min(static_cast<double>(age.count()) / kMsPerTurn, kMaxDeficit);
+  };
+  Cameras::value_type* best = nullptr;
+  for (auto& entry : cameras_) {
+    const Camera& camera = entry.second;
+    if (!camera.has_offer || (is_contended && camera.turn > clock_)) continue;
+    if ((best == nullptr || rank(camera) < rank(best->second)) && is_eligible(entry.first)) {
+      best = &entry;
+    }
+  }
+  if (best == nullptr) return nullptr;
+  clock_ = std::max(clock_, best->second.turn++);
+  permitted_.add(now);
+  best->second.has_offer = false;
+  best->second.permitted_at = now;
+  return best;
+}
+
+bool OfferQueue::arrive(const std::string& source, const JobId& frame, Milliseconds now) {
+  const auto found = cameras_.find(source);
+  if (found == cameras_.end()) return false;
+  const auto permitted_at = std::exchange(found->second.permitted_at, std::nullopt);
+  if (!permitted_at) return false;
+  const double ms = std::min(static_cast<double>((now - *permitted_at).count()), kMaxRoundTripMs);
+  round_trip_ms_ += (ms - round_trip_ms_) / 8;
+  found->second.frame = frame;
+  return true;
+}
+
+void OfferQueue::expire(Milliseconds now) {
+  std::erase_if(cameras_, [&](const auto& entry) {
+    return now - entry.second.permitted_at.value_or(entry.second.offered_at) > kOfferLifetime &&
+           now - entry.second.offered_at > kOfferLifetime;
+  });
+}
+
+std::int64_t OfferQueue::offers() const {
+  return std::ranges::count_if(cameras_, [](const auto& entry) { return entry.second.has_offer; });
+}
+
+std::int64_t OfferQueue::overtaken() const {
+  return std::ranges::count_if(cameras_, [this](const auto& entry) {
+    return entry.second.has_offer && entry.second.turn + 1 <= clock_;
+  });
+}
+
+std::int64_t OfferQueue::permits(Milliseconds now) const {
+  const double lifetime_ms = std::max(kMinPermitMs, 4 * round_trip_ms_);
+  return std::ranges::count_if(cameras_, [&](const auto& entry) {
+    const auto& since = entry.second.permitted_at;
+    return since && static_cast<double>((now - *since).count()) < lifetime_ms;
+  });
+}
+
+}  // namespace hyps::hub
