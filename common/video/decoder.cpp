@@ -11,24 +11,25 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <ctime>
+#include <filesystem>
+#include <thread>
 
+#include "common/base/priority.hpp"
+#include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
 
 namespace hyps::video {
 namespace {
 
-constexpr std::size_t kMaxFrameBytes = 15U << 20U;
-constexpr std::size_t kMaxLogBytes = 16U << 10U;
+constexpr int kPipeBytes = 1 << 20;
 
-// Appends what the pipe holds, and closes it at its end.
-void drain(int& fd, std::string& into) {
-  std::array<char, 64U << 10U> bytes;
-  const ssize_t count = ::read(fd, bytes.data(), bytes.size());
-  if (count > 0) {
-    into.append(bytes.data(), static_cast<std::size_t>(count));
-  } else if (count == 0 || errno != EINTR) {
-    ::close(std::exchange(fd, -1));
-  }
+// Returns the number of bytes read, and closes the pipe at its end.
+std::size_t read_pipe(int& fd, std::span<char> into) {
+  const ssize_t count = ::read(fd, into.data(), into.size());
+  if (count > 0) return static_cast<std::size_t>(count);
+  if (count == 0 || errno != EINTR) ::close(std::exchange(fd, -1));
+  return 0;
 }
 
 pid_t spawn(const std::string& program, std::vector<std::string> arguments,
@@ -40,6 +41,7 @@ pid_t spawn(const std::string& program, std::vector<std::string> arguments,
   if (pid != 0) return pid;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
+  lower_priority(kDecodingNiceness);
   for (std::size_t i = 0; i < streams.size(); ++i) ::dup2(streams[i], static_cast<int>(i));
   ::closefrom(3);  // Paho's sockets would be inherited.
   ::execv(program.c_str(), argv.data());
@@ -63,63 +65,97 @@ Result<std::unique_ptr<Decoder>> Decoder::start(const Source& source) {
   HYPS_TRY(const std::string program, find_ffmpeg());
   const Command command = command_for(source);
   std::unique_ptr<Decoder> decoder(new Decoder());
-  const int input = ::memfd_create("playlist", MFD_CLOEXEC);
-  std::array frames{-1, -1};
+  int input = ::memfd_create("playlist", MFD_CLOEXEC);
   std::array log{-1, -1};
-  if (::pwrite(input, command.input.data(), command.input.size(), 0) == std::ssize(command.input) &&
-      ::pipe2(frames.data(), O_CLOEXEC) == 0 && ::pipe2(log.data(), O_CLOEXEC) == 0) {
-    decoder->pid_ = spawn(program, command.arguments, {input, frames[1], log[1]});
+  bool is_ok =
+      ::pwrite(input, command.input.data(), command.input.size(), 0) == std::ssize(command.input) &&
+      ::pipe2(log.data(), O_CLOEXEC) == 0;
+  for (const auto& arguments : command.stages) {
+    std::array output{-1, -1};
+    is_ok = is_ok && ::pipe2(output.data(), O_CLOEXEC) == 0;
+    const pid_t pid = is_ok ? spawn(program, arguments, {input, output[1], log[1]}) : -1;
+    is_ok = pid > 0;
+    if (is_ok) decoder->children_.push_back(pid);
+    ::close(std::exchange(input, output[0]));
+    ::close(output[1]);
   }
-  for (const int fd : {input, frames[1], log[1]}) ::close(fd);
-  decoder->frames_fd_ = frames[0];
+  ::close(log[1]);
+  ::fcntl(input, F_SETPIPE_SZ, kPipeBytes);
+  decoder->frames_fd_ = input;
   decoder->log_fd_ = log[0];
-  if (decoder->pid_ > 0) return decoder;
+  if (is_ok) return decoder;
   return Error{ErrorKind::io,
                "cannot start ffmpeg: the system is out of memory, processes or files"};
 }
 
 Decoder::~Decoder() {
-  if (!has_ended()) reap();
+  reap();
   ::close(frames_fd_);
   ::close(log_fd_);
 }
 
 void Decoder::reap() {
-  ::kill(pid_, SIGKILL);  // This does not change the status of a process that is exiting.
-  while (::waitpid(pid_, &status_, 0) < 0 && errno == EINTR) {
+  for (const pid_t child : std::exchange(children_, {})) {
+    ::kill(child, SIGKILL);  // This does not change the status of a process that is exiting.
+    int status = 0;
+    while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+    has_failed_ = has_failed_ || status != 0;
   }
-  pid_ = 0;
 }
 
-std::optional<Blob> Decoder::take_frame() {
-  constexpr std::string_view kLength = "Content-length: ";
-  const std::size_t field = unparsed_.find(kLength);
-  const std::size_t blank = unparsed_.find("\r\n\r\n", field);
-  if (blank == std::string::npos) return std::nullopt;
-  const std::size_t begin = blank + 4;
-  const std::size_t size = std::strtoul(&unparsed_[field + kLength.size()], nullptr, 10);
-  if (unparsed_.size() - begin < size) return std::nullopt;
-  Blob frame = Blob::of(unparsed_.substr(begin, size));
-  unparsed_.erase(0, begin + size);
-  return frame;
+void Decoder::read_frames() {
+  const std::span<char> buffer = parser_.buffer();
+  const std::size_t count = read_pipe(frames_fd_, buffer);
+  if (!parser_.commit(count)) reap();
+  // ffmpeg writes a frame in pieces of 32 KB, and waking up for each one costs more than reading
+  // it.
+  if (count < buffer.size()) std::this_thread::sleep_for(Milliseconds(1));
 }
 
-std::optional<Blob> Decoder::next(Milliseconds timeout) {
+void Decoder::read_log() {
+  std::array<char, 4096> text;
+  parser_.add_log({text.data(), read_pipe(log_fd_, text)});
+}
+
+std::optional<Frame> Decoder::next(Milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (!has_ended()) {
-    if (auto frame = take_frame()) return frame;
-    if ((frames_fd_ < 0 && log_fd_ < 0) || unparsed_.size() > kMaxFrameBytes) {
+    if (auto frame = parser_.take_frame()) return frame;
+    if (frames_fd_ < 0 && log_fd_ < 0) {
       reap();
       break;
     }
     const auto left = std::chrono::ceil<Milliseconds>(deadline - std::chrono::steady_clock::now());
     std::array<pollfd, 2> pipes{{{frames_fd_, POLLIN, 0}, {log_fd_, POLLIN, 0}}};
     if (left.count() <= 0 || ::poll(pipes.data(), 2, static_cast<int>(left.count())) == 0) break;
-    if (pipes[0].revents != 0) drain(frames_fd_, unparsed_);
-    if (pipes[1].revents != 0) drain(log_fd_, log_);
-    if (log_.size() > kMaxLogBytes) log_.erase(0, log_.size() - kMaxLogBytes);
+    if (pipes[1].revents != 0) read_log();  // A frame's time precedes its pixels.
+    if (pipes[0].revents != 0) read_frames();
   }
   return std::nullopt;
+}
+
+double Decoder::cpu_seconds() const {
+  double seconds = 0;
+  for (const pid_t child : children_) {
+    clockid_t clock = 0;
+    timespec time{};
+    if (::clock_getcpuclockid(child, &clock) != 0 || ::clock_gettime(clock, &time) != 0) continue;
+    seconds += static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+  }
+  return seconds;
+}
+
+bool Decoder::is_idle() const {
+  for (const pid_t child : children_) {
+    std::error_code error;
+    std::filesystem::directory_iterator thread("/proc/" + std::to_string(child) + "/task", error);
+    for (; !error && thread != std::filesystem::directory_iterator(); thread.increment(error)) {
+      const auto stat = read_proc_file(thread->path() / "stat");
+      if (stat && stat->find(") S ") == std::string::npos) return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace hyps::video

@@ -1,4 +1,4 @@
-// Runs ffmpeg as a child process, without a shell, and reads JPEG frames from it.
+// Runs ffmpeg in child processes, without a shell, and reads raw frames from it.
 #pragma once
 
 #include <sys/types.h>
@@ -6,16 +6,16 @@
 #include <memory>
 #include <optional>
 
-#include "common/base/blob.hpp"
 #include "common/base/time.hpp"
 #include "common/video/ffmpeg.hpp"
+#include "common/video/frame_parser.hpp"
 
 namespace hyps::video {
 
 // The error says how to install it.
 Result<std::string> find_ffmpeg();
 
-// The child is killed when this is destroyed, or when the thread that started it dies.
+// The children are killed when this is destroyed, or when the thread that started them dies.
 class Decoder {
  public:
   static Result<std::unique_ptr<Decoder>> start(const Source& source);
@@ -24,23 +24,27 @@ class Decoder {
   Decoder& operator=(const Decoder&) = delete;
 
   // Returns nothing after the timeout, or if ffmpeg has ended.
-  std::optional<Blob> next(Milliseconds timeout);
-  [[nodiscard]] bool has_ended() const { return pid_ <= 0; }
-  [[nodiscard]] bool has_failed() const { return status_ != 0; }
+  std::optional<Frame> next(Milliseconds timeout);
+  [[nodiscard]] bool has_ended() const { return children_.empty(); }
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
   // The end of ffmpeg's log. It may contain passwords.
-  [[nodiscard]] const std::string& log() const { return log_; }
+  [[nodiscard]] const std::string& log() const { return parser_.log(); }
+
+  [[nodiscard]] double cpu_seconds() const;
+  // Whether all of ffmpeg's threads are asleep, which means that it has no backlog.
+  [[nodiscard]] bool is_idle() const;
 
  private:
   Decoder() = default;
-  std::optional<Blob> take_frame();
+  void read_frames();
+  void read_log();
   void reap();
 
-  pid_t pid_ = 0;
-  int status_ = 0;
+  std::vector<pid_t> children_;
+  bool has_failed_ = false;
   int frames_fd_ = -1;
   int log_fd_ = -1;
-  std::string unparsed_;
-  std::string log_;
+  FrameParser parser_;
 };
 
 }  // namespace hyps::video

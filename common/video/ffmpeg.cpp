@@ -14,11 +14,15 @@ namespace hyps::video {
 namespace {
 
 constexpr int kSnapshotsPerProcess = 1000;
+// In a stream with B-frames, a decoder holds a key frame back until this many more have arrived.
+constexpr int kMaxReorderedFrames = 3;
 
 std::string playlist_of(const Source& source) {
   std::string entry = "file '";
   for (const char c : source.url) entry += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  entry += "'\noption analyzeduration 500000\noption fpsprobesize 0\n";
+  // To copy a stream, ffmpeg must know the frames' size, which may take until the next key frame.
+  entry += fmt::format("'\noption analyzeduration {}\noption fpsprobesize 0\n",
+                       source.only_key_frames ? 10'000'000 : 500'000);
   if (source.kind == Kind::rtsp) {
     entry += "option rtsp_transport tcp\noption allowed_media_types video\n";
   }
@@ -30,23 +34,32 @@ std::string playlist_of(const Source& source) {
   return playlist;
 }
 
+// FrameParser reads the printed numbers. 24 is the log level of warnings.
+std::string selection_of(const Source& source) {
+  std::string is_wanted = source.only_key_frames ? "key" : "1";
+  if (source.fps > 0 && source.kind != Kind::snapshots) {
+    // Unlike the fps filter, this neither delays nor duplicates frames.
+    is_wanted += fmt::format("*not(eq(floor(t*{0}),floor(prev_selected_t*{0})))", source.fps);
+  }
+  if (!source.is_live) return is_wanted;
+  return fmt::format("if(key,print(-1-n,24));if({},print(abs(t),24);1)", is_wanted);
+}
+
 std::string filters_of(const Source& source) {
   std::string filters = "settb=1/1000,";
   // An MJPEG stream has no timestamps.
   if (source.kind == Kind::http) filters += "setpts=(RTCTIME-RTCSTART)/1000,";
-  if (source.fps > 0 && source.kind != Kind::snapshots) {
-    // Unlike the fps filter, this neither delays nor duplicates frames.
-    filters +=
-        fmt::format("select='not(eq(floor(t*{0}),floor(prev_selected_t*{0})))',", source.fps);
-  }
+  filters += "select='" + selection_of(source) + "',";
   if (source.max_side > 0) {
     filters += fmt::format(
-        "scale='min(iw,{0})':'min(ih,{0})':force_original_aspect_ratio=decrease,", source.max_side);
+        "scale='min(iw,{0})':'min(ih,{0})':force_original_aspect_ratio=decrease:flags=bilinear,",
+        source.max_side);
   }
   if (source.rotation == 90) filters += "transpose=clock,";
   if (source.rotation == 180) filters += "hflip,vflip,";
   if (source.rotation == 270) filters += "transpose=cclock,";
-  return filters + "setpts=N*100000";  // The encoder needs rising timestamps at any frame rate.
+  // The output needs rising timestamps at any frame rate.
+  return filters + "format=yuv420p|yuvj420p,setpts=N*100000";
 }
 
 }  // namespace
@@ -65,11 +78,16 @@ Result<Kind> kind_of(const std::string& url) {
 Command command_for(const Source& source) {
   Command command;
   const auto add = [&](const std::string& options, const std::string& last = {}) {
-    for (const std::string& word : split(options, ' ')) command.arguments.push_back(word);
-    if (!last.empty()) command.arguments.push_back(last);
+    for (const std::string& word : split(options, ' ')) command.stages.back().push_back(word);
+    if (!last.empty()) command.stages.back().push_back(last);
   };
-  add("ffmpeg -nostdin -nostats -hide_banner -filter_threads 1 -threads 1 -loglevel",
-      source.is_live ? "warning" : "info");
+  const auto add_stage = [&] {
+    command.stages.emplace_back();
+    add("ffmpeg -nostdin -nostats -hide_banner -filter_threads 1 -threads 1 -loglevel",
+        source.is_live ? "warning" : "info");
+  };
+  add_stage();
+  if (source.only_reference_frames) add("-skip_frame noref");
   if (source.kind == Kind::device) {
     add("-f v4l2 -i", source.url);
   } else if (source.kind == Kind::file) {
@@ -82,8 +100,18 @@ Command command_for(const Source& source) {
         "pipe,rtsp,rtsps,rtp,http,https,tcp,tls -i pipe:0");
     command.input = playlist_of(source);
   }
+  if (source.only_key_frames) {
+    // The first frame of an RTSP session can lack a timestamp, which the muxer would refuse.
+    add("-map 0:v:0 -c copy -flush_packets 1 -bsf:v",
+        fmt::format("noise=amount=0:drop='if(key,st(0,n));gt(n-ld(0),{})',"
+                    "setts=pts='max(PTS,max(DTS,0))'",
+                    kMaxReorderedFrames));
+    add("-f nut pipe:1");
+    add_stage();
+    add("-probesize 32 -fpsprobesize 0 -f nut -i pipe:0");
+  }
   add("-map 0:v:0 -fps_mode passthrough -vf", filters_of(source));
-  add("-threads 1 -pix_fmt yuvj420p -huffman default -q:v 4 -flush_packets 1 -f mpjpeg pipe:1");
+  add("-threads 1 -flush_packets 1 -f yuv4mpegpipe pipe:1");
   return command;
 }
 

@@ -20,10 +20,12 @@ struct Source {
   double fps = 0;        // 0 keeps every frame.
   int rotation = 0;      // Clockwise, in degrees.
   int max_side = 0;      // Larger frames are scaled down. 0 keeps their size.
+  bool only_key_frames = false;
+  bool only_reference_frames = false;  // Skips the frames on which no other frame depends.
 };
 
 struct Command {
-  std::vector<std::string> arguments;
+  std::vector<std::vector<std::string>> stages;  // Each process reads the output of the one before.
   std::string input;  // URLs go through standard input, to keep passwords out of process lists.
 };
 Command command_for(const Source& source);

@@ -126,8 +126,16 @@ export interface Control {
   problem: string;
 }
 
+export interface Frames {
+  asked_fps: number;
+  computed_fps: number;
+  reused_fps: number;
+  limited_by: string;
+}
+
 export interface Status {
   control?: Control;
+  frames?: Frames;
   unix_ms: number;
   release: string;
   workers_online: number;
@@ -175,6 +183,9 @@ export interface Camera {
   problem: string;
   warnings: string[];
   measured_fps: number;
+  asked_fps?: number;
+  computed_fps?: number;
+  reused_fps?: number;
   age_ms?: number;
   zones: Record<string, Point[]>;
   thresholds: Record<string, number>;

@@ -3,7 +3,7 @@ import {test} from 'node:test';
 
 import type {Camera, Finding, Job} from './api';
 import {filtered} from './filter';
-import {latestPerSource, plainSource, sourcesOf} from './sources';
+import {latestPerSource, plainSource, ratesOf, sourcesOf} from './sources';
 
 const frame = (source: string, finished_unix_ms: number) => ({model: 'm', state: 'done', source, finished_unix_ms}) as Job;
 const camera: Camera = {
@@ -26,4 +26,9 @@ test('a quiet source stays beside a busy one, and only measured rates are shown'
 
 test('a camera that stops reporting is marked and then dropped', () => {
   assert.deepEqual([0, 6000, 61_000].map(now => sourcesOf([], [{camera, at: 0}], now)[0]?.health), ['online', 'silent', undefined]);
+});
+
+test('the frame rates name what limits them', () => {
+  assert.equal(ratesOf({asked_fps: 60, computed_fps: 7.04, reused_fps: 0, limited_by: 'workers'}), '60.0 fps asked for, 7.0 computed, 0.0 reused; limited by the workers');
+  assert.equal(ratesOf({}), '');
 });

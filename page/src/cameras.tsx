@@ -3,7 +3,7 @@ import type {Picture} from './api';
 import {filtered} from './filter';
 import {Framed, outcome} from './jobs';
 import type {State} from './main';
-import type {Source} from './sources';
+import {ratesOf, type Source} from './sources';
 import {duration} from './words';
 
 const HEALTH = {online: 'Live', starting: 'Starting', failed: 'Failed', idle: 'Idle', silent: 'Not reporting'};
@@ -19,6 +19,7 @@ function Card({source: {name, model, health, fps, ageMs, camera}, picture}: {sou
         <h3>{name} <span class="badge">{HEALTH[health]}</span></h3>
         {answer && <p class="found">{outcome({...answer, state: 'done', error: ''})}</p>}
         <p class="number">{[rate, age, model].filter(Boolean).join(' · ')}</p>
+        {health === 'online' && camera?.asked_fps !== undefined && <p class="dim">{ratesOf(camera)}</p>}
         {health === 'failed' && <p class="bad">{camera?.problem}</p>}
         {health === 'silent' && <p class="warning">The camera was removed, or its gateway is unreachable.</p>}
         {camera?.warnings.map(warning => <p class="warning" key={warning}>{warning}</p>)}

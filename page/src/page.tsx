@@ -7,7 +7,7 @@ import {Framed, Jobs, outcome, Timeline} from './jobs';
 import {savedUser} from './login';
 import type {Actions, State} from './main';
 import {Plan} from './plan';
-import {plainSource, sourcesOf} from './sources';
+import {plainSource, ratesOf, sourcesOf} from './sources';
 import {list, plural, time} from './words';
 import {Workers} from './workers';
 
@@ -147,7 +147,9 @@ export function Page({state, actions}: Props) {
   return (
     <main>
       <Head state={state} actions={actions} />
-      <Section title="Cameras" wide><Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} /></Section>
+      <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}>
+        <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} />
+      </Section>
       <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}>
         {model ? <Plan state={state} model={model} /> : <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
       </Section>

@@ -1,5 +1,5 @@
 // Merges gateway cameras and plain MQTT sources into one list.
-import type {Camera, Job} from './api';
+import type {Camera, Frames, Job} from './api';
 
 export const MAX_SOURCES = 24;
 const SILENT_MS = 5000;
@@ -22,6 +22,14 @@ export interface Source {
 }
 
 export const keyOf = ({model, source}: {model: string; source?: string}) => `${model}/${source}`;
+
+const LIMITS: Record<string, string> = {workers: 'the workers', decoding: 'video decoding', hub: 'the hub’s processor', link: 'the hub’s network link'};
+
+export function ratesOf({asked_fps, computed_fps = 0, reused_fps = 0, limited_by = ''}: Partial<Frames>): string {
+  if (!asked_fps) return '';
+  const limit = LIMITS[limited_by] ? `; limited by ${LIMITS[limited_by]}` : '';
+  return `${asked_fps.toFixed(1)} fps asked for, ${computed_fps.toFixed(1)} computed, ${reused_fps.toFixed(1)} reused${limit}`;
+}
 
 export function latestPerSource(jobs: Job[]): Job[] {
   const oldestFirst = jobs.filter(job => job.source && job.state === 'done').sort((a, b) => a.finished_unix_ms - b.finished_unix_ms);

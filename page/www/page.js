@@ -846,6 +846,48 @@
     ] });
   }
 
+  // src/sources.ts
+  var MAX_SOURCES = 24;
+  var SILENT_MS = 5e3;
+  var FORGET_MS = 6e4;
+  var IDLE_MS = 1e4;
+  var keyOf = ({ model, source }) => `${model}/${source}`;
+  var LIMITS = { workers: "the workers", decoding: "video decoding", hub: "the hub’s processor", link: "the hub’s network link" };
+  function ratesOf({ asked_fps, computed_fps = 0, reused_fps = 0, limited_by = "" }) {
+    if (!asked_fps) return "";
+    const limit = LIMITS[limited_by] ? `; limited by ${LIMITS[limited_by]}` : "";
+    return `${asked_fps.toFixed(1)} fps asked for, ${computed_fps.toFixed(1)} computed, ${reused_fps.toFixed(1)} reused${limit}`;
+  }
+  function latestPerSource(jobs) {
+    const oldestFirst = jobs.filter((job) => job.source && job.state === "done").sort((a4, b) => a4.finished_unix_ms - b.finished_unix_ms);
+    return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
+  }
+  function plainSource(job, recent, hubUnixMs) {
+    const key2 = keyOf(job);
+    const times = recent.filter((other) => keyOf(other) === key2).map((other) => other.finished_unix_ms).slice(0, 20);
+    const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
+    const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
+    const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
+    return { key: key2, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
+  }
+  function sourcesOf(plain, reports, now) {
+    const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
+      const { name, display_name, model, age_ms, measured_fps } = camera;
+      const isSilent = now - at > SILENT_MS;
+      return {
+        key: keyOf({ model, source: name }),
+        name: display_name || name,
+        model,
+        camera,
+        health: isSilent ? "silent" : camera.state,
+        fps: isSilent ? void 0 : measured_fps,
+        ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
+      };
+    });
+    const others = plain.filter(({ key: key2 }) => !managed.some((source) => source.key === key2));
+    return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
+  }
+
   // src/cameras.tsx
   var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", idle: "Idle", silent: "Not reporting" };
   function Card({ source: { name, model, health, fps, ageMs, camera }, picture }) {
@@ -862,6 +904,7 @@
         ] }),
         answer && /* @__PURE__ */ a3("p", { class: "found", children: outcome({ ...answer, state: "done", error: "" }) }),
         /* @__PURE__ */ a3("p", { class: "number", children: [rate, age, model].filter(Boolean).join(" · ") }),
+        health === "online" && camera?.asked_fps !== void 0 && /* @__PURE__ */ a3("p", { class: "dim", children: ratesOf(camera) }),
         health === "failed" && /* @__PURE__ */ a3("p", { class: "bad", children: camera?.problem }),
         health === "silent" && /* @__PURE__ */ a3("p", { class: "warning", children: "The camera was removed, or its gateway is unreachable." }),
         camera?.warnings.map((warning) => /* @__PURE__ */ a3("p", { class: "warning", children: warning }, warning))
@@ -986,42 +1029,6 @@
         )
       ] }, stage[0]?.name);
     }) });
-  }
-
-  // src/sources.ts
-  var MAX_SOURCES = 24;
-  var SILENT_MS = 5e3;
-  var FORGET_MS = 6e4;
-  var IDLE_MS = 1e4;
-  var keyOf = ({ model, source }) => `${model}/${source}`;
-  function latestPerSource(jobs) {
-    const oldestFirst = jobs.filter((job) => job.source && job.state === "done").sort((a4, b) => a4.finished_unix_ms - b.finished_unix_ms);
-    return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
-  }
-  function plainSource(job, recent, hubUnixMs) {
-    const key2 = keyOf(job);
-    const times = recent.filter((other) => keyOf(other) === key2).map((other) => other.finished_unix_ms).slice(0, 20);
-    const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
-    const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
-    const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
-    return { key: key2, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
-  }
-  function sourcesOf(plain, reports, now) {
-    const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
-      const { name, display_name, model, age_ms, measured_fps } = camera;
-      const isSilent = now - at > SILENT_MS;
-      return {
-        key: keyOf({ model, source: name }),
-        name: display_name || name,
-        model,
-        camera,
-        health: isSilent ? "silent" : camera.state,
-        fps: isSilent ? void 0 : measured_fps,
-        ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
-      };
-    });
-    const others = plain.filter(({ key: key2 }) => !managed.some((source) => source.key === key2));
-    return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
   }
 
   // src/workers.tsx
@@ -1214,7 +1221,7 @@
     const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
     return /* @__PURE__ */ a3("main", { children: [
       /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
-      /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }), children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2 }) }),
       /* @__PURE__ */ a3(Section, { title: "Plan", wide: true, extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }), children: model ? /* @__PURE__ */ a3(Plan, { state: state2, model }) : /* @__PURE__ */ a3("p", { children: [
         "No model is deployed: ",
         /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })

@@ -8,7 +8,6 @@
 namespace hyps::gateway {
 namespace {
 
-constexpr Milliseconds kCacheTime{1000};
 constexpr Milliseconds kQueryTimeout{3000};
 
 // Empty if the list has no such file.
@@ -35,6 +34,16 @@ std::vector<cnn::Value> whole_tensors(std::vector<cnn::Value> values) {
   return partition::joined_bands(values);
 }
 
+Result<std::string> download_settings(client::Client& client, const Json& files) {
+  HYPS_TRY(std::string yaml, download(client, files, "reading.yaml"));
+  if (!yaml.empty()) return yaml;
+  return download(client, files, "preprocess.yaml");
+}
+
+Error malformed(const std::string& model) {
+  return {ErrorKind::corrupt, "the description of " + model + " is malformed; deploy it again"};
+}
+
 Result<Model> read_model(client::Client& client, const Json& reply) {
   Model model;
   model.name = reply.at("name");
@@ -52,10 +61,7 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
   const Json& files = reply.at("files");
   HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));
   model.labels = answer::parse_labels(labels);
-  HYPS_TRY(std::string yaml, download(client, files, "reading.yaml"));
-  if (yaml.empty()) {
-    HYPS_TRY(yaml, download(client, files, "preprocess.yaml"));
-  }
+  HYPS_TRY(const std::string yaml, download_settings(client, files));
   model.layout = setting_in(yaml, "detector");
   model.task = setting_in(yaml, "task");
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
@@ -66,10 +72,20 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
 
 }  // namespace
 
+Result<bool> is_detector(client::Client& client, const std::string& name) {
+  HYPS_TRY(const Json reply, client.query("model", name));
+  try {
+    HYPS_TRY(const std::string yaml, download_settings(client, reply.at("files")));
+    return !setting_in(yaml, "detector").empty();
+  } catch (const Json::exception&) {
+    return malformed(name);
+  }
+}
+
 Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
   HYPS_TRY(const Json reply, client_.query("model", name, kQueryTimeout));
   try {
-    Entry entry{reply.at("files"), nullptr, {}, runtime::now().steady + kCacheTime};
+    Entry entry{reply.at("files"), nullptr, {}, runtime::now().steady};
     if (entry.files == old.files) entry.model = std::move(old.model);
     if (!entry.model && !reply.at("plan_json").is_null()) {
       HYPS_TRY(Model model, read_model(client_, reply));
@@ -80,18 +96,16 @@ Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
     entry.availability =
         Error{ErrorKind::disconnected,
               name + " is not available: " + (problem.empty() ? "no worker is online" : problem)};
-    entry.expires = Milliseconds(0);
     return entry;
   } catch (const Json::exception&) {
-    return Error{ErrorKind::corrupt,
-                 "the description of " + name + " is malformed; deploy it again"};
+    return malformed(name);
   }
 }
 
-Result<Catalog::Entry> Catalog::lookup(const std::string& name) {
+Result<Catalog::Entry> Catalog::lookup(const std::string& name, Milliseconds max_age) {
   std::unique_lock lock(mutex_);
   Entry old = entries_.contains(name) ? entries_[name] : Entry();
-  if (runtime::now().steady < old.expires) return old;
+  if (old.model && old.availability && runtime::now().steady - old.fetched_at < max_age) return old;
   lock.unlock();
   auto entry = fetch(name, std::move(old));
   lock.lock();
@@ -100,8 +114,9 @@ Result<Catalog::Entry> Catalog::lookup(const std::string& name) {
   return entry;
 }
 
-Result<std::shared_ptr<const Model>> Catalog::available(const std::string& name) {
-  HYPS_TRY(const Entry entry, lookup(name));
+Result<std::shared_ptr<const Model>> Catalog::available(const std::string& name,
+                                                        Milliseconds max_age) {
+  HYPS_TRY(const Entry entry, lookup(name, max_age));
   HYPS_CHECK(entry.availability);
   return entry.model;
 }
@@ -122,7 +137,7 @@ Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
   lock.unlock();
   std::vector<std::shared_ptr<const Model>> models;
   for (const std::string& name : names) {
-    const auto entry = lookup(name);
+    const auto entry = lookup(name, kCacheTime);
     if (!entry && entry.error().kind == ErrorKind::disconnected) return entry.error();
     if (entry && entry->model) models.push_back(entry->model);
   }

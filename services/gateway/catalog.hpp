@@ -10,23 +10,29 @@
 
 namespace hyps::gateway {
 
+// This also works for a model that has no plan yet.
+Result<bool> is_detector(client::Client& client, const std::string& name);
+
 class Catalog {
  public:
+  static constexpr Milliseconds kCacheTime{1000};
+
   explicit Catalog(client::Client& client) : client_(client) {}
 
   // The models that have a plan.
   Result<std::vector<std::shared_ptr<const Model>>> all();
   // Errors: not_found; disconnected, if the hub is away or no worker can run the model.
-  Result<std::shared_ptr<const Model>> available(const std::string& name);
+  Result<std::shared_ptr<const Model>> available(const std::string& name,
+                                                 Milliseconds max_age = kCacheTime);
 
  private:
   struct Entry {
     Json files;  // They identify the deployment.
     std::shared_ptr<const Model> model;
     Status availability;
-    Milliseconds expires{0};
+    Milliseconds fetched_at{0};
   };
-  Result<Entry> lookup(const std::string& name);
+  Result<Entry> lookup(const std::string& name, Milliseconds max_age);
   Result<Entry> fetch(const std::string& name, Entry old);
 
   client::Client& client_;

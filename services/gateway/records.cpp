@@ -18,15 +18,20 @@ bool add_record(const std::string& key, const std::string& text, Records& record
 
 }  // namespace
 
-Result<Records> fetch_records(client::Client& client, Milliseconds timeout) {
-  const auto reply = client.request(protocol::Query{0, "records", {}}, timeout);
+Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Records known) {
+  const auto reply = client.request(protocol::Query{0, "records", known.revision}, timeout);
   if (!reply && reply.error().kind == ErrorKind::invalid) {
     return Error{ErrorKind::unsupported,
                  "cameras and the HTTP API need hyps 0.3.0 on the hub; upgrade the hub"};
   }
   if (!reply) return reply.error();
   Records records;
+  records.revision = text_in(*reply, "revision");
+  if (!known.revision.empty() && records.revision == known.revision) return known;
+  records.hub_machine = text_in(*reply, "machine");
   try {
+    const protocol::Capabilities hub{reply->value("capabilities", std::vector<std::string>())};
+    records.hub_takes_offers = hub.has(protocol::capability::kOffers);
     reply->at("home_assistant").get_to(records.sensors);
     for (const auto& [key, text] : reply->at("records").items()) {
       if (!add_record(key, text, records)) records.unreadable.push_back(key);

@@ -13,8 +13,14 @@ struct Records {
   std::map<std::string, ApiKey> keys;
   home_assistant::Settings sensors;
   std::vector<std::string> unreadable;  // The keys of records that were skipped.
+  // A hub before 0.4.0 leaves these empty.
+  std::string revision;
+  std::string hub_machine;
+  bool hub_takes_offers = false;
 };
 
-Result<Records> fetch_records(client::Client& client, Milliseconds timeout = Milliseconds(10'000));
+// Returns `known` if nothing has changed.
+Result<Records> fetch_records(client::Client& client, Milliseconds timeout = Milliseconds(10'000),
+                              Records known = {});
 
 }  // namespace hyps::gateway

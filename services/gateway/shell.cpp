@@ -13,7 +13,8 @@ namespace hyps::gateway {
 namespace {
 
 constexpr Milliseconds kUpdatePeriod{1000};
-constexpr Milliseconds kWakePeriod{100};
+constexpr Milliseconds kWakePeriod{250};
+constexpr Milliseconds kRecordsPeriod{10'000};  // For a hub that reports changes.
 
 class Shell {
  public:
@@ -28,7 +29,7 @@ class Shell {
   Status run(const std::atomic<bool>& stopped) {
     const std::jthread reader([this](const std::stop_token& stop) {
       while (!stop.stop_requested()) {
-        if (const auto message = client_.next_message(kWakePeriod)) fleet_.receive(*message);
+        if (const auto message = client_.next_message(2 * kWakePeriod)) fleet_.receive(*message);
       }
     });
     for (Milliseconds due{0}; !stopped; std::this_thread::sleep_for(kWakePeriod)) {
@@ -37,7 +38,7 @@ class Shell {
       if (!client_.is_hub_online()) {
         announced_connection_ = 0;
       } else if (announced_connection_ == 0 || runtime::now().steady >= due) {
-        due = runtime::now().steady + kUpdatePeriod;
+        due = runtime::now().steady + kUpdatePeriod - kWakePeriod / 2;
         update();
       }
     }
@@ -62,17 +63,33 @@ class Shell {
   }
 
   void update() {
-    const auto records = fetch_records(client_, Milliseconds(3000));
-    api_.set_records(records);
+    update_records();
+    const Result<Records>& records = records_;
     if (std::exchange(announced_connection_, client_.connections()) != client_.connections()) {
       publish_status(bus::kOnline);
       fleet_.reconnected();
     }
     log_once("gateway.waiting", records ? "" : records.error().message);
     if (!records) return fleet_.reconnected();
-    const Json heartbeat{{"id", options_.id}, {"ffmpeg", video::find_ffmpeg().ok()}};
-    (void)client_.publish({"hyps/gateway/" + name_ + "/beat", Blob::of(to_text(heartbeat))});
     fleet_.update(*records);
+    if (const auto heartbeat = fleet_.due_heartbeat(*records)) {
+      (void)client_.publish({.topic = "hyps/gateway/" + name_ + "/beat",
+                             .payload = Blob::of(to_text(*heartbeat)),
+                             .is_periodic = true});
+    }
+  }
+
+  void update_records() {
+    const int changes = client_.record_changes();
+    const Milliseconds now = runtime::now().steady;
+    if (std::exchange(record_changes_, changes) == changes && now < records_due_) return;
+    Records known = records_ ? std::move(*records_) : Records();
+    // The hub reports changes only after a query that names a revision.
+    const bool is_watching = !known.revision.empty();
+    records_ = fetch_records(client_, Milliseconds(3000), std::move(known));
+    api_.set_records(records_);
+    records_due_ =
+        is_watching && records_ && records_->hub_takes_offers ? now + kRecordsPeriod : now;
   }
 
   void publish_status(const char* status) {
@@ -91,6 +108,9 @@ class Shell {
   Catalog catalog_;
   Api api_;
   Fleet fleet_;
+  Result<Records> records_ = Records();
+  int record_changes_ = 0;
+  Milliseconds records_due_{0};
   std::unique_ptr<http::Server> server_;
   int announced_connection_ = 0;
   std::map<std::string, std::string> logged_;

@@ -9,6 +9,7 @@
 #include "common/runtime/process.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/table.hpp"
+#include "services/gateway/catalog.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::cli {
@@ -21,6 +22,7 @@ struct CameraOptions {
   gateway::Camera camera;
   std::vector<std::string> zones;
   std::vector<std::string> thresholds;
+  std::string motion;  // "on", "off", or empty for the default.
   bool no_wait = false;
 };
 
@@ -30,10 +32,15 @@ Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
 
 // Copies the keys that a gateway measures, if they have the right type.
 void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
-  for (const char* key : {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms"}) {
+  for (const char* key : {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms",
+                          "asked_fps", "computed_fps", "reused_fps", "decoding"}) {
     const auto value = reported.find(key);
     if (value == reported.end()) continue;
     if (!state.contains(key) || value->type() == state[key].type()) state[key] = *value;
+  }
+  if (state["motion"] == true && !reported.contains("motion")) {
+    state["warnings"].push_back(
+        "--motion has no effect, because the camera's gateway is older than 0.4.0; upgrade it");
   }
 }
 
@@ -49,6 +56,7 @@ CameraStates listen_to(Client& client, const Cameras& cameras) {
                           "`sudo hyps join --safe`, or start its container"},
                          {"runs_on", ""},
                          {"warnings", nlohmann::json::array()},
+                         {"motion", camera.motion},
                          {"measured_fps", 0.0}});
     silent[gateway::camera_topic(name, "state")] = name;
   }
@@ -66,13 +74,15 @@ CameraStates listen_to(Client& client, const Cameras& cameras) {
 }
 
 void print_camera_states(const Cli& cli, const CameraStates& states) {
-  Table table({"CAMERA", "NAME", "MODEL", "GATEWAY", "STATE", "FPS", "ADDRESS"});
+  Table table({"CAMERA", "NAME", "MODEL", "GATEWAY", "STATE", "FPS", "ADDRESS", "COMPUTED"});
   auto all = nlohmann::json::array();
   std::string notes;
   for (const auto& [name, state] : states) {
     all.push_back(state);
+    const auto computed = state.value("computed_fps", nlohmann::json());
     table.add({name, state["display_name"], state["model"], state["runs_on"], state["state"],
-               fmt::format("{:.1f}", state["measured_fps"].get<double>()), state["url"]});
+               fmt::format("{:.1f}", state["measured_fps"].get<double>()), state["url"],
+               computed.is_number() ? fmt::format("{:.1f}", computed.get<double>()) : "-"});
     auto lines = state["warnings"];
     lines.push_back(state["problem"]);
     for (const auto& line : lines) {
@@ -119,6 +129,10 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   HYPS_TRY(const auto client, watch_cameras(cli));
   HYPS_CHECK(gateway::fetch_records(*client));  // An earlier hub would not reply to PutRecord.
   HYPS_TRY(camera.model, choose_model(*client, camera.model));
+  camera.motion = options.motion == "on";
+  if (options.motion.empty()) {
+    HYPS_TRY(camera.motion, gateway::is_detector(*client, camera.model));
+  }
   if (camera.url.starts_with('/') && camera.gateway.empty()) {
     HYPS_TRY(camera.gateway, only_gateway(cli));
   }
@@ -189,6 +203,14 @@ void add_camera(Cli& cli) {
       .option("--threshold", &options->thresholds,
               "Minimum score of a label: person=0.6 (repeatable)")
       .one_at_a_time();
+  adding
+      .option("--motion", &options->motion,
+              "Reuse the latest result while the scene is unchanged [on for a detector]")
+      .one_of({"on", "off"});
+  adding
+      .option("--sensitivity", &camera.sensitivity,
+              "Of --motion, from 0 to 1. Raise it for small or distant objects")
+      .show_default();
   adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
 

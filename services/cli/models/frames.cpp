@@ -37,7 +37,8 @@ std::optional<Result<Blob>> Frames::next_of_video() {
   }
   if (auto frame = decoder_->next(std::chrono::minutes(5))) {
     if (number_ == 0) video_length_ = video::expected_frames(decoder_->log(), fps_);
-    return *frame;
+    HYPS_TRY(std::string jpeg, image::to_jpeg(frame->image));
+    return Blob::of(std::move(jpeg));
   }
   if (number_ > 0 && decoder_->has_ended() && !decoder_->has_failed()) return std::nullopt;
   return invalid(video::diagnose(decoder_->log(), number_ > 0));

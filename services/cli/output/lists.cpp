@@ -170,6 +170,19 @@ std::string control_text(const json& control) {
                          : "NOT REDUNDANT: " + text(control, "problem"));
 }
 
+std::string frames_text(const json& frames) {
+  static const std::map<std::string, std::string> kLimits{
+      {"workers", "the workers; add some, or use a smaller model or --motion on"},
+      {"decoding", "video decoding; see `hyps camera list`"},
+      {"hub", "the hub's processor; publish fewer frames, or use --durability none"},
+      {"link", "the hub's network link; send fewer or smaller frames"}};
+  const auto limit = kLimits.find(text(frames, "limited_by"));
+  return fmt::format("frames   {:.1f} per second asked for, {:.1f} computed, {:.1f} reused\n{}",
+                     real(frames, "asked_fps"), real(frames, "computed_fps"),
+                     real(frames, "reused_fps"),
+                     limit == kLimits.end() ? "" : "         limited by " + limit->second + "\n");
+}
+
 std::string status_text(const json& status) {
   std::string out = fmt::format(
       "workers  {} online, {} offline\njobs     {} running, {} waiting, {} done, {} failed\n",
@@ -184,6 +197,7 @@ std::string status_text(const json& status) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),
                        text(model, "problem").empty() ? "" : ", " + text(model, "problem"));
   }
+  if (status.contains("frames")) out += frames_text(status["frames"]);
   if (status.contains("control")) out += control_text(status["control"]);
   if (status.contains("disk_written_bytes_per_day")) {
     out += fmt::format("disk     {:.1f} GB written per day\n",

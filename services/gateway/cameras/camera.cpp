@@ -61,6 +61,24 @@ bool reaches_threshold(const Camera& camera, const Json& found) {
 
 }  // namespace
 
+void to_json(Json& json, const Camera& camera) {
+  json = {{"name", camera.name},         {"display_name", camera.display_name},
+          {"url", camera.url},           {"model", camera.model},
+          {"gateway", camera.gateway},   {"fps", camera.fps},
+          {"rotation", camera.rotation}, {"max_side", camera.max_side},
+          {"zones", camera.zones},       {"thresholds", camera.thresholds},
+          {"revision", camera.revision}};
+  if (camera.motion) json.update({{"motion", true}, {"sensitivity", camera.sensitivity}});
+}
+
+void from_json(const Json& json, Camera& camera) {
+  camera = {json.at("name"),    json.at("display_name"), json.at("url"),      json.at("model"),
+            json.at("gateway"), json.at("fps"),          json.at("rotation"), json.at("max_side"),
+            json.at("zones"),   json.at("thresholds"),   json.at("revision")};
+  camera.motion = json.value("motion", camera.motion);
+  camera.sensitivity = json.value("sensitivity", camera.sensitivity);
+}
+
 Status check(const Camera& camera) {
   if (!is_valid_name(camera.name) || camera.name == "status" || camera.name == "input") {
     return invalid(
@@ -78,6 +96,7 @@ Status check(const Camera& camera) {
   if (camera.max_side < 32 || camera.max_side > 4096) {
     return invalid("--size must be from 32 to 4096");
   }
+  if (!is_fraction(camera.sensitivity)) return invalid("--sensitivity must be from 0 to 1");
   for (const auto& [name, polygon] : camera.zones) {
     const auto is_in_frame = [](const Point& point) {
       return std::ranges::all_of(point, is_fraction);

@@ -28,10 +28,13 @@ struct Camera {
   std::map<std::string, Polygon> zones;
   std::map<std::string, double> thresholds;  // By label, in lower case.
   std::string revision;                      // Changes with every `hyps camera add`.
+  bool motion = false;                       // Unchanged frames reuse the latest result.
+  double sensitivity = 0.5;
   bool operator==(const Camera&) const = default;
 };
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Camera, name, display_name, url, model, gateway, fps, rotation,
-                                   max_side, zones, thresholds, revision)
+// The record has `motion` and `sensitivity` only if motion gating is on.
+void to_json(Json& json, const Camera& camera);
+void from_json(const Json& json, Camera& camera);
 
 Status check(const Camera& camera);
 Status add_zone(Camera& camera, const std::string& text);       // "yard=0,0.5,1,0.5,1,1"

@@ -1,4 +1,5 @@
-// Reads one camera on its own thread, restarts ffmpeg as needed, and submits the frames.
+// Reads one camera on its own thread, restarts ffmpeg as needed, and executes the decisions of the
+// camera's pure cores. Thread-safe.
 #pragma once
 
 #include <mutex>
@@ -7,6 +8,7 @@
 #include "common/client/client.hpp"
 #include "common/video/decoder.hpp"
 #include "services/gateway/cameras/monitor.hpp"
+#include "services/gateway/cameras/sampler.hpp"
 #include "services/gateway/options.hpp"
 
 namespace hyps::gateway {
@@ -14,28 +16,40 @@ namespace hyps::gateway {
 class Feed {
  public:
   Feed(client::Client& client, const Options& options, Camera camera,
-       const home_assistant::Settings& sensors);
+       const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers);
 
   [[nodiscard]] const Camera& camera() const { return camera_; }
-  // Passes the event to the monitor, and publishes the effects. Thread-safe.
-  void step(const Monitor::Event& event);
+  void on_outcome(Json outcome);
+  void on_permit(const protocol::FramePermit& permit);
+  void on_reconnect();
+  void rediscover();
+  // Publishes the camera's state, and adds its rates to the report. Call it once per second.
+  void tick(Monitor::Tick tick, protocol::CameraReport& report);
+  [[nodiscard]] int cost();
 
  private:
   struct Run {
     std::size_t frames = 0;
     bool has_ended_normally = false;
-    std::string problem = {};
+    std::string problem = {};  // It is empty if the budget has stopped the decoder.
   };
   void supervise(const std::stop_token& stop);
-  Run decode(const video::Source& source, const std::stop_token& stop);
-  void submit(const Blob& frame);
+  Run decode(video::Source source, const std::stop_token& stop);
+
+  // These require mutex_.
+  void on_frame(const video::Frame& frame, double cpu_s, bool has_budget);
+  void execute(const Sampler::Effects& effects);
+  void step(const Monitor::Event& event);
 
   client::Client& client_;
   const Camera camera_;
   const Milliseconds timeout_;
-  JobId last_job_;
-  std::mutex mutex_;  // Guards monitor_.
+  const std::atomic<bool>& hub_takes_offers_;
+  std::mutex mutex_;  // Guards the next four.
   Monitor monitor_;
+  Sampler sampler_;
+  DecodeBudget budget_;
+  JobId last_job_;
   std::jthread thread_;
 };
 

@@ -3,50 +3,92 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
+#include "common/protocol/codec.hpp"
 #include "common/runtime/process.hpp"
-#include "services/gateway/cameras/assignment.hpp"
 
 namespace hyps::gateway {
 namespace {
 
 constexpr Milliseconds kHeartbeatTimeout{6000};
 constexpr Milliseconds kSettlingTime{1500};  // To hear from every gateway.
+constexpr Milliseconds kReportPeriod{1900};  // Also for heartbeats.
+constexpr Milliseconds kModelCheckPeriod{5000};
 
 }  // namespace
 
 void Fleet::receive(const bus::Message& message) {
-  const Json json = parse_json_or_discard(message.payload.text());
-  const auto text = [&](const char* key) {
-    return json.contains(key) && json[key].is_string() ? json[key].get<std::string>() : "";
-  };
-  const bool is_online = message.payload.text() == bus::kOnline;
   const std::string sender = message.topic.substr(0, message.topic.rfind('/'));
   const std::lock_guard lock(mutex_);
   if (message.topic == client_.answer_topic()) {
-    const auto feed = feeds_.find(text("source"));
-    if (feed != feeds_.end()) feed->second.step(Monitor::Outcome{message.payload});
-  } else if (message.topic.ends_with("/beat") && is_valid_name(text("id"))) {
-    heartbeats_[sender] = {text("id"), json.value("ffmpeg", Json()) == true, runtime::now().steady};
-  } else if (!is_online) {
+    Json outcome = parse_json_or_discard(message.payload.text());
+    const auto feed = feeds_.find(text_in(outcome, "source"));
+    if (feed != feeds_.end()) feed->second.on_outcome(std::move(outcome));
+  } else if (const auto permit = client_.permit_in(message)) {
+    const auto feed = feeds_.find(permit->source);
+    if (feed != feeds_.end()) feed->second.on_permit(*permit);
+  } else if (message.topic.ends_with("/beat")) {
+    take_heartbeat(sender, parse_json_or_discard(message.payload.text()));
+  } else if (message.payload.text() != bus::kOnline) {
     heartbeats_.erase(sender);
   } else if (sender == records_.sensors.prefix) {
-    for (auto& [name, feed] : feeds_) feed.step(Monitor::Rediscover{});
+    for (auto& [name, feed] : feeds_) feed.rediscover();
+  } else {
+    sent_heartbeat_ = {};
   }
+}
+
+void Fleet::take_heartbeat(const std::string& sender, const Json& json) {
+  if (!is_valid_name(text_in(json, "id"))) {
+    heartbeats_.erase(sender);
+    return;
+  }
+  Gateway gateway{json.value("ffmpeg", Json()) == true, json.value("hub", Json()) == true};
+  if (json.contains("cameras") && json["cameras"].is_object()) {
+    auto& names = gateway.cameras.emplace();
+    for (const auto& [name, value] : json["cameras"].items()) {
+      names.insert(name);
+      const int cost = value.is_number_unsigned() ? value.get<int>() : 0;
+      if (cost > 0 && records_.cameras.contains(name)) costs_[name] = cost;
+    }
+  }
+  heartbeats_[sender] = {text_in(json, "id"), std::move(gateway), runtime::now().steady};
+}
+
+std::optional<Json> Fleet::due_heartbeat(const Records& records) {
+  static const std::string machine = machine_id();
+  const std::lock_guard lock(mutex_);
+  Json cameras = Json::object();
+  for (auto& [name, feed] : feeds_) cameras[name] = feed.cost() > 0 ? feed.cost() : costs_[name];
+  Json heartbeat{{"id", options_.id},
+                 {"ffmpeg", video::find_ffmpeg().ok()},
+                 {"hub", !machine.empty() && records.hub_machine == machine},
+                 {"cameras", cameras}};
+  const Milliseconds now = runtime::now().steady;
+  if (heartbeat == sent_heartbeat_ && now < heartbeat_due_) return std::nullopt;
+  heartbeat_due_ = now + kReportPeriod;
+  return sent_heartbeat_ = std::move(heartbeat);
 }
 
 void Fleet::reconnected() {
   const std::lock_guard lock(mutex_);
   settled_at_ = runtime::now().steady + kSettlingTime;
-  for (auto& [name, feed] : feeds_) feed.step(Monitor::Rediscover{});
+  sent_heartbeat_ = {};
+  for (auto& [name, feed] : feeds_) feed.on_reconnect();
 }
 
 void Fleet::update(const Records& records) {
+  hub_takes_offers_ = records.hub_takes_offers;
   reconcile(records);
-  for (auto& [name, feed] : feeds_) {
-    feed.step(
-        check_model(feed.camera(), records.sensors.prefix.empty() ? "" : records.sensors.labels));
-  }
+  const std::string labels = records.sensors.prefix.empty() ? "" : records.sensors.labels;
+  protocol::CameraReport report{.worker = WorkerId(options_.id)};
+  for (auto& [name, feed] : feeds_) feed.tick(check_model(feed.camera(), labels), report);
+  const bool is_urgent = std::exchange(saturated_, report.saturated) != report.saturated;
+  if (feeds_.empty() || !hub_takes_offers_) return;
+  if (!is_urgent && runtime::now().steady < report_at_) return;
+  report_at_ = runtime::now().steady + kReportPeriod;
+  client_.notify(report);
 }
 
 void Fleet::reconcile(const Records& records) {
@@ -55,9 +97,10 @@ void Fleet::reconcile(const Records& records) {
   if (now < settled_at_) return;
   std::erase_if(heartbeats_,
                 [&](const auto& one) { return now - one.second.at > kHeartbeatTimeout; });
-  Gateways gateways{{options_.id, false}};
-  for (const auto& [sender, heartbeat] : heartbeats_) gateways[heartbeat.id] = heartbeat.has_ffmpeg;
-  auto owners = assign(records.cameras, gateways);
+  std::erase_if(costs_, [&](const auto& one) { return !records.cameras.contains(one.first); });
+  Gateways gateways{{options_.id, {.cameras = std::set<std::string>()}}};
+  for (const auto& [sender, heartbeat] : heartbeats_) gateways[heartbeat.id] = heartbeat.gateway;
+  auto owners = assign(records.cameras, gateways, costs_);
 
   std::erase_if(feeds_, [&](const auto& feed) {
     return owners[feed.first] != options_.id ||
@@ -73,17 +116,17 @@ void Fleet::reconcile(const Records& records) {
   for (const auto& [name, camera] : records.cameras) {
     if (owners[name] != options_.id || feeds_.contains(name)) continue;
     runtime::log_info("camera.started", {{"camera", name}, {"url", video::redacted(camera.url)}});
-    feeds_.try_emplace(name, client_, options_, camera, records.sensors);
+    feeds_.try_emplace(name, client_, options_, camera, records.sensors, hub_takes_offers_);
   }
   if (records.unreadable != records_.unreadable) {
     for (const auto& key : records.unreadable)
       runtime::log_error("record.damaged", {{"record", key}});
   }
-  records_ = records;
+  if (records.revision.empty() || records.revision != records_.revision) records_ = records;
 }
 
 Monitor::Tick Fleet::check_model(const Camera& camera, const std::string& watched_labels) {
-  const auto model = catalog_.available(camera.model);
+  const auto model = catalog_.available(camera.model, kModelCheckPeriod);
   if (!model) return {model.error().message};
   std::string wanted = watched_labels;
   for (const auto& threshold : camera.thresholds) wanted += "," + threshold.first;

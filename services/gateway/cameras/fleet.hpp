@@ -1,6 +1,7 @@
 // Runs this gateway's share of the cameras.
 #pragma once
 
+#include "services/gateway/cameras/assignment.hpp"
 #include "services/gateway/cameras/feed.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/records.hpp"
@@ -12,28 +13,38 @@ class Fleet {
   Fleet(client::Client& client, Catalog& catalog, const Options& options)
       : client_(client), catalog_(catalog), options_(options) {}
 
-  // Takes results and the other gateways' heartbeats. It may run concurrently with the other calls.
+  // Takes results, permits and the gateways' heartbeats. It may run concurrently with the other
+  // calls.
   void receive(const bus::Message& message);
-  // Heartbeats have been missed, and retained messages may be lost.
+  // Heartbeats have been missed, and offers, jobs and retained messages may be lost.
   void reconnected();
   // Starts and stops feeds, and publishes their state. Call it once per second.
   void update(const Records& records);
+  // This gateway's heartbeat, if it is due, has changed, or a new gateway waits for it.
+  [[nodiscard]] std::optional<Json> due_heartbeat(const Records& records);
 
  private:
   struct Heartbeat {
     std::string id;
-    bool has_ffmpeg = false;
+    Gateway gateway;
     Milliseconds at{0};
   };
+  void take_heartbeat(const std::string& sender, const Json& json);
   void reconcile(const Records& records);
   Monitor::Tick check_model(const Camera& camera, const std::string& watched_labels);
 
   client::Client& client_;
   Catalog& catalog_;
   const Options& options_;
+  std::atomic<bool> hub_takes_offers_ = false;
+  Milliseconds report_at_{0};
+  std::uint32_t saturated_ = 0;
   std::mutex mutex_;  // Guards the rest. Only update() changes feeds_, so it reads that freely.
   std::map<std::string, Heartbeat> heartbeats_;  // By the name in the topic.
+  Costs costs_;  // The latest that any gateway has reported. They outlast a camera's move.
   Milliseconds settled_at_{0};
+  Json sent_heartbeat_;
+  Milliseconds heartbeat_due_{0};
   Records records_;
   std::map<std::string, Feed> feeds_;
 };

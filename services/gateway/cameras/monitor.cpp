@@ -16,6 +16,20 @@ home_assistant::Device device_of(const Camera& camera) {
   return {"@camera/" + camera.name, camera.display_name, camera.model};
 }
 
+const char* warning_for(Decoding decoding) {
+  if (decoding == Decoding::reference_frames) {
+    return "the decoder fell behind and skips some frames; use the camera's substream, or lower "
+           "its resolution or frame rate";
+  }
+  return decoding == Decoding::decoder_is_slow
+             ? "only key frames are decoded, because the decoder fell behind; use the camera's "
+               "substream, or lower its resolution or frame rate"
+             : "only key frames are decoded, because the cluster cannot compute more frames; use "
+               "--motion on, a smaller model or more workers";
+}
+
+double rounded(double fps) { return std::round(fps * 100) / 100; }
+
 }  // namespace
 
 Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors)
@@ -41,8 +55,13 @@ Monitor::Effects Monitor::removal(const Camera& camera, const home_assistant::Se
 
 void Monitor::on(const Frame& frame) {
   source_problem_.clear();
-  frame_ = frame.jpeg;
+  frames_.add(now_);
   if (!waiting_since_) waiting_since_ = now_;
+  if (!frame.reuses_result || result_.is_null() || !problem().empty()) return;
+  result_["reused"] = true;
+  result_["time_s"] = frame.time_s;
+  reused_.add(now_);
+  publish_result();
 }
 
 void Monitor::on(const SourceFailed& failure) {
@@ -52,27 +71,28 @@ void Monitor::on(const SourceFailed& failure) {
 
 void Monitor::on(const Outcome& outcome) {
   try {
-    Json result = parse_json(outcome.json.text());
-    if (result.at("state") == "done") {
-      take_result(filtered(camera_, std::move(result)));
-    } else if (result.at("state") != "superseded") {
-      job_problem_ = result.at("error").get<std::string>().substr(0, 300);
+    if (outcome.json.at("state") == "done") {
+      result_ = filtered(camera_, outcome.json);
+      if (!sensors_.prefix.empty()) sensor_state_ = home_assistant::state_of(result_);
+      if (!outcome.jpeg.empty()) frame_ = outcome.jpeg;
+      job_problem_.clear();
+      waiting_since_.reset();
+      computed_.add(now_);
+      publish_result();
+    } else if (outcome.json.at("state") != "superseded") {
+      job_problem_ = outcome.json.at("error").get<std::string>().substr(0, 300);
     }
   } catch (const Json::exception&) {
     job_problem_ = "a worker returned a malformed result";
   }
 }
 
-void Monitor::take_result(const Json& result) {
-  job_problem_.clear();
-  waiting_since_.reset();
+void Monitor::publish_result() {
   result_times_.push_back(now_);
   while (result_times_.size() > 2 && now_ - result_times_.front() > kRateWindow) {
     result_times_.pop_front();
   }
-  effects_.push_back({camera_topic(camera_.name, "result"), Blob::of(to_text(result))});
-  if (sensors_.prefix.empty()) return;
-  sensor_state_ = home_assistant::state_of(result);
+  effects_.push_back({camera_topic(camera_.name, "result"), Blob::of(to_text(result_))});
   if (sensor_state_.is_null()) return;
   for (const Json& label : sensor_state_["labels"]) last_seen_[label] = now_;
 }
@@ -81,15 +101,24 @@ void Monitor::on(const Rediscover& /*event*/) { told_available_.reset(); }
 
 void Monitor::on(const Tick& tick) {
   cluster_problem_ = tick.cluster_problem;
+  decoding_ = tick.decoding;
   const std::string why = problem();
   Json state = public_json(camera_);
   state["runs_on"] = gateway_;
   state["state"] = !why.empty() ? "failed" : result_times_.empty() ? "starting" : "online";
   state["problem"] = why;
   state["warnings"] = tick.warnings;
+  if (decoding_ != Decoding::all_frames) state["warnings"].push_back(warning_for(decoding_));
+  state["decoding"] = to_string(decoding_);
+  state["motion"] = camera_.motion;
+  state["asked_fps"] = rounded(asked_fps());
+  state["computed_fps"] = rounded(computed_.per_second(now_));
+  state["reused_fps"] = rounded(reused_.per_second(now_));
   state["measured_fps"] = why.empty() ? measured_fps() : 0;
   if (!result_times_.empty()) state["age_ms"] = (now_ - result_times_.back()).count();
-  effects_.push_back({camera_topic(camera_.name, "state"), Blob::of(to_text(state))});
+  effects_.push_back({.topic = camera_topic(camera_.name, "state"),
+                      .payload = Blob::of(to_text(state)),
+                      .is_periodic = true});
 }
 
 std::string Monitor::problem() const {
@@ -98,6 +127,19 @@ std::string Monitor::problem() const {
   }
   const bool is_stuck = waiting_since_ && now_ - *waiting_since_ > kResultTimeout;
   return is_stuck ? "frames get no results; see `hyps get status`" : "";
+}
+
+// A camera may deliver fewer frames than its limit.
+double Monitor::asked_fps() const {
+  if (decoding_ != Decoding::all_frames) return camera_.fps;
+  return std::min(camera_.fps, frames_.per_second(now_));
+}
+
+void Monitor::add_to(protocol::CameraReport& report) const {
+  report.asked_fps += asked_fps();
+  report.reused_fps += reused_.per_second(now_);
+  if (decoding_ != Decoding::all_frames) ++report.skipping;
+  if (decoding_ == Decoding::reference_frames) ++report.saturated;
 }
 
 double Monitor::measured_fps() const {
@@ -124,10 +166,11 @@ void Monitor::update_sensors() {
   Json labels = Json::array();
   for (const auto& seen : last_seen_) labels.push_back(seen.first);
   if (!is_available || (labels == told_labels_ && now_ < refresh_at_)) return;
-  sensor_state_["labels"] = told_labels_ = labels;
+  Json state = sensor_state_;
+  state["labels"] = told_labels_ = labels;
   refresh_at_ = now_ + kSensorRefresh;
   if (sensors_.show_pictures) tell_sensors("picture", frame_, false);
-  tell_sensors("state", Blob::of(to_text(sensor_state_)), false);
+  tell_sensors("state", Blob::of(to_text(state)), false);
 }
 
 void Monitor::tell_sensors(const char* what, Blob payload, bool retained) {

@@ -6,34 +6,40 @@
 #include <optional>
 #include <variant>
 
-#include "common/base/time.hpp"
+#include "common/base/rate_meter.hpp"
 #include "common/home_assistant/messages.hpp"
+#include "common/protocol/client.hpp"
 #include "common/transport/bus.hpp"
 #include "services/gateway/cameras/camera.hpp"
+#include "services/gateway/cameras/decode_budget.hpp"
 
 namespace hyps::gateway {
 
 class Monitor {
  public:
   struct Frame {
-    Blob jpeg;
+    double time_s = 0;
+    bool reuses_result = false;
   };
   struct SourceFailed {
     std::string why;
   };
   struct Outcome {
-    Blob json;
+    Json json;
+    Blob jpeg = {};  // The analysed frame, if it is still known.
   };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
     std::string cluster_problem = {};
     std::vector<std::string> warnings = {};
+    Decoding decoding = Decoding::all_frames;
   };
   using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
 
   Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors);
   Effects step(const Event& event, Milliseconds now);
+  void add_to(protocol::CameraReport& report) const;
 
   // Deletes a camera from Home Assistant.
   static Effects removal(const Camera& camera, const home_assistant::Settings& sensors);
@@ -44,11 +50,12 @@ class Monitor {
   void on(const Outcome& outcome);
   void on(const Rediscover& event);
   void on(const Tick& tick);
-  void take_result(const Json& result);
+  void publish_result();
   void update_sensors();
   void tell_sensors(const char* what, Blob payload, bool retained);
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
+  [[nodiscard]] double asked_fps() const;
 
   const Camera camera_;
   const std::string gateway_;
@@ -61,6 +68,11 @@ class Monitor {
   std::string job_problem_;
   std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
   std::deque<Milliseconds> result_times_;
+  Json result_;  // The latest, filtered.
+  RateMeter frames_;
+  RateMeter computed_;
+  RateMeter reused_;
+  Decoding decoding_ = Decoding::all_frames;
 
   Blob frame_;
   Json sensor_state_;

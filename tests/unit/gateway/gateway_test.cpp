@@ -73,28 +73,96 @@ TEST(Assignment, SpreadsCamerasOverGatewaysWithFfmpeg) {
   std::map<std::string, Camera> cameras;
   for (const char* name : {"1", "2", "3", "4", "5", "6"}) cameras[name] = door();
   cameras["5"].gateway = cameras["6"].gateway = "a";
-  const auto owners = assign(cameras, {{"a", true}, {"b", true}, {"c", true}, {"d", false}});
+  const auto owners =
+      assign(cameras, {{"a", {true}}, {"b", {true}}, {"c", {true}}, {"d", {false}}}, {});
   std::map<std::string, int> load;
   for (const auto& owner : owners) ++load[owner.second];
   EXPECT_EQ(load, (std::map<std::string, int>{{"a", 2}, {"b", 2}, {"c", 2}}));
   EXPECT_EQ(owners.at("6"), "a");
 }
 
+using Names = std::set<std::string>;
+
+TEST(Assignment, BalancesMeasuredCostsAndSparesTheHubsMachine) {
+  std::map<std::string, Camera> cameras{{"1", door()}, {"2", door()}, {"3", door()}};
+  Gateways gateways{
+      {"hub", {true, true, Names()}}, {"a", {true, false, Names()}}, {"b", {true, false, Names()}}};
+  for (const auto& [name, owner] : assign(cameras, gateways, {})) EXPECT_NE(owner, "hub");
+  cameras["4K"] = door();
+  gateways["a"].cameras = Names{"1", "4K"};
+  gateways["b"].cameras = Names{"2", "3"};
+  const Costs costs{{"1", 30}, {"2", 30}, {"3", 35}, {"4K", 900}};
+  using Owners = std::map<std::string, std::string>;
+  EXPECT_EQ(assign(cameras, gateways, costs),
+            (Owners{{"1", "b"}, {"2", "b"}, {"3", "b"}, {"4K", "a"}}));
+}
+
+// Each gateway acts on its own, and the others see its heartbeat afterwards.
+TEST(Assignment, SettlesFromAnyStateWithOneReaderPerCamera) {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    Random random(seed);
+    std::map<std::string, Camera> cameras;
+    Costs costs;
+    for (std::uint64_t i = 1 + random.below(12); i > 0; --i) {
+      cameras[std::to_string(i)] = door();
+      costs[std::to_string(i)] = static_cast<int>(random.between(20, 200));
+    }
+    Gateways gateways;
+    for (const std::string id : {"a", "b", "c", "d"}) {
+      Names read;
+      for (const auto& [name, camera] : cameras) {
+        if (random.below(3) == 0) read.insert(name);
+      }
+      gateways[id] = {true, id == "a", read};
+    }
+    int changes = 0;
+    for (int round = 0; round < 10; ++round) {
+      changes = 0;
+      for (auto& [id, gateway] : gateways) {
+        Names read;
+        for (const auto& [name, owner] : assign(cameras, gateways, costs)) {
+          if (owner == id) read.insert(name);
+        }
+        changes += std::exchange(gateway.cameras, read) != read ? 1 : 0;
+      }
+    }
+    EXPECT_EQ(changes, 0) << seed;
+    std::size_t readers = 0;
+    for (const auto& [id, gateway] : gateways) readers += gateway.cameras.value_or(Names()).size();
+    EXPECT_EQ(readers, cameras.size()) << seed;
+  }
+}
+
+TEST(Camera, AStoredDefinitionWithoutMotionGatingDoesNotChange) {
+  const Json stored = parse_json(R"({"name": "door", "display_name": "Door", "url": "rtsp://c/s",
+      "model": "m", "gateway": "", "fps": 5.0, "rotation": 0, "max_side": 1280, "revision": "1",
+      "zones": {"z": [[0.0, 0.0], [1.0, 0.0], [1.0, 1.0]]}, "thresholds": {"cat": 0.5}})");
+  auto camera = stored.get<Camera>();
+  EXPECT_FALSE(camera.motion);
+  EXPECT_EQ(Json(camera), stored);
+  camera.motion = true;
+  camera.sensitivity = 0.9;
+  EXPECT_EQ(Json(camera).get<Camera>(), camera);
+  camera.sensitivity = 50;
+  EXPECT_FALSE(check(camera));
+}
+
 class Monitoring : public testing::Test {
  protected:
   void at(int seconds, const Monitor::Event& event) {
     for (const bus::Message& message : monitor_.step(event, std::chrono::seconds(seconds))) {
+      if (message.topic.ends_with("/result"))
+        results_.push_back(parse_json(message.payload.text()));
       if (!message.topic.ends_with("/state")) continue;
       (message.topic.starts_with("ha/") ? sensors_ : state_) = parse_json(message.payload.text());
     }
   }
-  void result_at(int seconds, const Json& result) {
-    at(seconds, Monitor::Outcome{Blob::of(result.dump())});
-  }
+  void result_at(int seconds, const Json& result) { at(seconds, Monitor::Outcome{result}); }
 
   Monitor monitor_{door(), "pi", {"ha", "person", "hub", 30}};
   Json state_;
   Json sensors_;
+  std::vector<Json> results_;
 };
 
 TEST_F(Monitoring, HoldsALabelForTheStatedTime) {
@@ -107,6 +175,18 @@ TEST_F(Monitoring, HoldsALabelForTheStatedTime) {
   EXPECT_EQ(sensors_["labels"], Json::array());
   EXPECT_EQ(state_["measured_fps"], 1);
   EXPECT_EQ(state_["age_ms"], 1000);
+}
+
+TEST_F(Monitoring, RepeatsAResultOnlyWhileTheClusterConfirmsIt) {
+  at(0, Monitor::Frame{0, true});
+  EXPECT_EQ(results_.size(), 0U);
+  result_at(0, person_at(50, 50));
+  for (int second = 1; second <= 60; ++second) at(second, Monitor::Frame{second * 1.0, true});
+  ASSERT_EQ(results_.size(), 32U);
+  EXPECT_FALSE(results_[0].contains("reused"));
+  EXPECT_EQ(results_[31]["reused"], true);
+  EXPECT_EQ(results_[31]["time_s"], 31);
+  EXPECT_EQ(results_[31]["detections"], results_[0]["detections"]);
 }
 
 TEST_F(Monitoring, ReportsMissingAndMalformedResults) {

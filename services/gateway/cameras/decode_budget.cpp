@@ -1,0 +1,119 @@
+#include "services/gateway/cameras/decode_budget.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace hyps::gateway {
+namespace {
+
+constexpr Milliseconds kWindow{10'000};
+constexpr double kNoticeableLagS = 0.5;
+constexpr double kMaxLagS = 2;
+constexpr Milliseconds kMinLagTime{2000};  // A burst after a pause in the network is shorter.
+constexpr double kMaxKeyRate = 4;          // Above it, skipping other frames saves little.
+constexpr double kMinIdleShare = 0.25;     // Workers need this much spare time for more frames.
+constexpr Milliseconds kRecoveryTrial{60'000};
+constexpr int kMaxDoublings = 5;
+// A camera's share of the cluster, relative to its key frames. With a tiny share, it drops the
+// other frames immediately. Near one, each change affects all shares, so it waits for its turn.
+constexpr double kTinyShare = 0.7;
+constexpr double kSmallShare = 1.05;
+constexpr double kUnfairShare = 1.25;
+constexpr std::uint64_t kTurns = 6;
+
+double seconds_of(Milliseconds time) { return std::chrono::duration<double>(time).count(); }
+
+}  // namespace
+
+void DecodeBudget::start() {
+  needs_restart_ = false;
+  window_ = {};
+  last_frame_.reset();
+  lag_s_ = 0;
+  lagging_since_.reset();
+}
+
+void DecodeBudget::on_frame(const video::Frame& frame, bool is_wanted, double cpu_s,
+                            Milliseconds now) {
+  measure_lag(frame.time_s, now);
+  if (window_.begin && now - *window_.begin >= kWindow) close_window(frame, cpu_s, now);
+  if (!window_.begin) window_ = {now, frame.time_s, cpu_s, frame.key_frames};
+  ++window_.frames;
+  if (is_wanted) ++window_.wanted;
+}
+
+void DecodeBudget::measure_lag(double time_s, Milliseconds now) {
+  if (last_frame_ && time_s >= last_frame_->first) {
+    lag_s_ = std::max(
+        0.0, lag_s_ + seconds_of(now - last_frame_->second) - (time_s - last_frame_->first));
+  }
+  last_frame_ = {time_s, now};
+  if (lag_s_ < kNoticeableLagS) {
+    lagging_since_.reset();
+  } else if (!lagging_since_) {
+    lagging_since_ = now;
+    was_idle_ = false;
+  }
+}
+
+// If the decoder is idle, the lag comes from the camera's clock. One probe can miss a busy thread.
+void DecodeBudget::on_probe(bool is_idle, Milliseconds now) {
+  if (std::exchange(was_idle_, is_idle) && is_idle) {
+    lag_s_ = 0;
+    lagging_since_.reset();
+  } else if (lagging_since_ && lag_s_ > kMaxLagS && now - *lagging_since_ >= kMinLagTime) {
+    // The restart also drops the backlog.
+    change_to(
+        decoding_ == Decoding::all_frames ? Decoding::reference_frames : Decoding::decoder_is_slow,
+        now);
+  }
+}
+
+void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Milliseconds now) {
+  const Window window = std::exchange(window_, {});
+  const double stream_s = frame.time_s - window.time_s;
+  if (stream_s <= 0) return;
+  const auto key_frames = static_cast<double>(frame.key_frames - window.key_frames);
+  const double mean_frames = window.mean_fps * stream_s;  // What the average camera got meanwhile.
+  const bool is_our_turn = ++turn_ % kTurns == 0;
+  if (may_recover(window, is_our_turn && mean_frames > kUnfairShare * key_frames, now)) {
+    return change_to(
+        decoding_ == Decoding::decoder_is_slow ? Decoding::reference_frames : Decoding::all_frames,
+        now);
+  }
+  if (has_only_key_frames(decoding_)) return;
+  // Small changes are not reported, so that all gateways plan with the same figure.
+  const double cost = std::clamp(1000 * (cpu_s - window.cpu_s) / stream_s, 1.0, 1e6);
+  if (std::abs(cost - cost_) > cost_ / 4.0) cost_ = static_cast<int>(cost);
+  const bool is_mostly_refused = 2 * (window.wanted - window.submitted) > window.frames;
+  // The camera's own count is noisy, so it counts only where it is clearly above the mean.
+  const double share =
+      window.mean_fps > 0 ? std::max(mean_frames, window.submitted - 2.0) : window.submitted;
+  if (is_mostly_refused && share < (is_our_turn ? kSmallShare : kTinyShare) * key_frames &&
+      key_frames <= kMaxKeyRate * stream_s) {
+    change_to(Decoding::cluster_is_busy, now);
+  }
+}
+
+bool DecodeBudget::may_recover(const Window& window, bool is_left_behind, Milliseconds now) const {
+  const bool is_busy = decoding_ == Decoding::cluster_is_busy;
+  const Milliseconds pause = (is_busy ? kWindow : kRecoveryTrial) * (1 << failed_recoveries_);
+  if (decoding_ == Decoding::all_frames || now - changed_at_ < pause) return false;
+  if (is_busy && is_left_behind) return true;
+  return idle_share_ ? *idle_share_ >= kMinIdleShare : window.submitted >= window.wanted;
+}
+
+void DecodeBudget::change_to(Decoding decoding, Milliseconds now) {
+  if (decoding < decoding_) {
+    recovered_at_ = now;
+  } else if (const auto recovered_at = std::exchange(recovered_at_, std::nullopt)) {
+    const bool has_failed = now - *recovered_at < kRecoveryTrial;
+    failed_recoveries_ = has_failed ? std::min(failed_recoveries_ + 1, kMaxDoublings) : 0;
+  }
+  decoding_ = decoding;
+  changed_at_ = now;
+  needs_restart_ = true;
+  lagging_since_.reset();
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,93 @@
+#include "services/gateway/cameras/sampler.hpp"
+
+#include <algorithm>
+
+namespace hyps::gateway {
+namespace {
+
+// With its latency, an unchanged scene gets a new result at least every ten seconds.
+constexpr Milliseconds kRefreshInterval{7000};
+constexpr Milliseconds kResendInterval{5000};
+constexpr Milliseconds kPendingLifetime{30'000};
+constexpr std::ptrdiff_t kMaxPendingFrames = 8;
+
+}  // namespace
+
+Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now) {
+  while (!pending_.empty() && now - pending_.front().at > kPendingLifetime) pending_.pop_front();
+  const Milliseconds period = now - std::exchange(frame_at_, now);
+  frame_ = std::move(frame);
+  if (camera_.motion) thumbnail_ = thumbnail_of(frame_.image);
+  const bool is_new = shows_change();
+  Effects effects{
+      .is_wanted = is_new || now - submitted_at_ >= kRefreshInterval,
+      .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
+  if (!effects.is_wanted) return effects;
+  if (hub == Hub::without_offers && may_send_without_permit(now)) {
+    effects.submit = submit(now);
+    effects.reuse = false;
+  } else if (hub == Hub::with_offers && (!offered_at_ || now - *offered_at_ >= kResendInterval)) {
+    offered_at_ = now;
+    effects.offer = std::min(period, kPendingLifetime);
+    effects.reuse = false;
+  }
+  return effects;
+}
+
+Sampler::Effects Sampler::on_permit(Milliseconds now) {
+  if (!std::exchange(offered_at_, std::nullopt)) return {};
+  return {.submit = submit(now)};
+}
+
+std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_view state,
+                                                 Milliseconds now) {
+  if (state == "superseded") {
+    paused_until_ = now + kResendInterval;
+  } else {
+    paused_until_ = now;
+    reference_.reset();
+  }
+  const auto found = std::ranges::find(pending_, job, [](const Pending& p) { return p.sent.job; });
+  if (found == pending_.end()) return std::nullopt;
+  Sent sent = std::move(found->sent);
+  if (state == "done") {
+    reference_ = std::move(found->thumbnail);
+    pending_.erase(pending_.begin(), found + 1);  // Results arrive in order.
+  } else {
+    // The next frame was compared with this one, which now gets no result.
+    if (!found->is_refresh && found + 1 != pending_.end()) found[1].is_refresh = false;
+    pending_.erase(found);
+  }
+  return sent;
+}
+
+void Sampler::reset() {
+  pending_.clear();
+  offered_at_.reset();
+  paused_until_ = Milliseconds(0);
+}
+
+bool Sampler::shows_change() const {
+  if (!camera_.motion || (pending_.empty() && !reference_)) return true;
+  return has_changed(camera_, pending_.empty() ? *reference_ : pending_.back().thumbnail,
+                     thumbnail_);
+}
+
+// A hub before 0.4.0 shows that it is busy only by superseding frames, or by not replying.
+bool Sampler::may_send_without_permit(Milliseconds now) const {
+  const auto is_recent = [now](const Pending& one) { return now - one.at < kResendInterval; };
+  return now >= paused_until_ && std::ranges::count_if(pending_, is_recent) < kMaxPendingFrames;
+}
+
+std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
+  auto jpeg = image::to_jpeg(frame_.image);
+  if (!jpeg) return std::nullopt;
+  const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)), Blob::of(std::move(*jpeg)),
+                  frame_.time_s};
+  const bool is_refresh = !shows_change();
+  pending_.push_back({sent, thumbnail_, is_refresh, now});
+  submitted_at_ = now;
+  return sent;
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,65 @@
+// Chooses which frames of a camera are computed, and when they are sent. A pure core.
+#pragma once
+
+#include <deque>
+#include <optional>
+
+#include "common/base/ids.hpp"
+#include "common/base/time.hpp"
+#include "common/video/frame_parser.hpp"
+#include "services/gateway/cameras/motion.hpp"
+
+namespace hyps::gateway {
+
+class Sampler {
+ public:
+  enum class Hub : std::uint8_t { unreachable, without_offers, with_offers };
+  struct Sent {
+    JobId job;
+    Blob jpeg;
+    double time_s = 0;
+  };
+  struct Effects {
+    bool is_wanted = false;                  // The frame should be computed.
+    bool reuse = false;                      // The latest result still describes the scene.
+    std::optional<Milliseconds> offer = {};  // With the period of the frames.
+    std::optional<Sent> submit = {};
+  };
+
+  // Job IDs begin with `job_prefix`.
+  Sampler(Camera camera, std::string job_prefix)
+      : camera_(std::move(camera)), job_prefix_(std::move(job_prefix)) {}
+
+  Effects on_frame(video::Frame frame, Hub hub, Milliseconds now);
+  Effects on_permit(Milliseconds now);
+  // Returns the job's frame, unless it has been forgotten.
+  std::optional<Sent> on_outcome(const JobId& job, std::string_view state, Milliseconds now);
+  // The hub or the broker has restarted, so offers and jobs may be lost.
+  void reset();
+
+ private:
+  struct Pending {
+    Sent sent;
+    Thumbnail thumbnail;
+    bool is_refresh = false;  // It shows the same scene as the frame before it.
+    Milliseconds at{0};
+  };
+  [[nodiscard]] bool shows_change() const;
+  [[nodiscard]] bool may_send_without_permit(Milliseconds now) const;
+  std::optional<Sent> submit(Milliseconds now);
+
+  const Camera camera_;
+  const std::string job_prefix_;
+  std::uint64_t jobs_ = 0;
+
+  video::Frame frame_;  // The newest.
+  Thumbnail thumbnail_;
+  Milliseconds frame_at_{0};
+  std::optional<Thumbnail> reference_;  // Of the frame that has the latest result.
+  std::deque<Pending> pending_;
+  Milliseconds submitted_at_{0};
+  std::optional<Milliseconds> offered_at_;
+  Milliseconds paused_until_{0};
+};
+
+}  // namespace hyps::gateway
