@@ -1,5 +1,7 @@
 // Frame rate, result age and disk writes of an emulated cluster that cameras keep busy.
 #include "tests/bench/cameras/followers.hpp"
+#include "tests/bench/cameras/gating.hpp"
+#include "tests/bench/cameras/rig.hpp"
 #include "tests/bench/cameras/roles.hpp"
 #include "tests/bench/cameras/site.hpp"
 #include "tests/bench/support/cluster.hpp"
@@ -14,6 +16,7 @@ struct Bench {
   Options options;
   std::string photo = test::assets_folder() + "/photos/darknet_dog.jpg";
   double seconds = 20;
+  std::vector<int> cameras{2, 6, 12, 24};
   int frames = 100'000;
   std::optional<Report> report;
   std::string model;  // The file that is being measured.
@@ -29,16 +32,151 @@ struct Bench {
   }
 };
 
-struct Series {
+template <typename Run>
+struct SeriesOf {
   Samples baseline;
-  std::vector<Measured> runs;
+  std::vector<Run> runs;
 
-  [[nodiscard]] Side of(double Measured::*field, const char* name = "cluster") const {
+  [[nodiscard]] Side of(double Run::*field, const char* name = "cluster") const {
     Side side{name, {}};
-    for (const Measured& run : runs) side.samples.push_back(run.*field);
+    for (const Run& run : runs) side.samples.push_back(run.*field);
     return side;
   }
 };
+using Series = SeriesOf<Measured>;
+
+std::string video_file(const char* name) { return test::assets_folder() + "/video/" + name; }
+
+// Runs ffmpeg, and returns the path of its output.
+std::string convert(Bench& b, const std::string& input, std::vector<std::string> options,
+                    const char* output) {
+  options.insert(options.begin(), {"ffmpeg", "-v", "error", "-y", "-i", input});
+  options.push_back(b.folder.path() / output);
+  if (const auto run = test::run_program(options, 600'000); run.code != 0) fail(run.errors);
+  return options.back();
+}
+
+// Six devices that also run the hub, the broker, the gateways and the decoders.
+class Reference {
+ public:
+  Reference(Bench& b, const std::string& clip)
+      : b_(b), site_(kSixDevices, convert(b, clip, {"-frames:v", "1", "-q:v", "4"}, "frame.jpg")) {
+    site_.deploy(b.model, "net");
+    site_.move_hub_to_first_device();
+    rig_.emplace(site_, clip);
+  }
+
+  Site& site() { return site_; }
+  [[nodiscard]] double idle_ms() const { return rig_->idle_ms(); }
+
+  // Alternates the baseline with the cameras.
+  SeriesOf<Watched> watch(int cameras, const char* motion, const std::function<void()>& fault = {},
+                          const std::function<void()>& repair = {}) {
+    const double seconds =
+        b_.seconds * std::max(1.0, cameras / 12.0);  // For enough frames of each.
+    SeriesOf<Watched> series;
+    for (int round = 0; round < b_.options.rounds; ++round) {
+      series.baseline.push_back(site_.independent_fps(b_.model, b_.seconds / 4));
+      series.runs.push_back(rig_->watch(cameras, motion, seconds, fault));
+      if (repair) repair();
+    }
+    return series;
+  }
+
+  void add_rows(const std::string& what, SeriesOf<Watched> series, std::optional<Aim> rate) {
+    b_.add(what, "frames/s", series.of(&Watched::fps),
+           Side{"six independent processes", series.baseline}, rate);
+    b_.add(what + ", slowest camera", "of the mean", series.of(&Watched::slowest_share), {},
+           median_at_least(0.8));
+    for (double& fps : series.baseline) fps = 6000 / fps;
+    b_.add(what + ", latency", "ms", series.of(&Watched::latency_ms),
+           Side{"frame time of one process", series.baseline}, ratio_at_most(3));
+  }
+
+ private:
+  Bench& b_;
+  Site site_;
+  std::optional<Rig> rig_;
+};
+
+void rtsp_cameras(Bench& b) {
+  Reference reference(b, video_file("still-640x360.mp4"));
+  for (const int cameras : b.cameras) {
+    const std::string what = fmt::format("{} cameras", cameras);
+    const auto series = reference.watch(cameras, "off");
+    reference.add_rows(what, series,
+                       ratio_at_least(cameras <= 2   ? 0.85
+                                      : cameras <= 6 ? 0.7
+                                                     : 0.6));
+    if (cameras == 2) {
+      b.add(what + ", CPU of hub, broker and gateways", "ms per frame",
+            series.of(&Watched::coordination_ms), {}, median_at_most(6));
+      b.add("the same without cameras", "ms per second", {"cluster", {reference.idle_ms()}}, {},
+            {});
+    }
+    if (cameras == 24) {
+      b.add(what + ", memory of the first device", "MB", series.of(&Watched::memory_mb), {},
+            median_at_most(500));
+    }
+  }
+}
+
+void full_hd(Bench& b) {
+  Reference reference(b, convert(b, video_file("still-640x360.mp4"),
+                                 {"-s", "1920x1080", "-g", "50", "-preset", "fast"}, "1080p.mp4"));
+  reference.add_rows("2 cameras at 1080p", reference.watch(2, "off"), ratio_at_least(0.6));
+}
+
+void restart_worker(Site& site, const std::string& id) {
+  site.cluster().services().start(id);
+  while (site.cluster().hyps({"get", "status"}).find("6 online") == std::string::npos) {
+    site.wait_until_loaded();
+  }
+  site.wait_until_loaded();
+}
+
+void killed_worker(Bench& b) {
+  Reference reference(b, video_file("still-640x360.mp4"));
+  Site& site = reference.site();
+  for (const int cameras : b.cameras) {
+    reference.add_rows(fmt::format("{} cameras, a worker killed", cameras),
+                       reference.watch(
+                           cameras, "off", [&] { site.cluster().services().kill("w4"); },
+                           [&] { restart_worker(site, "w4"); }),
+                       {});
+  }
+}
+
+void three_control_nodes(Bench& b) {
+  Reference reference(b, video_file("still-640x360.mp4"));
+  const Followers followers(reference.site());
+  for (const int cameras : b.cameras) {
+    reference.add_rows(fmt::format("{} cameras, three control nodes", cameras),
+                       reference.watch(cameras, "off"), {});
+  }
+}
+
+void still_scenes(Bench& b) {
+  constexpr int kCameras = 12;
+  const auto series = Reference(b, video_file("still-640x360.mp4")).watch(kCameras, "on");
+  b.add("12 still cameras, motion on", "frames/s", series.of(&Watched::fps),
+        Side{"asked for", {kCameras * kCameraFps}}, ratio_at_most(0.05));
+  b.add("12 still cameras, longest gap", "s", series.of(&Watched::longest_gap_s), {},
+        max_at_most(10));
+}
+
+void visitors(Bench& b) {
+  const auto detect = load_detector(b.model);
+  const Gated gated = replay_gated(
+      video_file("one-by-one-person-detection.mp4"), kCameraFps, [&](const Blob& jpeg) {
+        const auto found = parse_json(detect(jpeg)).at("detections");
+        return std::any_of(found.begin(), found.end(), [](auto& one) { return one.at("id") == 0; });
+      });
+  b.add("visitors, frames computed", "%", {"motion on", {100 * gated.computed_share}}, {},
+        median_at_most(50));
+  b.add("visitors, same verdict on people", "%", {"motion on", {100 * gated.agreeing_share}}, {},
+        median_at_least(97));
+}
 
 // Alternates the baseline with the cluster, which has `count` equal devices.
 Series compare(Bench& b, Site& site, int count, Load load, const std::string& what, double target,
@@ -54,6 +192,43 @@ Series compare(Bench& b, Site& site, int count, Load load, const std::string& wh
   b.add(what, "frames/s", series.of(&Measured::fps), Side{"one process", series.baseline},
         ratio_at_least(target));
   return series;
+}
+
+// Plain MQTT publishers cannot be slowed down, so the hub has to shed their surplus frames.
+void flood(Bench& b) {
+  constexpr double kUnlimited = 1e6;  // Site limits the publishers to 80 Mbit/s.
+  Site site(kSixDevices, b.photo);
+  site.deploy(b.model, "net");
+  site.move_hub_to_first_device();
+  const Series calm = compare(b, site, 6, {}, "publishers at 1.5 times the capacity", 4);
+  const double capacity = 6 * summary_of(calm.baseline).median;
+  Series before;
+  Series during;
+  Series after;
+  Samples status_ms;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    Load load{.capacity = capacity, .seconds = 10, .durability = "none"};
+    before.runs.push_back(site.measure("net", load));
+    during.baseline.push_back(site.baseline_fps(b.model, "0.2", b.seconds / 2));
+    auto flooding = std::async(std::launch::async, [&] {
+      return site.measure("net", {.capacity = kUnlimited, .seconds = 57, .durability = "none"});
+    });
+    // Any backlog delays the end of the flood, and so counts towards the five seconds.
+    const double recovered_ms = now_ms(false) + 65'000;
+    while (flooding.wait_for(std::chrono::seconds(3)) == std::future_status::timeout) {
+      status_ms.push_back(time_ms([&] {
+        (void)site.cluster().services().hyps({"get", "status"});
+      }));
+    }
+    during.runs.push_back(flooding.get());
+    load.warm_up_s = (recovered_ms - now_ms(false)) / 1000;
+    after.runs.push_back(load.warm_up_s > 0 ? site.measure("net", load) : Measured());
+  }
+  b.add("publishers at 80 Mbit/s, durability none", "frames/s", during.of(&Measured::fps),
+        Side{"one process", during.baseline}, ratio_at_least(3));
+  b.add("meanwhile, get status", "ms", {"cluster", status_ms}, {}, max_at_most(2000));
+  b.add("from 5 s after a minute of that", "frames/s", after.of(&Measured::fps),
+        before.of(&Measured::fps, "before"), ratio_at_least(0.95));
 }
 
 void one_device(Bench& b) {
@@ -78,10 +253,6 @@ void six_devices(Bench& b) {
   b.add("worker traffic per computed frame", "bytes", two.of(&Measured::link_bytes), b.jpeg(),
         ratio_at_most(1.3));
   compare(b, site, 6, {.cameras = 12}, "six devices, 12 cameras", 5.2);
-  for (const char* service : {"hub", "broker"}) {
-    site.cluster().testbed().change("adopt", 1, std::to_string(site.cluster().pid(service)));
-  }
-  compare(b, site, 6, {}, "hub and broker on the first device", 4.8);
 }
 
 void faults(Bench& b) {
@@ -91,11 +262,7 @@ void faults(Bench& b) {
   const auto restart = [&] {
     cluster.services().kill("w1");
     cluster.testbed().change("cpu", 1, "0.2");
-    cluster.services().start("w1");
-    while (cluster.hyps({"get", "status"}).find("6 online") == std::string::npos) {
-      site.wait_until_loaded();
-    }
-    site.wait_until_loaded();
+    restart_worker(site, "w1");
   };
   compare(b, site, 6, {.fault = [&] { cluster.services().kill("w1"); }}, "from 5 s after a kill",
           0.9 * 5, restart);
@@ -244,6 +411,31 @@ void endurance(Bench& b) {
   }
 }
 
+struct Part {
+  const char* name;
+  void (*run)(Bench&);
+  enum class Models : std::uint8_t { first, last, all } models;
+  bool is_default = true;
+};
+
+// The first model is the small one.
+const std::vector<Part> kParts{{"rtsp", rtsp_cameras, Part::Models::last},
+                               {"1080p", full_hd, Part::Models::last},
+                               {"still", still_scenes, Part::Models::last},
+                               {"visitors", visitors, Part::Models::first},
+                               {"flood", flood, Part::Models::first},
+                               {"rtsp-kill", killed_worker, Part::Models::last, false},
+                               {"rtsp-control", three_control_nodes, Part::Models::last, false},
+                               {"one", one_device, Part::Models::all, false},
+                               {"six", six_devices, Part::Models::all, false},
+                               {"faults", faults, Part::Models::all, false},
+                               {"unequal", unequal_devices, Part::Models::all, false},
+                               {"slow-disk", slow_disk, Part::Models::all, false},
+                               {"control", control_nodes, Part::Models::all, false},
+                               {"disk", disk, Part::Models::first, false},
+                               {"pipelines", pipelines, Part::Models::first, false},
+                               {"endurance", endurance, Part::Models::first, false}};
+
 int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::string>& parts) {
   if (!std::filesystem::exists(b.photo))
     throw CannotRunHere("set HYPS_ASSETS, or give --photo and --model");
@@ -254,22 +446,15 @@ int run_parts(Bench& b, std::vector<std::string> models, const std::vector<std::
   }
   b.report.emplace("cameras", b.options);
   b.report->note("seconds", b.seconds);
-  const auto run_if_chosen = [&](const char* name, void (*part)(Bench&)) {
-    if (parts.empty() || std::ranges::count(parts, name) > 0) part(b);
-  };
-  for (const std::string& model : models) {
-    b.model = model;
-    run_if_chosen("one", one_device);
-    run_if_chosen("six", six_devices);
-    run_if_chosen("faults", faults);
-    run_if_chosen("unequal", unequal_devices);
-    run_if_chosen("slow-disk", slow_disk);
-    if (std::ranges::count(parts, "control") > 0) control_nodes(b);
+  for (const Part& part : kParts) {
+    if (parts.empty() ? !part.is_default : std::ranges::count(parts, part.name) == 0) continue;
+    for (const std::string& model : models) {
+      const std::string& only = part.models == Part::Models::first ? models.front() : models.back();
+      if (part.models != Part::Models::all && &model != &only) continue;
+      b.model = model;
+      part.run(b);
+    }
   }
-  b.model = models.front();
-  run_if_chosen("disk", disk);
-  run_if_chosen("pipelines", pipelines);
-  run_if_chosen("endurance", endurance);
   return b.report->finish();
 }
 
@@ -289,9 +474,10 @@ int main(int argc, char** argv) {
     arguments.option("--photo", &b.photo, "The frame that the cameras send");
     arguments.option("--seconds", &b.seconds, "Length of each measurement").show_default();
     arguments.option("--frames", &b.frames, "Length of the endurance run").show_default();
-    arguments.option("--parts", &parts, "Run only these parts. control runs only if it is named")
-        .one_of({"one", "six", "faults", "unequal", "slow-disk", "disk", "pipelines", "endurance",
-                 "control"});
+    arguments.option("--cameras", &b.cameras, "Numbers of RTSP cameras [2 6 12 24]");
+    std::vector<std::string> names;
+    for (const bench::Part& part : bench::kParts) names.emplace_back(part.name);
+    arguments.option("--parts", &parts, "Run these parts [the first five]").one_of(names);
     arguments.option("--role", &role, "Internal: the order for a process on a device, as JSON");
     if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
     if (role.empty()) return bench::run_parts(b, models, parts);

@@ -57,19 +57,24 @@ class FrameLog {
 
 }  // namespace
 
-json run_loop(const json& order) {
+std::function<std::string(const Blob&)> load_detector(const std::string& file) {
   cli::ModelFiles files;
-  files.model = order.at("model");
-  const cli::Model model = or_fail(cli::load_model(files));
-  const Blob photo = photo_of(order);
-  const auto engine = engine::make_onednn_engine(1);
-  const auto network = or_fail(engine->compile(model.graph));
-  const auto frame = [&] {
+  files.model = file;
+  const auto model = std::make_shared<const cli::Model>(or_fail(cli::load_model(files)));
+  const std::shared_ptr engine = engine::make_onednn_engine(1);
+  const std::shared_ptr network = or_fail(engine->compile(model->graph));
+  return [model, engine, network](const Blob& photo) {
     const auto input =
-        or_fail(image::ingest(photo, model.preprocess, model.graph.inputs, &onnx::parse_tensor));
-    or_fail(answer::report(model.graph.outputs, or_fail(network->run(input.tensors)), model.reader,
-                           5, input.placement));
+        or_fail(image::ingest(photo, model->preprocess, model->graph.inputs, &onnx::parse_tensor));
+    return or_fail(answer::report(model->graph.outputs, or_fail(network->run(input.tensors)),
+                                  model->reader, 5, input.placement));
   };
+}
+
+json run_loop(const json& order) {
+  const auto detect = load_detector(order.at("model"));
+  const Blob photo = photo_of(order);
+  const auto frame = [&] { detect(photo); };
   frame();
   int frames = 0;
   double ms = 0;

@@ -3,7 +3,12 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/blob.hpp"
+
 namespace hyps::bench {
+
+// Returns a function from an image to its result.
+std::function<std::string(const Blob&)> load_detector(const std::string& file);
 
 // The baseline: decodes, infers and postprocesses in a loop. Takes {model, photo, seconds}, and
 // returns the frames per second.

@@ -8,6 +8,7 @@
 #include "common/base/proc_file.hpp"
 #include "tests/bench/support/measure.hpp"
 #include "tests/bench/support/testbed.hpp"
+#include "tests/bench/support/usage.hpp"
 
 namespace hyps::bench {
 
@@ -37,9 +38,9 @@ class Site {
         photo_(std::move(photo)),
         cluster_({.count = workers_,
                   .rate = rate,
-                  .cpu = fmt::format("{},none,none,none,none", fmt::join(cores, ",")),
+                  .cpu = fmt::format("{0},none,none,none,none,{0}", fmt::join(cores, ",")),
                   .worker = memory,
-                  .spare = 4},
+                  .spare = 4 + workers_},
                  [this](test::Cluster& services) {
                    services.run_under("hub", {"env", "LD_PRELOAD=" HYPS_FAULTS_LIBRARY,
                                               "HYPS_FAULTS=" + faults_.path().string()});
@@ -48,7 +49,30 @@ class Site {
   }
 
   DeviceCluster& cluster() { return cluster_; }
-  [[nodiscard]] std::array<int, 2> follower_devices() const { return {workers_ + 3, workers_ + 4}; }
+  [[nodiscard]] int workers() const { return workers_; }
+  [[nodiscard]] int camera_device() const { return workers_ + 1; }
+  [[nodiscard]] std::array<int, 2> follower_devices() const {
+    return is_hub_on_a_device_ ? std::array{2, 3} : std::array{workers_ + 3, workers_ + 4};
+  }
+  // From now on, the control services use the first device's CPU time and memory.
+  void move_hub_to_first_device() {
+    for (const char* service : {"hub", "broker", "manager", "voter"}) {
+      cluster_.testbed().change("adopt", 1, std::to_string(cluster_.pid(service)));
+    }
+    is_hub_on_a_device_ = true;
+  }
+  // The sum of the resident sets. The processes of one program share its code and libraries.
+  [[nodiscard]] double memory_mb_of(int device) const {
+    double mb = 0;
+    std::map<std::string, double> code_mb;
+    for (const pid_t process : cluster_.testbed().processes_on(device)) {
+      const double files_mb = status_mb(process, "RssFile:");
+      double& shared = code_mb[read_proc_file(fmt::format("/proc/{}/comm", process)).value_or("")];
+      mb += resident_mb(process) - std::min(shared, files_mb);
+      shared = std::max(shared, files_mb);
+    }
+    return mb;
+  }
   void set_fsync_ms(int ms) { (void)write_file(faults_.path() / "fsync_ms", std::to_string(ms)); }
 
   void deploy(const std::string& model, const std::string& name,
@@ -72,12 +96,14 @@ class Site {
     return run_role(workers_ + 2, {{"model", model}, {"photo", photo_}, {"seconds", seconds}});
   }
 
-  // The sum of baselines that run on all workers' devices at once: what the host itself allows.
+  // The sum of baselines that run at once on spare devices like the workers': what the host itself
+  // allows.
   double independent_fps(const std::string& model, double seconds) const {
     std::vector<std::future<double>> loops;
     for (int device = 1; device <= workers_; ++device) {
       loops.push_back(std::async(std::launch::async, [&, device]() -> double {
-        return run_role(device, {{"model", model}, {"photo", photo_}, {"seconds", seconds}});
+        return run_role(workers_ + 4 + device,
+                        {{"model", model}, {"photo", photo_}, {"seconds", seconds}});
       }));
     }
     double sum = 0;
@@ -151,6 +177,7 @@ class Site {
   }
 
   const int workers_;
+  bool is_hub_on_a_device_ = false;
   const std::string photo_;
   TemporaryFolder faults_{"hyps-faults"};
   DeviceCluster cluster_;

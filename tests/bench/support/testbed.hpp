@@ -82,6 +82,20 @@ class Testbed {
     if (changed.code != 0) fail(changed.errors);
   }
 
+  // The calling thread joins the device's network, but not its quota.
+  void move_thread_to(int device) const {
+    join(fmt::format("/run/netns/hyps-{}-{}", name_, device));
+  }
+  [[nodiscard]] std::vector<pid_t> processes_on(int device) const {
+    std::vector<pid_t> processes;
+    for (const char* root : {"/sys/fs/cgroup/cpu", "/sys/fs/cgroup"}) {
+      std::ifstream file(fmt::format("{}/hyps-{}/{}/cgroup.procs", root, name_, device));
+      processes.insert(processes.end(), std::istream_iterator<pid_t>(file), {});
+    }
+    return processes;
+  }
+
+  static std::string address_of(int device) { return fmt::format("10.77.0.{}", device + 1); }
   static constexpr const char* kHub = "10.77.0.1";
 
  private:
@@ -95,6 +109,9 @@ class Testbed {
   }
   void enter(const std::string& space) {
     outside_ = ::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+    join(space);
+  }
+  static void join(const std::string& space) {
     const int inside = ::open(space.c_str(), O_RDONLY | O_CLOEXEC);
     const bool entered = inside >= 0 && ::setns(inside, CLONE_NEWNET) == 0;
     ::close(inside);

@@ -25,13 +25,14 @@ inline double cpu_ms(pid_t process) {
 }
 
 // How much was resident at most, since forget_peak.
-inline double peak_resident_mb(pid_t process) {
+inline double status_mb(pid_t process, const std::string& field) {
   std::ifstream status("/proc/" + std::to_string(process) + "/status");
   for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("VmHWM:")) return std::stod(line.substr(6)) * 1024 / 1e6;
+    if (line.starts_with(field)) return std::stod(line.substr(field.size())) * 1024 / 1e6;
   }
   return 0;
 }
+inline double peak_resident_mb(pid_t process) { return status_mb(process, "VmHWM:"); }
 inline void forget_peak(pid_t process) {
   std::ofstream("/proc/" + std::to_string(process) + "/clear_refs") << 5;
 }
