@@ -476,6 +476,7 @@ int main(int argc, char** argv) {
     arguments.option("--frames", &b.frames, "Length of the endurance run").show_default();
     arguments.option("--cameras", &b.cameras, "Numbers of RTSP cameras [2 6 12 24]");
     std::vector<std::string> names;
+    names.reserve(bench::kParts.size());
     for (const bench::Part& part : bench::kParts) names.emplace_back(part.name);
     arguments.option("--parts", &parts, "Run these parts [the first five]").one_of(names);
     arguments.option("--role", &role, "Internal: the order for a process on a device, as JSON");

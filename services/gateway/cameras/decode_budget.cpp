@@ -17,8 +17,8 @@ constexpr int kMaxDoublings = 5;
 // A camera's share of the cluster, relative to its key frames. With a tiny share, it drops the
 // other frames immediately. Near one, each change affects all shares, so it waits for its turn.
 constexpr double kTinyShare = 0.7;
-constexpr double kSmallShare = 1.05;
-constexpr double kUnfairShare = 1.25;
+constexpr double kSmallShare = 1.15;
+constexpr double kUnfairShare = 1.3;
 constexpr std::uint64_t kTurns = 6;
 
 double seconds_of(Milliseconds time) { return std::chrono::duration<double>(time).count(); }

@@ -41,8 +41,9 @@ class Rig {
            fmt::format("rtsp://{}/{}", Testbed::address_of(site_.camera_device()), i), "--model",
            "net", "--fps", std::to_string(kCameraFps), "--motion", motion, "--no-wait"});
     }
-    // With many cameras, the decoders need two windows of their budget to settle.
-    std::this_thread::sleep_for(std::chrono::seconds(cameras > 6 ? 30 : 10));
+    // Under overload, the decoders need some windows of their budget to settle.
+    const bool is_overloaded = cameras > 6 && std::string_view(motion) == "off";
+    std::this_thread::sleep_for(std::chrono::seconds(is_overloaded ? 55 : 10));
     if (fault) fault();
     std::this_thread::sleep_for(std::chrono::seconds(5));
     const Watched watched = measure(cameras, seconds);

@@ -1,6 +1,8 @@
 // Cameras ask for more frames than a hub with a slow processor can even reject.
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
+
 #include "cluster.hpp"
 #include "common/base/json.hpp"
 #include "common/protocol/codec.hpp"
