@@ -29,7 +29,6 @@ def say(program: Path, *arguments: str) -> str:
 
 Json = dict[str, Any]
 DETECTORS = {"yolox_nano": "YOLOX-nano", "yolo11n": "YOLO11n"}
-SHARED_HUB = "hub and broker on the first device"
 
 
 def result(bench: str) -> Json:
@@ -79,33 +78,53 @@ def target(row: Json) -> str:
     return f"{'≤' if relation == '<=' else '≥'} {bound}{'' if row['met'] else ', **missed**'}"
 
 
-def camera_rows() -> dict[str, Json]:
-    return rows("cameras") if (RESULTS / "bench_cameras.json").exists() else {}
-
-
-def cameras() -> str:
+def camera_table(bench: str) -> str:
     body = []
-    for name, row in camera_rows().items():
+    found = rows(bench)
+    for name, row in found.items():
+        if f"{name.removesuffix(', slowest camera').removesuffix(', latency')}, latency" in found:
+            continue  # See rtsp_table().
+        if name.endswith("hub and broker on the first device"):
+            continue  # The default cases replace these rows of 0.3.0.
         model, what = name.split(", ", 1)
         compared = [f"{median(row, 'b')} ({row['b']['name']})", f"{row['ratio']:.2f}"] if "b" in row else ["", ""]
         measured = median(row) + ("" if row["a"]["name"] == "cluster" else f" ({row['a']['name']})")
-        has_target = row.get("aim") and (what != SHARED_HUB or model == "yolo11n")
-        body.append([DETECTORS.get(model, model), what, measured, *compared, target(row) if has_target else ""])
-    if not body:
-        return ""
-    run = result("cameras")
-    return (figure_table(["Model", "Case", "Measured", "Compared with", "Ratio", "Target"], body) + source("cameras")
-            + f"Each case ran for {run['rounds']} × {run['notes']['seconds']:g} s. VGG16's rounds are twice as long, "
-            "and `shapes` and the writes beside VGG16 are one long run each.\n")
+        body.append([DETECTORS.get(model, model), what, measured, *compared, target(row) if row.get("aim") else ""])
+    return figure_table(["Model", "Case", "Measured", "Compared with", "Ratio", "Target"], body) + source(bench)
+
+
+def rtsp_table(bench: str) -> str:
+    """One row for each arrangement of cameras."""
+    found = rows(bench, "yolo11n, (.*)")
+    body = []
+    for name, row in found.items():
+        if latency := found.get(f"{name}, latency"):
+            share = found[f"{name}, slowest camera"]
+            figures = [(row, row["ratio"]), (share, share["a"]["median"]), (latency, latency["ratio"])]
+            body.append([name, median(row), *(f"{value:.2f}" + (f" ({target(one)})" if one.get("aim") else "") for one, value in figures)])
+    return figure_table(["Case", "Computed", "Over the baseline", "Slowest camera over the mean", "Latency over the frame time"], body)
+
+
+def cameras() -> str:
+    return rtsp_table("cameras") + "\n" + camera_table("cameras")
+
+
+def camera_faults() -> str:
+    return rtsp_table("cameras-faults") + source("cameras-faults")
+
+
+def publishers() -> str:
+    return camera_table("cameras-publishers")
 
 
 def camera_headline() -> str:
-    gains = [f"{row['ratio']:.1f} times {'with YOLO11n (random weights)' if model == 'yolo11n' else f'with {label}'}"
-             for model, label in DETECTORS.items() if (row := camera_rows().get(f"{model}, six devices, 2 cameras"))]
+    found = rows("cameras", r"yolo11n, (\d+) cameras")
+    (few, first), *_, (many, last) = found.items()
     return f"""\
-- Six emulated devices raise the frame rate {' and '.join(gains)}, compared with a single process on one device.
-  Two cameras send the frames, each device has 0.2 cores, the hub has its own CPU time, and every link has 100 Mbit/s.
-""" if gains else ""
+- Six emulated devices, which also run the hub, the broker and video decoding, compute {first['a']['median']:.1f} frames/s of YOLO11n (random weights)
+  for {few} RTSP cameras, and {last['a']['median']:.1f} for {many}. That is {first['ratio']:.0%} and {last['ratio']:.0%} of what six independent processes
+  compute from JPEGs, in one run; other runs were up to 17 points lower. Each device has 0.2 cores and 100 Mbit/s.
+"""
 
 
 def gateway() -> str:
@@ -320,8 +339,8 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, instructions, overhead, hybrid,
-    tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
+    headline, cameras, camera_faults, publishers, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, instructions,
+    overhead, hybrid, tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:
