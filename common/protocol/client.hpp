@@ -192,7 +192,7 @@ struct FrameOffer {
 
 struct FramePermit {
   std::string source;
-  double idle_share = 0;  // Of the workers' recent time.
+  double idle_share = 0;  // The share of the last seconds in which workers had no task.
   double mean_fps = 0;    // The permits per second of the model's average camera.
   bool operator==(const FramePermit&) const = default;
   template <typename A>

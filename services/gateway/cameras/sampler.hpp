@@ -55,7 +55,7 @@ class Sampler {
   video::Frame frame_;  // The newest.
   Thumbnail thumbnail_;
   Milliseconds frame_at_{0};
-  std::optional<Thumbnail> reference_;  // Of the frame that has the latest result.
+  std::optional<Thumbnail> reference_;  // The frame that has the latest result.
   std::deque<Pending> pending_;
   Milliseconds submitted_at_{0};
   std::optional<Milliseconds> offered_at_;

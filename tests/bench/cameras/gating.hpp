@@ -10,7 +10,7 @@ namespace hyps::bench {
 
 struct Gated {
   double computed_share = 0;
-  double agreeing_share = 0;  // Of the frames whose verdict is that of computing every frame.
+  double agreeing_share = 0;  // These frames have the same verdict as without gating.
 };
 
 // Plays the video through the gateway's sampler in virtual time. A result takes half a second.

@@ -119,8 +119,8 @@ class Budget : public testing::Test {
     double speed = 1;       // Of its timestamps, against our clock.
     bool is_idle = true;    // What a probe of the decoder finds.
     int send_every = 1;     // The cluster takes one in this many frames.
-    double idle_share = 0;  // Of the workers.
-    double mean_fps = 0;    // Of all cameras.
+    double idle_share = 0;  // How much spare time the workers have.
+    double mean_fps = 0;    // The rate of the average camera.
   };
   // Five frames per second, and a key frame every two seconds. Returns the seconds until the
   // decoder has to restart.
