@@ -123,7 +123,7 @@ def camera_headline() -> str:
     return f"""\
 - Six emulated devices, which also run the hub, the broker and video decoding, compute {first['a']['median']:.1f} frames/s of YOLO11n (random weights)
   for {few} RTSP cameras, and {last['a']['median']:.1f} for {many}. That is {first['ratio']:.0%} and {last['ratio']:.0%} of what six independent processes
-  compute from JPEGs, in one run; other runs were up to 17 points lower. Each device has 0.2 cores and 100 Mbit/s.
+  compute from JPEGs, and varies considerably between runs. Each device has 0.2 cores and 100 Mbit/s.
 """
 
 

@@ -30,7 +30,7 @@ class MqttLink {
   };
 
   virtual ~MqttLink() = default;
-  // QoS 1. `serial` comes back in Events::ended. Errors: disconnected.
+  // QoS 1, or 0 for a periodic message. `serial` comes back in Events::ended. Errors: disconnected.
   virtual Status publish(const Message& message, std::uint64_t serial) = 0;
   // What can be published now without that the socket takes a part only.
   [[nodiscard]] virtual Room room() = 0;

@@ -1,4 +1,4 @@
-// The hub's models, cached for a second. Thread-safe.
+// The hub's models, cached for a second by default. Thread-safe.
 #pragma once
 
 #include <memory>
