@@ -61,8 +61,13 @@ package=build/${package##*/}
 if [[ ${IMAGE:-} != no ]] && command -v docker >/dev/null && docker info >/dev/null 2>&1; then
   echo "package.sh: making the image hyps:$target"
   suite=$([[ $release == 12 ]] && echo bookworm || echo trixie)
-  docker build --platform "linux/$target" --network host --build-arg "DEBIAN=$suite" --build-arg FFMPEG=yes \
-    --build-arg ETCD=yes -f docker/Dockerfile --target runtime -t "hyps-runtime:$target" .
+  # Docker's classic builder takes a local image of this name, whatever its architecture.
+  base=debian
+  [[ -z $cross ]] || base=${target/arm64/arm64v8}/debian
+  docker build --platform "linux/$target" --network host --build-arg "BASE=$base" --build-arg "DEBIAN=$suite" \
+    --build-arg FFMPEG=yes --build-arg ETCD=yes -f docker/Dockerfile --target runtime -t "hyps-runtime:$target" .
+  [[ $(docker image inspect --format '{{.Architecture}}' "hyps-runtime:$target") == "$target" ]] ||
+    fail "the local image $base:$suite-slim is not for $target; remove it with 'docker rmi', and try again"
   docker build --platform "linux/$target" -f docker/Dockerfile.prebuilt \
     --build-arg "RUNTIME=hyps-runtime:$target" -t "hyps:$target" "$build/bin"
   archive=${package%.deb}.image.tar.gz

@@ -9,7 +9,8 @@
 # programs on top that are compiled already.
 
 ARG DEBIAN=bookworm
-FROM debian:${DEBIAN}-slim AS runtime
+ARG BASE=debian
+FROM ${BASE}:${DEBIAN}-slim AS runtime
 COPY deploy/install.sh /usr/local/share/hyps/install.sh
 ARG FFMPEG=no
 ARG ETCD=no
