@@ -14,9 +14,10 @@ import paho.mqtt.client as mqtt
 
 from pis import MEMORY_KB, ROOT, Pis, cluster_sh, make_system, output_of, run, wait_until
 from history import Recorder
-from machines import isolate
+from machines import OBSERVER, isolate
 
 OLD_IMAGE = os.environ.get("HYPS_OLD_IMAGE")
+ASSETS = os.environ.get("HYPS_ASSETS")
 VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ARCHITECTURE = output_of("dpkg", "--print-architecture").strip()
 PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{ARCHITECTURE}.deb"
@@ -207,6 +208,35 @@ class Cluster(unittest.TestCase):
         report = cluster_sh("up", "--image", "pi1:5000/hyps", "pi1", "pi2")
         self.assert_printed_commands_work(report)
         self.assert_up_changes_nothing(["pi1", "pi2"])
+
+    @unittest.skipUnless(ASSETS, "HYPS_ASSETS names no folder with a detector and a video")
+    def test_a_detector_and_cameras_fit_the_memory_limits(self):
+        cameras = 12
+        detector = os.environ.get("HYPS_YOLO11N", f"{ASSETS}/detectors/yolox_nano.onnx")
+        video = self.pis.folder / "camera.mkv"
+        run("ffmpeg", "-v", "error", "-stream_loop", 99, "-i", f"{ASSETS}/video/still-640x360.mp4",
+            "-c", "copy", video)
+        server = self.enterContext(subprocess.Popen(
+            [ROOT / "tests/gateway/rtsp_server.py", OBSERVER, "8554", video]))
+        self.addCleanup(server.kill)
+        cluster_sh("up", *FOUR)
+        output_of("scp", detector, "pi1:detector.onnx")
+        self.pis[0].ssh("hyps deploy detector.onnx --keep newest")
+        for number in range(cameras):
+            self.pis[0].ssh(f"hyps camera add c{number} rtsp://admin:s3cret@{OBSERVER}:8554/cam "
+                            "--model detector --fps 5 --motion off")
+        for control_nodes in 1, 3:
+            report = cluster_sh("up", "--control-nodes", control_nodes, *FOUR)
+            leader = re.search(r"mosquitto_sub .*-h (\S+)", report)[1]
+            topics = shell(f"mosquitto_sub -h {leader} -t 'hyps/camera/+/result' -F %t -W 90 || :")
+            self.assertEqual(len(set(topics.split()[-20 * cameras:])), cameras)
+            print(f"{control_nodes=}: {len(topics.split())} results in 90 s")
+            print(self.pis[0].ssh("hyps camera list; hyps get partitions"))
+            for pi in self.pis:
+                print(pi.name, pi.ssh("docker stats --no-stream --format '{{.Name}} {{.MemUsage}}'"))
+                self.assertEqual(set(pi.ssh("docker inspect $(docker ps -aq) "
+                                            "-f '{{.RestartCount}} {{.State.OOMKilled}}'").split()),
+                                 {"0", "false"})
 
     def test_secured_containers(self):
         cluster_sh("up", *FOUR)

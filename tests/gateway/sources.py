@@ -15,7 +15,7 @@ def make_video(path, seconds):
 
 def start_rtsp(site, video):
     port = free_port()
-    site.spawn("rtsp", ROOT / "tests/gateway/rtsp_server.py", str(port), video)
+    site.spawn("rtsp", ROOT / "tests/gateway/rtsp_server.py", "127.0.0.1", str(port), video)
     eventually(lambda: "listening" in site.log("rtsp"))
     return f"rtsp://admin:s3cret@127.0.0.1:{port}/cam"
 
