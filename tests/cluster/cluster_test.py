@@ -233,7 +233,7 @@ class Cluster(unittest.TestCase):
             print(f"{control_nodes=}: {len(topics.split())} results in 90 s")
             print(self.pis[0].ssh("hyps camera list; hyps get partitions"))
             for pi in self.pis:
-                print(pi.name, pi.ssh("docker stats --no-stream --format '{{.Name}} {{.MemUsage}}'"))
+                print(pi.ssh("docker stats --no-stream --format '{{.Name}} {{.MemUsage}}'"))
                 self.assertEqual(set(pi.ssh("docker inspect $(docker ps -aq) "
                                             "-f '{{.RestartCount}} {{.State.OOMKilled}}'").split()),
                                  {"0", "false"})
