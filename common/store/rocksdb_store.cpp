@@ -20,6 +20,7 @@
 #include "common/store/backup_folder.hpp"
 #include "common/store/damaged_copy.hpp"
 #include "common/store/encryption.hpp"
+#include "common/store/log_sync.hpp"
 #include "common/store/reclaim.hpp"
 #include "common/store/rewriting.hpp"
 #include "common/store/store.hpp"
@@ -181,20 +182,19 @@ class RocksStore final : public Store {
       : env_(std::move(env)),
         db_(std::move(db)),
         folder_(std::move(folder)),
-        warning_(std::move(warning)) {}
+        warning_(std::move(warning)),
+        logs_(folder_) {}
 
   Status write(std::span<const Batch> batches) override {
     rocksdb::Status status = apply(batches);
-    // After a failure it takes no more writes until it is told to go on.
-    const bool goes_on = status.IsNoSpace() ? resume() : !status.ok() && revive();
-    if (goes_on) status = apply(batches);
+    if (!status.ok() && revive()) status = apply(batches);
     return as_status(status, "cannot write to the store " + folder_.string());
   }
 
   Status sync() override {
-    const auto db = current();
-    return as_status(db ? db->rocks->SyncWAL() : closed(),
-                     "cannot sync the store " + folder_.string());
+    if (logs_.has_failed()) revive();
+    const Status status = logs_.sync();
+    return status ? status : status.error().about("cannot sync the store " + folder_.string());
   }
 
   Result<Blob> get(std::string_view key) const override {
@@ -408,7 +408,7 @@ class RocksStore final : public Store {
 
   rocksdb::Status apply(std::span<const Batch> batches) {
     const auto db = current();
-    if (!db) return closed();
+    if (!db || logs_.has_failed()) return closed();
     rocksdb::WriteBatch changes(size_of(batches));
     rocksdb::Status status;
     rocksdb::WriteOptions options;
@@ -419,27 +419,25 @@ class RocksStore final : public Store {
     return status.ok() ? db->rocks->Write(options, &changes) : status;
   }
 
-  // After a failed write: true if it is worth another try. What cannot be resumed is opened again,
-  // so that the log, as far as it was written, is read and written anew; but only on a disk that
-  // keeps what it is given, for until then the store as it is can still be read.
+  // Reopens the store after a failure, which saves the log's contents in tables. It waits for a
+  // disk that keeps what it is given, because until then the open store can still be read.
   bool revive() {
+    const std::lock_guard lock(revival_mutex_);
+    if (std::chrono::steady_clock::now() < next_revival_) return false;
+    if (free_bytes() > logs_.bytes() + kRoomToGoOn && is_disk_sound() && reopen()) return true;
+    next_revival_ = std::chrono::steady_clock::now() + kRevivalPause;
+    return false;
+  }
+  bool reopen() {
     const std::lock_guard lock(mutex_);
-    const auto now = std::chrono::steady_clock::now();
-    if (now < next_revival_) return false;
-    next_revival_ = now + kReviveEvery;
-    if (db_ && db_->rocks->Resume().ok()) return true;
-    const bool in_use = db_.use_count() > 1;
-    if (in_use || !is_disk_sound()) return false;
+    if (db_.use_count() > 1) return false;
     db_.reset();
     if (is_encrypted(folder_) && !rewrite(folder_, *env_, true, {}).ok()) return false;
     auto opened = open_database(small_device_options(*env_), folder_);
-    if (opened.ok()) db_ = std::move(opened).value();
-    return opened.ok();
-  }
-  // On a disk that was full.
-  bool resume() {
-    const auto db = current();
-    return db && free_bytes() > kRoomToGoOn && db->rocks->Resume().ok();
+    if (!opened.ok()) return false;
+    db_ = std::move(opened).value();
+    logs_.reset();
+    return true;
   }
   [[nodiscard]] bool is_disk_sound() const {
     const std::filesystem::path file = folder_ / "probe.tmp";
@@ -460,15 +458,17 @@ class RocksStore final : public Store {
     return rocksdb::Status::IOError("the store failed and has not been reopened yet");
   }
 
-  static constexpr std::chrono::seconds kReviveEvery{1};
+  static constexpr std::chrono::milliseconds kRevivalPause{200};
   static constexpr std::int64_t kRoomToGoOn = 1 << 20;
 
   const std::shared_ptr<rocksdb::Env> env_;  // outlives db_
-  mutable std::mutex mutex_;                 // guards db_ and next_revival_
+  mutable std::mutex mutex_;                 // guards db_
   std::shared_ptr<Database> db_;
+  std::mutex revival_mutex_;  // Guards next_revival_.
   std::chrono::steady_clock::time_point next_revival_;
   const std::filesystem::path folder_;
   const std::string warning_;
+  LogSync logs_;
 };
 
 }  // namespace

@@ -74,7 +74,7 @@ TEST(MqttBusFaults, APeriodicMessageNeedsNoAcknowledgement) {
   bus->start(no_handlers());
   for (int i = 0; i < 100; ++i) {
     ASSERT_TRUE(
-        bus->publish({.topic = "t", .settled = [&] { ++settled; }, .is_periodic = true}).ok());
+        bus->publish({.topic = "t", .settled = [&] { ++settled; }, .is_expendable = true}).ok());
   }
   EXPECT_TRUE(within_30s([&] { return settled == 100; }));
 }
