@@ -17,6 +17,8 @@ namespace {
 
 constexpr const char* kText = "%Y-%m-%dT%H:%M:%S.%e %l %v";
 constexpr const char* kJson = R"({"time":"%Y-%m-%dT%H:%M:%S.%e%z","level":"%l",%v})";
+constexpr std::uint64_t kMaxRepeats = 10;
+constexpr Milliseconds kRepeatPeriod = std::chrono::minutes(10);
 
 // One logger a process, made on first use; everything else in it is spdlog's.
 struct Logger {
@@ -29,6 +31,7 @@ struct Logger {
   std::string service = "hyps";
   bool is_json = false;
   RateLimit limit{kLogBurst};
+  RateLimit repeats{kMaxRepeats, kRepeatPeriod};  // Of identical warnings and errors.
 };
 
 Logger& logger() {
@@ -44,9 +47,14 @@ void write(spdlog::level::level_enum level, std::string_view event, const Fields
   std::string line;
   {
     const std::lock_guard lock(log.mutex);
+    const auto repeated = level < spdlog::level::warn
+                              ? std::optional<std::uint64_t>(0)
+                              : log.repeats.admit(log_line(event, fields), now);
+    if (!repeated) return;
     const auto left_out = log.limit.admit(std::string(event), now);
     if (!left_out) return;
     Fields all = fields;
+    if (*repeated > 0) all.emplace_back("repeated", std::to_string(*repeated));
     if (*left_out > 0) all.emplace_back("left_out", std::to_string(*left_out));
     line = log.is_json ? log_line_json(log.service, event, all)
                        : log.service + " " + log_line(event, all);

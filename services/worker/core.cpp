@@ -252,7 +252,7 @@ void Core::on(const Computed& event) {
   task.inputs.clear();
   task.outputs = event.outputs;
   task.compute_us = event.compute_us;
-  log(Log::Level::info, "computed",
+  log(Log::Level::debug, "computed",
       {{"job", key->job.text},
        {"partition", to_string(key_of(*key))},
        {"epoch", std::to_string(task.epoch)},

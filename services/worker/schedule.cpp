@@ -132,11 +132,11 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
     compute.items.push_back(std::move(item));
     input_bytes += task->input_bytes();
     task->state = TaskState::computing;
-    log(Log::Level::info, "computing",
+    log(Log::Level::debug, "computing",
         {{"job", key.job.text}, {"partition", to_string(key_of(key))}});
   }
   if (batch.size() > 1) {
-    log(Log::Level::info, "computing.together",
+    log(Log::Level::debug, "computing.together",
         {{"partition", to_string(partition.key())}, {"images", std::to_string(batch.size())}});
   }
   partitions_.touch(partition);

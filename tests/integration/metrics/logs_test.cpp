@@ -33,6 +33,7 @@ TEST_F(Logs, AHealthyClusterLogsNoWarning) {
   for (const char* service : {"hub", "manager", "voter", "w1", "w2"}) {
     EXPECT_THAT(cluster_.log(service), testing::Not(testing::HasSubstr(" warning ")));
   }
+  EXPECT_THAT(cluster_.log("w1") + cluster_.log("w2"), testing::Not(testing::HasSubstr(" job=")));
 }
 
 TEST_F(Logs, AJobIsWrittenAsATrace) {

@@ -14,6 +14,7 @@ class Batches : public ShapesCluster {
   Batches() : ShapesCluster(workers(3, "8M")) {
     for (const std::string& worker : cluster_.worker_names()) {
       cluster_.set(worker, "batch_wait_ms=300");
+      cluster_.set(worker, "log_level=debug");
     }
   }
   void ask_all(const std::string& prefix) {

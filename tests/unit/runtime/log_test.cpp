@@ -65,6 +65,15 @@ TEST(Log, below_the_level_is_left_out) {
   EXPECT_THAT(text, HasSubstr("loud"));
 }
 
+TEST(Log, identical_warnings_are_limited) {
+  testing::internal::CaptureStderr();
+  for (int i = 0; i < 15; ++i) log_warn("job.refused", {{"model", "gone"}});
+  log_warn("job.refused", {{"model", "other"}});
+  const std::string text = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(text.begin(), text.end(), '\n'), 11) << text;
+  EXPECT_THAT(text, HasSubstr("model=other"));
+}
+
 TEST(RateLimit, admits_a_burst_a_second_and_then_says_what_was_left_out) {
   RateLimit limit(2);
   EXPECT_EQ(limit.admit("a", Milliseconds(0)), 0U);
