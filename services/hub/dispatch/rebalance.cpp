@@ -101,8 +101,9 @@ void note_computed(State& s, const WorkerId& id, const protocol::TaskDone& done)
   if (!index) return;
   const CostModel::Host host = host_of(*worker);
   const double sustained_ms = std::min(ms, compute_ms(s, *plan, *index, *worker));
-  const bool has_cameras = s.frame_load.computed_fps(s.now.steady) > 0;
-  s.plans.costs(plan->id).add_compute(*index, host, ms, s.now.steady, has_cameras);
+  const Job* job = s.jobs.find(done.task.job);
+  const bool is_frame = job != nullptr && job->summary.keeps_newest;
+  s.plans.costs(plan->id).add_compute(*index, host, ms, s.now.steady, is_frame);
   // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
   constexpr double kNoticeableMs = 50;
   const double limit_ms =

@@ -12,7 +12,7 @@ namespace {
 
 // A permit leaves this much earlier than its round trip requires, because the hub may not look
 // again until its next tick.
-constexpr double kPermitMarginMs = 75;
+constexpr double kPermitMarginMs = 50;
 
 // DeepThings' baselines, which have no queue of tiles, take one image after another.
 bool has_fixed_tiles(const partition::Plan& plan) {

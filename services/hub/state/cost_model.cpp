@@ -11,7 +11,7 @@ constexpr double kSampleWeight = 0.25;
 constexpr double kWorkDrift = 1.02;  // Per sample, so that one lucky run is forgotten.
 constexpr double kMinLifetimeMs = 2'000;
 constexpr double kMaxLifetimeMs = 120'000;
-constexpr double kMaxLifetimeWithCamerasMs = 4'000;
+constexpr double kMaxFrameLifetimeMs = 4'000;
 
 bool is_within_factor_two(double a, double b) { return a <= 2 * b && b <= 2 * a; }
 
@@ -25,7 +25,7 @@ CostModel::CostModel(const std::vector<partition::Partition>& partitions) {
 }
 
 void CostModel::add_compute(std::size_t index, const Host& host, double ms, Milliseconds now,
-                            bool has_cameras) {
+                            bool is_frame) {
   Cost& cost = costs_[index];
   ms = std::max(ms, 0.001);
   const double work = ms * host.gflops;
@@ -33,7 +33,7 @@ void CostModel::add_compute(std::size_t index, const Host& host, double ms, Mill
   Sample& sample = cost.samples[host.id];
   // A sudden change counts immediately, but expires soon unless later tasks confirm it.
   const bool confirms = is_within_factor_two(ms, sample.ms);
-  const double max_ms = has_cameras ? kMaxLifetimeWithCamerasMs : kMaxLifetimeMs;
+  const double max_ms = is_frame ? kMaxFrameLifetimeMs : kMaxLifetimeMs;
   const double extended_ms = confirms ? std::min(4 * sample.lifetime_ms, max_ms) : 0;
   sample = {confirms ? sample.ms + kSampleWeight * (ms - sample.ms) : ms, host.gflops, now,
             std::max({kMinLifetimeMs, 2 * ms, extended_ms})};

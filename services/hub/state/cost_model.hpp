@@ -23,7 +23,7 @@ class CostModel {
   // With cameras, the sample expires sooner, because the load of decoding changes quickly, and
   // trying a slow worker again costs only one frame.
   void add_compute(std::size_t index, const Host& host, double ms, Milliseconds now,
-                   bool has_cameras = false);
+                   bool is_frame = false);
   // Records the time that a task took beyond queueing and computing: transfers and loading.
   void add_overhead(std::size_t index, double ms);
 

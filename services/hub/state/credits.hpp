@@ -75,17 +75,20 @@ class Credits {
  private:
   static constexpr std::size_t kMaxParked = 64;  // A worker keeps at most 256 tasks.
 
-  // A frame that waited in the worker's queue shows only that it arrived in time.
+  // A frame that waited in the worker's queue shows only that it arrived in time, so the estimate
+  // follows the worker's idle time. That time keeps its sign: a delayed result lengthens one gap
+  // and shortens the next.
   void measure_round_trip(const Queued& frame, double compute_ms, Milliseconds now) {
-    constexpr double kNoticeableIdleMs = 10;
+    constexpr double kToleratedIdleShare = 0.015;
+    constexpr double kMaxStepMs = 50;
+    constexpr double kDecay = 0.98;
     const auto beyond_computing = [&](Milliseconds since) {
       return static_cast<double>((now - since).count()) - compute_ms;
     };
-    if (beyond_computing(frame.starts) > kNoticeableIdleMs) {
-      round_trip_ms_ += (beyond_computing(frame.given) - round_trip_ms_) / 4;
-    } else {
-      round_trip_ms_ *= 0.97;
-    }
+    const double step = (beyond_computing(frame.starts) - kToleratedIdleShare * compute_ms) / 2;
+    const double limit = std::max(round_trip_ms_, beyond_computing(frame.given));
+    round_trip_ms_ =
+        std::clamp(kDecay * round_trip_ms_ + std::clamp(step, -kMaxStepMs, kMaxStepMs), 0.0, limit);
   }
 
   bool dequeue(const protocol::TaskKey& task) {
