@@ -98,6 +98,12 @@ bus::Message Client::to_hub(const protocol::Message& message) const {
   return {.topic = bus::outbox(self_), .payload = protocol::encode(message)};
 }
 
+void Client::notify(const protocol::Message& message) {
+  bus::Message packet = to_hub(message);
+  packet.is_expendable = true;
+  (void)publish(std::move(packet));
+}
+
 Error Client::may_not() const {
   return {ErrorKind::unsupported,
           fmt::format(

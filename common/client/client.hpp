@@ -74,8 +74,8 @@ class Client {
   Result<bool> submit(protocol::Submit picture, const Properties& properties = {});
   // The same for a hub with capability::kGateways.
   bool submit_with_options(protocol::SubmitWithOptions image);
-  // Sends a message that gets no reply.
-  void notify(const protocol::Message& message) { (void)publish(to_hub(message)); }
+  // Sends a message that gets no reply, and that the caller repeats.
+  void notify(const protocol::Message& message);
   // Permits arrive through next_message().
   [[nodiscard]] std::optional<protocol::FramePermit> permit_in(const bus::Message& message) const;
   // Whether the job's image still waits for the link.

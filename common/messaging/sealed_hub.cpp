@@ -51,6 +51,7 @@ class SealedHubBus : public Bus {
     auto packet = side_->seal(Lane::control, *to, message.topic, message.payload);
     if (!packet) return not_sealed(message.topic);
     message.payload = std::move(*packet);
+    message.is_expendable = false;  // It could overtake the others.
     return bus_->publish(std::move(message));
   }
 

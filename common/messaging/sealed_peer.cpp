@@ -35,6 +35,7 @@ class SealedPeerBus : public Bus {
       return {};
     }
     message.payload = std::move(*packet);
+    message.is_expendable = false;  // It could overtake the others.
     return bus_->publish(std::move(message));
   }
 

@@ -25,6 +25,7 @@ struct TaskKey {
 // A fused task runs several partitions on one worker, and is named after them: "ingest+v01+report".
 // Returns these partitions, or the name itself for any other task.
 std::vector<PartitionName> stages_of(const PartitionName& task);
+inline bool is_fused(const PartitionName& task) { return stages_of(task).size() > 1; }
 // The stage that holds the network.
 PartitionName main_stage_of(const PartitionName& task);
 

@@ -35,8 +35,8 @@ struct Message {
   std::function<void()> settled{};
   // An input that was just published with the retain flag. `retained` marks only replays.
   bool published_retained = false;
-  // It is sent with QoS 0, which saves two acknowledgements, because a newer one will soon follow.
-  bool is_periodic = false;
+  // It is sent with QoS 0, which saves two acknowledgements, because its loss is soon repaired.
+  bool is_expendable = false;
 
   [[nodiscard]] std::string property(const std::string& name) const;  // "" when absent
 };

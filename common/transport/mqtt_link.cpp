@@ -24,7 +24,7 @@ constexpr int kTooLarge = 0x95;
 
 mqtt::message_ptr to_paho(const Message& message) {
   auto out = mqtt::make_message(message.topic, message.payload.data(), message.payload.size(),
-                                message.is_periodic ? 0 : kQos, message.retained);
+                                message.is_expendable ? 0 : kQos, message.retained);
   mqtt::properties properties;
   if (!message.response_topic.empty()) {
     properties.add({mqtt::property::RESPONSE_TOPIC, message.response_topic});
@@ -37,6 +37,10 @@ mqtt::message_ptr to_paho(const Message& message) {
   }
   out->set_properties(std::move(properties));
   return out;
+}
+
+std::string host_in_uri(const std::string& host) {
+  return host.find(':') == std::string::npos ? host : "[" + host + "]";
 }
 
 std::string text_property(const mqtt::properties& properties, mqtt::property::code code) {
@@ -68,7 +72,7 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
       : events_(std::move(events)),
         live_filter_(options.live_filter),
         client_(fmt::format("{}://{}:{}", options.tls.authority.empty() ? "tcp" : "ssl",
-                            options.host, options.port),
+                            host_in_uri(options.host), options.port),
                 options.client_id, mqtt::create_options(MQTTVERSION_5), nullptr) {
     client_.set_message_callback([this](mqtt::const_message_ptr message) {
       if (!message) return;

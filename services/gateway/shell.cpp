@@ -75,7 +75,7 @@ class Shell {
     if (const auto heartbeat = fleet_.due_heartbeat(*records)) {
       (void)client_.publish({.topic = "hyps/gateway/" + name_ + "/beat",
                              .payload = Blob::of(to_text(*heartbeat)),
-                             .is_periodic = true});
+                             .is_expendable = true});
     }
   }
 

@@ -140,6 +140,7 @@ struct Event
 struct Send {
   Peer to;
   protocol::Message message;
+  bool may_wait = false;  // It travels with the peer's next message, or after a second.
 };
 // Reads the stored feature map, verifies its digest and streams it.
 struct SendCheckpoint {

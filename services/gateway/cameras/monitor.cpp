@@ -118,7 +118,7 @@ void Monitor::on(const Tick& tick) {
   if (!result_times_.empty()) state["age_ms"] = (now_ - result_times_.back()).count();
   effects_.push_back({.topic = camera_topic(camera_.name, "state"),
                       .payload = Blob::of(to_text(state)),
-                      .is_periodic = true});
+                      .is_expendable = true});
 }
 
 std::string Monitor::problem() const {

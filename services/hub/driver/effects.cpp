@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::size_t kMostWriteBytes = std::size_t{16} << 20U;  // put off
 constexpr std::int64_t kMostShrinkBytes = 64LL << 20U;
+// An image file gains nothing from compression, so it travels in the parcel of its Run if it fits.
+constexpr std::size_t kMaxInlineImageBytes = bus::kMaxParcelBytes - 2048;
 
 // Reads the stored feature map and checks its bytes.
 Result<Blob> read_verified(const VolatileRecords& memory, const store::Store& store,
@@ -26,6 +28,13 @@ Result<Blob> read_verified(const VolatileRecords& memory, const store::Store& st
 
 InputNotSent not_sent(const SendCheckpoint& send, const Error& error) {
   return {send.to, send.task, send.epoch, send.tensor.tensor, error};
+}
+
+// A gateway repeats its offer if a permit is lost.
+Outgoing::Urgency urgency_of(const Send& send) {
+  using enum Outgoing::Urgency;
+  if (send.may_wait) return may_wait;
+  return std::holds_alternative<protocol::FramePermit>(send.message) ? expendable : normal;
 }
 
 Peer worker_peer(const WorkerId& id) { return {bus::Role::worker, id.text}; }
@@ -40,7 +49,7 @@ struct Act {
     if (e.to.role == bus::Role::worker && !hub.is_safe(WorkerId(e.to.id))) {
       hub.aliases_.hide(e.message);
     }
-    hub.outgoing_.add_frame(e.to, protocol::encode(e.message));
+    hub.outgoing_.add_frame(e.to, protocol::encode(e.message), urgency_of(e));
   }
 
   // As this worker knows it.
@@ -71,6 +80,12 @@ struct Act {
 
   void operator()(const SendCheckpoint& e) const {
     if (e.tensor.bytes <= hub.ports_.small_tensor_bytes) return send_small(e);
+    if (protocol::is_fused(e.task.partition) && e.tensor.bytes <= kMaxInlineImageBytes &&
+        hub.ports_.small_tensor_bytes > 0) {
+      hub.mailbox_->put(InputSent{e.to, e.task, e.tensor.tensor, e.tensor.bytes, e.tensor.bytes,
+                                  hub.ports_.now().steady});
+      return send_small(e);
+    }
     // Read when its turn has come: what waits for the line is not in memory.
     auto writer = std::make_shared<std::optional<bus::StreamWriter>>();
     auto source = [e, writer, memory = hub.volatile_, store = hub.ports_.store,
@@ -102,7 +117,7 @@ struct Act {
     bus::StreamWriter writer(hub.next_stream_++, known_to(e.to, e.task), e.epoch, e.tensor.tensor,
                              std::move(data).value());
     hub.outgoing_.add_frame(worker_peer(e.to),
-                            protocol::encode(*writer.next(bus::kSmallTensorBytes)));
+                            protocol::encode(*writer.next(bus::kMaxParcelBytes)));
   }
 
   void operator()(const StartRelay& e) const {

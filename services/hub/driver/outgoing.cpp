@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kMostFrameBytes = std::size_t{16} << 20U;
 constexpr Milliseconds kLongestWait{250};
+constexpr Milliseconds kLongestFrameWait{1000};  // A worker resends its result after three seconds.
 
 // Clients are given one message a packet.
 std::vector<Blob> packets_of(const Peer& peer, std::vector<Blob> frames) {
@@ -20,26 +21,38 @@ std::vector<Blob> packets_of(const Peer& peer, std::vector<Blob> frames) {
 
 }  // namespace
 
-void Outgoing::add_frame(const Peer& to, Blob frame) {
+void Outgoing::add_frame(const Peer& to, Blob frame, Urgency urgency) {
   frame_bytes_ += frame.size();
-  frames_[to].push_back(std::move(frame));
+  Frames& held = frames_.try_emplace(to, Frames{.since = now_}).first->second;
+  held.frames.push_back(std::move(frame));
+  held.urgency = std::max(held.urgency, urgency);
   if (frame_bytes_ > kMostFrameBytes) send_frames();
 }
 
 void Outgoing::add_stream(Peer to, bus::Source source, Refused refused) {
+  if (const auto held = frames_.find(to); held != frames_.end()) {
+    held->second.urgency = Urgency::normal;
+  }
   streams_.push_back({std::move(to), std::move(source), std::move(refused)});
 }
 
 void Outgoing::send_frames() {
-  for (auto& [peer, frames] : std::exchange(frames_, {})) {
-    for (Blob& packet : packets_of(peer, std::move(frames))) {
-      (void)bus_.publish({.topic = bus::inbox(peer), .payload = std::move(packet)});
+  for (auto& [peer, held] : std::exchange(frames_, {})) {
+    if (held.urgency == Urgency::may_wait && now_ - held.since < kLongestFrameWait) {
+      frames_.emplace(peer, std::move(held));
+      continue;
+    }
+    for (Blob& packet : packets_of(peer, std::move(held.frames))) {
+      (void)bus_.publish({.topic = bus::inbox(peer),
+                          .payload = std::move(packet),
+                          .is_expendable = held.urgency == Urgency::expendable});
     }
   }
   frame_bytes_ = 0;
 }
 
 void Outgoing::leave(Milliseconds now, const std::function<void(const JobId&)>& not_published) {
+  now_ = now;
   send_frames();
   for (Stream& stream : std::exchange(streams_, {})) {
     const Status status = bus_.send(bus::inbox(stream.to), std::move(stream.source));

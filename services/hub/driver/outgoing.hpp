@@ -15,6 +15,11 @@ namespace hyps::hub {
 
 class Outgoing {
  public:
+  enum class Urgency : std::uint8_t {
+    may_wait,    // For the peer's next frame, but at most a second.
+    expendable,  // It needs no acknowledgement (bus::Message::is_expendable).
+    normal,
+  };
   using Refused = std::function<void(const Error&)>;  // by the bus
   // `told` is called once for each answer that the bus has taken: the broker has it, or never will.
   // Any thread may call it.
@@ -23,7 +28,7 @@ class Outgoing {
 
   // What is held of them takes a bounded amount of memory; beyond it the bus has it, which has a
   // bound of its own.
-  void add_frame(const Peer& to, Blob frame);
+  void add_frame(const Peer& to, Blob frame, Urgency urgency = Urgency::normal);
   void add_stream(Peer to, bus::Source source, Refused refused);
   void add(Publish publication) { publications_.push_back(std::move(publication)); }
   // `not_published` is given the jobs whose answers the bus has refused.
@@ -35,15 +40,21 @@ class Outgoing {
     bus::Source source;
     Refused refused;
   };
+  struct Frames {
+    std::vector<Blob> frames{};
+    Urgency urgency = Urgency::may_wait;  // The highest of them.
+    Milliseconds since{0};
+  };
   void send_frames();
 
   bus::Outlet& bus_;
   const std::function<void(const JobId&)> told_;
-  std::map<Peer, std::vector<Blob>> frames_;
+  std::map<Peer, Frames> frames_;
   std::size_t frame_bytes_ = 0;  // in them
   std::vector<Stream> streams_;
   std::vector<Publish> publications_;
   Milliseconds published_at_{0};
+  Milliseconds now_{0};  // Of the latest round.
 };
 
 }  // namespace hyps::hub

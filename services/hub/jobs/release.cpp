@@ -14,8 +14,12 @@ void release_attempts(State& s, const TaskPlace& at, const WorkerId& except) {
     at.task().end_attempt(id);
     s.workers.release_credit(id, key);
     const Worker* worker = s.workers.find(id);
-    if (worker == nullptr || worker->straggles_with != key)
+    if (worker != nullptr && worker->straggles_with == key) continue;
+    if (at.task().is(Task::State::stored)) {
+      s.io.acknowledge(id, key);
+    } else {
       s.io.send_worker(id, protocol::Forget{key});
+    }
   }
   s.due.schedule = true;
 }

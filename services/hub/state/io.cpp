@@ -14,6 +14,12 @@ void Io::send_worker(const WorkerId& to, protocol::Message message) {
   send({bus::Role::worker, to.text}, std::move(message));
 }
 
+// A fused task leaves no feature maps on its worker, so nothing waits for that memory.
+void Io::acknowledge(const WorkerId& to, const protocol::TaskKey& task) {
+  emit(Send{
+      {bus::Role::worker, to.text}, protocol::Forget{task}, protocol::is_fused(task.partition)});
+}
+
 void Io::publish_line(std::string topic, std::string line, bool may_wait) {
   emit(Publish{.topic = std::move(topic),
                .payload = std::move(line),

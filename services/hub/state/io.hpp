@@ -40,6 +40,8 @@ class Io {
   [[nodiscard]] bool is_connected() const { return is_connected_; }
   void send(const Peer& to, protocol::Message message);
   void send_worker(const WorkerId& to, protocol::Message message);
+  // Sends Forget for a task that has ended.
+  void acknowledge(const WorkerId& to, const protocol::TaskKey& task);
   void publish_line(std::string topic, std::string line, bool may_wait);  // Publish::is_line
   void publish(std::string topic, std::string payload, bool retained);
   // Sends the reply once all earlier writes are durable.

@@ -180,7 +180,7 @@ void compare_tasks(State& s, const Worker& worker, const protocol::Heartbeat& he
   }
   for (const auto& key : listed) {
     if (worker.straggles_with != key && !is_awaited(s, worker.info.id, key)) {
-      s.io.send_worker(worker.info.id, protocol::Forget{key});
+      s.io.acknowledge(worker.info.id, key);
     }
   }
   renew_leases(s, worker, listed);

@@ -151,16 +151,41 @@ TEST(OfferQueue, PrefersTheFresherOfTwoKeyFrames) {
   }
 }
 
+struct Recorder : bus::Outlet {
+  Status publish(bus::Message message) override {
+    payloads.emplace_back(message.payload.text());
+    is_expendable = message.is_expendable;
+    return {};
+  }
+  Status send(std::string /*topic*/, bus::Source /*source*/) override { return {}; }
+  void wake() override {}
+  std::vector<std::string> payloads;
+  bool is_expendable = false;
+};
+
+TEST(Outgoing, AFrameThatMayWaitLeavesWithTheNextOneOrAfterASecond) {
+  using enum Outgoing::Urgency;
+  Recorder recorder;
+  Outgoing outgoing(recorder, {});
+  const auto send = [&](int ms, const char* text, Outgoing::Urgency urgency) {
+    outgoing.add_frame({bus::Role::worker, "w1"}, Blob::copy_of(std::string_view(text)), urgency);
+    outgoing.leave(Milliseconds(ms), {});
+    return std::exchange(recorder.payloads, {});
+  };
+  EXPECT_THAT(send(0, "forget", may_wait), testing::IsEmpty());
+  const auto parcel = send(500, "run", normal);
+  ASSERT_EQ(parcel.size(), 1U);
+  EXPECT_LT(parcel[0].find("forget"), parcel[0].find("run"));
+  EXPECT_FALSE(recorder.is_expendable);
+  EXPECT_THAT(send(600, "permit", expendable), testing::ElementsAre("permit"));
+  EXPECT_TRUE(recorder.is_expendable);
+  EXPECT_THAT(send(600, "forget", may_wait), testing::IsEmpty());
+  EXPECT_THAT(send(1599, "forget", may_wait), testing::IsEmpty());
+  EXPECT_THAT(send(1600, "forget", may_wait), testing::SizeIs(1));
+}
+
 TEST(Outgoing, EventsOfFramesWaitBrieflyButPrecedeTheResult) {
-  struct Recorder : bus::Outlet {
-    Status publish(bus::Message message) override {
-      payloads.emplace_back(message.payload.text());
-      return {};
-    }
-    Status send(std::string /*topic*/, bus::Source /*source*/) override { return {}; }
-    void wake() override {}
-    std::vector<std::string> payloads;
-  } recorder;
+  Recorder recorder;
   Outgoing outgoing(recorder, {});
   const auto publish = [&](int ms, const char* text, bool is_event) {
     outgoing.add({.topic = is_event ? "events" : "output",
@@ -180,25 +205,27 @@ TEST(Outgoing, EventsOfFramesWaitBrieflyButPrecedeTheResult) {
 TEST(Credits, TheRoundTripGrowsWhileAWorkerWaitsForItsFrames) {
   Credits credits;
   Milliseconds now{0};
-  const auto run_frames = [&](int queued_ms, int idle_ms) {
-    for (int i = 0; i < 100; ++i) {
+  const auto run_frames = [&](int queued_ms, int idle_ms, int jitter_ms = 0) {
+    for (int i = 0; i < 100; ++i, jitter_ms = -jitter_ms) {
       credits.take({{}, 100, now, true, now - Milliseconds(queued_ms)}, false);
-      credits.computed({}, 100, now += Milliseconds(100 + idle_ms));
+      credits.computed({}, 100, now += Milliseconds(100 + idle_ms + jitter_ms));
       credits.give_back({});
     }
     return credits.round_trip_ms();
   };
   EXPECT_NEAR(run_frames(40, 160), 200, 1);
   EXPECT_LT(run_frames(200, 0), 20);
+  // Results that arrive irregularly do not mean that the worker is idle.
+  EXPECT_LT(run_frames(500, 1, 60), 40);
 }
 
-TEST(CostModel, ASlowWorkerIsTriedAgainSoonIfThereAreCameras) {
-  for (const bool has_cameras : {false, true}) {
+TEST(CostModel, AWorkerThatIsSlowAtCameraFramesIsTriedAgainSoon) {
+  for (const bool is_frame : {false, true}) {
     CostModel costs(diamond_plan().partitions);
     const CostModel::Host slow{WorkerId("w2"), 10};
-    costs.add_compute(1, {WorkerId("w1"), 10}, 100, {}, has_cameras);
-    for (int i = 0; i < 5; ++i) costs.add_compute(1, slow, 900, {}, has_cameras);
-    EXPECT_EQ(costs.compute_ms(1, slow, Milliseconds(5000)) < 200, has_cameras);
+    costs.add_compute(1, {WorkerId("w1"), 10}, 100, {}, is_frame);
+    for (int i = 0; i < 5; ++i) costs.add_compute(1, slow, 900, {}, is_frame);
+    EXPECT_EQ(costs.compute_ms(1, slow, Milliseconds(5000)) < 200, is_frame);
   }
 }
 
