@@ -14,12 +14,18 @@ constexpr double kMaxKeyRate = 4;          // Above it, skipping other frames sa
 constexpr double kMinIdleShare = 0.25;     // Workers need this much spare time for more frames.
 constexpr Milliseconds kRecoveryTrial{60'000};
 constexpr int kMaxDoublings = 5;
-// A camera's share of the cluster, relative to its key frames. With a tiny share, it drops the
-// other frames immediately. Near one, each change affects all shares, so it waits for its turn.
-constexpr double kTinyShare = 0.7;
+// Between these shares of the cluster, relative to a camera's key frames, its decoding stays.
 constexpr double kSmallShare = 1.15;
-constexpr double kUnfairShare = 1.3;
-constexpr std::uint64_t kTurns = 6;
+constexpr double kUnfairShare = 1.25;
+
+// Each change affects all shares, so a camera acts only in one of this many windows. The closer the
+// shares are to their goal, the fewer cameras need to change.
+std::uint64_t windows_per_turn(double share) {
+  constexpr double kTinyShare = 0.5;
+  constexpr double kNearby = 0.08;
+  if (share < kTinyShare) return 1;
+  return share < kSmallShare - 2 * kNearby || share > kUnfairShare + kNearby ? 3 : 6;
+}
 
 double seconds_of(Milliseconds time) { return std::chrono::duration<double>(time).count(); }
 
@@ -75,8 +81,11 @@ void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Millise
   if (stream_s <= 0) return;
   const auto key_frames = static_cast<double>(frame.key_frames - window.key_frames);
   const double mean_frames = window.mean_fps * stream_s;  // What the average camera got meanwhile.
-  const bool is_our_turn = ++turn_ % kTurns == 0;
-  if (may_recover(window, is_our_turn && mean_frames > kUnfairShare * key_frames, now)) {
+  const auto is_our_turn = [&, turn = ++turn_](double frames) {
+    return turn % windows_per_turn(frames / std::max(key_frames, 1.0)) == 0;
+  };
+  if (may_recover(window, mean_frames > kUnfairShare * key_frames && is_our_turn(mean_frames),
+                  now)) {
     return change_to(
         decoding_ == Decoding::decoder_is_slow ? Decoding::reference_frames : Decoding::all_frames,
         now);
@@ -89,7 +98,7 @@ void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Millise
   // The camera's own count is noisy, so it counts only where it is clearly above the mean.
   const double share =
       window.mean_fps > 0 ? std::max(mean_frames, window.submitted - 2.0) : window.submitted;
-  if (is_mostly_refused && share < (is_our_turn ? kSmallShare : kTinyShare) * key_frames &&
+  if (is_mostly_refused && share < kSmallShare * key_frames && is_our_turn(share) &&
       key_frames <= kMaxKeyRate * stream_s) {
     change_to(Decoding::cluster_is_busy, now);
   }

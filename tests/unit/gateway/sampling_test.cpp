@@ -164,7 +164,7 @@ TEST_F(Budget, KeepsPaceWithTheOtherCamerasAndWaitsForItsTurn) {
   EXPECT_EQ(play(185, {.send_every = 25, .mean_fps = 0.6}), 185);
   EXPECT_EQ(play(100, {.send_every = 10, .mean_fps = 0.5}), 60);
   EXPECT_EQ(play(185, {.mean_fps = 0.6}), 185);
-  EXPECT_EQ(play(100, {.mean_fps = 0.7}), 60);
+  EXPECT_EQ(play(100, {.mean_fps = 0.65}), 60);
   EXPECT_EQ(budget_.decoding(), Decoding::all_frames);
 }
 
