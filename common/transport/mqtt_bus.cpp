@@ -120,15 +120,20 @@ class MqttBus : public Bus {
 
   void run() {
     int short_lives = 0;
+    bool uses_name = false;
     while (!is_over()) {
-      const MqttOptions target = choose_broker();
-      if (const Status there = probe(target.host, target.port, kProbeTimeoutMs); !there.ok()) {
-        reporter_.waiting(there.error().message, now());
+      MqttOptions target = choose_broker();
+      const auto address = probe(target.host, target.port, kProbeTimeoutMs);
+      if (!address) {
+        reporter_.waiting(address.error().message, now());
         if (options_.tracker) options_.tracker->note_unreachable();
         pause(kProbePeriod);
         continue;
       }
+      if (!uses_name) target.host = *address;
       auto link = connect(target);
+      // A TLS proxy may choose the broker by its name.
+      if (!link.ok()) uses_name = !uses_name && !target.tls.authority.empty();
       if (has_moved() || (link.ok() && !wait_for_leader())) continue;
       if (!link.ok()) {
         const std::string cause = is_over() ? "" : diagnose_tls(target);

@@ -88,13 +88,17 @@ class MqttPulse : public Pulse {
   }
 
   void run(const std::stop_token& stop) {
+    bool uses_name = false;
     while (!stop.stop_requested()) {
       const Address target = broker();
-      if (!probe(target.host, target.port, kProbeMs).ok()) {
+      const auto address = probe(target.host, target.port, kProbeMs);
+      if (!address) {
         std::this_thread::sleep_for(kProbeAgain);
         continue;
       }
-      serve(target, stop);
+      serve(target, uses_name ? target.host : *address, stop);
+      // A TLS proxy may choose the broker by its name.
+      if (!was_served_) uses_name = !uses_name && !options_.tls.authority.empty();
       connected_.store(false);
       if (!stop.stop_requested())
         std::this_thread::sleep_for(was_served_ ? kProbeAgain : kConnectAgain);
@@ -102,10 +106,9 @@ class MqttPulse : public Pulse {
   }
 
   // One connection, until it ends.
-  void serve(const Address& target, const std::stop_token& stop) {
+  void serve(const Address& target, const std::string& host, const std::stop_token& stop) {
     was_served_ = false;
-    const int rc =
-        mosquitto_connect(client_.get(), target.host.c_str(), target.port, kPulseKeepAliveS);
+    const int rc = mosquitto_connect(client_.get(), host.c_str(), target.port, kPulseKeepAliveS);
     if (rc != MOSQ_ERR_SUCCESS) return;
     while (mosquitto_loop(client_.get(), kLoopMs, 1) == MOSQ_ERR_SUCCESS) {
       if (stop.stop_requested()) mosquitto_disconnect(client_.get());

@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "common/transport/resolver.hpp"
+
 namespace hyps::bus {
 
 namespace {
@@ -32,22 +34,20 @@ int try_address(const addrinfo& address, int timeout_ms) {
 
 }  // namespace
 
-Status probe(const std::string& host, int port, int timeout_ms) {
+Result<std::string> probe(const std::string& host, int port, int timeout_ms) {
+  HYPS_TRY(const auto addresses, Resolver::shared().resolve(host, Milliseconds(timeout_ms)));
   addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
   hints.ai_socktype = SOCK_STREAM;
-  addrinfo* addresses = nullptr;
-  if (const int code =
-          ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &addresses);
-      code != 0) {
-    return Error{ErrorKind::disconnected, "cannot find " + host + ": " + ::gai_strerror(code)};
-  }
   int error = EHOSTUNREACH;
-  for (const addrinfo* address = addresses; address != nullptr && error != 0;
-       address = address->ai_next) {
-    error = try_address(*address, timeout_ms);
+  for (const std::string& address : addresses) {
+    addrinfo* parsed = nullptr;
+    if (::getaddrinfo(address.c_str(), std::to_string(port).c_str(), &hints, &parsed) != 0)
+      continue;
+    error = try_address(*parsed, timeout_ms);
+    ::freeaddrinfo(parsed);
+    if (error == 0) return address;
   }
-  ::freeaddrinfo(addresses);
-  if (error == 0) return {};
   return Error{ErrorKind::disconnected,
                host + ":" + std::to_string(port) + ": " + std::generic_category().message(error)};
 }

@@ -7,6 +7,7 @@
 
 namespace hyps::bus {
 
-Status probe(const std::string& host, int port, int timeout_ms);
+// Returns the numeric address that accepted the connection.
+Result<std::string> probe(const std::string& host, int port, int timeout_ms);
 
 }  // namespace hyps::bus

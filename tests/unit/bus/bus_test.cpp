@@ -91,7 +91,7 @@ TEST_F(Reports, of_dropped_messages_come_once_a_second_and_count_the_rest) {
 
 TEST(Probe, says_whether_somebody_listens) {
   const int port = free_port().value();
-  const Status nobody = probe("127.0.0.1", port, 1000);
+  const auto nobody = probe("127.0.0.1", port, 1000);
   ASSERT_FALSE(nobody.ok());
   EXPECT_EQ(nobody.error().kind, ErrorKind::disconnected);
   EXPECT_THAT(nobody.error().message, testing::HasSubstr(std::to_string(port)));
