@@ -87,6 +87,13 @@ class Pi:
     def plug(self, is_connected):
         port = ["master", "switch"] if is_connected else ["nomaster"]
         run("ip", "link", "set", self.name, *port)
+        if is_connected:
+            self._wait_for("true")
+
+    def _wait_for(self, command):
+        wait_until(lambda: subprocess.run(["ssh", self.name, command],
+                                          capture_output=True).returncode == 0,
+                   f"{self.name} to respond")
 
     def boot(self):
         for group in self._cgroups:
@@ -104,9 +111,7 @@ class Pi:
                  f"--network-namespace-path=/run/netns/{self.name}", f"--directory={self.root}",
                  "--capability=CAP_NET_ADMIN", "--system-call-filter=@keyring bpf"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_until(lambda: subprocess.run(["ssh", self.name, "test /proc/meminfo -ef /etc/meminfo"],
-                                          capture_output=True).returncode == 0,
-                   f"{self.name} to boot")
+        self._wait_for("test /proc/meminfo -ef /etc/meminfo")
 
     def cut_power(self):
         """Kills every process. Unlike a real power cut, it keeps writes that were not synced."""
