@@ -17,10 +17,11 @@ struct Request {
   std::string method;                          // HEAD arrives as GET.
   std::string path;                            // Without the query.
   std::map<std::string, std::string> headers;  // With names in lower case.
-  std::size_t max_body_bytes = 0;  // Content-Length, or the server's limit for a chunked body.
   // A handler can refuse a request before it calls this. If it fails, the server replies with the
-  // reason, whatever the handler returns.
-  std::function<std::optional<Blob>()> read_body;
+  // reason, whatever the handler returns. `may_hold` gets the Content-Length, or a chunked body's
+  // size as it grows. If it refuses, the body is missing and the handler's reply is sent.
+  using MayHold = std::function<bool(std::size_t bytes)>;
+  std::function<std::optional<Blob>(const MayHold& may_hold)> read_body;
 
   [[nodiscard]] std::string header(const std::string& name) const {
     const auto found = headers.find(name);
@@ -39,6 +40,7 @@ struct Reply {
   std::string type = "text/plain; charset=utf-8";
   std::map<std::string, std::string> headers = {};
   std::optional<Address> tunnel = {};  // If set, the request and its connection are relayed there.
+  std::shared_ptr<void> reservation = {};  // It is released once the reply has been sent.
 };
 
 struct Options {

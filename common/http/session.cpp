@@ -78,15 +78,19 @@ class Exchange {
     for (const auto& field : head) {
       made.headers[lower_case(std::string(field.name_string()))] = std::string(field.value());
     }
-    made.max_body_bytes =
-        parser_.chunked() ? options_.max_body_bytes : parser_.content_length().value_or(0);
-    made.read_body = [this]() -> std::optional<Blob> {
+    made.read_body = [this](const Request::MayHold& may_hold) -> std::optional<Blob> {
+      const auto fits = [&] {
+        return may_hold(parser_.content_length().value_or(parser_.get().body().size()));
+      };
+      if (!fits()) return std::nullopt;
       socket_.expire_after(options_.timeout);
       if (parser_.get().count(beast::field::expect) > 0) {
         socket_.write("HTTP/1.1 100 Continue\r\n\r\n");
       }
       parser_.eager(true);
-      if (!parse_until([this] { return parser_.is_done(); })) return std::nullopt;
+      if (!parse_until([&] { return !fits() || parser_.is_done(); }) || !parser_.is_done()) {
+        return std::nullopt;
+      }
       return Blob::of(std::move(parser_.get().body()));
     };
     return made;

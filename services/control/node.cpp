@@ -62,7 +62,8 @@ Status Node::listen() {
       .key = identity_.key,
       .authority = identity_.authority};
   HYPS_TRY(server_, http::Server::listen(options, [this](const http::Request& request) {
-             const Blob body = request.read_body().value_or(Blob());
+             const Blob body =
+                 request.read_body([](std::size_t) { return true; }).value_or(Blob());
              if (request.path != kHealthPath) return serve_replica(*replica_, request.path, body);
              return http::Reply{now() < healthy_until_.load() ? 200 : 503, {}};
            }));

@@ -1,5 +1,8 @@
 import ast
+import contextlib
 import json
+import re
+import select
 import signal
 import socket
 import ssl
@@ -7,6 +10,7 @@ import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import numpy as np
 import paho.mqtt.client as mqtt
@@ -97,6 +101,10 @@ class Http(unittest.TestCase):
         for text in "", "[]", '{"inputs": [7]}', "[" * 100000 + "]" * 100000:
             self.fails(400, "not a KServe", "/v2/models/two/infer", text)
         self.fails(400, "send binary", "/v2/models/two/infer", "[" * 500000)
+        self.fails(400, "not a KServe", "/v2/models/two/infer", "\n" * (14 << 20) + "x")
+        self.fails(400, "exceeds 4096 bytes", *request(name='\\",' * (1 << 20)))
+        status = Path(f"/proc/{site.processes['gateway'].pid}/status").read_text()
+        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]), 120_000)
         self.fails(400, LENGTH, "/v2/models/two/infer", "{}", {LENGTH: 3})
 
     def test_kserve_with_tiles(self):
@@ -149,6 +157,39 @@ class Http(unittest.TestCase):
                    == {"done", "failed"})
         site.kill("hub")
         eventually(lambda: "offline" in site.call(INFER, jpeg())[1]["error"])
+
+    def test_chunked_uploads_count_what_has_arrived(self):
+        site = self.site.start(max_request_bytes="1M", client_timeout_ms=60000)
+        head = b"POST %s HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" % INFER.encode()
+        uploads = [self.open_socket(head + b"1\r\nx\r\n") for _ in range(8)]
+        self.assertEqual(site.call(INFER, iter([jpeg()]))[0], 200)
+        for upload in uploads[:4]:
+            with contextlib.suppress(ConnectionError):
+                upload.sendall(b"e0000\r\n" + bytes(0xe0000))
+        self.assertIn(b" 429 ", select.select(uploads[:4], [], [], 60)[0][0].recv(100))
+
+    def test_unread_replies_count_against_the_limit(self):
+        site = self.site.start(max_request_bytes="1M", client_timeout_ms=60000)
+        save_model(site.home / "wide.onnx", [helper.make_node("Add", ["a", "w"], ["x"])],
+                   [("a", 1, [1, 1])], [("x", 1, [1, 1_000_000])],
+                   {"w": np.full((1, 1_000_000), 1 / 3)})
+        site.hyps("deploy", "wide.onnx")
+        value, = site.call("/v2/models/wide")[1]["inputs"]
+        body = json.dumps({"inputs": [value | {"data": [0]}]}).encode()
+        unread = self.open_socket(b"POST /v2/models/wide/infer HTTP/1.1\r\n"
+                                  b"Content-Length: %d\r\n\r\n%s" % (len(body), body))
+        self.assertIn(b" 200 ", unread.recv(100))
+        self.fails(429, "in progress", INFER, jpeg())
+        unread.close()
+        eventually(lambda: site.call(INFER, jpeg())[0] == 200)
+
+    def test_readiness_follows_a_frozen_hub(self):
+        site = self.site.start()
+        site.processes["hub"].send_signal(signal.SIGSTOP)
+        time.sleep(0.6)  # The last answer expires.
+        self.assertEqual(site.call("/v2/health/ready")[0], 503)
+        site.processes["hub"].send_signal(signal.SIGCONT)
+        eventually(lambda: site.call("/v2/health/ready")[0] == 200)
 
     def test_no_request_fails_when_workers_are_killed(self):
         site = self.site.start(deadline_ms=50000)

@@ -46,7 +46,8 @@ http::Reply json_reply(const Json& json, int status) {
 }
 
 http::Reply error_reply(int status, const std::string& why) {
-  return json_reply({{"success", false}, {"error", why}}, status);
+  constexpr std::size_t kMaxBytes = 2000;  // It may quote the request.
+  return json_reply({{"success", false}, {"error", why.substr(0, kMaxBytes)}}, status);
 }
 
 Result<std::unique_ptr<http::Server>> Api::listen() {
@@ -84,7 +85,10 @@ http::Reply Api::handle(const http::Request& request) {
 
 Result<http::Reply> Api::admit(const http::Request& request) {
   HYPS_CHECK(check_hub());
-  if (request.path == "/v2/health/ready") return json_reply({{"ready", true}});
+  if (request.path == "/v2/health/ready") {
+    HYPS_CHECK(check_readiness());
+    return json_reply({{"ready", true}});
+  }
   std::optional<ApiKey> key = authenticate(secret_in(request));
   // DeepStack's clients put their key into the form.
   const bool has_form = request.method == "POST" && request.path.starts_with("/v1/vision/");
@@ -93,33 +97,40 @@ Result<http::Reply> Api::admit(const http::Request& request) {
   if (!request.header("content-encoding").empty()) {
     return error_reply(415, "compressed requests are not supported");
   }
+  return post(request, std::move(key), has_form);
+}
 
-  HYPS_TRY(const auto reservation, reserve(static_cast<std::int64_t>(request.max_body_bytes)));
-  const std::optional<Blob> body = request.read_body();
-  if (!body) return http::Reply();  // The server reports why.
+Result<http::Reply> Api::post(const http::Request& request, std::optional<ApiKey> key,
+                              bool has_form) {
+  const auto share = std::make_shared<RequestBudget::Share>(budget_);
+  const std::optional<Blob> body =
+      request.read_body([&](std::size_t bytes) { return share->hold_request(bytes); });
+  // If the body is missing for another reason, the server reports that one.
+  if (!body) {
+    return Error{ErrorKind::overloaded,
+                 "too many requests are already in progress; try again later"};
+  }
   auto form = has_form && !body->empty() ? http::parse_form(request.header("content-type"), *body)
                                          : http::Form();
   if (!key && form) key = authenticate(std::string((*form)["api_key"].text()));
   if (!key) return unauthorised();
   if (!form) return form.error();
-  return route(
-      {request, *key, *body, *form, runtime::now().steady + Milliseconds(options_.deadline_ms)});
+  const Milliseconds deadline = runtime::now().steady + Milliseconds(options_.deadline_ms);
+  HYPS_TRY(http::Reply reply, route({request, *key, *body, *form, deadline}));
+  share->hold_reply(reply.text.size());
+  reply.reservation = share;
+  return reply;
 }
 
-Result<std::shared_ptr<void>> Api::reserve(std::int64_t bytes) {
-  const std::lock_guard lock(mutex_);
-  if (requests_ >= options_.max_requests ||
-      request_bytes_ + bytes > 3 * options_.max_request_bytes) {
-    return Error{ErrorKind::overloaded,
-                 fmt::format("{} requests are already in progress; try again later", requests_)};
-  }
-  ++requests_;
-  request_bytes_ += bytes;
-  return std::shared_ptr<void>(nullptr, [this, bytes](void*) {
-    const std::lock_guard again(mutex_);
-    --requests_;
-    request_bytes_ -= bytes;
-  });
+// The broker reports a frozen hub only after its keep-alive time.
+Status Api::check_readiness() {
+  constexpr Milliseconds kTimeout{1000};
+  const std::lock_guard lock(readiness_mutex_);
+  if (runtime::now().steady < readiness_expires_) return readiness_;
+  const auto reply = client_.query("status", {}, kTimeout);
+  readiness_ = reply ? Status() : Error{ErrorKind::disconnected, reply.error().message};
+  readiness_expires_ = runtime::now().steady + kTimeout / 2;
+  return readiness_;
 }
 
 Status Api::check_hub() {

@@ -5,6 +5,7 @@
 #include "common/http/server.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/http/kserve.hpp"
+#include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/options.hpp"
 #include "services/gateway/records.hpp"
 
@@ -31,7 +32,8 @@ class Api {
 
   http::Reply handle(const http::Request& request);
   Result<http::Reply> admit(const http::Request& request);
-  Result<std::shared_ptr<void>> reserve(std::int64_t bytes);
+  Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);
+  Status check_readiness();
   Status check_hub();
   std::optional<ApiKey> authenticate(const std::string& secret);
 
@@ -50,11 +52,13 @@ class Api {
   client::Client& client_;
   Catalog& catalog_;
   const Options& options_;
+  RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
+  std::mutex readiness_mutex_;  // Guards the next two.
+  Status readiness_;
+  Milliseconds readiness_expires_{0};
   std::mutex parser_mutex_;  // Bounds the memory for tensors in JSON.
   std::mutex mutex_;         // Guards the rest.
   Result<Records> records_ = Error{ErrorKind::disconnected, "the gateway is starting"};
-  std::int64_t requests_ = 0;
-  std::int64_t request_bytes_ = 0;
 };
 
 int http_status_of(const Error& error);

@@ -18,6 +18,7 @@ using cnn::DType;
 
 // Parsed JSON takes many times the memory of its text.
 constexpr std::ptrdiff_t kMaxJsonValues = 400'000;
+constexpr std::size_t kMaxValueBytes = 4096;
 constexpr std::size_t kMaxNesting = 8;
 
 std::string datatype_of(DType type) {
@@ -104,6 +105,35 @@ Result<Blob> read_inputs(const Model& model, const Json& inputs, Blob binary) {
   if (arrays.size() == 1) return Blob::of(cnn::to_npy(arrays.begin()->second));
   HYPS_TRY(std::string archive, npz::to_npz(arrays));
   return Blob::of(std::move(archive));
+}
+
+// The parser's errors quote all text since the last value, and escape each line break. This
+// therefore shortens white space to one character, and limits the number and size of the values.
+Result<std::string> compact_json(std::string_view text) {
+  std::string compact;
+  std::ptrdiff_t values = 0;
+  std::size_t value_begin = 0;
+  bool is_in_string = false;
+  bool is_escaped = false;
+  for (const char c : text) {
+    if (!is_in_string && (c == ' ' || c == '\n' || c == '\r' || c == '\t')) {
+      if (!compact.ends_with(' ')) compact += ' ';
+      continue;
+    }
+    compact += c;
+    if (c == '"' && !is_escaped) is_in_string = !is_in_string;
+    is_escaped = is_in_string && c == '\\' && !is_escaped;
+    if (!is_in_string && c == ']') value_begin = compact.size();
+    if (!is_in_string && (c == ',' || c == '[' || c == '{')) {
+      value_begin = compact.size();
+      if (++values <= kMaxJsonValues) continue;
+      return invalid(fmt::format("JSON may hold {} values; send binary tensors", kMaxJsonValues));
+    }
+    if (compact.size() - value_begin > kMaxValueBytes) {
+      return invalid(fmt::format("a name or value in the JSON exceeds {} bytes", kMaxValueBytes));
+    }
+  }
+  return compact;
 }
 
 Result<TensorRequest> read_request(const Model& model, const Json& json, const Blob& binary) {
@@ -198,11 +228,7 @@ Result<TensorRequest> parse_tensor_request(const Model& model, const Blob& body,
   if (std::from_chars(json_length.data(), end, length).ptr != end || length > body.size()) {
     return invalid("Inference-Header-Content-Length must be the length of the body's JSON");
   }
-  const std::string_view text = body.text().substr(0, length);
-  if (std::ranges::count_if(text, [](char c) { return c == ',' || c == '[' || c == '{'; }) >
-      kMaxJsonValues) {
-    return invalid(fmt::format("JSON may hold {} values; send binary tensors", kMaxJsonValues));
-  }
+  HYPS_TRY(const std::string text, compact_json(body.text().substr(0, length)));
   try {
     return read_request(model, parse_json(text), body.slice(length, body.size() - length));
   } catch (const Json::exception& error) {
