@@ -16,6 +16,8 @@ class Election {
     bool other_is_healthy = false;  // The hub beside that leader serves, or is about to.
     bool can_serve = false;         // This node's broker is reachable.
     std::string other = {};         // That leader's identity.
+    bool other_is_full = false;     // It serves, but its disk has no space for durable jobs.
+    bool has_space = false;         // This node's disk has.
   };
   struct Decision {
     bool leads = false;
@@ -35,7 +37,8 @@ class Election {
              (leads_ && seen.leader == Leader::unknown && now - leader_seen_ < kQuorumTimeout);
     // A new leader does not inherit the silence of its predecessor.
     const bool is_new = std::exchange(other_, seen.other) != seen.other;
-    if (seen.leader != Leader::other || seen.other_is_healthy || is_new) healthy_seen_ = now;
+    const bool is_adequate = seen.other_is_healthy || (seen.other_is_full && !seen.has_space);
+    if (seen.leader != Leader::other || is_adequate || is_new) healthy_seen_ = now;
     const bool takes_over = seen.can_serve && now - healthy_seen_ >= kLeaderTimeout;
     if (takes_over) healthy_seen_ = now;
     return {leads_, takes_over, now - leader_seen_ >= kQuorumTimeout};

@@ -17,6 +17,8 @@ constexpr Milliseconds kOwnEtcdTimeout{3000};    // etcd does not reply while it
 constexpr Milliseconds kStartAllowance{30'000};  // For loading the ledger.
 constexpr Milliseconds kTickAllowance{1000};
 constexpr std::size_t kMaxJoiners = 8;
+constexpr int kDiskIsFull = 507;
+constexpr std::int64_t kSpaceToLead = 64 << 20;  // Beyond the hub's reserve.
 
 Milliseconds now() { return runtime::now().steady; }
 
@@ -62,10 +64,10 @@ Status Node::listen() {
       .key = identity_.key,
       .authority = identity_.authority};
   HYPS_TRY(server_, http::Server::listen(options, [this](const http::Request& request) {
-             const Blob body =
-                 request.read_body([](std::size_t) { return true; }).value_or(Blob());
+             const Blob body = request.read_body([](std::size_t) { return true; }).value_or(Blob());
              if (request.path != kHealthPath) return serve_replica(*replica_, request.path, body);
-             return http::Reply{now() < healthy_until_.load() ? 200 : 503, {}};
+             if (now() >= healthy_until_.load()) return http::Reply{503, {}};
+             return http::Reply{is_full_ ? kDiskIsFull : 200, {}};
            }));
   return {};
 }
@@ -75,8 +77,9 @@ std::shared_ptr<ReplicatedStore> Node::leader_store() const {
   return leader_store_ && !leader_store_->has_ended() ? leader_store_ : nullptr;
 }
 
-bus::Announcement Node::tick(bool is_serving, bool has_broker) {
+bus::Announcement Node::tick(bool is_serving, bool has_broker, bool is_full) {
   has_broker_ = has_broker;
+  is_full_ = is_full;
   const Milliseconds until = now() + kTickAllowance;
   if (is_serving) healthy_until_ = has_broker ? until : std::min(until, healthy_until_.load());
   const std::lock_guard lock(mutex_);
@@ -129,7 +132,12 @@ Election::Observation Node::observe() {
   http::Client& hub =
       hubs_.try_emplace(leader->incarnation, leader->replica_address(), identity_).first->second;
   const auto reply = hub.post(kHealthPath, {}, kRequestTimeout);
-  return {Leader::other, reply && reply->status == 200, has_broker_, health_.leader};
+  return {Leader::other,
+          reply && reply->status == 200,
+          has_broker_,
+          health_.leader,
+          reply && reply->status == kDiskIsFull,
+          store_->free_bytes() >= options_.disk_reserve_bytes + kSpaceToLead};
 }
 
 // After an outage, etcd's connections may recover seconds later than the hubs'. A read through the

@@ -24,7 +24,7 @@ class Node {
   [[nodiscard]] bool is_dissolved() const { return is_dissolved_; }
 
   // The hub calls this at each tick. Another node takes over from a leader that stops doing so.
-  bus::Announcement tick(bool is_serving, bool has_broker);
+  bus::Announcement tick(bool is_serving, bool has_broker, bool is_full = false);
   JoinReply admit(const Peer& joiner);
 
  private:
@@ -54,6 +54,7 @@ class Node {
   const std::shared_ptr<LocalReplica> replica_;
   std::atomic<Milliseconds> healthy_until_{};
   std::atomic<bool> has_broker_ = false;
+  std::atomic<bool> is_full_ = false;
   std::atomic<bool> is_dissolved_ = false;
 
   // Only the monitor thread uses these.

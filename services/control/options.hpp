@@ -15,6 +15,7 @@ struct Options {
   std::string join_secret;  // Nodes need the same one to join each other.
   PlacementOf placement_of;
   ReplicatedStore::Opener open_backup;
+  std::int64_t disk_reserve_bytes = 0;  // With less free space, a hub refuses durable jobs.
 };
 
 }  // namespace hyps::control

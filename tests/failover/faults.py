@@ -1,9 +1,10 @@
 """The faults. Each gets the site, with the leader first in `machines`, and the recorder."""
+import shutil
 import signal
 import subprocess
 import time
 
-from machines import BIN, ROOT
+from machines import BIN, ROOT, run, wait_until
 
 
 def kill_leader(site, machines, recorder):
@@ -24,6 +25,22 @@ def unplug_follower(site, machines, recorder):
 
 def kill_leaders_broker(site, machines, recorder):
     machines[0].kill("broker")
+
+
+def pause_leaders_broker(site, machines, recorder):
+    """Its connections stay open, so nothing but their silence shows the fault."""
+    machines[0].signal(signal.SIGSTOP, "broker")
+    time.sleep(1)
+    recorder.wait_for_results(30)
+    machines[0].signal(signal.SIGCONT, "broker")
+
+
+def fill_leaders_disk(site, machines, recorder):
+    """The rest is enough for etcd, but less than the hub's reserve."""
+    filler = machines[0].disk / "filler"
+    run("fallocate", "--length", shutil.disk_usage(filler.parent).free - (150 << 20), filler)
+    wait_until(lambda: recorder.leader_name != machines[0].name, "another leader")
+    filler.unlink()
 
 
 def pause_leaders_hub(site, machines, recorder):
@@ -114,7 +131,8 @@ def kill_leader_during_deployment(site, machines, recorder):
 
 ALL = [kill_leader, pause_leaders_hub, wipe_leader, unplug_leader, cut_all_power, partition_leader,
        kill_leader_during_deployment, slow_syncs, kill_follower, deafen_leader, pause_leader,
-       mute_leader_to_one, kill_leaders_broker, delay_commit, unplug_follower]
+       mute_leader_to_one, kill_leaders_broker, delay_commit, unplug_follower,
+       pause_leaders_broker, fill_leaders_disk]
 
 
 def inject(fault, site, machines, recorder):

@@ -49,7 +49,8 @@ Result<control::Options> control_options(const Config& config) {
       std::filesystem::absolute(config.data_folder) / control::kFolderName,
       std::move(secret),
       placement_of,
-      [encryption](const auto& folder) { return store::open_rocksdb(folder, encryption); }};
+      [encryption](const auto& folder) { return store::open_rocksdb(folder, encryption); },
+      config.disk_reserve_bytes};
 }
 
 class Roles {
@@ -107,7 +108,7 @@ class Roles {
     const Status served = shell->run(
         stopped_,
         {.is_over = [&] { return joiner.has_value(); },
-         .tick = [](bool) { return bus::Announcement(); },
+         .tick = [](bool, bool) { return bus::Announcement(); },
          .join = [&](auto request) { return control::handle_join(options_, request, admit); },
          .cancel = [] {}});
     shell.reset();
@@ -163,7 +164,7 @@ class Roles {
     const auto admit = std::bind_front(&control::Node::admit, &node);
     const Shell::Control control{
         .is_over = [&] { return store->has_ended(); },
-        .tick = [&](bool has_broker) { return node.tick(/*is_serving=*/true, has_broker); },
+        .tick = std::bind_front(&control::Node::tick, &node, /*is_serving=*/true),
         .join = [&](auto request) { return control::handle_join(options_, request, admit); },
         .cancel = [&] { store->end(); }};
     const auto shell = make_shell(store);

@@ -106,7 +106,9 @@ bool Rounds::take_echo(const bus::Message& message) {
 Tick Rounds::measure_lag() {
   if (!ports_.has_backlog || !state().io.is_connected()) return {};
   const Milliseconds now = ports_.now().steady;
-  if (auto probe = state().jobs.empty() ? std::nullopt : lag_probe_.send(now)) {
+  // A control node must also notice a frozen broker while it is idle.
+  const bool is_needed = !state().jobs.empty() || !state().control.nodes.empty();
+  if (auto probe = is_needed ? lag_probe_.send(now) : std::nullopt) {
     (void)ports_.bus.publish({kEchoTopic, Blob::of(std::move(*probe))});
   }
   return {lag_probe_.lag(now), ports_.has_backlog()};

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t kQueuedEvents = 128;  // a chunk each, at most
 constexpr int kStopMs = 2000;
+constexpr Milliseconds kMaxBrokerSilence{2000};
 constexpr const char* kClaimTopic = "hyps/hub/claim";
 
 bus::HostOptions host_options(const Config& config) {
@@ -100,6 +101,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
   handlers.hub = std::bind_front(&Shell::look_for_others, this);
   handlers.intercept = [this](const bus::Message& message) {
+    heard_at_ = runtime::now().steady;
     return take_claim(message) || take_join(message) || rounds_.take_echo(message);
   };
   handlers.connected = [this] {
@@ -128,9 +130,13 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
 }
 
 void Shell::announce(bool is_due) {
+  const State& s = rounds_.state();
+  // A hub that is merely late still receives messages.
+  const bool is_broker_silent =
+      std::min(s.lag, runtime::now().steady - heard_at_) > kMaxBrokerSilence;
   const auto nodes = std::make_shared<const bus::Announcement>(
-      control_.tick(is_due || rounds_.state().io.is_connected()));
-  const bool has_changed = *nodes != rounds_.state().control;
+      control_.tick(is_due || (s.io.is_connected() && !is_broker_silent), s.disk.is_full()));
+  const bool has_changed = *nodes != s.control;
   if (has_changed) rounds_.take(ControlChanged{nodes});
   if (!has_changed && !is_due) return;
   (void)host_.publish(

@@ -24,7 +24,7 @@ class Shell {
   // How the hub takes part in a cluster of control nodes, or in founding one.
   struct Control {
     std::function<bool()> is_over;  // The hub then stops without acting on anything further.
-    std::function<bus::Announcement(bool has_broker)> tick;
+    std::function<bus::Announcement(bool has_broker, bool is_disk_full)> tick;
     std::function<std::string(std::string_view request)> join;
     std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
   };
@@ -56,6 +56,7 @@ class Shell {
   Control control_;
   bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
   const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
+  Milliseconds heard_at_{0};           // The last message from the broker.
   bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us
   std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats

@@ -42,6 +42,14 @@ TEST(Election, OnlyANodeThatCanServeTakesOverFromAnUnhealthyLeader) {
   EXPECT_FALSE(election.step({Leader::other, false, true}, Milliseconds(5200)).takes_over);
 }
 
+TEST(Election, OnlyANodeWithSpaceTakesOverFromALeaderWithAFullDisk) {
+  for (const bool has_space : {false, true}) {
+    const Election::Observation seen{
+        .leader = Leader::other, .can_serve = true, .other_is_full = true, .has_space = has_space};
+    EXPECT_EQ(Election(Milliseconds(0)).step(seen, Milliseconds(2000)).takes_over, has_space);
+  }
+}
+
 TEST(Election, ANewLeaderGetsTheWholeTimeout) {
   Election election(Milliseconds(0));
   const auto takes_over = [&](const char* leader, int at) {
