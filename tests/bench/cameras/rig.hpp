@@ -21,7 +21,7 @@ struct Watched {
 
 class Rig {
  public:
-  Rig(Site& site, const std::filesystem::path& clip) : site_(site) {
+  Rig(Site& site, const std::filesystem::path& clip) : site_(site), clip_(clip) {
     const Testbed& testbed = site.cluster().testbed();
     std::async(std::launch::async, [&] {
       testbed.move_thread_to(site.camera_device());
@@ -60,6 +60,20 @@ class Rig {
     const double before = coordination_ms();
     std::this_thread::sleep_for(std::chrono::seconds(kSeconds));
     return (coordination_ms() - before) / kSeconds;
+  }
+
+  // A lower bound for coordination_ms: the same services without cameras, plus bare frames. Other
+  // processes compute meanwhile, because that empties the processor's caches.
+  [[nodiscard]] double bare_frame_ms(const std::string& model, double fps) const {
+    constexpr double kSeconds = 10;
+    const auto busy =
+        std::async(std::launch::async, [&] { return site_.independent_fps(model, kSeconds); });
+    std::this_thread::sleep_for(std::chrono::seconds(3));  // They load the model.
+    const double before = coordination_ms();
+    const double own_ms = site_.run_role(
+        site_.camera_device(),
+        {{"port", site_.cluster().port()}, {"clip", clip_}, {"fps", fps}, {"seconds", kSeconds}});
+    return (coordination_ms() - before + own_ms) / (fps * kSeconds);
   }
 
  private:
@@ -116,6 +130,7 @@ class Rig {
   }
 
   Site& site_;
+  std::string clip_;
   TemporaryFolder folder_{"hyps-rig"};
   std::optional<RtspServer> server_;
   std::vector<test::Process> gateways_;

@@ -3,10 +3,12 @@
 #include "common/base/file.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/video/decoder.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/measure.hpp"
 #include "tests/bench/support/testbed.hpp"
+#include "tests/bench/support/usage.hpp"
 
 namespace hyps::bench {
 
@@ -104,6 +106,31 @@ json run_cameras(const json& order) {
     log.answered(*seen);
   }
   return log.results();
+}
+
+json run_bare_frames(const json& order) {
+  const auto frame = or_fail(video::Decoder::start({order.at("clip"), video::Kind::file}))
+                         ->next(Milliseconds(30'000));
+  if (!frame) fail("the clip has no frame");
+  Client client(order.at("port"), {"bare/frame", "bare/answer"}, Testbed::kHub);
+  const Blob result = Blob::of(std::string(300, 'x'));
+  const double fps = order.at("fps");
+  const double before_ms = cpu_ms(::getpid());
+  auto due = Client::Clock::now();
+  for (int i = 0; i < fps * order.at("seconds").get<double>(); ++i) {
+    due += std::chrono::microseconds(std::llround(1e6 / fps));
+    const Blob jpeg = Blob::of(or_fail(image::to_jpeg(frame->image)));
+    client.publish("bare/frame", jpeg);
+    (void)client.next(due);
+    client.publish("bare/run", jpeg);
+    for (const char* topic : {"bare/events", "bare/output", "bare/answer"}) {
+      client.publish(topic, result);
+    }
+    (void)client.next(due);
+    client.publish("bare/result", result);
+    std::this_thread::sleep_until(due);
+  }
+  return cpu_ms(::getpid()) - before_ms;
 }
 
 }  // namespace hyps::bench

@@ -19,4 +19,9 @@ nlohmann::json run_loop(const nlohmann::json& order);
 // wrong or out of order, or if a frame gets no outcome.
 nlohmann::json run_cameras(const nlohmann::json& order);
 
+// Does the least that a camera frame needs, without any decision: it encodes the JPEG, and
+// publishes the frame to the hub and to a worker, its events, and its result three times. Takes
+// {port, clip, fps, seconds}, and returns this process's CPU time in ms.
+nlohmann::json run_bare_frames(const nlohmann::json& order);
+
 }  // namespace hyps::bench

@@ -33,7 +33,8 @@ class Site {
  public:
   // The cameras run on a device of their own, so their frames cross the hub's link too.
   Site(const std::vector<std::string>& cores, std::string photo,
-       const std::string& rate = "100mbit", const std::string& memory = "512M")
+       const std::string& rate = "100mbit", const std::string& memory = "512M",
+       bool emulates_disk = false)
       : workers_(static_cast<int>(cores.size())),
         photo_(std::move(photo)),
         cluster_({.count = workers_,
@@ -41,7 +42,8 @@ class Site {
                   .cpu = fmt::format("{0},none,none,none,none,{0}", fmt::join(cores, ",")),
                   .worker = memory,
                   .spare = 4 + workers_},
-                 [this](test::Cluster& services) {
+                 [&](test::Cluster& services) {
+                   if (!emulates_disk) return;  // The library costs the hub CPU time.
                    services.run_under("hub", {"env", "LD_PRELOAD=" HYPS_FAULTS_LIBRARY,
                                               "HYPS_FAULTS=" + faults_.path().string()});
                  }) {
@@ -150,7 +152,6 @@ class Site {
         after.syncs - before.syncs};
   }
 
- private:
   [[nodiscard]] nlohmann::json run_role(int device, const nlohmann::json& order) const {
     auto command = cluster_.testbed().run_on(device);
     command.insert(command.end(),
@@ -160,6 +161,7 @@ class Site {
     return parse_json(outcome.output);
   }
 
+ private:
   [[nodiscard]] Measured counters() const {
     Measured now{
         .disk_bytes = static_cast<double>(disk_bytes_written(std::to_string(cluster_.pid("hub")))),

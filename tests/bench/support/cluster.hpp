@@ -117,6 +117,9 @@ class Client {
                                      .properties = std::move(properties)});
     if (!sent.ok()) fail("the input cannot be published: " + sent.error().message);
   }
+  void publish(std::string topic, Blob payload) {
+    if (!bus_->publish({std::move(topic), std::move(payload)})) fail("a message is refused");
+  }
   // What comes next, if anything does before `until`.
   std::optional<Seen> next(Clock::time_point until) { return queue_.pop_until(until); }
 
