@@ -223,7 +223,7 @@ class OpenWorkers : public Life {
 };
 
 TEST_F(OpenWorkers, AreToldNeitherModelsNorJobs) {
-  for (const char* name : {"w2", "w3", "w4"}) cluster_.set(name, "log_level=debug");
+  for (const auto& name : cluster_.worker_names()) cluster_.set(name, "log_level=debug");
   start_and_deploy();
   for (const Picture& picture : pictures_) {
     client_.ask("shapes", "at-the-door-" + picture.file, picture.bytes);
