@@ -106,7 +106,7 @@ def rtsp_table(bench: str) -> str:
 
 
 def cameras() -> str:
-    return rtsp_table("cameras") + "\n" + camera_table("cameras")
+    return "\n".join(table(bench) for bench in ("cameras", "cameras-others") for table in (rtsp_table, camera_table))
 
 
 def camera_faults() -> str:
@@ -123,7 +123,7 @@ def camera_headline() -> str:
     return f"""\
 - Six emulated devices, which also run the hub, the broker and video decoding, compute {first['a']['median']:.1f} frames/s of YOLO11n (random weights)
   for {few} RTSP cameras, and {last['a']['median']:.1f} for {many}. That is {first['ratio']:.0%} and {last['ratio']:.0%} of what six independent processes
-  compute from JPEGs, and varies considerably between runs. Each device has 0.2 cores and 100 Mbit/s.
+  compute from JPEGs. Each device has 0.2 cores and 100 Mbit/s.
 """
 
 

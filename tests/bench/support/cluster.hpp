@@ -100,7 +100,12 @@ class Client {
                      },
                  .connected = [this] { queue_.push({}); },
                  .disconnected = [](const std::string&) {}});
-    if (!queue_.pop_until(Clock::now() + std::chrono::seconds(10))) fail("the broker is silent");
+    // A message can overtake the empty one that marks the connection.
+    const auto deadline = Clock::now() + std::chrono::seconds(10);
+    while (const auto seen = queue_.pop_until(deadline)) {
+      if (seen->message.topic.empty()) return;
+    }
+    fail("the broker is silent");
   }
   ~Client() {
     queue_.close();
