@@ -31,7 +31,8 @@ Resolver::Addresses ask_system(const std::string& host, int flags) {
     }
   }
   ::freeaddrinfo(found);
-  std::ranges::stable_partition(addresses, [](auto& one) { return one.find(':') == one.npos; });
+  std::stable_partition(addresses.begin(), addresses.end(),
+                        [](const std::string& one) { return one.find(':') == std::string::npos; });
   return addresses;
 }
 
