@@ -9,7 +9,7 @@
 namespace hyps::bus {
 namespace {
 
-using std::chrono_literals::operator""ms;
+using namespace std::chrono_literals;
 using testing::ElementsAre;
 
 TEST(Resolver, NamesASilentServerAndUsesItsLateReply) {
