@@ -54,7 +54,7 @@ class Outgoing {
   std::vector<Stream> streams_;
   std::vector<Publish> publications_;
   Milliseconds published_at_{0};
-  Milliseconds now_{0};  // Of the latest round.
+  Milliseconds now_{0};  // The time of the latest round.
 };
 
 }  // namespace hyps::hub
