@@ -7,6 +7,13 @@ import time
 from machines import BIN, ROOT, run, wait_until
 
 
+def pause_until_replaced(leader, recorder, *processes):
+    leader.signal(signal.SIGSTOP, *processes)
+    time.sleep(1)
+    recorder.wait_for_results(30)
+    leader.signal(signal.SIGCONT, *processes)
+
+
 def kill_leader(site, machines, recorder):
     machines[0].kill()
 
@@ -29,10 +36,7 @@ def kill_leaders_broker(site, machines, recorder):
 
 def pause_leaders_broker(site, machines, recorder):
     """Its connections stay open, so nothing but their silence shows the fault."""
-    machines[0].signal(signal.SIGSTOP, "broker")
-    time.sleep(1)
-    recorder.wait_for_results(30)
-    machines[0].signal(signal.SIGCONT, "broker")
+    pause_until_replaced(machines[0], recorder, "broker")
 
 
 def fill_leaders_disk(site, machines, recorder):
@@ -45,10 +49,7 @@ def fill_leaders_disk(site, machines, recorder):
 
 def pause_leaders_hub(site, machines, recorder):
     """Its etcd member and its broker keep running, so the hub can try to commit when it wakes."""
-    machines[0].signal(signal.SIGSTOP, "hub")
-    time.sleep(1)
-    recorder.wait_for_results(30)
-    machines[0].signal(signal.SIGCONT, "hub")
+    pause_until_replaced(machines[0], recorder, "hub")
 
 
 def delay_commit(site, machines, recorder):
@@ -70,10 +71,7 @@ def delay_commit(site, machines, recorder):
 
 
 def pause_leader(site, machines, recorder):
-    machines[0].signal(signal.SIGSTOP)
-    time.sleep(1)
-    recorder.wait_for_results(30)
-    machines[0].signal(signal.SIGCONT)
+    pause_until_replaced(machines[0], recorder)
 
 
 def partition_leader(site, machines, recorder):
