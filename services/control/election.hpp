@@ -17,7 +17,7 @@ class Election {
     bool can_serve = false;         // This node's broker is reachable.
     std::string other = {};         // That leader's identity.
     bool other_is_full = false;     // It serves, but its disk has no space for durable jobs.
-    bool has_space = false;         // This node's disk has.
+    bool has_space = false;         // This node's disk has space for durable jobs.
   };
   struct Decision {
     bool leads = false;

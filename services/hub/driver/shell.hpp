@@ -56,7 +56,7 @@ class Shell {
   Control control_;
   bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
   const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
-  Milliseconds heard_at_{0};           // The last message from the broker.
+  Milliseconds heard_at_{0};           // When the last message from the broker arrived.
   bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us
   std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats
