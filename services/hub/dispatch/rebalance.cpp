@@ -29,6 +29,9 @@ void for_each_movable(State& s, Visit visit) {
 }
 
 void steal_if_faster(State& s, const PlanState& plan, const TaskPlace& at, const Attempt& attempt) {
+  // A fused frame waits only to cover its round trip. A worker that is idle meanwhile has been left
+  // out on purpose.
+  if (at.job->summary.keeps_newest && at.job->is_fused) return;
   const Worker& holder = s.workers.at(attempt.worker);
   if (!attempt.received.empty() || is_soon_done(s, plan, at.index, holder)) return;
   const protocol::TaskKey key = at.key();

@@ -22,6 +22,7 @@ constexpr double kHarmlessSlowdown = 3;
 constexpr double kMinShare = 0.08;
 // While the hub is late, a worker this much slower than the median is probably sharing its CPU.
 constexpr double kSlowdownForLateHub = 1.75;
+constexpr Milliseconds kRetryForLateHub{30'000};
 // A camera frame leaves this much earlier than its transfer requires.
 constexpr double kPrefetchMs = 25;
 
@@ -87,9 +88,23 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
   });
 }
 
+// Drops the worker that probably shares the hub's CPU. Trying it again would delay the hub, and
+// with it all other workers, so its time is remembered for longer.
+void spare_late_hub(const State& s, const PlanState& plan, std::vector<Candidate>& candidates) {
+  if (!s.frame_load.is_hub_late(s.now.steady) || candidates.size() < 2) return;
+  const auto remembered_ms = [&](const Candidate& c) {
+    return plan.costs.compute_ms(*plan.fused, host_of(s.workers.at(c.route->worker)), s.now.steady,
+                                 kRetryForLateHub);
+  };
+  std::ranges::sort(candidates, {}, remembered_ms);
+  const double median_ms = remembered_ms(candidates[(candidates.size() - 1) / 2]);
+  if (remembered_ms(candidates.back()) > kSlowdownForLateHub * median_ms) candidates.pop_back();
+}
+
 // The workers that are worth giving camera frames.
 std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
   std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
+  spare_late_hub(s, plan, candidates);
   keep_worthwhile(candidates, kMaxSlowdown);
   const auto would_starve_decoders = [&](const Candidate& c) {
     const Worker& worker = s.workers.at(c.route->worker);
@@ -106,11 +121,6 @@ std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
   }
   const double min_rate = std::min(best_rate / kHarmlessSlowdown, total_rate * kMinShare);
   std::erase_if(candidates, [&](const Candidate& c) { return 1 / c.compute_ms < min_rate; });
-  if (s.frame_load.is_hub_late(s.now.steady) && candidates.size() > 1) {
-    std::ranges::sort(candidates, {}, &Candidate::compute_ms);
-    const double median_ms = candidates[(candidates.size() - 1) / 2].compute_ms;
-    if (candidates.back().compute_ms > kSlowdownForLateHub * median_ms) candidates.pop_back();
-  }
   return candidates;
 }
 

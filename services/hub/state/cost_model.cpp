@@ -48,12 +48,14 @@ double CostModel::healthy_ms(std::size_t index, const Host& host) const {
   return costs_[index].work / host.gflops;
 }
 
-double CostModel::compute_ms(std::size_t index, const Host& host, Milliseconds now) const {
+double CostModel::compute_ms(std::size_t index, const Host& host, Milliseconds now,
+                             Milliseconds min_lifetime) const {
   const auto& samples = costs_[index].samples;
   const auto own = samples.find(host.id);
   const bool is_current =
       own != samples.end() &&
-      static_cast<double>((now - own->second.at).count()) <= own->second.lifetime_ms &&
+      (static_cast<double>((now - own->second.at).count()) <= own->second.lifetime_ms ||
+       now - own->second.at <= min_lifetime) &&
       is_within_factor_two(host.gflops, own->second.gflops);
   return is_current ? own->second.ms : healthy_ms(index, host);
 }

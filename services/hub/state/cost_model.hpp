@@ -27,8 +27,10 @@ class CostModel {
   // Records the time that a task took beyond queueing and computing: transfers and loading.
   void add_overhead(std::size_t index, double ms);
 
-  // The worker's own recent time or, without one, healthy_ms().
-  [[nodiscard]] double compute_ms(std::size_t index, const Host& host, Milliseconds now) const;
+  // The worker's own recent time or, without one, healthy_ms(). That time counts as recent for at
+  // least `min_lifetime`.
+  [[nodiscard]] double compute_ms(std::size_t index, const Host& host, Milliseconds now,
+                                  Milliseconds min_lifetime = {}) const;
   // What a worker of this speed takes when nothing slows it down.
   [[nodiscard]] double healthy_ms(std::size_t index, const Host& host) const;
   // Computing and overhead together. Returns nullopt until a task of the plan has finished.

@@ -6,6 +6,7 @@ namespace {
 constexpr std::size_t kMaxGateways = 256;
 constexpr Milliseconds kReportLifetime{6000};
 constexpr Milliseconds kNotableLag{150};
+constexpr Milliseconds kRecoveredLag{50};
 constexpr Milliseconds kLateMemory{4000};
 constexpr double kTicksToAverage = 60;
 constexpr double kMaxFps = 1e6;
@@ -21,7 +22,7 @@ void FrameLoad::report(const std::string& gateway, const protocol::CameraReport&
 }
 
 void FrameLoad::tick(double idle_share, bool has_backlog, Milliseconds lag, Milliseconds now) {
-  if (lag > kNotableLag) late_until_ = now + kLateMemory;
+  if (lag > (is_hub_late(now) ? kRecoveredLag : kNotableLag)) late_until_ = now + kLateMemory;
   std::erase_if(reports_, [&](const auto& one) { return now - one.second.at > kReportLifetime; });
   idle_share_ += (idle_share - idle_share_) / kTicksToAverage;
   backlog_share_ += ((has_backlog ? 1 : 0) - backlog_share_) / kTicksToAverage;

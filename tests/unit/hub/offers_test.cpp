@@ -121,7 +121,22 @@ TEST_F(Offers, ALateHubSparesTheSlowestWorker) {
     return frames;
   };
   EXPECT_GE(frames_of_w3(Milliseconds(0)), 9);
-  EXPECT_LE(frames_of_w3(Milliseconds(200)), 6);
+  EXPECT_LE(frames_of_w3(Milliseconds(200)), 1) << "it is tried again only every 30 s";
+  EXPECT_GE(frames_of_w3(Milliseconds(100)), 9);
+}
+
+TEST(FrameLoad, ALateHubRecoversOnlyWhenItsLagIsSmall) {
+  FrameLoad load;
+  Milliseconds now{0};
+  const auto is_late_after = [&](int lag_ms) {
+    for (int i = 0; i < 10; ++i)
+      load.tick(0, true, Milliseconds(lag_ms), now += Milliseconds(1000));
+    return load.is_hub_late(now);
+  };
+  EXPECT_FALSE(is_late_after(100));
+  EXPECT_TRUE(is_late_after(200));
+  EXPECT_TRUE(is_late_after(100));
+  EXPECT_FALSE(is_late_after(20));
 }
 
 TEST_F(Offers, AWorkerGetsNoFramesWhileDecodersNeedAllOfItsCores) {
