@@ -15,6 +15,8 @@ using nlohmann::json;
 namespace {
 
 constexpr int kMostAttempts = 4;  // at outputs that are not kept
+constexpr const char* kNoSuchModel = "no model is called";
+constexpr Milliseconds kRestoreTimeout{300'000};
 
 Digest digest_of_inputs(const ModelName& model, const worker::Compute::Item& item) {
   std::string text = model.text + " " + item.job.text;
@@ -111,6 +113,10 @@ void Core::on_job(const JobId& id, const json& answer) {
   if (state == "done") {
     job.is_done = true;
     fetch(id, job);
+  } else if (state == "refused" && answer.value("error", "").starts_with(kNoSuchModel) &&
+             now_.steady - job.begun < kRestoreTimeout) {
+    // The model has been removed. The next list of models restores it, and the job is sent again.
+    query("models");
   } else if (state == "failed" || state == "refused") {
     fail(found, answer.value("error", ""));
   }

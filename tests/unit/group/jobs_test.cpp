@@ -61,6 +61,27 @@ TEST(GroupJobs, OneThatFailedIsAnotherJobTheNextTime) {
   EXPECT_NE(world.jobs.at(1).job, world.jobs[0].job);
 }
 
+TEST(GroupJobs, AJobWaitsWhileItsRemovedModelIsRestored) {
+  World world;
+  world.load_whole();
+  world.models.clear();
+  world.compute(1);
+  const json refusal{{"job", world.jobs[0].job.text},
+                     {"state", "refused"},
+                     {"error", "no model is called 'part-1'; deploy it first"}};
+  world.step(Answered{Blob::of(refusal.dump())});
+  world.wait(100);
+  EXPECT_TRUE(world.models.contains(kModel.text));
+  world.wait(4000);
+  world.refuse(world.questions.at(0).request, ErrorKind::not_found);
+  EXPECT_EQ(world.jobs.at(1).job, world.jobs[0].job);
+  EXPECT_THAT(world.told, IsEmpty());
+
+  world.wait(300'000);
+  world.step(Answered{Blob::of(refusal.dump())});
+  EXPECT_THAT(world.told_of<worker::ComputeFailed>(), SizeIs(1));
+}
+
 TEST(GroupJobs, OutputsThatAreNotKeptAreComputedAgain) {
   World world;
   world.load_whole();
