@@ -93,10 +93,16 @@ class Core {
   [[nodiscard]] std::multiset<PartitionName> late_of(const protocol::ModelRecord& model) const;
   // The first that no route has had.
   [[nodiscard]] Epoch epoch_after(const Routing& routing) const;
-  void place(const protocol::ModelRecord& model, const partition::Plan& plan);
-  // What the other models hold on each worker, in routes of at least this priority.
-  enum class Priority { essential, helper, copy };
-  [[nodiscard]] Held held_by_others(const protocol::ModelRecord& model, Priority lowest);
+  // What models hold on each worker, in routes of at least each priority.
+  struct Usage {
+    Held essential;
+    Held with_helpers;
+    Held with_copies;
+    void add(const Usage& other, int times);
+  };
+  [[nodiscard]] Usage usage_of(const protocol::ModelRecord& model,
+                               const partition::Plan& plan) const;
+  void place(const protocol::ModelRecord& model, const partition::Plan& plan, const Usage& others);
   // What the hub has, or will have once our last message is there.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);

@@ -49,9 +49,26 @@ Routing Core::current_routing(const ModelRecord& model) const {
 }
 
 void Core::place_all() {
+  std::vector<std::pair<const ModelRecord*, const partition::Plan*>> planned;
+  Usage total;
+  std::map<ModelName, Usage> by_name;  // A model and its successor share a name.
+  const auto count = [&](const ModelRecord& model, const partition::Plan& plan, int times) {
+    const Usage usage = usage_of(model, plan);
+    total.add(usage, times);
+    by_name[model.name].add(usage, times);
+  };
   for (const ModelRecord& model : hub_.snapshot().models) {
     const partition::Plan* plan = model.plan.empty() ? nullptr : plan_of(model);
-    if (plan != nullptr) place(model, *plan);
+    if (plan == nullptr) continue;
+    planned.emplace_back(&model, plan);
+    count(model, *plan, 1);
+  }
+  for (const auto& [model, plan] : planned) {
+    Usage others = total;
+    others.add(by_name[model->name], -1);
+    count(*model, *plan, -1);
+    place(*model, *plan, others);
+    count(*model, *plan, 1);
   }
   // The same workers and plans would have the same places; but what was said of them may be lost.
   placing_due_.reset();
@@ -76,30 +93,27 @@ Epoch Core::epoch_after(const Routing& routing) const {
   return last + 1;
 }
 
-Held Core::held_by_others(const ModelRecord& model, Priority lowest) {
-  Held held;
-  for (const ModelRecord& other : hub_.snapshot().models) {
-    if (other.name == model.name || other.plan.empty()) continue;
-    const partition::Plan* plan = plan_of(other);
-    if (plan == nullptr) continue;
-    const auto routes = current_routing(other).routes;
-    const auto helpers =
-        lowest == Priority::helper ? late_of(other) : std::multiset<PartitionName>();
-    add_held(*plan, lowest == Priority::copy ? routes : essential_routes(*plan, routes, helpers),
-             hub_.devices(), held);
+void Core::Usage::add(const Usage& other, int times) {
+  for (const auto priority : {&Usage::essential, &Usage::with_helpers, &Usage::with_copies}) {
+    for (const auto& [worker, bytes] : other.*priority) (this->*priority)[worker] += times * bytes;
   }
-  return held;
 }
 
-void Core::place(const ModelRecord& model, const partition::Plan& plan) {
+Core::Usage Core::usage_of(const ModelRecord& model, const partition::Plan& plan) const {
+  const auto routes = current_routing(model).routes;
+  return {held_by(plan, essential_routes(plan, routes, {}), hub_.devices()),
+          held_by(plan, essential_routes(plan, routes, late_of(model)), hub_.devices()),
+          held_by(plan, routes, hub_.devices())};
+}
+
+void Core::place(const ModelRecord& model, const partition::Plan& plan, const Usage& others) {
   const Routing current = current_routing(model);
   const auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), hub_.devices_with(model.name));
-  const Held essential = held_by_others(model, Priority::essential);
-  Routing wanted = route(plan, current.routes, devices, essential, max_epoch_ + 1);
-  add_helpers(plan, late_of(model), current.routes, devices,
-              held_by_others(model, Priority::helper), epoch_after(wanted), wanted);
-  const Held held = held_by_others(model, Priority::copy);
+  Routing wanted = route(plan, current.routes, devices, others.essential, max_epoch_ + 1);
+  add_helpers(plan, late_of(model), current.routes, devices, others.with_helpers,
+              epoch_after(wanted), wanted);
+  const Held& held = others.with_copies;
   const bool is_for_stream = plan.objective == partition::Objective::throughput ||
                              (partition::is_fusable(plan) && objective_of(model) == "throughput");
   if (is_for_stream &&

@@ -194,9 +194,7 @@ bool Core::load_calls_for_new_plan(const ModelRecord& model) {
 }
 
 void Core::improve(const ModelRecord& model) {
-  const auto records = std::count_if(hub_.snapshot().models.begin(), hub_.snapshot().models.end(),
-                                     [&](const auto& other) { return other.name == model.name; });
-  const bool may_move = records == 1 && !model.routes.empty() &&
+  const bool may_move = !hub_.has_successor(model.name) && !model.routes.empty() &&
                         (model.wanted_plan_json.empty() || model.options.has_constraints()) &&
                         hub_.capabilities().has(protocol::capability::kLiveReplanning);
   if (preparing_ || !may_move) return;

@@ -94,22 +94,24 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   any_version_ = false;
   snapshot_ = snapshot;
   streaming_.clear();
+  volatile_.clear();
+  names_.clear();
   for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
     ModelRecord& model = snapshot_->models[i];
     model.options = protocol::options_from_markers(model.files);
+    names_.insert(model.name);
     if (!report_) continue;
     if (auto options = protocol::decode_options(report_->models[i].options)) {
       model.options = std::move(*options);
     }
     if (report_->models[i].is_streaming) streaming_.insert(model.name);
+    if (!model.options.durable) volatile_.insert(model.name);
   }
   devices_ = devices_of(snapshot, paces_, conditions_);
   std::erase_if(devices_, [&](const planning::Device& device) {
     return std::find(draining_.begin(), draining_.end(), device.id) != draining_.end();
   });
-  const auto is_removed = [&](const auto& entry) {
-    return std::ranges::count(snapshot.models, entry.first, &ModelRecord::name) == 0;
-  };
+  const auto is_removed = [&](const auto& entry) { return !names_.contains(entry.first); };
   std::erase_if(picture_bytes_, is_removed);
   std::erase_if(model_gflops_, is_removed);
   return true;
@@ -121,11 +123,7 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
     for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
   }
   if (report_) {
-    const auto is_volatile = [&](const ModelRecord& record) {
-      return record.name == model && !record.options.durable;
-    };
-    const double disk_rate =
-        std::ranges::any_of(snapshot().models, is_volatile) ? 0 : report_->disk_rate;
+    const double disk_rate = volatile_.contains(model) ? 0 : report_->disk_rate;
     for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
   }
   for (auto& device : devices)

@@ -26,6 +26,7 @@ class HubView {
   [[nodiscard]] const protocol::Snapshot& snapshot() const { return snapshot_.value(); }
   [[nodiscard]] const protocol::Capabilities& capabilities() const { return capabilities_; }
   [[nodiscard]] bool reports_load() const { return report_.has_value(); }
+  [[nodiscard]] bool has_successor(const ModelName& model) const { return names_.count(model) > 1; }
   [[nodiscard]] bool is_streaming(const ModelName& model) const {
     return streaming_.contains(model);
   }
@@ -52,6 +53,8 @@ class HubView {
   protocol::Capabilities capabilities_;
   std::optional<protocol::HubReport> report_;
   std::set<ModelName> streaming_;
+  std::set<ModelName> volatile_;  // The models without durability.
+  std::multiset<ModelName> names_;
 };
 
 }  // namespace hyps::manager

@@ -300,9 +300,9 @@ void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vecto
   }
 }
 
-void add_held(const Plan& plan, const std::vector<Route>& routes,
-              const std::vector<Device>& devices, Held& held) {
-  held = holdings_of(plan, routes, devices, held).all();
+Held held_by(const Plan& plan, const std::vector<Route>& routes,
+             const std::vector<Device>& devices) {
+  return holdings_of(plan, routes, devices, {}).all();
 }
 
 }  // namespace hyps::manager

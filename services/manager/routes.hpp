@@ -60,8 +60,8 @@ void add_whole_layers(const partition::Plan& plan, const WorkerId& worker,
                       const std::vector<planning::Device>& devices, const Held& held,
                       Epoch new_epoch, Routing& routing);
 
-// What these routes hold on each worker, added to `held`.
-void add_held(const partition::Plan& plan, const std::vector<protocol::Route>& routes,
-              const std::vector<planning::Device>& devices, Held& held);
+// What these routes hold on each worker.
+Held held_by(const partition::Plan& plan, const std::vector<protocol::Route>& routes,
+             const std::vector<planning::Device>& devices);
 
 }  // namespace hyps::manager
