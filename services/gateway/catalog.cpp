@@ -85,7 +85,7 @@ Result<bool> is_detector(client::Client& client, const std::string& name) {
 Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
   HYPS_TRY(const Json reply, client_.query("model", name, kQueryTimeout));
   try {
-    Entry entry{reply.at("files"), nullptr, {}, runtime::now().steady};
+    Entry entry{reply.at("files"), text_in(reply, "revision"), nullptr, {}, runtime::now().steady};
     if (entry.files == old.files) entry.model = std::move(old.model);
     if (!entry.model && !reply.at("plan_json").is_null()) {
       HYPS_TRY(Model model, read_model(client_, reply));
@@ -123,20 +123,32 @@ Result<std::shared_ptr<const Model>> Catalog::available(const std::string& name,
 
 Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
   std::unique_lock lock(mutex_);
-  if (runtime::now().steady >= names_expire_) {
+  if (runtime::now().steady >= revisions_expire_) {
     lock.unlock();
     HYPS_TRY(const Json reply, client_.query("models", {}, kQueryTimeout));
     lock.lock();
-    names_.clear();
-    for (const Json& model : reply.at("models")) names_.push_back(model.at("name"));
-    names_expire_ = runtime::now().steady + kCacheTime;
-    std::erase_if(entries_,
-                  [&](const auto& one) { return std::ranges::count(names_, one.first) == 0; });
+    revisions_.clear();
+    for (const Json& model : reply.at("models")) {
+      if (!text_in(model, "plan").empty())
+        revisions_[model.at("name")] = text_in(model, "revision");
+    }
+    revisions_expire_ = runtime::now().steady + kCacheTime;
+    std::erase_if(entries_, [&](const auto& one) { return !revisions_.contains(one.first); });
   }
-  const std::vector<std::string> names = names_;
+  std::map<std::string, std::shared_ptr<const Model>> current;  // Null where it may have changed.
+  for (const auto& [name, revision] : revisions_) {
+    const auto entry = entries_.find(name);
+    const bool is_current =
+        entry != entries_.end() && !revision.empty() && entry->second.revision == revision;
+    current[name] = is_current ? entry->second.model : nullptr;
+  }
   lock.unlock();
   std::vector<std::shared_ptr<const Model>> models;
-  for (const std::string& name : names) {
+  for (const auto& [name, model] : current) {
+    if (model) {
+      models.push_back(model);
+      continue;
+    }
     const auto entry = lookup(name, kCacheTime);
     if (!entry && entry.error().kind == ErrorKind::disconnected) return entry.error();
     if (entry && entry->model) models.push_back(entry->model);

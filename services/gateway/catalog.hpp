@@ -19,7 +19,7 @@ class Catalog {
 
   explicit Catalog(client::Client& client) : client_(client) {}
 
-  // The models that have a plan.
+  // The models that have a plan. This takes one query, unless a model is new or has changed.
   Result<std::vector<std::shared_ptr<const Model>>> all();
   // Errors: not_found; disconnected, if the hub is away or no worker can run the model.
   Result<std::shared_ptr<const Model>> available(const std::string& name,
@@ -27,7 +27,8 @@ class Catalog {
 
  private:
   struct Entry {
-    Json files;  // They identify the deployment.
+    Json files;            // They identify the deployment.
+    std::string revision;  // So does this, in the list of models. A hub before 0.4.0 has none.
     std::shared_ptr<const Model> model;
     Status availability;
     Milliseconds fetched_at{0};
@@ -38,8 +39,8 @@ class Catalog {
   client::Client& client_;
   std::mutex mutex_;  // Guards the rest. It is not held during a query.
   std::map<std::string, Entry> entries_;
-  std::vector<std::string> names_;
-  Milliseconds names_expire_{0};
+  std::map<std::string, std::string> revisions_;  // Of the models that have a plan.
+  Milliseconds revisions_expire_{0};
 };
 
 }  // namespace hyps::gateway

@@ -69,6 +69,23 @@ class Http(unittest.TestCase):
         eventually(lambda: site.call("/v2/health/ready")[0] == 200)
         self.assertEqual(site.curl(DETECT, *frigate)["moduleId"], "other")
 
+    def test_listing_detectors_asks_only_about_those_that_have_changed(self):
+        site = self.site.start()
+        site.hyps("deploy", "det.onnx", "--name", "other")
+
+        def detectors():
+            return site.call("/v1/vision/custom/list", "")[1]["models"]
+        eventually(lambda: detectors() == ["det", "other"])
+        requests = site.subscribe("hyps/c/+/out")
+        time.sleep(1.2)  # The gateway caches the list for a second.
+        self.assertEqual(detectors(), ["det", "other"])
+        time.sleep(0.2)
+        sent = b"".join(requests.messages.queue)
+        self.assertIn(b"models", sent)
+        self.assertNotIn(b"other", sent)
+        site.hyps("deploy", ROOT / "models/shapes.onnx", "--name", "other")
+        eventually(lambda: detectors() == ["det"])
+
     def test_kserve(self):
         site = self.site.start()
         metadata = site.call("/v2/models/det/config")[1]["parameters"]["metadata"]["string_value"]

@@ -52,6 +52,13 @@ json file_json(const protocol::FileRef& file) {
   return {{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}};
 }
 
+// It changes whenever the model is deployed with other files.
+std::string revision_of(const protocol::ModelRecord& model) {
+  std::string files;
+  for (const auto& file : model.files) files += file.name + file.digest.hex();
+  return digest_of(files).hex();
+}
+
 json traffic_json(const PlanState& plan) {
   json list = json::array();
   for (const auto& [key, traffic] : plan.traffic) {
@@ -106,6 +113,7 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"state", last.state},
               {"problem", problem_of(s, last)},
               {"plan", model.plan.text},
+              {"revision", revision_of(model)},
               {"objective", objective_of(s, model)},
               {"partitions", plan == nullptr ? 0 : plan->declared().size()},
               {"jobs_waiting", jobs.waiting},
