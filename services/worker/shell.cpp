@@ -114,6 +114,7 @@ void Shell::tick() {
   check_ended();
   const auto condition = condition_.look(link_.link_rates().round_trip_s, runtime::now().steady);
   if (condition) link_.publish(*condition);
+  board_.look(runtime::now().steady);
   step(Tick{});
 }
 
@@ -161,6 +162,7 @@ void Shell::perform(const Pulse& effect) {
   const auto& id = options_.core.info.id;
   protocol::Heartbeat heartbeat = effect.heartbeat;
   heartbeat.arriving_rate = static_cast<std::uint64_t>(link_.link_rates().arriving);
+  heartbeat.problem = board_.problem(heartbeat.problem, runtime::now().steady);
   (void)pulse_->send(bus::beat_topic(id), protocol::encode(heartbeat));
 }
 

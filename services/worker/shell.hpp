@@ -14,6 +14,7 @@
 #include "common/messaging/hub_link.hpp"
 #include "common/runtime/file_transfer.hpp"
 #include "common/transport/pulse.hpp"
+#include "services/worker/board.hpp"
 #include "services/worker/bundle_cache.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/condition.hpp"
@@ -82,6 +83,7 @@ class Shell {
   std::shared_ptr<Ended> ended_ = std::make_shared<Ended>();
   bus::HubLink link_;
   ConditionWatch condition_;
+  BoardWatch board_{this_system().read};
   bus::Compressor compressor_;  // asked by the bus's thread
   std::unique_ptr<bus::Pulse> pulse_;
   const MakeComputer make_computer_;

@@ -2,6 +2,7 @@
 
 #include <prometheus/text_serializer.h>
 
+#include "common/protocol/board.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/successors.hpp"
 
@@ -76,7 +77,7 @@ constexpr Measure<Hub> kOfHub[] = {
     {"hyps_store_disk_size_bytes", kGauge, "Total size of the store's disk",
      [](const Hub& h) { return number(h.state.disk.total()); }},
     {"hyps_store_written_bytes_total", kCounter,
-     "Bytes that the hub has written to disk, including compactions",
+     "Bytes that the hub and its etcd have written to disk, including compactions",
      [](const Hub& h) { return number(h.state.io.disk_usage().written()); }},
     {"hyps_store_writes_retried", kGauge, "Failed writes that are being retried",
      [](const Hub& h) { return number(h.state.io.pending_retries()); }},
@@ -160,6 +161,10 @@ ClientMetric histogram(const Latencies& latencies, Labels labels) {
 struct Known {
   const Worker& worker;
   voting::Reputation reputation;
+
+  [[nodiscard]] bool reports(const char* problem) const {
+    return worker.online && worker.problem.find(problem) != std::string::npos;
+  }
 };
 
 constexpr Measure<Known> kOfWorkers[] = {
@@ -188,6 +193,12 @@ constexpr Measure<Known> kOfWorkers[] = {
      [](const Known& k) { return number(k.reputation.agreements); }},
     {"hyps_worker_lies_total", kCounter, "Results of the worker that were proved wrong",
      [](const Known& k) { return number(k.reputation.lies); }},
+    {"hyps_worker_under_voltage", kGauge,
+     "1 if the Pi's supply voltage was too low in the last ten minutes",
+     [](const Known& k) { return number(k.reports(protocol::kUnderVoltage)); }},
+    {"hyps_worker_thermal_throttling", kGauge,
+     "1 if the Pi was throttled by heat in the last ten minutes",
+     [](const Known& k) { return number(k.reports(protocol::kThermalThrottling)); }},
     {"hyps_worker_quarantined", kGauge,
      "1 if the worker is quarantined and its results are ignored",
      [](const Known& k) { return number(k.reputation.quarantined); }},

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "common/base/file.hpp"
+#include "common/protocol/board.hpp"
 #include "tests/support/paths/paths.hpp"
 #include "world.hpp"
 
@@ -133,6 +134,20 @@ TEST_F(Metrics, TellOfTheHubItself) {
   EXPECT_EQ(value("hyps_hub_events_waiting"), 3);
   EXPECT_EQ(value("hyps_hub_accepting"), 1);
   EXPECT_EQ(value("hyps_hub_start_time_seconds"), 1'700'000'000);
+}
+
+TEST_F(Metrics, ShowAPisUnderVoltageAndThrottling) {
+  protocol::Heartbeat heartbeat;
+  heartbeat.incarnation = w.state().workers.at(WorkerId("w1")).info.incarnation;
+  heartbeat.problem = std::string(protocol::kUnderVoltage) + "; something else";
+  w.from_worker("w1", heartbeat);
+  EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w1\"}"), 1);
+  EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w2\"}"), 0);
+  EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 0);
+  heartbeat.problem = protocol::kThermalThrottling;
+  w.from_worker("w1", heartbeat);
+  EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 1);
+  EXPECT_EQ(w.query("worker", "w1")["problem"], protocol::kThermalThrottling);
 }
 
 TEST(Latencies, AreInTheBucketThatTheyFit) {

@@ -1,0 +1,10 @@
+// Phrases in Heartbeat::problem that the hub recognises. They are text, so that the hubs of earlier
+// releases show them too.
+#pragma once
+
+namespace hyps::protocol {
+
+inline constexpr const char* kUnderVoltage = "under-voltage: use a stronger power supply";
+inline constexpr const char* kThermalThrottling = "thermal throttling: improve the cooling";
+
+}  // namespace hyps::protocol

@@ -1,0 +1,53 @@
+#include "services/worker/board.hpp"
+
+#include <cstdlib>
+#include <utility>
+
+#include "common/protocol/board.hpp"
+
+namespace hyps::worker {
+namespace {
+
+constexpr Milliseconds kSensorPeriod{2000};  // The driver updates its alarm this often.
+constexpr int kMaxMonitors = 16;
+constexpr const char* kTemperature = "/sys/class/thermal/thermal_zone0/temp";
+constexpr long kThrottlingMillidegrees = 80'000;
+// A Pi 3 B+ throttles from 60 degrees. Only this file shows that, and not every kernel has it.
+constexpr const char* kFirmwareFlags = "/sys/devices/platform/soc/soc:firmware/get_throttled";
+constexpr long kSoftTemperatureLimit = 0x8;
+
+}  // namespace
+
+BoardWatch::BoardWatch(engine::FileReader read) : read_(std::move(read)) {
+  for (int i = 0; i < kMaxMonitors; ++i) {
+    const std::string folder = "/sys/class/hwmon/hwmon" + std::to_string(i);
+    if (read_(folder + "/name").value_or("").starts_with("rpi_volt")) {
+      voltage_alarm_ = folder + "/in0_lcrit_alarm";
+    }
+  }
+}
+
+long BoardWatch::number_in(const std::string& file, int base) const {
+  return std::strtol(read_(file).value_or("").c_str(), nullptr, base);
+}
+
+void BoardWatch::look(Milliseconds now) {
+  if (!voltage_alarm_ || now < next_look_) return;
+  next_look_ = now + kSensorPeriod;
+  if (number_in(*voltage_alarm_) != 0) under_voltage_until_ = now + kMemory;
+  if (number_in(kTemperature) >= kThrottlingMillidegrees ||
+      (number_in(kFirmwareFlags, 16) & kSoftTemperatureLimit) != 0) {
+    throttled_until_ = now + kMemory;
+  }
+}
+
+std::string BoardWatch::problem(const std::string& other, Milliseconds now) const {
+  std::string text;
+  const auto add = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
+  if (now < under_voltage_until_) add(protocol::kUnderVoltage);
+  if (now < throttled_until_) add(protocol::kThermalThrottling);
+  if (!other.empty()) add(other);
+  return text;
+}
+
+}  // namespace hyps::worker

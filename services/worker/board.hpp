@@ -1,0 +1,34 @@
+// Watches a Raspberry Pi's supply voltage and temperature through sysfs.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/base/time.hpp"
+#include "common/engine/cpus.hpp"
+
+namespace hyps::worker {
+
+class BoardWatch {
+ public:
+  // A dip in the voltage may last only a moment, so a problem is reported for this long.
+  static constexpr Milliseconds kMemory{600'000};
+
+  explicit BoardWatch(engine::FileReader read);
+
+  // Call this often. It reads sysfs every two seconds, and never on other machines.
+  void look(Milliseconds now);
+  // The phrases of common/protocol/board.hpp, followed by `other`.
+  [[nodiscard]] std::string problem(const std::string& other, Milliseconds now) const;
+
+ private:
+  [[nodiscard]] long number_in(const std::string& file, int base = 10) const;
+
+  const engine::FileReader read_;
+  std::optional<std::string> voltage_alarm_;  // The file of the Pi's driver.
+  Milliseconds next_look_{0};
+  Milliseconds under_voltage_until_{0};
+  Milliseconds throttled_until_{0};
+};
+
+}  // namespace hyps::worker

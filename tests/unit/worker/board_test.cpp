@@ -1,0 +1,66 @@
+// A Pi's voltage and temperature, in a fake sysfs tree.
+#include "services/worker/board.hpp"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "common/protocol/board.hpp"
+
+namespace hyps::worker {
+namespace {
+
+class Board : public ::testing::Test {
+ protected:
+  static constexpr const char* kAlarm = "/sys/class/hwmon/hwmon1/in0_lcrit_alarm";
+  static constexpr const char* kHeat = "/sys/class/thermal/thermal_zone0/temp";
+
+  std::string problem_after(Milliseconds time, const std::string& other = "") {
+    if (!watch_) {
+      watch_.emplace([this](const std::string& path) {
+        return files_.contains(path) ? std::optional(files_[path]) : std::nullopt;
+      });
+    }
+    watch_->look(now_ += time);
+    return watch_->problem(other, now_);
+  }
+
+  std::map<std::string, std::string> files_{{"/sys/class/hwmon/hwmon0/name", "cpu_thermal\n"},
+                                            {"/sys/class/hwmon/hwmon1/name", "rpi_volt\n"},
+                                            {kAlarm, "0\n"},
+                                            {kHeat, "79500\n"}};
+  const Milliseconds step_{2000};
+
+ private:
+  std::optional<BoardWatch> watch_;
+  Milliseconds now_{0};
+};
+
+TEST_F(Board, AShortDipInTheVoltageIsReportedForTenMinutes) {
+  EXPECT_EQ(problem_after(step_), "");
+  files_[kAlarm] = "1\n";
+  EXPECT_EQ(problem_after(step_), protocol::kUnderVoltage);
+  files_[kAlarm] = "0\n";
+  EXPECT_EQ(problem_after(BoardWatch::kMemory - step_, "disk full"),
+            std::string(protocol::kUnderVoltage) + "; disk full");
+  EXPECT_EQ(problem_after(step_), "");
+}
+
+TEST_F(Board, ItThrottlesFromEightyDegreesOrAtItsSoftLimit) {
+  files_[kHeat] = "80000\n";
+  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
+  files_[kHeat] = "61000\n";
+  std::string& flags = files_["/sys/devices/platform/soc/soc:firmware/get_throttled"] = "80000\n";
+  EXPECT_EQ(problem_after(BoardWatch::kMemory), "") << "the high bits describe the past";
+  flags = "80008\n";
+  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
+}
+
+TEST_F(Board, AnotherMachineMayBeHot) {
+  files_["/sys/class/hwmon/hwmon1/name"] = "coretemp\n";
+  files_[kHeat] = "90000\n";
+  EXPECT_EQ(problem_after(step_), "");
+}
+
+}  // namespace
+}  // namespace hyps::worker
