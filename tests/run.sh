@@ -162,6 +162,8 @@ if [[ $extent == --all ]]; then
   # File by file: so built, every file must include what it uses.
   cmake --preset fuzz -DCMAKE_UNITY_BUILD=OFF >/dev/null
   tests/fuzz/run.sh
+  say "The simulation finds each planted bug"
+  tests/sim/bite.sh
   say "The gateway with real clients, and four streams for 30 minutes"
   logged tests/gateway/clients.sh
   tests/gateway/soak.py
@@ -176,6 +178,7 @@ else
   skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
   skip "tritonclient, Ultralytics and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
+  skip "the search for the simulation's planted bugs; only with --all"
   skip "fuzzing; only with --all"
   skip "this machine's Debian package; only with --all"
   skip "deploy/cluster.sh on four machines; only with --all"

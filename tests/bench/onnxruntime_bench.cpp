@@ -10,6 +10,7 @@
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"
 #include "tests/bench/support/peer.hpp"
+#include "tests/bench/support/rows.hpp"
 #include "tests/support/paths/paths.hpp"
 
 namespace hyps::bench {
@@ -29,27 +30,11 @@ void require_runtime() {
       "onnxruntime-node is not installed: npm install --ignore-scripts --no-save onnxruntime-node");
 }
 
-cnn::Tensor sorted(const cnn::Tensor& tensor) {
-  std::vector values(tensor.f32().begin(), tensor.f32().end());
-  std::ranges::sort(values);
-  return cnn::Tensor::floats(tensor.shape, std::move(values));
-}
-
-double largest_difference(cnn::Tensor ours, const Blob& bytes, bool in_any_order) {
+double relative_difference(const cnn::Tensor& ours, const Blob& bytes, bool in_any_order) {
   if (bytes.size() != ours.data.size()) fail("ONNX Runtime's answer has another size");
-  cnn::Tensor theirs{cnn::DType::f32, ours.shape, bytes};
-  if (in_any_order) {
-    ours = sorted(ours);
-    theirs = sorted(theirs);
-  }
-  double worst = 0;
-  double scale = 1e-30;
-  for (std::size_t i = 0; i < ours.f32().size(); ++i) {
-    const double value = theirs.f32()[i];
-    scale = std::max(scale, std::abs(value));
-    worst = std::max(worst, std::abs(ours.f32()[i] - value));
-  }
-  return worst / scale;
+  const cnn::Tensor theirs{cnn::DType::f32, ours.shape, bytes};
+  const auto width = in_any_order ? static_cast<std::size_t>(ours.shape.back()) : ours.f32().size();
+  return row_difference(ours.f32(), theirs.f32(), width, in_any_order);
 }
 
 constexpr int kRunsBefore = 2;  // onnxruntime.js likewise
@@ -73,7 +58,7 @@ class Pairing {
     // Rounding can reorder rows with nearly equal scores.
     const bool ranks = std::ranges::count(graph.nodes, "TopK", &cnn::Node::op) > 0;
     const double difference =
-        largest_difference(executable_->run(inputs_)->front(), peer_.output(), ranks);
+        relative_difference(executable_->run(inputs_)->front(), peer_.output(), ranks);
     if (difference > 1e-3)
       fail(fmt::format("{}: the results differ by {}", file.string(), difference));
   }

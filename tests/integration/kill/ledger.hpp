@@ -41,6 +41,7 @@ inline std::map<std::uint64_t, json> events_of(Client& client, const std::string
 inline void check_timeline(Client& client, const std::string& job, Figures& figures) {
   std::set<std::string> started;
   std::set<std::string> stored;
+  std::set<std::string> unjoined;  // The slices stored since the last whole partition.
   std::string all;
   for (const auto& [n, event] : events_of(client, job)) {
     const std::string what = event.value("event", "");
@@ -53,10 +54,11 @@ inline void check_timeline(Client& client, const std::string& job, Figures& figu
     }
     if (what == "stored") {
       EXPECT_TRUE(stored.insert(partition).second) << partition << " is stored twice:" << all;
+      partition.starts_with('h') ? void(unjoined.insert(partition)) : unjoined.clear();
     }
-    // Another plan reuses the names of slices for other ranges, so the hub drops the stored ones.
+    // Another plan cuts an unfinished layer differently, so the hub drops its stored slices.
     if (event.value("detail", "").starts_with("continues with plan")) {
-      std::erase_if(stored, [](const std::string& name) { return name.starts_with('h'); });
+      for (const std::string& slice : std::exchange(unjoined, {})) stored.erase(slice);
     }
     if (what == "recovered") ++figures.recovered;
     if (what == "resumed") ++figures.resumed;

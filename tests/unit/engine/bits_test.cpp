@@ -35,9 +35,9 @@ Digest digest_of_results() {
 
 TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu ";
+  // Each row is the output of a run. After raising the revision, replace all rows by those that you
+  // can produce, and never relabel one.
   const std::map<std::string, std::string> known{
-      {"avx512_core" + same + "GenuineIntel 6 85 r9", "59cac0e9171b52a089f125ed0893f592"},
-      {"sse41" + same + "GenuineIntel 6 85 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
       {"avx512_core_vnni" + same + "GenuineIntel 6 106 r9", "59cac0e9171b52a089f125ed0893f592"},
       {"avx2" + same + "GenuineIntel 6 106 r9", "b84e0b0f530b4fae9cd6633f339a52d4"},
       {"sse41" + same + "GenuineIntel 6 106 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
@@ -47,8 +47,13 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();
   const auto expected = known.find(arithmetic);
-  if (expected == known.end())
-    GTEST_SKIP() << "not known: {\"" << arithmetic << "\", \"" << bits << "\"}";
+  const std::string row = "{\"" + arithmetic + "\", \"" + bits + "\"}";
+  const std::string revision = arithmetic.substr(arithmetic.rfind(' '));
+  ASSERT_FALSE(known.empty()) << "record " << row;
+  for (const auto& [name, digest] : known) {
+    ASSERT_TRUE(name.ends_with(revision)) << "the revision has changed; record " << row;
+  }
+  if (expected == known.end()) GTEST_SKIP() << "not known: " << row;
   EXPECT_EQ(bits, expected->second)
       << "the engine gives other bits than before: raise kRevision in common/engine/arithmetic.cpp";
 }
