@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/bn.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -53,6 +54,7 @@ using Crl = std::unique_ptr<X509_CRL, Freer<X509_CRL_free>>;
 using Number = std::unique_ptr<BIGNUM, Freer<BN_free>>;
 using Integer = std::unique_ptr<ASN1_INTEGER, Freer<ASN1_INTEGER_free>>;
 using Time = std::unique_ptr<ASN1_TIME, Freer<ASN1_TIME_free>>;
+using DigestContext = std::unique_ptr<EVP_MD_CTX, Freer<EVP_MD_CTX_free>>;
 using Memory = std::unique_ptr<BIO, Freer<BIO_free_all>>;
 
 Error failed(const std::string& what) {
@@ -377,6 +379,35 @@ Result<std::string> name_in(const fs::path& certificate) {
                                              name.data(), static_cast<int>(name.size()));
   if (size <= 0) return Error{ErrorKind::corrupt, certificate.string() + " has no common name"};
   return std::string(name.data(), static_cast<std::size_t>(size));
+}
+
+Result<std::string> sign_text(const fs::path& key, std::string_view text) {
+  HYPS_TRY(const Key own, read_key(key));
+  const DigestContext context(EVP_MD_CTX_new());
+  auto size = static_cast<std::size_t>(EVP_PKEY_get_size(own.get()));
+  std::vector<unsigned char> signature(size);
+  if (EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, own.get()) != 1 ||
+      EVP_DigestSign(context.get(), signature.data(), &size,
+                     reinterpret_cast<const unsigned char*>(text.data()), text.size()) != 1) {
+    return failed("sign with " + key.string());
+  }
+  signature.resize(size);
+  return fmt::format("{:02x}", fmt::join(signature, ""));
+}
+
+Status verify_text(const fs::path& certificate, std::string_view text, std::string_view signature) {
+  HYPS_TRY(const Certificate holder, read_certificate(certificate));
+  const DigestContext context(EVP_MD_CTX_new());
+  std::vector<unsigned char> bytes(signature.size());
+  std::size_t size = 0;
+  const bool is_signed =
+      OPENSSL_hexstr2buf_ex(bytes.data(), bytes.size(), &size, std::string(signature).c_str(), 0) &&
+      EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr,
+                           X509_get0_pubkey(holder.get())) == 1 &&
+      EVP_DigestVerify(context.get(), bytes.data(), size,
+                       reinterpret_cast<const unsigned char*>(text.data()), text.size()) == 1;
+  ERR_clear_error();
+  return is_signed ? Status() : invalid("it is not signed by " + certificate.string());
 }
 
 }  // namespace hyps::certs

@@ -63,4 +63,10 @@ class Authority {
 // Whose certificate this is. Errors: not_found; corrupt.
 Result<std::string> name_in(const std::filesystem::path& certificate);
 
+// Returns the signature as one line of text.
+Result<std::string> sign_text(const std::filesystem::path& key, std::string_view text);
+// Errors: invalid, unless the certificate's key has made the signature.
+Status verify_text(const std::filesystem::path& certificate, std::string_view text,
+                   std::string_view signature);
+
 }  // namespace hyps::certs

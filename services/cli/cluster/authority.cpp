@@ -6,6 +6,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
+#include "common/certs/policy.hpp"
 #include "common/messaging/access.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -36,7 +37,8 @@ Status write_access_list(const Authority& authority) {
   for (const auto& [name, one] : authority.identities()) {
     if (one.kind != kBroker) holders.push_back({name, one.kind, one.models});
   }
-  return write_file(authority.folder() / "acl", bus::access_list(holders));
+  HYPS_CHECK(write_file(authority.folder() / "acl", bus::access_list(holders)));
+  return certs::write_policy(authority.folder());
 }
 
 // The given hosts, those in the broker's current certificate, and this machine's; sorted.

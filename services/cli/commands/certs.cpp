@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
+#include "common/certs/policy.hpp"
 #include "common/messaging/access.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
@@ -27,6 +29,7 @@ struct CertsOptions {
   std::string settings;
   std::string name;
   std::string kind;
+  std::string policy;
   std::vector<std::string> models;
   std::vector<std::string> hosts;
   std::vector<std::string> holders;
@@ -34,7 +37,7 @@ struct CertsOptions {
 };
 
 // What the broker has to read anew: an access list at once, revoked certificates at its start.
-void tell_broker(const CertsOptions& options, const char* how) {
+void update_own_broker(const CertsOptions& options, const char* how) {
   if (options.folder == kCertificates && runs_here("broker")) {
     (void)run_command({"systemctl", how, "hyps-broker"}, Milliseconds(100'000));
   } else {
@@ -43,11 +46,20 @@ void tell_broker(const CertsOptions& options, const char* how) {
         "`deploy/cluster.sh up` or `deploy/secure.sh {0}`.\n",
         how);
   }
-  if (options.folder == kCertificates && is_control_node()) {
+}
+
+void tell_broker(const CertsOptions& options, const char* how) {
+  update_own_broker(options, how);
+  if (options.folder != kCertificates || !is_control_node()) return;
+  const std::array services{"broker", "hub", "manager", "voter", "operator"};
+  if (std::ranges::count(services, options.name) > 0) {
     fmt::print(
-        "The other control nodes do not know this yet. Copy {} to each of them, and repeat its "
-        "`hyps join --control` command.\n",
+        "The other control nodes need this certificate too. Copy {} to each of them, and repeat "
+        "its `hyps join --control` command.\n",
         kCertificates);
+  } else {
+    fmt::print(
+        "The other control nodes apply this within seconds, once they and this hub are online.\n");
   }
 }
 
@@ -81,6 +93,19 @@ Result<int> revoke(const CertsOptions& options) {
   HYPS_CHECK(revoke_certificates(options.folder, options.name));
   fmt::print("{} no longer has a valid certificate\n", options.name);
   tell_broker(options, "restart");
+  return kOk;
+}
+
+Result<int> apply_policy(const CertsOptions& options) {
+  HYPS_TRY(const Blob policy, read_file(options.policy, certs::kMaxPolicyBytes));
+  const auto change = certs::install_policy(options.folder, policy.text());
+  if (!change) return change.error().about(options.policy);
+  if (*change == certs::PolicyChange::none) {
+    fmt::print("{} already has this policy or a later one\n", options.folder);
+    return kOk;
+  }
+  fmt::print("{} has the new access list and revocation list\n", options.folder);
+  update_own_broker(options, *change == certs::PolicyChange::revocations ? "restart" : "reload");
   return kOk;
 }
 
@@ -179,6 +204,9 @@ void add_certs(Cli& cli) {
   add_days(issuing);
   add("revoke", "Revoke all certificates of a holder", revoke)
       .option("name", &options->name, "Name of the holder")
+      .required();
+  add("apply", "Install the access list and revocation list of another control node", apply_policy)
+      .option("file", &options->policy, "The file `policy` from that node's folder")
       .required();
   add("acl", "Print the broker's access list", acl)
       .option("holders", &options->holders,

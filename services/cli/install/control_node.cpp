@@ -10,6 +10,7 @@
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/certs/policy.hpp"
 #include "common/runtime/process.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -118,6 +119,10 @@ Status install_cluster_certificates(const fs::path& from) {
   for (const char* name : {"ca.crt", "revoked.crl", "acl", "passwords"}) {
     HYPS_TRY(const Blob file, read_file(from / name, kMaxCertificateFileBytes));
     HYPS_CHECK(write_private_file(to / name, file.text()));
+  }
+  // A folder of an earlier release has no policy.
+  if (const auto policy = read_file(from / certs::kPolicyFile, certs::kMaxPolicyBytes)) {
+    HYPS_CHECK(write_private_file(to / certs::kPolicyFile, policy->text()));
   }
   return reload_broker(needs_restart);
 }
