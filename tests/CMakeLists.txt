@@ -90,7 +90,7 @@ if(HYPS_TESTS)
   endforeach()
   add_test(NAME failover_history COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/run.py
            wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
-           pause_leaders_broker fill_leaders_disk)
+           pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
   foreach(part operation install)
     add_test(NAME failover_${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/${part}_test.py)
   endforeach()

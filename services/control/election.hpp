@@ -8,6 +8,25 @@
 
 namespace hyps::control {
 
+// What keeps a hub from serving some of its work.
+struct Shortages {
+  bool space = false;
+  bool manager = false;
+  bool voter = false;
+
+  [[nodiscard]] bool any() const { return space || manager || voter; }
+  // Such as "space voter".
+  [[nodiscard]] std::string text() const {
+    std::string all =
+        std::string(space ? " space" : "") + (manager ? " manager" : "") + (voter ? " voter" : "");
+    return all.erase(0, 1);
+  }
+  static Shortages parse(const std::string& text) {
+    const auto has = [&](const char* word) { return text.find(word) != std::string::npos; };
+    return {has("space"), has("manager"), has("voter")};
+  }
+};
+
 class Election {
  public:
   enum class Leader { unknown, none, self, other };  // According to this node's etcd member.
@@ -16,8 +35,8 @@ class Election {
     bool other_is_healthy = false;  // The hub beside that leader serves, or is about to.
     bool can_serve = false;         // This node's broker is reachable.
     std::string other = {};         // That leader's identity.
-    bool other_is_full = false;     // It serves, but its disk has no space for durable jobs.
-    bool has_space = false;         // This node's disk has space for durable jobs.
+    Shortages other_lacks = {};     // It serves, but not completely.
+    Shortages lacks = {};           // Of this node.
   };
   struct Decision {
     bool leads = false;
@@ -27,24 +46,34 @@ class Election {
 
   static constexpr Milliseconds kLeaderTimeout{2000};
   static constexpr Milliseconds kQuorumTimeout{5000};
+  // A leader waits longer for its own etcd, because it also learns of a successor from its replica.
+  static constexpr int kLeadersAllowance = 4;
 
-  explicit Election(Milliseconds now) : leader_seen_(now), healthy_seen_(now) {}
+  // `etcd_timeout` is how long this node's etcd may fail to reply, for example while it syncs.
+  Election(Milliseconds now, Milliseconds etcd_timeout)
+      : etcd_timeout_(etcd_timeout), leader_seen_(now), healthy_seen_(now) {}
 
   Decision step(const Observation& seen, Milliseconds now) {
     if (seen.leader == Leader::self || seen.leader == Leader::other) leader_seen_ = now;
-    // A busy etcd may miss a request. Fencing keeps it safe to continue meanwhile.
-    leads_ = seen.leader == Leader::self ||
-             (leads_ && seen.leader == Leader::unknown && now - leader_seen_ < kQuorumTimeout);
+    const bool is_unknown = seen.leader == Leader::unknown;
+    const Milliseconds silence_allowed = etcd_timeout_ * (leads_ ? kLeadersAllowance : 1);
+    const bool lacks_quorum = now - leader_seen_ >= (is_unknown ? silence_allowed : kQuorumTimeout);
+    // A busy etcd may miss requests. Fencing keeps it safe to continue meanwhile.
+    leads_ = seen.leader == Leader::self || (leads_ && is_unknown && !lacks_quorum);
     // A new leader does not inherit the silence of its predecessor.
     const bool is_new = std::exchange(other_, seen.other) != seen.other;
-    const bool is_adequate = seen.other_is_healthy || (seen.other_is_full && !seen.has_space);
+    // A voter is needed only while there are ballots, so its lack alone does not disqualify a node.
+    const bool is_no_better =
+        seen.lacks.space || seen.lacks.manager || (seen.lacks.voter && seen.other_lacks.voter);
+    const bool is_adequate = seen.other_is_healthy || (seen.other_lacks.any() && is_no_better);
     if (seen.leader != Leader::other || is_adequate || is_new) healthy_seen_ = now;
     const bool takes_over = seen.can_serve && now - healthy_seen_ >= kLeaderTimeout;
     if (takes_over) healthy_seen_ = now;
-    return {leads_, takes_over, now - leader_seen_ >= kQuorumTimeout};
+    return {leads_, takes_over, lacks_quorum};
   }
 
  private:
+  Milliseconds etcd_timeout_;
   Milliseconds leader_seen_;
   Milliseconds healthy_seen_;
   std::string other_;

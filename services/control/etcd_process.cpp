@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
 #include "common/runtime/process.hpp"
 
@@ -36,7 +37,7 @@ Result<std::string> find_etcd() {
 }
 
 EtcdProcess::EtcdProcess(std::filesystem::path folder, const Membership& membership,
-                         const http::Identity& identity)
+                         const http::Identity& identity, Milliseconds election_timeout)
     : folder_(std::move(folder)) {
   const Peer& self = membership.self;
   const std::string address = listening_address(self);
@@ -51,6 +52,7 @@ EtcdProcess::EtcdProcess(std::filesystem::path folder, const Membership& members
           (is_first ? self.name + "=" + self.peer_url() : membership.initial_cluster),
       fmt::format("--initial-cluster-state={}", is_first ? "new" : "existing"),
       "--initial-cluster-token=" + membership.cluster,
+      fmt::format("--election-timeout={}", election_timeout.count()),
       // A Pi with Ethernet and Wi-Fi may connect from another address than its certificate names.
       "--experimental-peer-skip-client-san-verification", "--pre-vote", "--max-txn-ops=100000",
       "--max-request-bytes=10000000",
@@ -70,6 +72,8 @@ bool EtcdProcess::has_data(const std::filesystem::path& folder) {
   std::error_code ignored;
   return std::filesystem::exists(folder / "etcd/member/wal", ignored);
 }
+
+std::int64_t EtcdProcess::written_bytes() const { return disk_bytes_written(std::to_string(pid_)); }
 
 Status EtcdProcess::keep_running() {
   if (pid_ != 0 && ::waitpid(pid_, nullptr, WNOHANG) != 0) {
@@ -112,7 +116,7 @@ Status EtcdProcess::start() {
 void EtcdProcess::stop() {
   constexpr Milliseconds kTimeout{2000};
   constexpr Milliseconds kStep{10};
-  const pid_t pid = std::exchange(pid_, 0);
+  const pid_t pid = pid_.exchange(0);
   if (pid == 0) return;
   ::kill(pid, SIGTERM);
   for (Milliseconds waited{0}; waited < kTimeout; waited += kStep) {

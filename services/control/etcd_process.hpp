@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -17,7 +18,7 @@ Result<std::string> find_etcd();
 class EtcdProcess {
  public:
   EtcdProcess(std::filesystem::path folder, const Membership& membership,
-              const http::Identity& identity);
+              const http::Identity& identity, Milliseconds election_timeout);
   ~EtcdProcess() { stop(); }
   EtcdProcess(const EtcdProcess&) = delete;
   EtcdProcess& operator=(const EtcdProcess&) = delete;
@@ -26,15 +27,17 @@ class EtcdProcess {
   Status keep_running();
   // Restarts etcd as the only member of its cluster, with the data that it has.
   void drop_other_members();
+  // Thread-safe. The kernel adds the bytes of a process that has exited to those of its parent.
+  [[nodiscard]] std::int64_t written_bytes() const;
   static bool has_data(const std::filesystem::path& folder);
+  void stop();
 
  private:
   Status start();
-  void stop();
 
   const std::filesystem::path folder_;
   std::vector<std::string> arguments_;
-  pid_t pid_ = 0;
+  std::atomic<pid_t> pid_ = 0;
   Milliseconds next_start_{0};
 };
 

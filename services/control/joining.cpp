@@ -179,7 +179,7 @@ Status found_cluster(const Options& options, const Peer& joiner, store::Store& s
   HYPS_TRY(const Peer self, new_incarnation(options.self, joiner.host));
   HYPS_TRY(Membership membership, create_cluster(options.folder / "tls", self));
   HYPS_TRY(const auto identity, issue_identity(options.folder / "tls", membership));
-  EtcdProcess process(options.folder, membership, identity);
+  EtcdProcess process(options.folder, membership, identity, options.election_timeout);
   auto etcd = std::make_unique<Etcd>(http::Address{"127.0.0.1", self.port}, identity, kEtcdTimeout);
   HYPS_TRY(membership.self.etcd_id, wait_for_own_leadership(process, *etcd));
   HYPS_TRY(const auto journal, begin_term(std::move(etcd), Cipher(membership.ledger_secret), {},

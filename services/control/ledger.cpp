@@ -131,12 +131,23 @@ bool Ledger::has_copy(const std::string& node, const std::string& location) cons
   return knows(node) && holds(nodes_.at(node), location);
 }
 
-void Ledger::distrust(const std::string& name, const std::string& location,
+bool Ledger::distrust(const std::string& name, const std::string& location,
                       const Digest& expected) {
-  if (!has_copy(name, location) || wanted_.at(location).digest != expected) return;
+  if (!has_copy(name, location) || wanted_.at(location).digest != expected) return false;
   Node& node = nodes_.at(name);
   node.copies[location] = Digest();
   node.to_check.push_back(location);
+  return true;
+}
+
+std::optional<Ledger::Copy> Ledger::next_to_scrub(const std::string& name) {
+  if (wanted_.empty()) return std::nullopt;
+  Node& node = nodes_.at(name);
+  auto next = wanted_.upper_bound(node.last_scrubbed);
+  if (next == wanted_.end()) next = wanted_.begin();
+  node.last_scrubbed = next->first;
+  if (!holds(node, next->first)) return std::nullopt;
+  return Copy{next->first, next->second.digest, std::nullopt};
 }
 
 bool Ledger::has_caught_up(const std::string& node) const {

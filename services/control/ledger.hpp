@@ -48,8 +48,11 @@ class Ledger {
   void forget(const std::string& node) { nodes_.erase(node); }
   [[nodiscard]] bool knows(const std::string& node) const { return nodes_.contains(node); }
   [[nodiscard]] bool has_copy(const std::string& node, const std::string& location) const;
-  // The node's copy is missing or corrupt, and will be written again.
-  void distrust(const std::string& node, const std::string& location, const Digest& expected);
+  // The node's copy is missing or corrupt, and will be written again. Returns false if the copy is
+  // not needed any more.
+  bool distrust(const std::string& node, const std::string& location, const Digest& expected);
+  // Cycles through the copies that the node should have. REQUIRES: knows(node).
+  std::optional<Copy> next_to_scrub(const std::string& node);
   // Whether the node has had every committed value since its inventory was taken.
   [[nodiscard]] bool has_caught_up(const std::string& node) const;
   // A node has one piece of work at a time. Without `may_delete`, only uncommitted values are
@@ -79,6 +82,7 @@ class Ledger {
     std::map<std::string, Digest> copies;
     std::deque<std::string> to_check;  // Locations that may need a copy or a deletion.
     bool has_caught_up = false;
+    std::string last_scrubbed;
   };
 
   Commit& open_commit();

@@ -13,11 +13,12 @@ namespace {
 constexpr const char* kHealthPath = "/v1/health";
 constexpr Milliseconds kMonitorPeriod{200};
 constexpr Milliseconds kRequestTimeout{700};
-constexpr Milliseconds kOwnEtcdTimeout{3000};    // etcd does not reply while it syncs its database.
+// etcd does not reply while it syncs its database, which it may do this many times in a row.
+constexpr int kSyncsInARow = 6;
 constexpr Milliseconds kStartAllowance{30'000};  // For loading the ledger.
 constexpr Milliseconds kTickAllowance{1000};
 constexpr std::size_t kMaxJoiners = 8;
-constexpr int kDiskIsFull = 507;
+constexpr int kImpaired = 507;                   // The reply's text names the shortages.
 constexpr std::int64_t kSpaceToLead = 64 << 20;  // Beyond the hub's reserve.
 
 Milliseconds now() { return runtime::now().steady; }
@@ -51,7 +52,9 @@ Node::Node(Options options, Membership membership, http::Identity identity,
       identity_(std::move(identity)),
       store_(std::move(store)),
       replica_(std::make_shared<LocalReplica>(store_)),
-      etcd_({"127.0.0.1", membership_.self.port}, identity_, kOwnEtcdTimeout) {}
+      process_(std::make_shared<EtcdProcess>(options_.folder, membership_, identity_,
+                                             options_.election_timeout)),
+      etcd_({"127.0.0.1", membership_.self.port}, identity_, 2 * options_.election_timeout) {}
 
 Status Node::listen() {
   const http::Options options{
@@ -67,7 +70,8 @@ Status Node::listen() {
              const Blob body = request.read_body([](std::size_t) { return true; }).value_or(Blob());
              if (request.path != kHealthPath) return serve_replica(*replica_, request.path, body);
              if (now() >= healthy_until_.load()) return http::Reply{503, {}};
-             return http::Reply{is_full_ ? kDiskIsFull : 200, {}};
+             const std::lock_guard lock(mutex_);
+             return http::Reply{lacks_.any() ? kImpaired : 200, lacks_.text()};
            }));
   return {};
 }
@@ -77,12 +81,12 @@ std::shared_ptr<ReplicatedStore> Node::leader_store() const {
   return leader_store_ && !leader_store_->has_ended() ? leader_store_ : nullptr;
 }
 
-bus::Announcement Node::tick(bool is_serving, bool has_broker, bool is_full) {
+bus::Announcement Node::tick(bool is_serving, bool has_broker, Shortages lacks) {
   has_broker_ = has_broker;
-  is_full_ = is_full;
   const Milliseconds until = now() + kTickAllowance;
   if (is_serving) healthy_until_ = has_broker ? until : std::min(until, healthy_until_.load());
   const std::lock_guard lock(mutex_);
+  lacks_ = lacks;
   bus::Announcement report = report_;
   if (!is_serving && report.is_from_leader()) report.leader = report.problem = "";
   return report;
@@ -132,12 +136,14 @@ Election::Observation Node::observe() {
   http::Client& hub =
       hubs_.try_emplace(leader->incarnation, leader->replica_address(), identity_).first->second;
   const auto reply = hub.post(kHealthPath, {}, kRequestTimeout);
+  const bool lacks_space = store_->free_bytes() < options_.disk_reserve_bytes + kSpaceToLead;
+  const std::lock_guard lock(mutex_);
   return {Leader::other,
           reply && reply->status == 200,
           has_broker_,
           health_.leader,
-          reply && reply->status == kDiskIsFull,
-          store_->free_bytes() >= options_.disk_reserve_bytes + kSpaceToLead};
+          Shortages::parse(reply && reply->status == kImpaired ? reply->text : ""),
+          {lacks_space, lacks_.manager, lacks_.voter}};
 }
 
 // After an outage, etcd's connections may recover seconds later than the hubs'. A read through the
@@ -152,20 +158,26 @@ void Node::check_consensus(Election::Leader leader, bool lacks_quorum) {
   replica_->set_consensus(!confirmed_leader_.empty());
 }
 
-void Node::take_over() {
+void Node::take_over(const std::string& why) {
   const Peer* leader = etcd_leader();
   if (leader == nullptr) return;
   const Status asked =
       Etcd(leader->etcd_address(), identity_, kRequestTimeout).transfer_leadership(health_.self);
-  runtime::log_warn("control.taking_over",
-                    {{"from", leader->name}, {"error", asked ? "" : asked.error().message}});
+  runtime::log_warn(
+      "control.taking_over",
+      {{"from", leader->name}, {"why", why}, {"error", asked ? "" : asked.error().message}});
+}
+
+Result<std::unique_ptr<Term>> Node::begin_term() {
+  return Term::begin({options_, membership_, identity_, store_, replica_,
+                      [process = process_] { return process->written_bytes(); }});
 }
 
 void Node::lead() {
   if (!term_) {
     // After a failed attempt, the allowance runs out, so that another node tries.
     if (healthy_until_.load() == Milliseconds(0)) healthy_until_ = now() + kStartAllowance;
-    auto term = Term::begin({options_, membership_, identity_, store_, replica_});
+    auto term = begin_term();
     if (!term) return runtime::log_warn("control.not_leading", {{"why", term.error().message}});
     term_ = std::move(*term);
     runtime::log_info("control.leading", {{"term", std::to_string(term_->report().term)}});
@@ -199,20 +211,20 @@ void Node::resign() {
 }
 
 // The hub must not serve meanwhile, so this runs in a term of its own, which it never sees.
-void Node::dissolve(EtcdProcess& process, const Election::Decision& decision, bool is_forced) {
+void Node::dissolve(const Election::Decision& decision, bool is_forced) {
   resign();
   Status status;
   if (decision.leads) {
     healthy_until_ = Milliseconds::max();
-    const auto term = Term::begin({options_, membership_, identity_, store_, replica_});
+    const auto term = begin_term();
     status = term ? (*term)->dissolve(is_forced) : term.error();
     is_dissolved_ = status.ok();
   } else if (health_.is_learner) {
     status = invalid("this node has never had a vote; use the first control node");
   } else if (!decision.lacks_quorum) {
-    take_over();
+    take_over("this node is to become the only hub");
   } else if (is_forced) {
-    process.drop_other_members();
+    process_->drop_other_members();
   } else {
     status = invalid("the other control nodes cannot be reached; start one, or use --force");
   }
@@ -223,10 +235,10 @@ void Node::dissolve(EtcdProcess& process, const Election::Decision& decision, bo
 }
 
 void Node::monitor(const std::stop_token& stop) {
-  EtcdProcess process(options_.folder, membership_, identity_);
-  Election election(now());
+  Election election(now(), kSyncsInARow * options_.election_timeout);
+  AccessSync access(options_.access);
   for (; !stop.stop_requested() && !is_dissolved_; std::this_thread::sleep_for(kMonitorPeriod)) {
-    if (const Status running = process.keep_running(); !running) {
+    if (const Status running = process_->keep_running(); !running) {
       runtime::log_error("control.etcd_failed", {{"why", running.error().message}});
     }
     const Election::Observation seen = observe();
@@ -237,11 +249,15 @@ void Node::monitor(const std::stop_token& stop) {
     if (!decision.leads || (term_ && term_->store()->has_ended())) resign();
     const auto request = read_file(options_.folder / kDissolveFile, 16);
     if (!is_retired && (request || roster_.is_dissolved)) {
-      dissolve(process, decision, request && request->text().starts_with("force"));
+      dissolve(decision, request && request->text().starts_with("force"));
     } else if (decision.leads) {
-      lead();
+      if (term_ || seen.leader == Election::Leader::self) lead();
     } else if (decision.takes_over) {
-      take_over();
+      take_over(seen.other_lacks.any() ? "it lacks: " + seen.other_lacks.text()
+                                       : "its hub or its broker does not respond");
+    }
+    if (!confirmed_leader_.empty() && seen.leader != Election::Leader::unknown) {
+      access.step(etcd_, now());
     }
     if (term_) continue;
     // A slow disk makes etcd miss requests, so the last known leader counts until the timeout.
@@ -256,6 +272,7 @@ void Node::monitor(const std::stop_token& stop) {
   }
   resign();
   publish({});
+  process_->stop();
 }
 
 }  // namespace hyps::control

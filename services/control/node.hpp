@@ -24,7 +24,7 @@ class Node {
   [[nodiscard]] bool is_dissolved() const { return is_dissolved_; }
 
   // The hub calls this at each tick. Another node takes over from a leader that stops doing so.
-  bus::Announcement tick(bool is_serving, bool has_broker, bool is_full = false);
+  bus::Announcement tick(bool is_serving, bool has_broker, Shortages lacks);
   JoinReply admit(const Peer& joiner);
 
  private:
@@ -42,8 +42,9 @@ class Node {
   void check_consensus(Election::Leader leader, bool lacks_quorum);
   void lead();
   void resign();
-  void dissolve(EtcdProcess& process, const Election::Decision& decision, bool is_forced);
-  void take_over();
+  Result<std::unique_ptr<Term>> begin_term();
+  void dissolve(const Election::Decision& decision, bool is_forced);
+  void take_over(const std::string& why);
   void publish(bus::Announcement report);
   [[nodiscard]] const Peer* etcd_leader() const;
 
@@ -54,10 +55,10 @@ class Node {
   const std::shared_ptr<LocalReplica> replica_;
   std::atomic<Milliseconds> healthy_until_{};
   std::atomic<bool> has_broker_ = false;
-  std::atomic<bool> is_full_ = false;
   std::atomic<bool> is_dissolved_ = false;
 
   // Only the monitor thread uses these.
+  const std::shared_ptr<EtcdProcess> process_;
   Etcd etcd_;
   Etcd::Health health_;
   Roster roster_;
@@ -66,7 +67,8 @@ class Node {
   std::optional<bool> is_standby_;
   std::string confirmed_leader_;  // The etcd leader through which a read has succeeded.
 
-  mutable std::mutex mutex_;  // Guards the next three.
+  mutable std::mutex mutex_;  // Guards the next four.
+  Shortages lacks_;
   std::shared_ptr<ReplicatedStore> leader_store_;
   bus::Announcement report_;
   std::map<std::uint64_t, Joiner> joiners_;  // By incarnation.

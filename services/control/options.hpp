@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 
+#include "services/control/access_sync.hpp"
 #include "services/control/files.hpp"
 #include "services/control/replicated_store.hpp"
 
@@ -16,6 +17,9 @@ struct Options {
   PlacementOf placement_of;
   ReplicatedStore::Opener open_backup;
   std::int64_t disk_reserve_bytes = 0;  // With less free space, a hub refuses durable jobs.
+  Milliseconds election_timeout{0};     // etcd's. It must exceed the longest sync of the disk.
+  Milliseconds scrub_period{0};         // Between two checks of a follower's copies, or 0.
+  AccessFiles access = {};
 };
 
 }  // namespace hyps::control

@@ -64,6 +64,11 @@ class RemoteReplica final : public Replica {
     return Blob::of(std::move(value));
   }
 
+  Result<Digest> digest(const std::string& location) override {
+    HYPS_TRY(const std::string hex, reader_.call("/v1/digest", location));
+    return Digest::from_hex(hex).value_or(Digest());
+  }
+
   void cancel() override {
     writer_.client.cancel();
     reader_.client.cancel();
@@ -90,6 +95,10 @@ Result<std::string> execute(Replica& replica, const std::string& path, std::stri
   if (path == "/v1/get") {
     HYPS_TRY(const Blob value, replica.get(std::string(body)));
     return std::string(value.text());
+  }
+  if (path == "/v1/digest") {
+    HYPS_TRY(const Digest digest, replica.digest(std::string(body)));
+    return digest.hex();
   }
   if (path == "/v1/list") {
     HYPS_CHECK(unpack(body, stamp.term, stamp.serial));

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/digest.hpp"
 #include "common/store/store.hpp"
 
 namespace hyps::control {
@@ -32,6 +33,11 @@ class Replica {
   // The batch is on disk when this returns. It fails if the replica has restarted since list().
   virtual Result<ReplicaState> apply(Stamp stamp, store::Batch batch) = 0;
   virtual Result<Blob> get(const std::string& location) = 0;
+  // Reads the copy where it is.
+  virtual Result<Digest> digest(const std::string& location) {
+    HYPS_TRY(const Blob value, get(location));
+    return digest_of(value.bytes());
+  }
   // Makes running and later calls to another machine fail.
   virtual void cancel() {}
 };

@@ -227,6 +227,22 @@ Status ReplicatedStore::send_work(Node& node, Ledger::Work& work, Lock& lock) {
   return {};
 }
 
+// The hub's scrubber reads the leader's own copies. The lock is released meanwhile.
+void ReplicatedStore::scrub(Node& node, Lock& lock) {
+  const Milliseconds now = runtime::now().steady;
+  if (parts_.scrub_period.count() == 0 || now - node.last_scrub < parts_.scrub_period) return;
+  node.last_scrub = now;
+  const auto copy = ledger_.next_to_scrub(node.name);
+  if (!copy) return;
+  lock.unlock();
+  const auto digest = node.replica->digest(copy->location);
+  lock.lock();
+  const bool is_bad = digest ? *digest != copy->digest : is_lost(digest.error());
+  if (is_bad && ledger_.distrust(node.name, copy->location, copy->digest)) {
+    runtime::log_warn("copy.corrupt", {{"node", node.name}, {"then", "it is written again"}});
+  }
+}
+
 void ReplicatedStore::run_copies(Node& node) {
   Lock lock(mutex_);
   const auto is_over = [&] { return has_ended_ || node.is_removed; };
@@ -241,6 +257,12 @@ void ReplicatedStore::run_copies(Node& node) {
     });
     if (is_over()) break;
     const Status status = send_work(node, work, lock);
+    const bool is_own = &node == &nodes_.front();
+    // A later leader has written to this node, whose own etcd may be unable to say so.
+    if (is_own && !status && status.error().kind == ErrorKind::unsupported) {
+      lock.unlock();
+      return end();
+    }
     if (!status) node.free_bytes.reset();
     // A node with a full disk can still list its copies.
     if (!status || !is_listing) node.error = status ? "" : status.error().message;
@@ -249,6 +271,7 @@ void ReplicatedStore::run_copies(Node& node) {
     const bool is_stuck = !work.copies.empty() && std::ranges::none_of(work.copies, [](auto& copy) {
       return copy.value.has_value();
     });
+    if (status && !is_own) scrub(node, lock);
     if (!status || is_stuck) changed_.wait_for(lock, kHeartbeatPeriod, is_over);
   }
 }

@@ -23,6 +23,8 @@ class ReplicatedStore final : public store::Store {
     Opener open_backup;
     std::unique_ptr<Journal> journal;
     std::int64_t term = 0;
+    Milliseconds scrub_period{0};  // Between two checks of a follower's copies, or 0.
+    std::function<std::int64_t()> journal_written_bytes = [] { return 0; };
   };
   struct NodeState {
     Milliseconds silence{0};
@@ -70,7 +72,7 @@ class ReplicatedStore final : public store::Store {
   [[nodiscard]] std::int64_t free_bytes() const override;
   [[nodiscard]] std::int64_t total_bytes() const override { return parts_.local->total_bytes(); }
   [[nodiscard]] std::int64_t written_bytes() const override {
-    return parts_.local->written_bytes();
+    return parts_.local->written_bytes() + parts_.journal_written_bytes();
   }
 
  private:
@@ -83,6 +85,7 @@ class ReplicatedStore final : public store::Store {
     std::optional<std::int64_t> free_bytes = {};
     bool has_consensus = false;
     bool is_removed = false;
+    Milliseconds last_scrub{0};
     std::jthread thread = {};
   };
 
@@ -91,6 +94,7 @@ class ReplicatedStore final : public store::Store {
   void run_commits();
   void run_copies(Node& node);
   Status send_work(Node& node, Ledger::Work& work, Lock& lock);
+  void scrub(Node& node, Lock& lock);
   Result<Blob> read_copy(const std::string& location, const Digest& digest) const;
 
   const Parts parts_;

@@ -21,7 +21,8 @@ std::unique_ptr<Etcd> connect_to_etcd(const Term::Context& context, Milliseconds
 
 Result<std::unique_ptr<Term>> Term::begin(const Context& context) {
   const std::string& name = context.membership.self.name;
-  auto etcd = connect_to_etcd(context, Milliseconds(5000));
+  // This is etcd's own limit for a request. A commit that is repeated sooner may never succeed.
+  auto etcd = connect_to_etcd(context, Milliseconds(5000) + 2 * context.options.election_timeout);
   HYPS_TRY(const std::string previous, etcd->get(kRosterKey));
   HYPS_TRY(Roster roster, decode_roster(previous));
   if (roster.is_dissolved && roster.leader != name) return invalid("this node is retired");
@@ -31,7 +32,8 @@ Result<std::unique_ptr<Term>> Term::begin(const Context& context) {
            begin_term(std::move(etcd), Cipher(context.membership.ledger_secret), previous, roster));
   HYPS_TRY(auto store,
            ReplicatedStore::open({context.local, context.options.placement_of,
-                                  context.options.open_backup, std::move(journal), roster.term}));
+                                  context.options.open_backup, std::move(journal), roster.term,
+                                  context.options.scrub_period, context.etcd_written_bytes}));
   std::unique_ptr<Term> term(new Term(context, std::move(roster), std::move(store)));
   HYPS_CHECK(term->refresh());
   return term;

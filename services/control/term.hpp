@@ -15,6 +15,7 @@ class Term {
     const http::Identity& identity;
     std::shared_ptr<store::Store> local;
     std::shared_ptr<Replica> replica;
+    std::function<std::int64_t()> etcd_written_bytes;
   };
 
   // Claims the leadership and loads the ledger.

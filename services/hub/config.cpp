@@ -25,6 +25,9 @@ void declare_control(runtime::Schema& schema, Config& c) {
   schema.integer("control_port", &c.control_port, 1, 65533,
                  "First of three consecutive ports for etcd and replication. Only control nodes "
                  "open them");
+  schema.integer("control_election_timeout_ms", &c.control_election_timeout_ms, 500, 50'000,
+                 "etcd's election timeout in ms. It must exceed the disks' longest sync. Replacing "
+                 "a lost leader takes one to two times as long");
   schema.integer("control_page_port", &c.control_page_port, 0, 65535,
                  "WebSocket port of this control node's broker, to which dashboards fail over");
 }

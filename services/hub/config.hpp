@@ -26,6 +26,7 @@ struct Config {
   std::string control_address;
   std::int64_t control_port = 2390;
   std::int64_t control_page_port = 8080;
+  std::int64_t control_election_timeout_ms = 2700;
 
   std::string metrics_address = "127.0.0.1";
   std::int64_t metrics_port = 9184;

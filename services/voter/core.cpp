@@ -14,8 +14,8 @@ namespace {
 
 constexpr Milliseconds kAskAgain{5000};  // for values, when nothing comes
 constexpr Milliseconds kLateBallots{
-    1000};  // so long a lower number is an old ballot, then a new one
-constexpr Milliseconds kHello{10'000};
+    1000};                               // so long a lower number is an old ballot, then a new one
+constexpr Milliseconds kHello{1000};     // A leader whose voter is silent is replaced.
 constexpr Milliseconds kDoubts{12'000};  // for the values of who differs from a quorum: who lies?
 constexpr const char* kTooLarge = "its tensors exceed max_value_bytes";
 

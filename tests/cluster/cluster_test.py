@@ -257,6 +257,11 @@ class Cluster(unittest.TestCase):
         self.assertIn("show_pictures: true", self.pis[2].ssh(
             "sudo hyps-hub --config /etc/hyps/hub.yaml --print-config"))
         self.assert_up_changes_nothing(FOUR)
+        for command, is_listed in ("issue", True), ("revoke", False):
+            self.pis[0].ssh(f"sudo hyps certs {command} alice")
+            for pi in self.pis[1:3]:
+                wait_until(lambda: is_listed == ("user alice" in pi.ssh(
+                    "sudo cat /etc/hyps/certs/acl")), "the access policy")
         self.assert_down_keeps_the_data(FOUR)
         rebuilt = self.pis.folder / "rebuilt.deb"
         run("dpkg-deb", "--raw-extract", PACKAGE, self.pis.folder / "deb")

@@ -2,6 +2,7 @@
 """The commands of docs/failover.md, on three machines with the package's files but no systemd."""
 import subprocess
 import unittest
+from pathlib import Path
 
 from machines import BIN, ROOT, Site, isolate, run, wait_until
 
@@ -38,6 +39,10 @@ class Installed:
         return subprocess.run([*self.inside, "hyps", *map(str, words)], text=True, timeout=120,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT).stdout
 
+    def read(self, name):
+        file = Path(self.root + name)
+        return file.read_text() if file.exists() else ""
+
     def keep_running(self, *words):
         """Returns what init or join prints before it waits in the foreground."""
         log = self.machine.site.folder / f"{self.machine.name}-hyps.log"
@@ -49,6 +54,16 @@ class Installed:
 
 
 class Installation(unittest.TestCase):
+    def apply_policy(self, first, *others):
+        """Does what hyps-policy.path does under systemd."""
+        pending = "/var/lib/hyps/hub/control/policy"
+        for node in others:
+            wait_until(lambda: node.read(pending) == first.read("/etc/hyps/certs/policy"),
+                       "the policy")
+            self.assertIn("has the new access list", node.hyps("certs", "apply", pending))
+            for name in "/etc/hyps/certs/acl", "/etc/hyps/certs/revoked.crl":
+                self.assertEqual(node.read(name), first.read(name))
+
     def test_a_secured_cluster_gains_replaces_and_loses_control_nodes(self):
         with Site() as site:
             first, second, third = map(Installed, site.machines)
@@ -68,6 +83,11 @@ class Installation(unittest.TestCase):
             self.assertIn("three control nodes are needed", join(second, "pi2", "10.77.0.1"))
             self.assertIn("now survives", join(third, "pi3", "10.77.0.1"))
             self.assertIn("other control nodes", first.hyps("certs", "issue", "alice"))
+            self.apply_policy(first, second, third)
+            self.assertIn("user alice", third.read("/etc/hyps/certs/acl"))
+            first.hyps("certs", "revoke", "alice")
+            self.apply_policy(first, second, third)
+            self.assertNotIn("user alice", third.read("/etc/hyps/certs/acl"))
 
             first.machine.kill("hyps")
             self.assertIn(" star ", second.hyps("infer", star))

@@ -4,6 +4,8 @@ import functools
 import http.server
 import json
 import os
+import re
+import shutil
 import signal
 import socket
 import ssl
@@ -11,6 +13,7 @@ import subprocess
 import sys
 import threading
 import unittest
+from pathlib import Path
 
 from history import violations
 from machines import BIN, OBSERVER, ROOT, Site, isolate, run, wait_until
@@ -30,6 +33,24 @@ def listed(site, what, **how):
 
 def is_online(site, worker):
     return any(one["id"] == worker and one["online"] for one in listed(site, "workers"))
+
+
+def start_keepalived(site):
+    # keepalived refuses a script in a folder that others can write.
+    script = Path("/run/floating-address")
+    shutil.copy(ROOT / "deploy/package/floating-address", script)
+    script.parent.chmod(0o755)
+    for machine in site.machines:
+        settings = machine.disk / "keepalived.conf"
+        settings.write_bytes(subprocess.check_output(
+            [*machine.inside, script, FLOATING, machine.disk / "hub"]))
+        machine.spawn("keepalived", "keepalived", "--dont-fork", "--vrrp", "-l", "-f", settings,
+                      "-p", f"{settings}.pid", "-r", f"{settings}.vrrp")
+
+
+def floating_address_holders(site):
+    return [machine for machine in site.machines
+            if FLOATING in subprocess.check_output([*machine.inside, "ip", "address"], text=True)]
 
 
 class Checker(unittest.TestCase):
@@ -204,6 +225,47 @@ class Operation(unittest.TestCase):
             self.assertIn(done[0]["job"], site.hyps("get", "jobs").stdout)
             self.assertIn(" star ", site.hyps("infer", STAR).stdout)
 
+    def test_the_wear_figure_includes_etcd(self):
+        def number_after(key, text):
+            return float(re.search(rf"\n{key} (\S+)", text)[1])
+        with Site(("hub", "manager", "worker")) as site:
+            site.machines[0].start()
+            leader = site.heal()[0]
+            site.deploy()
+            written = [number_after("write_bytes:", Path(f"/proc/{pid}/io").read_text())
+                       for pid in leader.pids("hub")]
+            self.assertEqual([count > 0 for count in written], [True, True])
+            metrics = [*leader.inside, "curl", "--silent", "127.0.0.1:9184/metrics"]
+            wait_until(lambda: sum(written) <= number_after(
+                "hyps_store_written_bytes_total", subprocess.check_output(metrics, text=True)),
+                "the metric", 10)
+
+    def test_only_a_serving_leader_holds_the_floating_address(self):
+        with Site(("hub", "manager")) as site:
+            def wait_for_leader_to_hold_it():
+                return wait_until(lambda: [
+                    holder for holder in floating_address_holders(site)
+                    if floating_address_holders(site) == [holder]
+                    and holder.name == site.status().get("control", {}).get("leader")],
+                    "the address")[0]
+            first = site.machines[0]
+            first.start()
+            start_keepalived(site)
+            site.heal()
+            self.assertIs(wait_for_leader_to_hold_it(), first)
+
+            first.signal(signal.SIGSTOP, "hub")
+            wait_until(lambda: floating_address_holders(site) not in ([], [first]), "the move")
+            # As `hyps leave` and `hyps join` do, with keepalived still running.
+            first.kill("hub")
+            (first.disk / "hub").rename(first.disk / "hub.old")
+            first.join = site.broker
+            self.assertIsNot(wait_for_leader_to_hold_it(), first)
+            site.heal()
+            (first.disk / "hub/control/dissolve").touch()
+            wait_until(lambda: not (first.disk / "hub/control").exists(), "a single hub")
+            wait_until(lambda: not floating_address_holders(site), "no holder")
+
     @unittest.skipUnless(RELEASES, "earlier releases are not beside the checkout")
     def test_released_stores_convert_and_old_workers_use_the_floating_address(self):
         for release in RELEASES:
@@ -213,13 +275,7 @@ class Operation(unittest.TestCase):
                 first.start()
                 before = {what: listed(site, what) for what in ("jobs", "models")}
                 site.heal()
-                for machine in site.machines:
-                    settings = machine.disk / "keepalived.conf"
-                    settings.write_bytes(subprocess.check_output(
-                        [*machine.inside, ROOT / "deploy/package/floating-address", FLOATING,
-                         machine.disk / "hub"]))
-                    machine.spawn("keepalived", "keepalived", "--dont-fork", "--vrrp", "-l", "-f",
-                                  settings, "-p", f"{settings}.pid", "-r", f"{settings}.vrrp")
+                start_keepalived(site)
                 old = self.start_elsewhere(site, release / "bin/hyps-worker", "id=old", "zone=safe",
                                            f"broker_host={FLOATING}")
                 wait_until(lambda: is_online(site, "old"), "the old worker")

@@ -1,6 +1,8 @@
 #include "services/hub/driver/follower.hpp"
 
+#include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "common/messaging/host.hpp"
 #include "common/runtime/log.hpp"
@@ -32,14 +34,20 @@ class Follower {
   void run(const std::atomic<bool>& stopped) {
     host_.subscribe(bus::kAllInputs);
     host_.subscribe(bus::kQueries);
-    host_.run({.news = [this](const bus::News& news) { refuse(news); },
+    host_.subscribe(bus::status_topic("manager", "+"));
+    host_.subscribe(bus::status_topic("voter", "+"));
+    host_.run({.news = [this](const bus::News& news) { take(news); },
                .hub = [](const bus::PeerStatus&) {},
                .connected =
                    [this] {
                      has_broker_ = true;
                      announced_ = {};
                    },
-               .disconnected = [this] { has_broker_ = false; },
+               .disconnected =
+                   [this] {
+                     has_broker_ = false;
+                     online_.clear();
+                   },
                .tick = [this] { tick(); }},
               stopped);
   }
@@ -48,7 +56,9 @@ class Follower {
   void tick() {
     if (node_.leader_store() || node_.is_dissolved()) return host_.stop();
     endpoint_.open(runtime::now().steady);
-    bus::Announcement announcement = node_.tick(/*is_serving=*/false, has_broker_);
+    bus::Announcement announcement = node_.tick(/*is_serving=*/false, has_broker_,
+                                                {.manager = online_[bus::Role::manager].empty(),
+                                                 .voter = online_[bus::Role::voter].empty()});
     if (announcement == announced_) return;
     announced_ = std::move(announcement);
     runtime::log_info("control.following",
@@ -58,6 +68,14 @@ class Follower {
         {"accepting", false}, {"problem", announced_.refusal()}, {"control", json_of(announced_)}};
     publish({bus::kAnnouncementTopic, encode(announced_), true});
     publish({bus::kClusterStatus, status.dump(), true});
+  }
+
+  void take(const bus::News& news) {
+    const auto* status = std::get_if<bus::PeerStatus>(&news);
+    if (status == nullptr) return refuse(news);
+    std::set<std::string>& peers = online_[status->peer.role];
+    peers.erase(status->peer.id);
+    if (status->online) peers.insert(status->peer.id);
   }
 
   void refuse(const bus::News& news) {
@@ -89,6 +107,7 @@ class Follower {
   const Milliseconds since_ = runtime::now().steady;
   bus::Announcement announced_;
   bool has_broker_ = false;
+  std::map<bus::Role, std::set<std::string>> online_;  // This node's managers and voters.
   bus::Host host_;
   Endpoint endpoint_;
 };

@@ -1,9 +1,11 @@
 #include "services/hub/driver/roles.hpp"
 
+#include <cstdlib>
 #include <thread>
 
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
+#include "common/certs/policy.hpp"
 #include "common/runtime/log.hpp"
 #include "common/runtime/process.hpp"
 #include "common/service/links.hpp"
@@ -33,6 +35,16 @@ std::unique_ptr<Seat> make_seat(const Config& config) {
   return std::make_unique<Seat>(config.id, bus::make_mqtt_bus(extra_connection(config)));
 }
 
+control::AccessFiles access_files(const Config& config) {
+  if (config.broker.certificate.empty()) return {};
+  // systemd gives the hub a folder in /run, which hyps-policy.path watches.
+  const char* in_run = std::getenv("RUNTIME_DIRECTORY");  // NOLINT(concurrency-mt-unsafe)
+  const auto own = std::filesystem::absolute(config.data_folder) / control::kFolderName;
+  const auto identity = std::filesystem::absolute(config.broker.certificate).parent_path();
+  return {identity.parent_path() / certs::kPolicyFile,
+          (in_run != nullptr ? std::filesystem::path(in_run) : own) / certs::kPolicyFile};
+}
+
 Result<control::Options> control_options(const Config& config) {
   store::Encryption encryption;
   encryption.is_wanted = config.store_encrypted;
@@ -50,7 +62,10 @@ Result<control::Options> control_options(const Config& config) {
       std::move(secret),
       placement_of,
       [encryption](const auto& folder) { return store::open_rocksdb(folder, encryption); },
-      config.disk_reserve_bytes};
+      config.disk_reserve_bytes,
+      Milliseconds(config.control_election_timeout_ms),
+      Milliseconds(config.scrub_period_ms),
+      access_files(config)};
 }
 
 class Roles {
@@ -108,7 +123,7 @@ class Roles {
     const Status served = shell->run(
         stopped_,
         {.is_over = [&] { return joiner.has_value(); },
-         .tick = [](bool, bool) { return bus::Announcement(); },
+         .tick = [](bool, control::Shortages) { return bus::Announcement(); },
          .join = [&](auto request) { return control::handle_join(options_, request, admit); },
          .cancel = [] {}});
     shell.reset();

@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kQueuedEvents = 128;  // a chunk each, at most
 constexpr int kStopMs = 2000;
 constexpr Milliseconds kMaxBrokerSilence{2000};
+constexpr Milliseconds kMaxServiceAbsence{3000};  // A crashed service restarts sooner.
+constexpr const char* kVoterTopics = "hyps/v/";
 constexpr const char* kClaimTopic = "hyps/hub/claim";
 
 bus::HostOptions host_options(const Config& config) {
@@ -82,6 +84,7 @@ Rounds::Ports Shell::ports(std::string alias_key) {
 
 Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   control_ = std::move(control);
+  manager_seen_at_ = voter_heard_at_ = runtime::now().steady;
   for (const auto role :
        {bus::Role::worker, bus::Role::manager, bus::Role::client, bus::Role::voter}) {
     host_.subscribe(bus::all_outboxes(role));
@@ -102,6 +105,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.hub = std::bind_front(&Shell::look_for_others, this);
   handlers.intercept = [this](const bus::Message& message) {
     heard_at_ = runtime::now().steady;
+    if (message.topic.starts_with(kVoterTopics)) voter_heard_at_ = heard_at_;
     return take_claim(message) || take_join(message) || rounds_.take_echo(message);
   };
   handlers.connected = [this] {
@@ -129,13 +133,23 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' is already using this broker"};
 }
 
+control::Shortages Shell::shortages() {
+  const State& s = rounds_.state();
+  const Milliseconds now = runtime::now().steady;
+  if (!s.managers.online.empty()) manager_seen_at_ = now;
+  const Milliseconds limit = now - s.lag - kMaxServiceAbsence;
+  return {
+      .space = s.disk.is_full(),
+      .manager = manager_seen_at_<limit, .voter = s.ballots.size()> 0 && voter_heard_at_ < limit};
+}
+
 void Shell::announce(bool is_due) {
   const State& s = rounds_.state();
   // A hub that is merely late still receives messages.
   const bool is_broker_silent =
       std::min(s.lag, runtime::now().steady - heard_at_) > kMaxBrokerSilence;
   const auto nodes = std::make_shared<const bus::Announcement>(
-      control_.tick(is_due || (s.io.is_connected() && !is_broker_silent), s.disk.is_full()));
+      control_.tick(is_due || (s.io.is_connected() && !is_broker_silent), shortages()));
   const bool has_changed = *nodes != s.control;
   if (has_changed) rounds_.take(ControlChanged{nodes});
   if (!has_changed && !is_due) return;

@@ -13,6 +13,7 @@
 #include "common/store/store.hpp"
 #include "common/transport/bus.hpp"
 #include "common/transport/pulse.hpp"
+#include "services/control/election.hpp"
 #include "services/hub/driver/endpoint.hpp"
 #include "services/hub/driver/rounds.hpp"
 #include "services/hub/storage/restore.hpp"
@@ -24,7 +25,7 @@ class Shell {
   // How the hub takes part in a cluster of control nodes, or in founding one.
   struct Control {
     std::function<bool()> is_over;  // The hub then stops without acting on anything further.
-    std::function<bus::Announcement(bool has_broker, bool is_disk_full)> tick;
+    std::function<bus::Announcement(bool has_broker, control::Shortages lacks)> tick;
     std::function<std::string(std::string_view request)> join;
     std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
   };
@@ -43,6 +44,7 @@ class Shell {
         std::shared_ptr<store::Store> store, Restored restored, std::string alias_key);
   [[nodiscard]] Rounds::Ports ports(std::string alias_key);
   void look_for_others(const bus::PeerStatus& hub);
+  control::Shortages shortages();
   void announce(bool is_due);
   bool take_join(const bus::Message& message);
   bool take_claim(const bus::Message& message);
@@ -54,9 +56,11 @@ class Shell {
   bus::Compressor compressor_;
   Rounds rounds_;
   Control control_;
-  bool is_seated_ = false;             // the broker has our "online", and had no other hub's before
-  const std::string claim_;            // Identifies this process (README.md, "One hub at a time").
-  Milliseconds heard_at_{0};           // When the last message from the broker arrived.
+  bool is_seated_ = false;           // the broker has our "online", and had no other hub's before
+  const std::string claim_;          // Identifies this process (README.md, "One hub at a time").
+  Milliseconds heard_at_{0};         // When the last message from the broker arrived.
+  Milliseconds manager_seen_at_{0};  // When a manager was last online.
+  Milliseconds voter_heard_at_{0};
   bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us
   std::unique_ptr<bus::Pulse> pulse_;  // its thread brings heartbeats

@@ -53,8 +53,8 @@ class Replicated : public testing::Test {
   std::shared_ptr<ReplicatedStore> lead(std::size_t leader, std::size_t copies = 2) {
     auto journal = std::make_unique<MemoryJournal>(consensus_);
     const auto open = [](const auto& folder) { return store::open_rocksdb(folder); };
-    auto store = ReplicatedStore::open(
-                     {nodes_[leader]->disk, by_prefix, open, std::move(journal), consensus_.term})
+    auto store = ReplicatedStore::open({nodes_[leader]->disk, by_prefix, open, std::move(journal),
+                                        consensus_.term, scrub_period_})
                      .value();
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       const std::size_t node = (leader + i) % nodes_.size();
@@ -75,6 +75,7 @@ class Replicated : public testing::Test {
                              {"plan", std::string(kMaxLedgerValueBytes + 1, 'p')},
                              {"image/1", "pixels"},
                              {"f/model/0", "weights"}};
+  Milliseconds scrub_period_{0};
   Consensus consensus_;
   std::array<std::shared_ptr<UnpluggableReplica>, 3> nodes_;
 };
@@ -103,6 +104,30 @@ TEST_F(Replicated, ACorruptCopyIsReadFromAnotherNodeAndRewritten) {
   };
   for (int i = 0; i < 1000 && !is_repaired(); ++i) std::this_thread::sleep_for(Milliseconds(10));
   EXPECT_TRUE(is_repaired());
+}
+
+TEST_F(Replicated, AFollowersCorruptOrMissingCopyIsRewrittenWithoutARead) {
+  scrub_period_ = Milliseconds(1);
+  const auto store = lead(0);
+  nodes_[2]->is_up = false;
+  fill(*store);
+  const Contents intact = contents_of(*nodes_[1]->disk);
+  store::Batch damage = put("f/model/0", "rotten");
+  damage.delete_prefixes = {"b/plan/"};
+  ASSERT_TRUE(nodes_[1]->disk->write(damage));
+  const auto is_repaired = [&] { return contents_of(*nodes_[1]->disk) == intact; };
+  ASSERT_FALSE(is_repaired());
+  for (int i = 0; i < 2000 && !is_repaired(); ++i) std::this_thread::sleep_for(Milliseconds(10));
+  EXPECT_TRUE(is_repaired());
+}
+
+TEST_F(Replicated, AnIdleLeaderEndsItsTermOnceALaterOneWritesToItsNode) {
+  const auto old = lead(0);
+  fill(*old);
+  const auto next = lead(1);
+  for (int i = 0; i < 1000 && !old->has_ended(); ++i) std::this_thread::sleep_for(Milliseconds(10));
+  EXPECT_TRUE(old->has_ended());
+  EXPECT_FALSE(next->has_ended());
 }
 
 TEST_F(Replicated, ASyncWaitsForASecondCopy) {

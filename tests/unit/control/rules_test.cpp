@@ -13,6 +13,8 @@ using testing::HasSubstr;
 using Leader = Election::Leader;
 using Kind = MemberChange::Kind;
 
+constexpr Milliseconds kEtcdTimeout{16'000};
+
 Peer peer(const std::string& name, bool is_member = true) {
   return {
       name, "host-" + name, 2390, 1884, 8080, digest_of(name).low, is_member ? "id-" + name : ""};
@@ -25,7 +27,7 @@ Etcd::Member member(const std::string& name, bool is_learner = false, bool has_s
 Roster roster_of(std::vector<Peer> peers) { return {1, "a", std::move(peers)}; }
 
 TEST(Election, ALeaderOutlastsABusyEtcdButNotALostElection) {
-  Election election(Milliseconds(0));
+  Election election(Milliseconds(0), kEtcdTimeout);
   EXPECT_FALSE(election.step({Leader::unknown}, Milliseconds(0)).leads);
   EXPECT_TRUE(election.step({Leader::self}, Milliseconds(100)).leads);
   EXPECT_TRUE(election.step({Leader::unknown}, Milliseconds(4000)).leads);
@@ -34,7 +36,7 @@ TEST(Election, ALeaderOutlastsABusyEtcdButNotALostElection) {
 }
 
 TEST(Election, OnlyANodeThatCanServeTakesOverFromAnUnhealthyLeader) {
-  Election election(Milliseconds(0));
+  Election election(Milliseconds(0), kEtcdTimeout);
   EXPECT_FALSE(election.step({Leader::other, true, true}, Milliseconds(3000)).takes_over);
   EXPECT_FALSE(election.step({Leader::other, false, true}, Milliseconds(4900)).takes_over);
   EXPECT_FALSE(election.step({Leader::other, false, false}, Milliseconds(5000)).takes_over);
@@ -42,16 +44,36 @@ TEST(Election, OnlyANodeThatCanServeTakesOverFromAnUnhealthyLeader) {
   EXPECT_FALSE(election.step({Leader::other, false, true}, Milliseconds(5200)).takes_over);
 }
 
-TEST(Election, OnlyANodeWithSpaceTakesOverFromALeaderWithAFullDisk) {
-  for (const bool has_space : {false, true}) {
-    const Election::Observation seen{
-        .leader = Leader::other, .can_serve = true, .other_is_full = true, .has_space = has_space};
-    EXPECT_EQ(Election(Milliseconds(0)).step(seen, Milliseconds(2000)).takes_over, has_space);
+TEST(Election, ALeaderOutlastsSeveralSlowSyncsOfItsEtcd) {
+  Election election(Milliseconds(0), kEtcdTimeout);
+  EXPECT_TRUE(election.step({Leader::self}, Milliseconds(0)).leads);
+  const auto during = election.step({Leader::unknown}, 4 * kEtcdTimeout - Milliseconds(1));
+  EXPECT_TRUE(during.leads && !during.lacks_quorum);
+  const auto after = election.step({Leader::unknown}, 4 * kEtcdTimeout);
+  EXPECT_TRUE(!after.leads && after.lacks_quorum);
+  EXPECT_TRUE(Election(Milliseconds(0), kEtcdTimeout).step({}, kEtcdTimeout).lacks_quorum);
+}
+
+TEST(Election, OnlyAFitterNodeTakesOverFromAnImpairedLeader) {
+  const auto takes_over = [](const char* leader_lacks, const char* lacks) {
+    const Election::Observation seen{.leader = Leader::other,
+                                     .can_serve = true,
+                                     .other_lacks = Shortages::parse(leader_lacks),
+                                     .lacks = Shortages::parse(lacks)};
+    EXPECT_EQ(seen.lacks.text(), lacks);
+    return Election(Milliseconds(0), kEtcdTimeout).step(seen, Milliseconds(2000)).takes_over;
+  };
+  for (const char* shortage : {"space", "manager", "voter"}) {
+    EXPECT_TRUE(takes_over(shortage, "")) << shortage;
+    EXPECT_FALSE(takes_over(shortage, shortage)) << shortage;
+    EXPECT_FALSE(takes_over(shortage, "space manager")) << shortage;
   }
+  EXPECT_TRUE(takes_over("space", "voter"));
+  EXPECT_FALSE(takes_over("voter", "space")) << "the two would take turns for ever";
 }
 
 TEST(Election, ANewLeaderGetsTheWholeTimeout) {
-  Election election(Milliseconds(0));
+  Election election(Milliseconds(0), kEtcdTimeout);
   const auto takes_over = [&](const char* leader, int at) {
     return election.step({Leader::other, false, true, leader}, Milliseconds(at)).takes_over;
   };

@@ -141,9 +141,9 @@ TEST(Voter, WhoLiesIsAskedOnlyWhereThereIsRoomForIt) {
 
 TEST(Voter, SaysHelloAgainNowAndThen) {
   World world;
-  world.pass(Milliseconds(9000));
+  world.pass(Milliseconds(900));
   EXPECT_EQ(world.hellos, 1);
-  world.pass(Milliseconds(1000));
+  world.pass(Milliseconds(100));
   EXPECT_EQ(world.hellos, 2);
 }
 
