@@ -94,6 +94,8 @@ class Strip {
     return rows_.data();
   }
 
+  [[nodiscard]] int stride() const { return stride_; }
+
   static constexpr int kRows = 16;
 
  private:
@@ -118,6 +120,37 @@ class Strip {
   std::array<JSAMPROW, kRows> rows_{};
 };
 
+// Converts two rows of luma and their `width` pairs of chroma samples to BT.601. In 16-bit
+// arithmetic, which the compiler vectorises.
+void to_bt601(YuvImage::Matrix matrix, JSAMPARRAY luma, JSAMPROW cb, JSAMPROW cr,
+              std::ptrdiff_t width) {
+  // How much Y, Cb and Cr change with Cb and with Cr, in 256ths.
+  using Weights = std::array<std::int16_t, 2>;
+  const auto [of_y, of_cb, of_cr] = matrix == YuvImage::Matrix::bt709
+                                        ? std::array<Weights, 3>{{{26, 50}, {-3, -28}, {-19, -4}}}
+                                        : std::array<Weights, 3>{{{30, 27}, {-1, -15}, {-22, -6}}};
+  const auto changed = [](JSAMPLE sample, Weights weights, JSAMPLE blue, JSAMPLE red) {
+    const auto change =
+        static_cast<std::int16_t>(weights[0] * (blue - 128) + weights[1] * (red - 128) + 128);
+    const auto level = static_cast<std::int16_t>(sample + (change >> 8));
+    return static_cast<JSAMPLE>(std::clamp<std::int16_t>(level, 0, 255));
+  };
+  for (JSAMPROW row : {luma[0], luma[1]}) {
+    for (std::ptrdiff_t x = 0; x < width; ++x) {
+      const JSAMPLE blue = cb[x];
+      const JSAMPLE red = cr[x];
+      row[2 * x] = changed(row[2 * x], of_y, blue, red);
+      row[2 * x + 1] = changed(row[2 * x + 1], of_y, blue, red);
+    }
+  }
+  for (std::ptrdiff_t x = 0; x < width; ++x) {
+    const JSAMPLE blue = cb[x];
+    const JSAMPLE red = cr[x];
+    cb[x] = changed(blue, of_cb, blue, red);
+    cr[x] = changed(red, of_cr, blue, red);
+  }
+}
+
 bool compress(Compressor& jpeg, const YuvImage& planes, std::array<Strip, 3>& strips) {
   constexpr int kQuality = 85;
   if (setjmp(jpeg.jump) != 0) return false;
@@ -127,6 +160,9 @@ bool compress(Compressor& jpeg, const YuvImage& planes, std::array<Strip, 3>& st
   while (jpeg.info.next_scanline < jpeg.info.image_height) {
     const auto y = static_cast<int>(jpeg.info.next_scanline);
     std::array rows{strips[0].load(y), strips[1].load(y), strips[2].load(y)};
+    for (int i = 0; planes.matrix != YuvImage::Matrix::bt601 && i < Strip::kRows / 2; ++i) {
+      to_bt601(planes.matrix, rows[0] + 2 * i, rows[1][i], rows[2][i], strips[1].stride());
+    }
     jpeg_write_raw_data(&jpeg.info, rows.data(), Strip::kRows);
   }
   jpeg_finish_compress(&jpeg.info);
