@@ -13,7 +13,6 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
-#include <thread>
 
 #include "common/base/priority.hpp"
 #include "common/base/proc_file.hpp"
@@ -62,9 +61,10 @@ Result<std::string> find_ffmpeg() {
 }
 
 Result<std::unique_ptr<Decoder>> Decoder::start(const Source& source) {
+  HYPS_CHECK(check_password(source.url));
   HYPS_TRY(const std::string program, find_ffmpeg());
   const Command command = command_for(source);
-  std::unique_ptr<Decoder> decoder(new Decoder());
+  std::unique_ptr<Decoder> decoder(new Decoder(source.is_live));
   int input = ::memfd_create("playlist", MFD_CLOEXEC);
   std::array log{-1, -1};
   bool is_ok =
@@ -104,18 +104,9 @@ void Decoder::reap() {
   }
 }
 
-void Decoder::read_frames() {
-  const std::span<char> buffer = parser_.buffer();
-  const std::size_t count = read_pipe(frames_fd_, buffer);
-  if (!parser_.commit(count)) reap();
-  // ffmpeg writes a frame in pieces of 32 KB, and waking up for each one costs more than reading
-  // it.
-  if (count < buffer.size()) std::this_thread::sleep_for(Milliseconds(1));
-}
-
 void Decoder::read_log() {
   std::array<char, 4096> text;
-  parser_.add_log({text.data(), read_pipe(log_fd_, text)});
+  if (!parser_.add_log({text.data(), read_pipe(log_fd_, text)})) reap();
 }
 
 std::optional<Frame> Decoder::next(Milliseconds timeout) {
@@ -129,8 +120,12 @@ std::optional<Frame> Decoder::next(Milliseconds timeout) {
     const auto left = std::chrono::ceil<Milliseconds>(deadline - std::chrono::steady_clock::now());
     std::array<pollfd, 2> pipes{{{frames_fd_, POLLIN, 0}, {log_fd_, POLLIN, 0}}};
     if (left.count() <= 0 || ::poll(pipes.data(), 2, static_cast<int>(left.count())) == 0) break;
-    if (pipes[1].revents != 0) read_log();  // A frame's time precedes its pixels.
-    if (pipes[0].revents != 0) read_frames();
+    if (pipes[1].revents != 0) {  // A frame is announced before its pixels are written.
+      read_log();
+    } else if (pipes[0].revents != 0) {
+      // Pixels that were not announced meet an empty buffer, which closes the pipe and ends ffmpeg.
+      parser_.commit(read_pipe(frames_fd_, parser_.buffer()));
+    }
   }
   return std::nullopt;
 }

@@ -29,14 +29,15 @@ class Decoder {
   [[nodiscard]] bool has_failed() const { return has_failed_; }
   // The end of ffmpeg's log. It may contain passwords.
   [[nodiscard]] const std::string& log() const { return parser_.log(); }
+  [[nodiscard]] bool is_connected() const { return parser_.is_connected(); }
+  [[nodiscard]] bool has_seen_damage() const { return parser_.has_seen_damage(); }
 
   [[nodiscard]] double cpu_seconds() const;
   // Whether all of ffmpeg's threads are asleep, which means that it has no backlog.
   [[nodiscard]] bool is_idle() const;
 
  private:
-  Decoder() = default;
-  void read_frames();
+  explicit Decoder(bool is_live) : parser_(is_live) {}
   void read_log();
   void reap();
 

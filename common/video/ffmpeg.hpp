@@ -1,17 +1,12 @@
-// How to call ffmpeg for a source, and how to read its log. Pure functions.
+// How to call ffmpeg for a source. A pure function.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "common/base/result.hpp"
+#include "common/video/address.hpp"
 
 namespace hyps::video {
-
-enum class Kind { rtsp, http, snapshots, device, file };
-
-// Never returns `snapshots`: only its behaviour tells such a URL from a stream. Errors: invalid.
-Result<Kind> kind_of(const std::string& url);
 
 struct Source {
   std::string url;
@@ -22,6 +17,9 @@ struct Source {
   int max_side = 0;      // Larger frames are scaled down. 0 keeps their size.
   bool only_key_frames = false;
   bool only_reference_frames = false;  // Skips the frames on which no other frame depends.
+  bool asks_for_mjpeg = false;  // A device is asked for MJPEG at `fps`, `max_side` pixels wide.
+  bool logs_headers = false;    // Shows the camera's replies. It is too verbose for decoding.
+  bool is_sandboxed = false;    // The package's systemd unit hides some folders from ffmpeg.
 };
 
 struct Command {
@@ -29,14 +27,5 @@ struct Command {
   std::string input;  // URLs go through standard input, to keep passwords out of process lists.
 };
 Command command_for(const Source& source);
-
-// Hides everything but the scheme, host and port, because paths and queries hold passwords too.
-std::string redacted(const std::string& url);
-
-// Why ffmpeg ended, and what to do. It never quotes the log, which contains the URL.
-std::string diagnose(const std::string& log, bool had_frames);
-
-// The number of frames that the log of a file announces, or 0.
-std::size_t expected_frames(const std::string& log, double fps);
 
 }  // namespace hyps::video

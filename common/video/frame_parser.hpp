@@ -1,11 +1,13 @@
-// Turns ffmpeg's two outputs into frames: pixels in the YUV4MPEG2 format, and a log with their
-// times.
+// Turns ffmpeg's two outputs into frames: bare pixels, and a log that announces each frame's size,
+// colours and time.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "common/image/yuv_image.hpp"
 
@@ -13,29 +15,48 @@ namespace hyps::video {
 
 struct Frame {
   image::YuvImage image;
-  double time_s = 0;            // In a live stream, from its start.
-  std::int64_t key_frames = 0;  // How many a live stream has had so far, selected or not.
+  double time_s = 0;                  // From the start of the file or stream, by its timestamps.
+  std::int64_t key_frames = 0;        // How many there have been so far, selected or not.
+  std::int64_t captured_unix_ms = 0;  // The reader of a camera sets it.
 };
 
 class FrameParser {
  public:
-  void add_log(std::string_view text);
-  // The end of the log, without the numbers that the filters print.
-  [[nodiscard]] const std::string& log() const { return log_; }
+  explicit FrameParser(bool is_live) : is_live_(is_live) {}
 
-  // The caller reads the next bytes into this, so that pixels are not copied again.
-  std::span<char> buffer() { return std::span(pending_).subspan(filled_); }
-  // `count` bytes have been written to buffer(). Returns false if the stream is malformed.
-  bool commit(std::size_t count);
+  // Returns false if the log announces an impossible frame.
+  [[nodiscard]] bool add_log(std::string_view text);
+  // The end of the log, without the lines about single frames.
+  [[nodiscard]] const std::string& log() const { return log_; }
+  // Whether ffmpeg has opened the source and found a stream in it.
+  [[nodiscard]] bool is_connected() const { return is_connected_; }
+  [[nodiscard]] bool has_seen_damage() const { return has_seen_damage_; }
+
+  // The caller reads the next pixels into this, so that they are not copied again. It is empty
+  // until the log has announced a frame.
+  std::span<char> buffer();
+  // `count` bytes have been written to buffer().
+  void commit(std::size_t count);
   std::optional<Frame> take_frame() { return std::exchange(frame_, std::nullopt); }
 
  private:
-  bool parse_header();
+  struct Announced {
+    Frame frame;
+    bool is_whole = true;  // It depends on no frame that the decoder lacks.
+  };
+  bool parse_description(const std::string& line);
+  void parse_message(const std::string& line);
 
+  const bool is_live_;
   std::string log_;
   std::string log_line_;
-  Frame next_;  // Its width is 0 until the header has been read.
-  std::string pending_ = std::string(1, '\0');
+  bool is_connected_ = false;
+  bool is_decoding_ = false;
+  bool has_seen_damage_ = false;
+
+  Announced next_;
+  std::deque<Announced> announced_;
+  std::string pixels_;  // Of the first announced frame.
   std::size_t filled_ = 0;
   std::optional<Frame> frame_;
 };

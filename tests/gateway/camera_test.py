@@ -1,10 +1,16 @@
+import io
+import json
 import signal
 import subprocess
+import time
 import unittest
 from pathlib import Path
 
-from installation import Installation, children_of, eventually, is_running, jpeg
-from sources import make_video, start_rtsp, start_webcam
+from PIL import Image
+
+from installation import BIN, Installation, children_of, eventually, is_running, jpeg
+from sources import (encode, join_late, make_frames, make_video, start_faulty_rtsp, start_rtsp,
+                     start_tcp, start_udp, start_webcam)
 
 
 class Cameras(unittest.TestCase):
@@ -107,3 +113,154 @@ class Cameras(unittest.TestCase):
         (site.home / "bad.mp4").write_text("text")
         self.assertIn("no video", site.hyps("infer", "bad.mp4", code=1))
         self.assertIn("sudo apt install", site.hyps("infer", "clip.mp4", code=1, PATH=site.home))
+
+
+class RealSources(unittest.TestCase):
+    """The faults and formats of real cameras and recorders. The tests share one cluster."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.site = cls.enterClassContext(Installation()).start(camera_timeout_ms=3000)
+
+    def watch(self, name, url, *words):
+        """Adds a camera, and returns a subscription to its results."""
+        results = self.site.subscribe(f"hyps/camera/{name}/result")
+        self.site.hyps("camera", "add", name, url, "--no-wait", "--motion", "off", *words)
+        self.addCleanup(self.assert_never_failed, name)
+        self.addCleanup(self.site.hyps, "camera", "remove", name)
+        return results
+
+    def assert_never_failed(self, name):
+        self.assertNotRegex(self.site.log("gateway"), rf"camera\.failed.*\b{name}\b")
+
+    def problem_of(self, url, *words):
+        shown = self.site.hyps("camera", "add", "bad", url, *words, code=1)
+        self.site.hyps("camera", "remove", "bad")
+        return shown
+
+    def infer(self, name, data, *words):
+        """Returns the results and the warnings for a file."""
+        (self.site.home / name).write_bytes(data)
+        done = subprocess.run([BIN / "hyps", "infer", name, "-o", "json", "--durability", "none",
+                               *words], env=self.site.environment, cwd=self.site.home,
+                              capture_output=True, text=True, timeout=180)
+        self.assertEqual(done.returncode, 0, done)
+        return json.loads(done.stdout), done.stderr
+
+    def test_the_first_result_waits_for_a_key_frame(self):
+        h264, hevc = make_frames(160), make_frames(30, "hevc")
+        cameras = {"rare-keys": start_faulty_rtsp(self.site, join_late(h264) + h264),
+                   "grey-filler": start_faulty_rtsp(self.site, join_late(hevc) + hevc * 99, "H265")}
+        watched = {name: self.watch(name, camera.url) for name, camera in cameras.items()}
+        for name, results in watched.items():
+            self.assertEqual(len(results.next()["detections"]), 2, name)
+            self.assertEqual(cameras[name].sessions, 1, name)
+
+    def test_a_stream_may_change_its_shape_and_colours(self):
+        camera = start_faulty_rtsp(self.site, make_frames(20) + make_frames(20, size="320x96"))
+        webcam = start_webcam(self.site)
+        resized = self.watch("resized", camera.url, "--size", "200")
+        night = self.watch("night", webcam.url + "/stream")
+        before = night.until(detections="Person")
+        grey = io.BytesIO()
+        Image.new("L", (128, 128)).save(grey, "JPEG")
+        webcam.image = grey.getvalue()
+        self.assertGreater(night.until(detections="[]")["time_s"], before["time_s"])
+        for width, height in (200, 60), (160, 120):
+            resized.until(picture=str({"height": height, "width": width}))
+        self.assertEqual(camera.sessions, 1)
+
+    def test_frames_are_selected_and_dated_by_our_clock(self):
+        frames = make_frames(10)
+        watched = {ticks: self.watch(f"ticks{ticks}",
+                                     start_faulty_rtsp(self.site, frames, ticks=ticks).url,
+                                     "--fps", "2") for ticks in (0, 100, 810_000)}
+        for ticks, results in watched.items():
+            times = [results.next()["captured_unix_ms"] / 1000 for _ in range(10)]
+            self.assertAlmostEqual((times[-1] - times[1]) / 8, 0.5, delta=0.2, msg=ticks)
+        now = time.time()
+        self.assertAlmostEqual(results.until()["captured_unix_ms"] / 1000, now, delta=3)
+
+    def test_snapshots_are_fresh_whatever_the_password(self):
+        webcam, taken = start_webcam(self.site), []
+
+        def snapshot():
+            taken.append(time.time())
+            return jpeg(size=(99 + len(taken), 64))
+
+        webcam.image = snapshot
+        url = webcam.url.replace("//", "//me:p%40door@") + "/now.jpg"
+        results = self.watch("snapshots", url, "--fps", "0.3")
+        while len(taken) < 4:
+            result = results.next()
+            age = result["captured_unix_ms"] / 1000 - taken[result["picture"]["width"] - 100]
+            self.assertLess(age, 2)
+        self.assertGreater(taken[3] - taken[1], 5)
+
+    def test_udp_and_bare_streams(self):
+        frames = make_frames(10, sar="2")
+        urls = {"only-udp": start_faulty_rtsp(self.site, frames, only_udp=True).url,
+                "pi-tcp": start_tcp(self.site, frames), "pi-udp": start_udp(self.site, frames)}
+        options = "--rotate", "90", "--size", "160", "--zone", "all=0,0,1,0,1,1,0,1"
+        for name, results in [(name, self.watch(name, urls[name], *options)) for name in urls]:
+            self.assertEqual(results.next()["picture"], {"width": 60, "height": 160}, name)
+        self.assertEqual([one["gateway"] for one in self.site.json("camera", "list")],
+                         ["", "gateway", "gateway"])
+
+    def test_errors_name_their_cause(self):
+        site = self.site
+        for algorithm, cause in ("SHA-256", "demands a SHA-256"), ("MD5", "name or password"):
+            challenge = f'Digest realm="sha-cam", nonce="1", algorithm="{algorithm}"'
+            self.assertIn(cause, self.problem_of(start_faulty_rtsp(site, challenge=challenge).url))
+        self.assertIn("doubled slash", self.problem_of(start_webcam(site).url + "//now.jpg"))
+        refused = site.hyps("camera", "add", "bad", "rtsp://127.0.0.1:se#cret@127.0.0.1/", code=4)
+        self.assertIn("%23", refused)
+        self.assertNotIn("cret", refused)
+        self.assertIn("no file 'clip.mp4'", site.hyps("camera", "add", "bad", "clip.mp4", code=4))
+        site.service("gateway", "packaged", http_port=0,
+                     prefix=("env", "RUNTIME_DIRECTORY=/run/hyps-gateway"))
+        self.addCleanup(site.kill, "packaged")
+        site.hyps("camera", "add", "hidden", "/home/hyps-test/absent.mp4", "--on", "packaged",
+                  "--no-wait")
+        self.addCleanup(site.hyps, "camera", "remove", "hidden")
+        site.subscribe("hyps/camera/hidden/state").until(problem="cannot read /home")
+
+    def test_videos_keep_their_shape_and_colours(self):
+        orange = 200, 90, 30
+        for matrix, levels, pixels in (("bt709", "tv", "yuv420p"), ("bt709", "pc", "yuv444p"),
+                                       ("bt470bg", "tv", "yuv422p"),
+                                       ("bt2020nc", "tv", "yuv420p10le")):
+            coefficients = {"bt470bg": "bt601", "bt2020nc": "bt2020"}.get(matrix, matrix)
+            video = encode("color=0x%02x%02x%02x:160x120,format=rgb24,setsar=3/2" % orange, "-vf",
+                           f"scale=out_color_matrix={coefficients}:out_range={levels}", "-pix_fmt",
+                           pixels, "-colorspace", matrix, "-color_range", levels, "-frames:v", 1,
+                           "-c:v", "libx264", "-qp", 1, "-f", "matroska", "-")
+            self.infer("orange.mkv", video, "--draw", "out")
+            with Image.open(self.site.home / "out/orange-000001.jpg") as image:
+                self.assertEqual(image.size, (240, 120))
+                for seen, right in zip(image.getpixel((230, 110)), orange):
+                    self.assertAlmostEqual(seen, right, delta=4, msg=(matrix, levels))
+
+    def test_videos_are_known_by_their_content_and_have_times(self):
+        source = "color=white:160x120:r=10:d=7.4,select='eq(n,0)+eq(n,1)+eq(n,73)'"
+        for name, options in (("00001.MTS", "-c:v libx264 -f mpegts -mpegts_m2ts_mode 1"),
+                              ("clip.3gp", "-c:v mpeg4 -f 3gp -movflags frag_keyframe"),
+                              ("clip.wmv", "-f asf"), ("clip.jpg", "-f matroska")):
+            video = encode(source, "-fps_mode", "passthrough", *options.split(), "-")
+            results, warnings = self.infer(name, video)
+            self.assertEqual([one["time_s"] for one in results], [0, 0.1, 7.3], name)
+            self.assertEqual(warnings, "", name)
+        self.assertRegex(self.site.hyps("infer", name), r"#3 .* 7\.300 s")
+        self.assertNotIn("time_s", self.infer("photo.mp4", jpeg())[0][0])
+
+    def test_a_damaged_recording_is_read_to_its_end(self):
+        frames = make_frames(10) * 3
+        frames[10] = frames[10][:-30]
+        results, warnings = self.infer("channel1.264", b"".join(frames))
+        self.assertEqual([len(one["detections"]) for one in results[-10:]], [2] * 10)
+        self.assertGreaterEqual(len(results), 20)
+        self.assertIn("channel1.264: the video is damaged", warnings)
+
+        frames = make_frames(10, "hevc")
+        results, _ = self.infer("channel2.265", b"".join(join_late(frames) + frames))
+        self.assertEqual([len(one["detections"]) for one in results], [2] * 10)

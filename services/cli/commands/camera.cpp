@@ -7,6 +7,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/runtime/process.hpp"
+#include "common/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/table.hpp"
 #include "services/gateway/catalog.hpp"
@@ -99,7 +100,15 @@ Result<gateway::Camera> camera_of(const CameraOptions& options) {
   std::error_code ignored;
   if (std::filesystem::exists(camera.url, ignored)) {
     camera.url = std::filesystem::absolute(camera.url);
+  } else if (!camera.url.empty() && !camera.url.starts_with('/') &&
+             camera.url.find_first_of(":@?") == std::string::npos) {  // It holds no password.
+    return invalid("there is no file '" + printable(camera.url) +
+                   "'; use an absolute path for a file on another machine, or a URL such as "
+                   "rtsp://CAMERA/stream");
   }
+  HYPS_CHECK(video::check_password(camera.url));
+  HYPS_TRY(const video::Kind kind, video::kind_of(camera.url));
+  camera.asks_for_mjpeg = kind == video::Kind::device;
   if (camera.display_name.empty()) camera.display_name = camera.name;
   for (const std::string& zone : options.zones) HYPS_CHECK(add_zone(camera, zone));
   for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
@@ -108,20 +117,33 @@ Result<gateway::Camera> camera_of(const CameraOptions& options) {
   return camera;
 }
 
-// A file or device exists on one machine only.
-Result<std::string> only_gateway(const Cli& cli) {
+// Pins a source that exists on one machine only, and checks that the gateways know its kind.
+Status choose_gateway(const Cli& cli, gateway::Camera& camera) {
+  const bool needs_pin = video::is_local(camera.url) && camera.gateway.empty();
+  const bool is_socket = *video::kind_of(camera.url) == video::Kind::socket;
+  if (!needs_pin && !is_socket) return {};
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000), {"hyps/gateway/+/beat"}));
   std::set<std::string> ids;
   const Milliseconds start = runtime::now().steady;
-  while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 1500)) {
+  while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 2500)) {
     const auto message = client->next_message(Milliseconds(100));
     const auto beat = parse_json_or_discard(message ? message->payload.text() : "");
-    if (beat.contains("id") && beat["id"].is_string()) ids.insert(beat["id"].get<std::string>());
+    if (!beat.contains("id") || !beat["id"].is_string()) continue;
+    const std::string id = beat["id"];
+    ids.insert(id);
+    // It would ignore the camera, and disagree with the others about who reads which.
+    if (is_socket && !beat.contains("cameras")) {
+      return invalid("tcp:// and udp:// need 0.4.0 on every gateway; upgrade " + printable(id));
+    }
   }
-  if (ids.size() == 1) return *ids.begin();
-  return invalid(
-      fmt::format("use --on to name the gateway that has this file or device; online are [{}]",
-                  fmt::join(ids, ", ")));
+  if (!needs_pin) return {};
+  if (ids.size() != 1) {
+    return invalid(fmt::format(
+        "use --on to name the gateway that has this file, device or port; online are [{}]",
+        fmt::join(ids, ", ")));
+  }
+  camera.gateway = *ids.begin();
+  return {};
 }
 
 Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
@@ -133,9 +155,7 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   if (options.motion.empty()) {
     HYPS_TRY(camera.motion, gateway::is_detector(*client, camera.model));
   }
-  if (camera.url.starts_with('/') && camera.gateway.empty()) {
-    HYPS_TRY(camera.gateway, only_gateway(cli));
-  }
+  HYPS_CHECK(choose_gateway(cli, camera));
   HYPS_CHECK(check(camera));
   HYPS_CHECK(client->request(
       protocol::PutRecord{0, gateway::kCameraRecords + camera.name, gateway::to_text(camera)}));
@@ -182,9 +202,9 @@ void add_camera(Cli& cli) {
       verb.verb("add", "Add or replace a camera, and wait for its first result");
   adding.option("name", &camera.name, "Name in topics and results").required();
   adding
-      .option(
-          "address", &camera.url,
-          "RTSP, MJPEG or snapshot URL, V4L2 device or video file; - reads it from standard input")
+      .option("address", &camera.url,
+              "RTSP, MJPEG, snapshot, TCP or UDP URL, V4L2 device or video file; - reads it from "
+              "standard input")
       .required();
   adding.option("--model", &camera.model, "Model to use; required if several are deployed");
   adding.option("--fps", &camera.fps, "Maximum frames per second").show_default();

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/printable.hpp"
 #include "common/image/image.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -29,19 +30,21 @@ struct InferOptions {
 };
 
 void add_rows(Table& table, const std::string& image, const nlohmann::json& answer, int top) {
+  const std::string time =
+      answer.contains("time_s") ? fmt::format("{:.3f} s", answer.value("time_s", 0.0)) : "";
   if (answer.value("state", "") != "done") {
-    table.add({image, answer.value("state", "?"), "", "", "", answer.value("job", ""),
+    table.add({image, answer.value("state", "?"), "", "", "", answer.value("job", ""), time,
                answer.value("error", "")});
     return;
   }
   const int recoveries = answer.value("recoveries", 0);
   std::vector<std::string> rest{fmt::format("{:.1f}", answer.value("latency_ms", 0.0)),
-                                answer.value("job", ""),
+                                answer.value("job", ""), time,
                                 recoveries > 0 ? fmt::format("{} recoveries", recoveries) : ""};
   std::string name = image;
   for (const Finding& found : findings_of(answer, top)) {
-    table.add(
-        {std::exchange(name, ""), found.what, found.score, found.box, rest[0], rest[1], rest[2]});
+    table.add({std::exchange(name, ""), found.what, found.score, found.box, rest[0], rest[1],
+               rest[2], rest[3]});
     rest.assign(rest.size(), "");
   }
 }
@@ -99,7 +102,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   auto unanswered = interview.unanswered();
   const std::string problem =
       answers.size() < images.size() ? problem_of(*client, manner.model) : "";
-  Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "MS", "JOB", ""});
+  Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "MS", "JOB", "TIME", ""});
   nlohmann::json all = nlohmann::json::array();
   int code = kOk;
   for (std::size_t i = 0; i < images.size(); ++i) {
@@ -111,14 +114,21 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
     if (found == answers.end()) code = kDisconnected;
     const std::string state = answer.value("state", "");
     if (code == kOk && state != "done" && state != "superseded") code = kBadResult;
-    add_rows(table, images[i], answer, options.top);
     all.push_back(answer);
     all.back()["image"] = images[i];
+    if (const auto time_s = frames.time_of(i)) all.back()["time_s"] = *time_s;
+    add_rows(table, images[i], all.back(), options.top);
   }
+  table.drop_if_empty("TIME");
   table.drop_if_empty("BOX");
   fmt::print("{}", cli.json()
                        ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
                        : table.text());
+  for (const std::string& video : frames.damaged()) {
+    fmt::print(stderr,
+               "{}: the video is damaged; some frames may be missing or have wrong results\n",
+               printable(video));
+  }
   if (!options.draw.empty()) HYPS_CHECK(draw_all(files, all, options));
   return code;
 }

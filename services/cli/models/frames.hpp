@@ -1,6 +1,7 @@
 // Reads a list of images and videos one frame at a time.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -9,8 +10,6 @@
 #include "common/video/decoder.hpp"
 
 namespace hyps::cli {
-
-bool is_video(const std::string& path);  // By its extension.
 
 class Frames {
  public:
@@ -31,6 +30,10 @@ class Frames {
   [[nodiscard]] std::vector<std::string> unread() const {
     return {paths_.begin() + static_cast<std::ptrdiff_t>(file_), paths_.end()};
   }
+  // Where in its video the frame that next() returned at this position is, in seconds.
+  [[nodiscard]] std::optional<double> time_of(std::size_t position) const;
+  // The videos that have been read in spite of damage.
+  [[nodiscard]] const std::vector<std::string>& damaged() const { return damaged_; }
 
  private:
   std::optional<Result<Blob>> next_of_video();
@@ -42,6 +45,8 @@ class Frames {
   std::unique_ptr<video::Decoder> decoder_;
   std::size_t number_ = 0;
   std::size_t video_length_ = 0;
+  std::map<std::size_t, double> times_;  // By position.
+  std::vector<std::string> damaged_;
 };
 
 }  // namespace hyps::cli

@@ -8,7 +8,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/home_assistant/messages.hpp"
-#include "common/video/ffmpeg.hpp"
+#include "common/video/address.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -69,6 +69,7 @@ void to_json(Json& json, const Camera& camera) {
           {"zones", camera.zones},       {"thresholds", camera.thresholds},
           {"revision", camera.revision}};
   if (camera.motion) json.update({{"motion", true}, {"sensitivity", camera.sensitivity}});
+  if (camera.asks_for_mjpeg) json["mjpeg"] = true;
 }
 
 void from_json(const Json& json, Camera& camera) {
@@ -77,6 +78,7 @@ void from_json(const Json& json, Camera& camera) {
             json.at("zones"),   json.at("thresholds"),   json.at("revision")};
   camera.motion = json.value("motion", camera.motion);
   camera.sensitivity = json.value("sensitivity", camera.sensitivity);
+  camera.asks_for_mjpeg = json.value("mjpeg", false);
 }
 
 Status check(const Camera& camera) {
@@ -137,6 +139,7 @@ Status add_threshold(Camera& camera, const std::string& text) {
 Json public_json(const Camera& camera) {
   Json json = camera;
   json["url"] = video::redacted(camera.url);
+  json.erase("mjpeg");
   return json;
 }
 

@@ -30,9 +30,13 @@ struct Camera {
   std::string revision;                      // Changes with every `hyps camera add`.
   bool motion = false;                       // Unchanged frames reuse the latest result.
   double sensitivity = 0.5;
+  // A device that was added before 0.4.0 keeps its format, because another one could change the
+  // field of view, and with it the meaning of the zones.
+  bool asks_for_mjpeg = false;
   bool operator==(const Camera&) const = default;
 };
-// The record has `motion` and `sensitivity` only if motion gating is on.
+// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg` only if it
+// is true.
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 

@@ -42,8 +42,9 @@ void DecodeBudget::start() {
 void DecodeBudget::on_frame(const video::Frame& frame, bool is_wanted, double cpu_s,
                             Milliseconds now) {
   measure_lag(frame.time_s, now);
-  if (window_.begin && now - *window_.begin >= kWindow) close_window(frame, cpu_s, now);
-  if (!window_.begin) window_ = {now, frame.time_s, cpu_s, frame.key_frames};
+  if (window_.begin && now - *window_.begin >= kWindow)
+    close_window(frame, cpu_s, *window_.begin, now);
+  if (!window_.begin) window_ = {now, cpu_s, frame.key_frames};
   ++window_.frames;
   if (is_wanted) ++window_.wanted;
 }
@@ -75,10 +76,17 @@ void DecodeBudget::on_probe(bool is_idle, Milliseconds now) {
   }
 }
 
-void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Milliseconds now) {
+Milliseconds DecodeBudget::backlog(Milliseconds now) const {
+  constexpr Milliseconds kProbingTime{
+      500};  // Until then, the lag may come from the camera's clock.
+  if (!lagging_since_ || now - *lagging_since_ < kProbingTime) return Milliseconds(0);
+  return Milliseconds(std::llround(1000 * lag_s_));
+}
+
+void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Milliseconds begin,
+                                Milliseconds now) {
   const Window window = std::exchange(window_, {});
-  const double stream_s = frame.time_s - window.time_s;
-  if (stream_s <= 0) return;
+  const double stream_s = seconds_of(now - begin);  // The camera's timestamps may be wrong.
   const auto key_frames = static_cast<double>(frame.key_frames - window.key_frames);
   const double mean_frames = window.mean_fps * stream_s;  // What the average camera got meanwhile.
   const auto is_our_turn = [&, turn = ++turn_](double frames) {

@@ -42,6 +42,8 @@ class DecodeBudget {
   // While this is true, the caller reports ten times per second whether the decoder is idle.
   [[nodiscard]] bool is_lagging() const { return lagging_since_.has_value(); }
   void on_probe(bool is_idle, Milliseconds now);
+  // How long the latest frame has waited for the decoder. It is 0 while the lag is small.
+  [[nodiscard]] Milliseconds backlog(Milliseconds now) const;
 
   [[nodiscard]] bool needs_restart() const { return needs_restart_; }
   [[nodiscard]] Decoding decoding() const { return decoding_; }
@@ -51,8 +53,7 @@ class DecodeBudget {
  private:
   struct Window {
     std::optional<Milliseconds> begin;
-    double time_s = 0;  // These three are the totals at its beginning.
-    double cpu_s = 0;
+    double cpu_s = 0;  // These two are the totals at its beginning.
     std::int64_t key_frames = 0;
     int frames = 0;
     int wanted = 0;
@@ -60,7 +61,7 @@ class DecodeBudget {
     double mean_fps = 0;
   };
   void measure_lag(double time_s, Milliseconds now);
-  void close_window(const video::Frame& frame, double cpu_s, Milliseconds now);
+  void close_window(const video::Frame& frame, double cpu_s, Milliseconds begin, Milliseconds now);
   [[nodiscard]] bool may_recover(const Window& window, bool is_left_behind, Milliseconds now) const;
   void change_to(Decoding decoding, Milliseconds now);
 

@@ -4,10 +4,12 @@
 
 #include <cmath>
 #include <condition_variable>
+#include <cstdlib>
 
 #include "common/base/random.hpp"
 #include "common/runtime/log.hpp"
 #include "common/runtime/process.hpp"
+#include "common/video/diagnosis.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -15,10 +17,50 @@ namespace {
 constexpr Milliseconds kFirstRetry{1000};
 constexpr Milliseconds kLongestRetry{16'000};
 constexpr Milliseconds kKeyFrameAllowance{10'000};
+constexpr Milliseconds kLongestKeyFrameInterval{60'000};
 constexpr Milliseconds kProbePeriod{100};
 constexpr Milliseconds kStopCheckPeriod{250};
 
 Milliseconds steady_now() { return runtime::now().steady; }
+
+video::Source source_of(const Camera& camera) {
+  // systemd sets it for the package's unit.
+  const char* folder = std::getenv("RUNTIME_DIRECTORY");  // NOLINT(concurrency-mt-unsafe)
+  return {.url = camera.url,
+          .kind = *video::kind_of(camera.url),
+          .is_live = true,
+          .fps = camera.fps,
+          .rotation = camera.rotation,
+          .max_side = camera.max_side,
+          .asks_for_mjpeg = camera.asks_for_mjpeg,
+          .is_sandboxed = folder != nullptr && std::string_view(folder) == "/run/hyps-gateway"};
+}
+
+// The other kinds consist of JPEGs or raw frames, so they have nothing to skip.
+bool has_budget(video::Kind kind) {
+  return kind == video::Kind::rtsp || kind == video::Kind::socket || kind == video::Kind::file;
+}
+
+struct Patience {
+  Milliseconds time;    // How long the next frame may take.
+  const char* problem;  // A format string for that time in seconds.
+};
+
+Patience patience_for(const video::Source& source, bool is_connected, bool had_frames,
+                      Milliseconds timeout) {
+  if (source.only_key_frames && is_connected) {
+    return {timeout + (had_frames ? 1 : 2) * kKeyFrameAllowance,
+            "no key frame for {} s; the stream is frozen, or its key frames are too far apart"};
+  }
+  if (had_frames) return {timeout, "the stream is frozen: no frame for {} s"};
+  if (is_connected) {
+    return {timeout + kLongestKeyFrameInterval,
+            "the camera is connected, but sent no key frame for {} s; shorten its key-frame "
+            "interval, and turn off its smart codec"};
+  }
+  return {timeout + (source.only_key_frames ? 2 : 1) * kKeyFrameAllowance,
+          "the camera does not respond; check its power and address"};
+}
 
 }  // namespace
 
@@ -44,7 +86,8 @@ void Feed::on_outcome(Json outcome) {
   const std::lock_guard lock(mutex_);
   const auto sent =
       sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
-  if (sent) outcome["time_s"] = sent->time_s;
+  if (sent)
+    outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
   step(Monitor::Outcome{std::move(outcome), sent ? sent->jpeg : Blob()});
 }
 
@@ -87,35 +130,28 @@ void Feed::step(const Monitor::Event& event) {
 }
 
 void Feed::supervise(const std::stop_token& stop) {
-  const video::Kind kind = *video::kind_of(camera_.url);
-  video::Source source{camera_.url, kind, true, camera_.fps, camera_.rotation, camera_.max_side};
+  video::Source source = source_of(camera_);
   Milliseconds delay = kFirstRetry;
   std::string logged;
   while (true) {
     const Run run = decode(source, stop);
     if (stop.stop_requested()) return;
     if (run.problem.empty()) continue;
-    const bool is_snapshot = source.kind == video::Kind::http && run.frames == 1;
-    const bool is_playlist_done = source.kind == video::Kind::snapshots && run.frames > 1;
-    if (run.has_ended_normally && (is_snapshot || is_playlist_done)) {
-      source.kind = video::Kind::snapshots;
-      continue;
-    }
-    source.kind = kind;
+    // Keeping this saves a failed login in each further attempt.
+    const bool logs_headers = source.logs_headers;
+    source = source_of(camera_);
+    source.logs_headers = logs_headers;
     if (std::exchange(logged, run.problem) != run.problem || run.frames > 0) {
       runtime::log_warn("camera.failed", {{"camera", camera_.name}, {"why", run.problem}});
     }
     delay = run.frames > 0 ? kFirstRetry : std::min(delay * 2, kLongestRetry);
     std::unique_lock lock(mutex_);
-    budget_.fail();
     step(Monitor::SourceFailed{run.problem});
     std::condition_variable_any().wait_for(lock, stop, delay, [] { return false; });
   }
 }
 
-Feed::Run Feed::decode(video::Source source, const std::stop_token& stop) {
-  // The other kinds consist of JPEGs or raw frames, so they have nothing to skip.
-  const bool has_budget = source.kind == video::Kind::rtsp || source.kind == video::Kind::file;
+Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   budget_.start();
   source.only_key_frames = has_only_key_frames(budget_.decoding());
@@ -124,24 +160,27 @@ Feed::Run Feed::decode(video::Source source, const std::stop_token& stop) {
   const auto started = video::Decoder::start(source);
   if (!started) return {.problem = started.error().message};
   video::Decoder& decoder = **started;
-  const Milliseconds timeout = source.only_key_frames ? timeout_ + kKeyFrameAllowance : timeout_;
-  Milliseconds deadline = steady_now() + timeout + kKeyFrameAllowance;
-  Milliseconds probe_at = steady_now();
-  std::size_t frames = 0;
-  while (!decoder.has_ended() && !stop.stop_requested()) {
-    const auto frame = decoder.next(probe_at - steady_now());
+  const Milliseconds started_at = steady_now();
+  Milliseconds frame_at = started_at;
+  Milliseconds probe_at = started_at;
+  Run run;
+  while (!decoder.has_ended() && !stop.stop_requested() && run.problem.empty()) {
+    auto frame = decoder.next(probe_at - steady_now());
+    if (decoder.is_connected() && std::exchange(source.logs_headers, false)) return {};
     const Milliseconds now = steady_now();
+    const Patience patience =
+        patience_for(source, decoder.is_connected(), run.frames > 0, timeout_);
     const std::lock_guard guard(mutex_);
     if (frame) {
-      ++frames;
-      deadline = now + timeout;
-      on_frame(*frame, decoder.cpu_seconds(), has_budget);
+      ++run.frames;
+      frame_at = now;
+      if (source.kind == video::Kind::http) {  // An MJPEG stream has no timestamps.
+        frame->time_s = std::chrono::duration<double>(now - started_at).count();
+      }
+      on_frame(std::move(*frame), decoder.cpu_seconds(), has_budget(source.kind));
       if (!budget_.is_lagging()) probe_at = now + kStopCheckPeriod;
-    } else if (now > deadline) {
-      return {frames, false,
-              frames == 0
-                  ? "the camera does not respond; check its power and address"
-                  : fmt::format("the stream is frozen: no frame for {} s", timeout.count() / 1000)};
+    } else if (now - frame_at > patience.time) {
+      run.problem = fmt::format(fmt::runtime(patience.problem), patience.time.count() / 1000);
     } else {
       if (budget_.is_lagging()) budget_.on_probe(decoder.is_idle(), now);
       probe_at = now + (budget_.is_lagging() ? kProbePeriod : kStopCheckPeriod);
@@ -149,13 +188,25 @@ Feed::Run Feed::decode(video::Source source, const std::stop_token& stop) {
     if (budget_.needs_restart()) {
       runtime::log_info("camera.decoding",
                         {{"camera", camera_.name}, {"frames", to_string(budget_.decoding())}});
-      return {frames};
+      return {};
     }
   }
-  return {frames, !decoder.has_failed(), video::diagnose(decoder.log(), frames > 0)};
+  if (run.problem.empty()) {
+    const video::Ending ending{decoder.log(), run.frames, decoder.has_failed()};
+    if (auto next = video::next_attempt(source, ending)) {
+      source = std::move(*next);
+      return {};
+    }
+    run.problem = video::diagnose(source, ending);
+  }
+  // rpicam-vid restarts after each client, so its refusal must not undo a change of the budget.
+  lock.lock();
+  if (decoder.is_connected() || !decoder.has_ended()) budget_.fail();
+  return run;
 }
 
-void Feed::on_frame(const video::Frame& frame, double cpu_s, bool has_budget) {
+void Feed::on_frame(video::Frame frame, double cpu_s, bool has_budget) {
+  frame.captured_unix_ms = runtime::now().unix_ms - budget_.backlog(steady_now()).count();
   // A slow link drops frames instead of delaying them.
   const bool is_online = client_.is_hub_online();
   const auto hub = !is_online || client_.is_queued(last_job_) ? Sampler::Hub::unreachable
@@ -163,7 +214,7 @@ void Feed::on_frame(const video::Frame& frame, double cpu_s, bool has_budget) {
                                                               : Sampler::Hub::without_offers;
   const Sampler::Effects effects = sampler_.on_frame(frame, hub, steady_now());
   if (has_budget) budget_.on_frame(frame, effects.is_wanted && is_online, cpu_s, steady_now());
-  step(Monitor::Frame{frame.time_s, effects.reuse});
+  step(Monitor::Frame{frame.time_s, effects.reuse, frame.captured_unix_ms});
   execute(effects);
 }
 

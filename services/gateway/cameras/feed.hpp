@@ -30,14 +30,14 @@ class Feed {
  private:
   struct Run {
     std::size_t frames = 0;
-    bool has_ended_normally = false;
-    std::string problem = {};  // It is empty if the budget has stopped the decoder.
+    std::string problem = {};  // It is empty if the next run should start at once.
   };
   void supervise(const std::stop_token& stop);
-  Run decode(video::Source source, const std::stop_token& stop);
+  // Runs ffmpeg once, and adapts `source` for the next run.
+  Run decode(video::Source& source, const std::stop_token& stop);
 
   // These require mutex_.
-  void on_frame(const video::Frame& frame, double cpu_s, bool has_budget);
+  void on_frame(video::Frame frame, double cpu_s, bool has_budget);
   void execute(const Sampler::Effects& effects);
   void step(const Monitor::Event& event);
 

@@ -60,6 +60,7 @@ void Monitor::on(const Frame& frame) {
   if (!frame.reuses_result || result_.is_null() || !problem().empty()) return;
   result_["reused"] = true;
   result_["time_s"] = frame.time_s;
+  result_["captured_unix_ms"] = frame.captured_unix_ms;
   reused_.add(now_);
   publish_result();
 }

@@ -20,6 +20,7 @@ class Monitor {
   struct Frame {
     double time_s = 0;
     bool reuses_result = false;
+    std::int64_t captured_unix_ms = 0;
   };
   struct SourceFailed {
     std::string why;

@@ -83,7 +83,7 @@ std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   auto jpeg = image::to_jpeg(frame_.image);
   if (!jpeg) return std::nullopt;
   const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)), Blob::of(std::move(*jpeg)),
-                  frame_.time_s};
+                  frame_.time_s, frame_.captured_unix_ms};
   const bool is_refresh = !shows_change();
   pending_.push_back({sent, thumbnail_, is_refresh, now});
   submitted_at_ = now;

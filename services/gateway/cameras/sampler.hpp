@@ -18,6 +18,7 @@ class Sampler {
     JobId job;
     Blob jpeg;
     double time_s = 0;
+    std::int64_t captured_unix_ms = 0;
   };
   struct Effects {
     bool is_wanted = false;                  // The frame should be computed.

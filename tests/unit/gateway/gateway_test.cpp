@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/random.hpp"
-#include "common/video/ffmpeg.hpp"
+#include "common/video/diagnosis.hpp"
 #include "services/gateway/cameras/assignment.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/http/deepstack.hpp"
@@ -50,6 +50,14 @@ TEST(Camera, RefusesBadDefinitions) {
     camera.url = url;
     EXPECT_FALSE(check(camera)) << url;
   }
+}
+
+TEST(Camera, AStoredDeviceKeepsItsFormat) {
+  Camera camera = door();
+  EXPECT_FALSE(Json(camera).contains("mjpeg")) << "as in a record of 0.3.0";
+  EXPECT_FALSE(Json(camera).get<Camera>().asks_for_mjpeg);
+  camera.asks_for_mjpeg = true;
+  EXPECT_EQ(Json(camera).get<Camera>(), camera);
 }
 
 TEST(Camera, UrlsAreShownWithoutSecrets) {
@@ -181,11 +189,13 @@ TEST_F(Monitoring, RepeatsAResultOnlyWhileTheClusterConfirmsIt) {
   at(0, Monitor::Frame{0, true});
   EXPECT_EQ(results_.size(), 0U);
   result_at(0, person_at(50, 50));
-  for (int second = 1; second <= 60; ++second) at(second, Monitor::Frame{second * 1.0, true});
+  for (int second = 1; second <= 60; ++second)
+    at(second, Monitor::Frame{second * 1.0, true, second});
   ASSERT_EQ(results_.size(), 32U);
   EXPECT_FALSE(results_[0].contains("reused"));
   EXPECT_EQ(results_[31]["reused"], true);
   EXPECT_EQ(results_[31]["time_s"], 31);
+  EXPECT_EQ(results_[31]["captured_unix_ms"], 31);
   EXPECT_EQ(results_[31]["detections"], results_[0]["detections"]);
 }
 

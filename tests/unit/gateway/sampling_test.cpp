@@ -160,6 +160,16 @@ TEST_F(Budget, ASlowDecoderSkipsInTwoStepsButASlowClockDoesNot) {
   }
 }
 
+TEST_F(Budget, WrongTimestampsChangeNeitherTheCostNorTheBacklog) {
+  for (const double speed : {0.0, 90.0}) {
+    EXPECT_EQ(play(100, {.speed = speed}), 100);
+    EXPECT_NEAR(budget_.cost(), 30, 1);
+    EXPECT_EQ(budget_.backlog(now_), 0ms);
+  }
+  EXPECT_EQ(play(3, {.speed = 0.5, .is_idle = false}), 3);
+  EXPECT_EQ(budget_.backlog(now_), 1400ms);
+}
+
 TEST_F(Budget, KeepsPaceWithTheOtherCamerasAndWaitsForItsTurn) {
   EXPECT_EQ(play(185, {.send_every = 25, .mean_fps = 0.6}), 185);
   EXPECT_EQ(play(100, {.send_every = 10, .mean_fps = 0.5}), 60);
