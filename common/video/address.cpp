@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "common/base/printable.hpp"
@@ -24,13 +25,13 @@ std::string host_and_port_of(const std::string& url) {
 bool is_transport_stream(std::string_view head) {
   for (const std::size_t packet_bytes : {188U, 192U}) {  // Camcorders add a timestamp.
     for (std::size_t first = 0; first < packet_bytes; ++first) {
-      std::size_t count = 0;
-      while (first + count * packet_bytes < head.size() &&
-             head[first + count * packet_bytes] == 'G') {
-        ++count;
+      std::set<std::string_view> headers;
+      std::size_t at = first;
+      for (; at + 4 <= head.size() && head[at] == 'G'; at += packet_bytes) {
+        headers.insert(head.substr(at, 4));
       }
-      // Text, such as base64, has no control characters in the packet's identifier.
-      if (count >= 5 && (head[first + 1] & 0xa0) == 0) return true;
+      // Packets are numbered, unlike the values of a plain image in base64.
+      if (at >= first + 5 * packet_bytes && headers.size() > 1) return true;
     }
   }
   return false;

@@ -111,12 +111,13 @@ TEST(Address, APasswordMayNotCutTheUrl) {
 
 TEST(Address, VideosAreKnownByTheirContent) {
   std::string packets;
-  for (int i = 0; i < 11; ++i) packets += "G\x41" + std::string(186, '\xff');
+  for (char i = 0x10; i < 0x1b; ++i)
+    packets += std::string{'G', 1, 0, i} + std::string(184, '\xff');
   EXPECT_TRUE(looks_like_video(packets.substr(100)));
   EXPECT_TRUE(looks_like_video("IMKH\1\1"));
   for (const std::string& head :
        {std::string(), std::string("RIFF....WAVE"), packets.substr(0, 200), std::string(2048, '\0'),
-        std::string(2048, 'x')}) {
+        std::string(2048, 'G')}) {
     EXPECT_FALSE(looks_like_video(head));
   }
 }
