@@ -105,6 +105,8 @@ class Overload(unittest.TestCase):
             site.service("gateway", "old", folder=folder, http_port=0)
             self.assertIn("older than 0.4.0", self.add(url, "--on", "old"))
             self.results.until(detections="Person")
+            self.assertIn("upgrade old", site.hyps("camera", "add", "pi", "tcp://127.0.0.1:1",
+                                                   code=4))
             self.add(url)
             for name in "abc":
                 site.hyps("camera", "add", name, url)
