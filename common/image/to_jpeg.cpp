@@ -1,3 +1,5 @@
+#include "common/image/to_jpeg.hpp"
+
 #include <algorithm>
 #include <array>
 #include <csetjmp>
@@ -8,7 +10,6 @@
 #include <jpeglib.h>
 // clang-format on
 
-#include "common/image/image.hpp"
 #include "common/image/yuv_image.hpp"
 
 namespace hyps::image {
@@ -57,12 +58,14 @@ void configure(Compressor& jpeg, int width, int height, J_COLOR_SPACE colours, i
 }
 
 // Holds nothing that has a destructor: a jump would skip it. False if libjpeg failed.
-bool compress(Compressor& jpeg, const std::uint8_t* rgb, int width, int height, int quality) {
+bool compress(Compressor& jpeg, const Image& image, bool has_full_chroma) {
+  constexpr int kQuality = 90;
   if (setjmp(jpeg.jump) != 0) return false;
-  configure(jpeg, width, height, JCS_RGB, quality);
+  configure(jpeg, image.width, image.height, JCS_RGB, kQuality);
+  if (has_full_chroma) jpeg.info.comp_info->h_samp_factor = jpeg.info.comp_info->v_samp_factor = 1;
   jpeg_start_compress(&jpeg.info, TRUE);
   while (jpeg.info.next_scanline < jpeg.info.image_height) {
-    auto* row = const_cast<std::uint8_t*>(rgb) +
+    auto* row = const_cast<std::uint8_t*>(image.rgb.data()) +
                 std::size_t{3} * jpeg.info.next_scanline * jpeg.info.image_width;
     jpeg_write_scanlines(&jpeg.info, &row, 1);
   }
@@ -172,9 +175,13 @@ bool compress(Compressor& jpeg, const YuvImage& planes, std::array<Strip, 3>& st
 }  // namespace
 
 Result<std::string> to_jpeg(const Image& image) {
-  constexpr int kQuality = 90;
   Compressor jpeg;
-  return jpeg.result(compress(jpeg, image.rgb.data(), image.width, image.height, kQuality));
+  return jpeg.result(compress(jpeg, image, /*has_full_chroma=*/false));
+}
+
+Result<std::string> to_full_chroma_jpeg(const Image& image) {
+  Compressor jpeg;
+  return jpeg.result(compress(jpeg, image, /*has_full_chroma=*/true));
 }
 
 Result<std::string> to_jpeg(const YuvImage& planes) {
