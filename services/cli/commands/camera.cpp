@@ -1,4 +1,6 @@
 // hyps camera: adds, lists and removes cameras.
+#include "services/cli/commands/camera.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -170,13 +172,6 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   return states[camera.name]["state"] == "online" ? kOk : kBadResult;
 }
 
-Result<int> list_cameras(const Cli& cli) {
-  HYPS_TRY(const auto client, watch_cameras(cli));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
-  print_camera_states(cli, listen_to(*client, records.cameras));
-  return kOk;
-}
-
 Result<int> remove_camera(const Cli& cli, const std::string& name) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto records, gateway::fetch_records(*client));
@@ -190,6 +185,13 @@ Result<int> remove_camera(const Cli& cli, const std::string& name) {
 }
 
 }  // namespace
+
+Result<int> list_cameras(const Cli& cli) {
+  HYPS_TRY(const auto client, watch_cameras(cli));
+  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  print_camera_states(cli, listen_to(*client, records.cameras));
+  return kOk;
+}
 
 void add_camera(Cli& cli) {
   auto options = std::make_shared<CameraOptions>();

@@ -7,6 +7,7 @@
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/outputs.hpp"
+#include "services/cli/commands/camera.hpp"
 #include "services/cli/output/lists.hpp"
 
 namespace hyps::cli {
@@ -36,6 +37,7 @@ std::string problem_of(const GetOptions& options) {
 }
 
 Result<int> run(const Cli& cli, const GetOptions& options) {
+  if (options.what == "cameras") return list_cameras(cli);
   const bool wants_output = options.what == "output";
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
@@ -55,10 +57,11 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
 void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();
   const Arguments verb = cli.add_verb(
-      "get", "List workers, models, jobs, partitions or votes; fetch a job's output", true);
+      "get", "List workers, models, cameras, jobs, partitions or votes; fetch a job's output",
+      true);
   verb.option("what", &options->what, "What to list or fetch")
       .required()
-      .one_of({"workers", "models", "jobs", "partitions", "votes", "status", "output"});
+      .one_of({"workers", "models", "cameras", "jobs", "partitions", "votes", "status", "output"});
   verb.option("job", &options->job, "For `get output`: the ID of a finished job");
   verb.option("--dir", &options->folder, "For `get output`: the folder for the NAME.npy files")
       .show_default();

@@ -1,11 +1,13 @@
 // hyps remove: a model out of a cluster.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <memory>
 #include <thread>
 
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 
@@ -15,6 +17,20 @@ struct RemoveOptions {
   std::string model;
   bool force = false;
 };
+
+void warn_of_cameras(Client& client, const std::string& model) {
+  const auto records = gateway::fetch_records(client);
+  if (!records) return;  // A hub before 0.3.0 has no cameras.
+  std::vector<std::string> names;
+  for (const auto& [name, camera] : records->cameras) {
+    if (camera.model == model) names.push_back(name);
+  }
+  if (names.empty()) return;
+  fmt::print(stderr,
+             "These cameras used {0} and now get no results: {1}. Deploy {0} again, or change them "
+             "with `hyps camera add` or `hyps camera remove`.\n",
+             model, fmt::join(names, ", "));
+}
 
 Result<int> remove(const Cli& cli, const RemoveOptions& options) {
   constexpr int kTries = 20;  // jobs may come, or be closing, between the two requests
@@ -33,6 +49,8 @@ Result<int> remove(const Cli& cli, const RemoveOptions& options) {
   }
   if (!reply) return reply.error();
   fmt::print("{} is removed\n", model.text);
+  (void)std::fflush(stdout);
+  warn_of_cameras(*client, model.text);
   return kOk;
 }
 
