@@ -66,6 +66,10 @@ std::string topic_of(const Settings& settings, const Device& device, const char*
   return fmt::format("{}/device/{}/{}", settings.prefix, id_of(device), what);
 }
 
+std::set<std::string> birth_topics(const Settings& settings) {
+  return {kDefaultBirthTopic, settings.prefix + "/status"};
+}
+
 std::string bridge_topic(const Settings& settings) {
   return settings.prefix + "/device/hyps/connected";
 }

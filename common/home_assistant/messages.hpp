@@ -28,6 +28,10 @@ struct Device {
 
 // `what` is "config", "state", "picture" or "availability".
 std::string topic_of(const Settings& settings, const Device& device, const char* what);
+// Home Assistant reports its start here by default, whatever its discovery prefix is.
+inline constexpr const char* kDefaultBirthTopic = "homeassistant/status";
+// That topic, and the one under the prefix.
+std::set<std::string> birth_topics(const Settings& settings);
 // The hub retains "1" here. A bridge that uses it as its notification_topic has "0" as its will.
 std::string bridge_topic(const Settings& settings);
 

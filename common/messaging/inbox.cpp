@@ -37,6 +37,8 @@ void Inbox::take(Message message, Milliseconds now) {
     take_input(*input, std::move(message));
   } else if (message.topic == kQueries) {
     take_query(std::move(message));
+  } else if (message.topic.starts_with("hyps/gateway/")) {
+    take_(ForeignMessage{std::move(message.topic), std::move(message.payload)});
   } else if (const auto status = parse_status_topic(message.topic)) {
     take_status(*status, message);
   } else if (!is_ours(message.topic)) {

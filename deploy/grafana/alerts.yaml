@@ -37,6 +37,27 @@ groups:
         annotations:
           summary: Worker {{ $labels.worker }} is offline; other workers take over its tasks
           description: Check the machine, its network and `hyps get workers`.
+      - alert: HypsCameraDown
+        expr: hyps_camera_online == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Camera {{ $labels.camera }} gets no results
+          description: Run `hyps get cameras` for the reason.
+      - alert: HypsGatewayGone
+        expr: hyps_gateway_online == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Gateway {{ $labels.gateway }} is offline, so it serves neither cameras nor its API
+          description: Check `journalctl --unit hyps-gateway` or `docker logs` on its machine.
+      - alert: HypsFrigateMissesResults
+        expr: (rate(hyps_zmq_late_replies_total[10m]) + rate(hyps_zmq_failed_requests_total[10m])) / rate(hyps_zmq_requests_total[10m]) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the ZeroMQ requests to {{ $labels.gateway }} are late or fail"
+          description: Run `hyps get status` for the reason.
       - alert: HypsModelNotReady
         expr: hyps_model_ready == 0
         for: 5m

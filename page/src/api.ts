@@ -136,6 +136,8 @@ export interface Frames {
 export interface Status {
   control?: Control;
   frames?: Frames;
+  cameras?: {starting: number; online: number; failed: number; unknown: number};
+  gateways?: {name: string; online: boolean}[];
   unix_ms: number;
   release: string;
   workers_online: number;

@@ -55,6 +55,8 @@ function Head({state, actions}: Props) {
   const {connection, cluster, problem} = state;
   const status = cluster?.status;
   const trouble = connection === 'lost' ? 'The broker is unreachable; reconnecting.' : problem || status?.problem;
+  const failedCameras = status?.cameras?.failed ?? 0;
+  const offlineGateways = status?.gateways?.filter(({online}) => !online).length ?? 0;
   return (
     <header class="head">
       <h1>hyps</h1>
@@ -62,6 +64,8 @@ function Head({state, actions}: Props) {
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
           {status.workers_offline > 0 && <li class="badge bad">{status.workers_offline} offline</li>}
+          {failedCameras > 0 && <li class="badge bad">{plural(failedCameras, 'camera')} failed</li>}
+          {offlineGateways > 0 && <li class="badge bad">{plural(offlineGateways, 'gateway')} offline</li>}
           {status.control && <li class="badge">{status.control.leader} leads</li>}
           {status.control && (status.control.survives_failure
             ? <li class="badge">survives a failure</li> : <li class="badge bad">not redundant</li>)}

@@ -1108,6 +1108,8 @@
     const { connection, cluster, problem } = state2;
     const status = cluster?.status;
     const trouble = connection === "lost" ? "The broker is unreachable; reconnecting." : problem || status?.problem;
+    const failedCameras = status?.cameras?.failed ?? 0;
+    const offlineGateways = status?.gateways?.filter(({ online }) => !online).length ?? 0;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
       status && /* @__PURE__ */ a3("ul", { class: "summary", children: [
@@ -1117,6 +1119,14 @@
         ] }),
         status.workers_offline > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
           status.workers_offline,
+          " offline"
+        ] }),
+        failedCameras > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
+          plural(failedCameras, "camera"),
+          " failed"
+        ] }),
+        offlineGateways > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
+          plural(offlineGateways, "gateway"),
           " offline"
         ] }),
         status.control && /* @__PURE__ */ a3("li", { class: "badge", children: [

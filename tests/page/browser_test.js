@@ -100,7 +100,10 @@ describe('A cluster that is harmed', () => {
     assert.ok(y < 300 && width > 350, `${width} px wide, ${y} px down`);
     await assert.rejects(cluster.hyps('camera', 'add', 'porch', `${cluster.gatewayUrl}/missing.jpg`, '--display-name', 'Haustür'), /porch is added/);
     await phone.locator('.camera.failed', {hasText: 'Haustür'}).locator('.bad').waitFor();
+    await phone.locator('.head').getByText('1 camera failed').waitFor();
+    await phone.locator('.head').getByRole('alert').getByText(/^camera porch: /).waitFor();
     await cluster.hyps('camera', 'remove', 'porch');
+    await phone.locator('.head').getByRole('alert').waitFor({state: 'detached'});
     assert.deepEqual(phone.faults, []);
     await phone.close();
   });

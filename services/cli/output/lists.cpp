@@ -183,6 +183,38 @@ std::string frames_text(const json& frames) {
                      limit == kLimits.end() ? "" : "         limited by " + limit->second + "\n");
 }
 
+std::string cameras_text(const json& counts) {
+  std::string out = fmt::format("cameras  {} online", number(counts, "online"));
+  for (const char* state : {"starting", "failed", "unknown"}) {
+    if (const auto count = number(counts, state); count > 0) {
+      out += fmt::format(", {} {}", count, state);
+    }
+  }
+  const bool has_details = number(counts, "failed") + number(counts, "unknown") > 0;
+  return out + (has_details ? "; see `hyps get cameras`\n" : "\n");
+}
+
+std::string gateways_text(const json& gateways) {
+  std::size_t online = 0;
+  std::string offline;
+  std::string requests;
+  for (const json& gateway : gateways) {
+    const std::string name = text(gateway, "name");
+    if (gateway.value("online", false)) {
+      ++online;
+    } else {
+      offline += (offline.empty() ? ": " : ", ") + name;
+    }
+    if (const auto zmq = gateway.find("zmq"); zmq != gateway.end()) {
+      requests +=
+          fmt::format("zmq      {} requests to {}, {} late, {} failed\n", number(*zmq, "requests"),
+                      name, number(*zmq, "late"), number(*zmq, "failed"));
+    }
+  }
+  return fmt::format("gateways {} online, {} offline{}\n{}", online, gateways.size() - online,
+                     offline, requests);
+}
+
 std::string status_text(const json& status) {
   std::string out = fmt::format(
       "workers  {} online, {} offline\njobs     {} running, {} waiting, {} done, {} failed\n",
@@ -197,6 +229,8 @@ std::string status_text(const json& status) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),
                        text(model, "problem").empty() ? "" : ", " + text(model, "problem"));
   }
+  if (status.contains("gateways")) out += gateways_text(status["gateways"]);
+  if (status.contains("cameras")) out += cameras_text(status["cameras"]);
   if (status.contains("frames")) out += frames_text(status["frames"]);
   if (status.contains("control")) out += control_text(status["control"]);
   if (status.contains("disk_written_bytes_per_day")) {

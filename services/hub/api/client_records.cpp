@@ -23,6 +23,22 @@ void ClientRecords::watch(const Peer& peer, Milliseconds now) {
   if (watchers_.size() < kMaxWatchers || watchers_.contains(peer)) watchers_[peer] = now;
 }
 
+void ClientRecords::notify_watchers() {
+  for (const auto& [watcher, since] : std::exchange(watchers_, {})) {
+    io_.send(watcher, protocol::RecordsChanged{});
+  }
+}
+
+std::set<std::string> ClientRecords::cameras() const {
+  constexpr std::string_view kPrefix = "camera/";
+  std::set<std::string> names;
+  for (const auto& [key, value] : records_) {
+    if (!key.starts_with(kPrefix)) continue;
+    if (std::string name = key.substr(kPrefix.size()); is_valid_name(name)) names.insert(name);
+  }
+  return names;
+}
+
 void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
   if (put.key.empty() || put.key.size() > 128 || put.value.size() > 8192) {
     return io_.refuse(
@@ -45,9 +61,7 @@ void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
     records_[put.key] = put.value;
     if (put.value.empty()) records_.erase(put.key);
     update_digest();
-    for (const auto& [watcher, since] : std::exchange(watchers_, {})) {
-      io_.send(watcher, protocol::RecordsChanged{});
-    }
+    notify_watchers();
     io_.confirm(peer, put.request, "{}");
   });
 }

@@ -2,6 +2,8 @@
 // commands can read them; hyps/query does not offer them.
 #pragma once
 
+#include <set>
+
 #include "common/protocol/client.hpp"
 #include "services/hub/state/io.hpp"
 
@@ -16,7 +18,10 @@ class ClientRecords {
   void put(const Peer& peer, const protocol::PutRecord& put);
   // The peer is told of the next change. It must ask again after that, or after a minute.
   void watch(const Peer& peer, Milliseconds now);
+  void notify_watchers();
   [[nodiscard]] const Records& all() const { return records_; }
+  // The names in the keys `camera/<name>`.
+  [[nodiscard]] std::set<std::string> cameras() const;
   [[nodiscard]] const Digest& digest() const { return digest_; }
 
  private:

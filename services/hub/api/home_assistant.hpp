@@ -5,17 +5,16 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "common/home_assistant/messages.hpp"
+#include "common/home_assistant/sensors.hpp"
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
 home_assistant::Settings sensor_settings(const Config& config);
-std::string birth_topic(const Config& config);  // there it says that it has begun
 
 class HomeAssistant {
  public:
-  // `on_warning` is called when label_warnings() may have changed.
+  // `on_warning` is called when label_warnings() may have grown.
   HomeAssistant(const State& s, Io& io, std::function<void()> on_warning)
       : s_(s), io_(io), on_warning_(std::move(on_warning)) {}
 
@@ -23,40 +22,54 @@ class HomeAssistant {
   // Stores the source's new state in the same write as the job's outcome.
   void on_answered(const Job& job);
   void on_finished(const Finished& job);
-  void on_message(const std::string& topic, const Blob& payload);
+  // Returns whether births() has changed.
+  bool on_message(const std::string& topic, const Blob& payload);
   // Of all sources, to a broker or a Home Assistant that may have forgotten them.
   void tell_last_answers();
   // Those of models that are gone, here and there.
   void forget_last_answers();
-  // Publishes a thumbnail, turns sensors off, updates their availability and checks their labels.
+  // Updates the sensors, checks their labels and publishes a thumbnail.
   void tick();
   // Warnings about watched labels that a model lacks.
   [[nodiscard]] std::set<std::string> label_warnings() const;
+  // Counts Home Assistant's birth messages on a custom topic, to which gateways do not subscribe.
+  [[nodiscard]] std::uint64_t births() const { return births_; }
 
  private:
-  struct Sensor {  // What Home Assistant has been told about a source.
-    std::optional<Milliseconds> off_at;
-    std::optional<bool> is_available;
-    std::vector<std::string> missing_labels;
-    PlanId checked_plan;  // The model's plan when its labels were compared.
+  struct Source {
+    home_assistant::Sensors sensors;
+    JobId latest_job = {};  // Empty while the first result is being written.
+    JobId shown_job = {};   // Its picture has been published, or is due.
   };
-  [[nodiscard]] std::string state_of(const JobSummary& job, const std::string& answer) const;
+  struct LabelCheck {
+    Digest labels;  // Of the model's file.
+    std::vector<std::string> missing = {};
+  };
+  struct Picture {
+    Line line;
+    JobId job;
+    bool is_alert = false;  // It has turned a sensor on.
+  };
+  [[nodiscard]] nlohmann::json state_of(const JobSummary& job, const std::string& answer) const;
   [[nodiscard]] bool may_have(const Line& line) const;
-  void keep_at_broker(const Line& line, const char* what, std::string payload);
-  void update_availability(const Line& line);
-  bool turn_off_if_due(const Line& line);
-  void restore_sensor(const Line& line, const std::string& state);
-  void check_watched_labels(const Line& line);
-  void tell_source(const Line& line, bool is_new);
-  void tell_last_picture();
+  Source& source_of(const Line& line);
+  void restore_sensors();
+  void update(const Line& line, Source& source);
+  void publish(home_assistant::Sensors::Message message);
+  void publish_picture(const Line& line, std::string jpeg);
+  void queue_picture(Picture picture);
+  void tell_next_picture();
+  void check_watched_labels(const protocol::ModelRecord& model);
 
   const State& s_;
   Io& io_;
   const std::function<void()> on_warning_;
-  std::map<Line, std::string> last_answers_;  // JSON; empty while the first is being written.
-  std::map<Line, Sensor> sensors_;
-  std::deque<std::pair<Line, JobId>> pictures_due_;
+  std::map<Line, std::string> stored_states_;  // JSON. They are restored at the first connection.
+  std::map<Line, Source> sources_;
+  std::map<ModelName, LabelCheck> label_checks_;
+  std::deque<Picture> pictures_due_;
   Milliseconds picture_told_{0};
+  std::uint64_t births_ = 0;
 };
 
 }  // namespace hyps::hub

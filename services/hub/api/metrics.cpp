@@ -204,6 +204,28 @@ constexpr Measure<Known> kOfWorkers[] = {
      [](const Known& k) { return number(k.reputation.quarantined); }},
 };
 
+// ---- gateways and cameras -----------------------------------------------------------------------
+
+constexpr Measure<GatewayTable::Camera> kOfCameras[] = {
+    {"hyps_camera_online", kGauge,
+     "1 if the camera gets results, 0 if it is starting or has failed",
+     [](const GatewayTable::Camera& c) { return number(c.state == "online"); }},
+};
+
+constexpr Measure<GatewayTable::Gateway> kOfGateways[] = {
+    {"hyps_gateway_online", kGauge, "1 if the gateway is online",
+     [](const GatewayTable::Gateway& g) { return number(g.is_online); }},
+};
+
+constexpr Measure<GatewayTable::ZmqCounts> kOfZmq[] = {
+    {"hyps_zmq_requests_total", kCounter, "Detection requests that arrived over ZeroMQ",
+     [](const GatewayTable::ZmqCounts& z) { return number(z.requests); }},
+    {"hyps_zmq_late_replies_total", kCounter, "Requests without a reply within zmq_timeout_ms",
+     [](const GatewayTable::ZmqCounts& z) { return number(z.late); }},
+    {"hyps_zmq_failed_requests_total", kCounter, "Requests that got no result for another reason",
+     [](const GatewayTable::ZmqCounts& z) { return number(z.failed); }},
+};
+
 // ---- all ----------------------------------------------------------------------------------------
 
 // `things`: each with its name, which is the label's value.
@@ -218,6 +240,20 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
     }
     families.push_back(std::move(family));
   }
+}
+
+void add_gateways(std::vector<MetricFamily>& families, const GatewayTable::Health& health) {
+  std::vector<std::pair<std::string, GatewayTable::Camera>> cameras;
+  for (const auto& [name, camera] : health.cameras) {
+    if (camera.state != "unknown") cameras.emplace_back(name, camera);
+  }
+  add(families, kOfCameras, "camera", cameras);
+  add(families, kOfGateways, "gateway", {health.gateways.begin(), health.gateways.end()});
+  std::vector<std::pair<std::string, GatewayTable::ZmqCounts>> counts;
+  for (const auto& [name, gateway] : health.gateways) {
+    if (gateway.zmq) counts.emplace_back(name, *gateway.zmq);
+  }
+  add(families, kOfZmq, "gateway", counts);
 }
 
 using Control = std::reference_wrapper<const bus::Announcement>;
@@ -281,6 +317,7 @@ std::string metrics_text(const State& s, const bus::Load& load) {
     workers.emplace_back(id.text, Known{worker, s.workers.reputation(id)});
   }
   add(families, kOfWorkers, "worker", workers);
+  add_gateways(families, s.gateways.health());
   return prometheus::TextSerializer().Serialize(families);
 }
 

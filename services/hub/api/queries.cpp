@@ -61,6 +61,7 @@ json list_json(const State& s, const Question& question) {
 // Gateways name the revision that they already have.
 json records_json(const Api& api, const std::string& known_revision) {
   json reply{{"home_assistant", sensor_settings(api.state.config)},
+             {"home_assistant_births", api.home_assistant.births()},
              {"capabilities", protocol::hub_capabilities().names},
              {"machine", api.state.config.machine}};
   const std::string revision = digest_of(api.records.digest().hex() + dump(reply)).hex();

@@ -47,6 +47,24 @@ json frames_json(const State& s) {
           {"limited_by", limit_of(s, cameras, computed_fps)}};
 }
 
+json cameras_json(const GatewayTable::Health& health) {
+  std::map<std::string, int> counts{{"starting", 0}, {"online", 0}, {"failed", 0}, {"unknown", 0}};
+  for (const auto& [name, camera] : health.cameras) ++counts[camera.state];
+  return counts;
+}
+
+json gateways_json(const GatewayTable::Health& health) {
+  json list = json::array();
+  for (const auto& [name, gateway] : health.gateways) {
+    list.push_back({{"name", name}, {"online", gateway.is_online}});
+    if (const auto& zmq = gateway.zmq) {
+      list.back()["zmq"] = {
+          {"requests", zmq->requests}, {"late", zmq->late}, {"failed", zmq->failed}};
+    }
+  }
+  return list;
+}
+
 }  // namespace
 
 std::string problem_of(const State& s) {
@@ -87,7 +105,8 @@ json status_json(const Api& api) {
     jobs.running += unfinished.running;
   }
   const std::string problem = problem_of(s);
-  std::string trouble;  // that jobs go on with
+  const GatewayTable::Health& health = s.gateways.health();
+  std::string trouble = health.problem;  // that jobs go on with
   for (const auto& [name, model] : s.models) {
     for (const std::string& found : {damage_of(s, model), spot_check_problem(s, name)}) {
       if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
@@ -121,6 +140,8 @@ json status_json(const Api& api) {
               {"problem", problem.empty() ? trouble : problem},
               {"dropped_frames", s.tally.dropped_frames}};
   if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
+  if (!health.cameras.empty()) status["cameras"] = cameras_json(health);
+  if (!health.gateways.empty()) status["gateways"] = gateways_json(health);
   if (has_frames(s)) status["frames"] = frames_json(s);
   return status;
 }

@@ -168,6 +168,7 @@ struct Handle {
     if (!std::exchange(core.has_connected_, true)) tell_resumed(s);
     on_bus_connected_again(s);
     api.home_assistant.tell_last_answers();
+    s.gateways.begin_listening(s.now.steady);
   }
   void operator()(const BusDisconnected&) const {
     s.io.set_connected(false);
@@ -204,7 +205,8 @@ struct Handle {
                   {{"response_topic", e.response_topic}, {"why", answered.error().message}});
   }
   void operator()(const ForeignMessage& e) const {
-    api.home_assistant.on_message(e.topic, e.payload);
+    s.gateways.take(e.topic, e.payload.text(), s.now.steady);
+    if (api.home_assistant.on_message(e.topic, e.payload)) api.records.notify_watchers();
   }
   void operator()(const PeerStatus& e) const {
     if (e.peer.role == Role::worker) on_worker_status(s, WorkerId(e.peer.id), e.online);
@@ -294,6 +296,7 @@ std::vector<Effect> Core::settle(Now now) {
 
 void Core::tick() {
   constexpr Milliseconds kPrunePeriod{60'000};
+  constexpr Milliseconds kHealthPeriod{500};
   State& s = state_;
   lose_silent_workers(s);
   expire_tasks(s);
@@ -311,6 +314,10 @@ void Core::tick() {
   if (s.now.steady >= next_prune_) {
     next_prune_ = s.now.steady + kPrunePeriod;
     s.due.prune = true;
+  }
+  if (s.now.steady >= next_health_ && s.io.is_connected()) {
+    next_health_ = s.now.steady + kHealthPeriod;
+    if (s.gateways.update(api_.records.cameras(), s.now.steady, s.lag)) s.due.status = true;
   }
   s.due.status = s.due.status || has_stale_frame_rates(api_);
   s.due.schedule = true;  // a pause before another try may be over

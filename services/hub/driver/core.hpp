@@ -41,6 +41,7 @@ class Core {
   Scrubber scrubber_;
   bool has_connected_ = false;
   Milliseconds next_prune_{0};
+  Milliseconds next_health_{0};
 };
 
 }  // namespace hyps::hub

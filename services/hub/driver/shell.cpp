@@ -96,8 +96,9 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   host_.subscribe(control::kJoinTopic);
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
+  host_.subscribe(kGatewayHeartbeats);
   if (!config_.home_assistant.empty()) {
-    host_.subscribe(birth_topic(config_));
+    for (const std::string& topic : birth_topics(sensor_settings(config_))) host_.subscribe(topic);
     host_.subscribe(bridge_topic(sensor_settings(config_)));
   }
   bus::Host::Handlers handlers;

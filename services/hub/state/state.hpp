@@ -14,6 +14,7 @@
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
 #include "services/hub/state/frame_load.hpp"
+#include "services/hub/state/gateway_table.hpp"
 #include "services/hub/state/io.hpp"
 #include "services/hub/state/job_table.hpp"
 #include "services/hub/state/model_catalog.hpp"
@@ -91,6 +92,7 @@ struct State {
   ScaleOut crowds;
   OfferTable offers;
   FrameLoad frame_load;
+  GatewayTable gateways;
 
   // Each of these is changed only by the rules that its comment names.
   Allowance allowance;                                 // jobs/accept

@@ -20,6 +20,11 @@ tests:
       - {series: 'hyps_jobs_waiting{model="m"}', values: 5x60}
       - {series: 'hyps_jobs_running{model="m"}', values: 4x60}
       - {series: hyps_suspects, values: 0x20 1x3 0x37}
+      - {series: 'hyps_camera_online{camera="door"}', values: 1x21 0x1 1x37}
+      - {series: 'hyps_gateway_online{gateway="g"}', values: 1x20 0x3 1x37}
+      - {series: 'hyps_zmq_requests_total{gateway="g"}', values: 0+100x60}
+      - {series: 'hyps_zmq_late_replies_total{gateway="g"}', values: 0+1x60}
+      - {series: 'hyps_zmq_failed_requests_total{gateway="g"}', values: 3x60}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 23m, exp_samples: []}
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 60m, exp_samples: []}
@@ -42,6 +47,11 @@ tests:
       - {series: 'hyps_jobs_waiting{model="m"}', values: 5x60}
       - {series: 'hyps_jobs_running{model="m"}', values: 4x60}
       - {series: hyps_suspects, values: 0x30 1x30}
+      - {series: 'hyps_camera_online{camera="door"}', values: 1x30 0x30}
+      - {series: 'hyps_gateway_online{gateway="g"}', values: 1x30 0x30}
+      - {series: 'hyps_zmq_requests_total{gateway="h"}', values: 0+100x60}
+      - {series: 'hyps_zmq_late_replies_total{gateway="h"}', values: 0x30 10+10x30}
+      - {series: 'hyps_zmq_failed_requests_total{gateway="h"}', values: 0x60}
       - {series: hyps_control_nodes, values: 3x60}
       - {series: hyps_control_leading, values: 1x60}
       - {series: hyps_control_survives_failure, values: 1x30 0x30}
@@ -55,6 +65,9 @@ tests:
           - {labels: '{alertname="HypsRefusesJobs"}', value: 1}
           - {labels: '{alertname="HypsDiskFillsUp"}', value: 1}
           - {labels: '{alertname="HypsWorkerGone"}', value: 1}
+          - {labels: '{alertname="HypsCameraDown"}', value: 1}
+          - {labels: '{alertname="HypsGatewayGone"}', value: 1}
+          - {labels: '{alertname="HypsFrigateMissesResults"}', value: 1}
           - {labels: '{alertname="HypsModelNotReady"}', value: 1}
           - {labels: '{alertname="HypsModelTroubled"}', value: 1}
           - {labels: '{alertname="HypsJobsFail"}', value: 1}

@@ -244,7 +244,7 @@ TEST_F(HomeAssistantPictures, AreTheLastOfEachCameraInTurn) {
   film("door", kDog);
   w.advance(1000);
   ASSERT_EQ(w.shrinking.size(), 1U) << "being made small";
-  film("door", kDog);
+  film("door", kNobody);
   film("yard", kDog);
   film("door", kDog);
   w.step(PictureShrunk{std::string("small job1")});
@@ -257,10 +257,21 @@ TEST_F(HomeAssistantPictures, AreTheLastOfEachCameraInTurn) {
   EXPECT_EQ(picture("net yard"), "small job3");
 }
 
+TEST_F(HomeAssistantPictures, OfAnAlertAreNotReplacedByALaterEmptyFrame) {
+  film("door", kNobody);
+  EXPECT_EQ(shrink(), "job1");
+  film("door", kDog);
+  film("door", kDog);
+  film("door", kNobody);
+  EXPECT_EQ(shrink(), "job2");
+  EXPECT_EQ(shrink(), "job4");
+  EXPECT_EQ(shrink(), "");
+}
+
 TEST_F(HomeAssistantPictures, AreLeftOutWhereTheyAreNoPicturesOrNotKept) {
   film("door", kDog);
   w.advance(1000);
-  film("door", kDog);
+  film("door", kTabby);
   w.step(DiskFree{1000, 1LL << 40});  // the reserve is reached: feature maps go
   w.step(PictureShrunk{Error{ErrorKind::invalid, "no picture"}});
   w.shrinking.clear();
@@ -304,6 +315,45 @@ TEST_F(HomeAssistant, TurnsSensorsOffAndKeepsThemOffAfterARestart) {
   w.crash_hub(1000);
   w.start_hub();
   EXPECT_EQ(state("net door")["labels"], json::array());
+}
+
+TEST_F(HomeAssistant, GetsNoStateForEachFrameOfAnUnchangedScene) {
+  for (const Milliseconds end = w.now.steady + Milliseconds(15'000); w.now.steady < end;) {
+    film("door", kDog);
+    w.advance(100);
+    w.beat();
+  }
+  ASSERT_GT(jobs_, 50);
+  const auto is_state = [](const Publish& one) { return one.topic.ends_with("/state"); };
+  EXPECT_EQ(std::ranges::count_if(w.published, is_state), 2);
+  w.advance(10'000);
+  EXPECT_EQ(state("net door")["job"], "job" + std::to_string(jobs_));
+}
+
+TEST_F(HomeAssistant, AdviceAboutALabelEndsWithTheModel) {
+  const auto advice = [this] { return w.query("status")["advice"].dump(); };
+  film("door", kDog);
+  w.advance(100);
+  EXPECT_THAT(advice(), HasSubstr("no label 'person'"));
+  remove_model();
+  EXPECT_THAT(advice(), Not(HasSubstr("no label")));
+}
+
+class CustomPrefix : public HomeAssistant {
+ protected:
+  CustomPrefix() : HomeAssistant("house/ha") {}
+};
+
+TEST_F(CustomPrefix, HearsBothBirthTopicsAndTellsGatewaysOfItsOwn) {
+  film("door", kDog);
+  const auto is_config = [](const Publish& one) { return one.topic.ends_with("/config"); };
+  for (const char* topic : {"homeassistant/status", "house/ha/status"}) {
+    EXPECT_EQ(w.query("records")["home_assistant_births"], 0);
+    w.published.clear();
+    w.step(ForeignMessage{topic, Blob::copy_of("online")});
+    EXPECT_EQ(std::ranges::count_if(w.published, is_config), 1) << topic;
+  }
+  EXPECT_EQ(w.query("records")["home_assistant_births"], 1);
 }
 
 class NoHomeAssistant : public HomeAssistant {

@@ -8,6 +8,7 @@
 #include "common/base/json.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
 #include "services/hub/verification/reputations.hpp"
 

@@ -1,0 +1,143 @@
+#include "services/hub/state/gateway_table.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "common/base/ids.hpp"
+#include "common/base/json.hpp"
+#include "common/base/printable.hpp"
+#include "common/base/text.hpp"
+#include "common/messaging/topics.hpp"
+#include "common/transport/bus.hpp"
+
+namespace hyps::hub {
+namespace {
+
+constexpr std::size_t kMaxKnownGateways = 256;
+constexpr std::size_t kMaxHeartbeatBytes = 256U << 10U;
+// Longer than another gateway takes to adopt the cameras of a silent one.
+constexpr Milliseconds kGatewaySilence{15'000};
+constexpr Milliseconds kGatewayMemory = std::chrono::hours(24);
+
+std::string problem_in(const nlohmann::json& report) {
+  constexpr std::size_t kMaxProblemBytes = 300;
+  return printable(report.value("problem", "").substr(0, kMaxProblemBytes));
+}
+
+std::string first_few(std::vector<std::string> items, std::size_t count, const char* separator) {
+  if (items.size() > count) {
+    const std::size_t rest = items.size() - count;
+    items.resize(count);
+    items.push_back(fmt::format("and {} more", rest));
+  }
+  return fmt::format("{}", fmt::join(items, separator));
+}
+
+// Short enough for the dashboard's header, however many cameras have failed.
+std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
+  const auto named = [](const char* kind, const std::vector<std::string>& names) {
+    return fmt::format("{}{} {}", kind, names.size() == 1 ? "" : "s", first_few(names, 4, ", "));
+  };
+  std::vector<std::string> problems;
+  std::vector<std::string> stopped;
+  bool is_served = false;
+  for (const auto& [name, gateway] : health.gateways) {
+    is_served = is_served || (gateway.is_online && gateway.has_api);
+    if (!gateway.is_online && gateway.has_api) stopped.push_back(name);
+    if (!gateway.problem.empty()) problems.push_back("gateway " + name + ": " + gateway.problem);
+  }
+  if (has_settled && !is_served && !stopped.empty()) {
+    problems.push_back(
+        named("gateway", stopped) +
+        ": offline, so no gateway serves the API; check hyps-gateway on its machine");
+  }
+  std::map<std::string, std::vector<std::string>> failed;  // By problem.
+  for (const auto& [name, camera] : health.cameras) {
+    if (camera.state == "failed") failed[camera.problem].push_back(name);
+  }
+  for (const auto& [why, names] : failed) problems.push_back(named("camera", names) + ": " + why);
+  return first_few(problems, 3, "; ");
+}
+
+}  // namespace
+
+void GatewayTable::take(const std::string& topic, std::string_view payload, Milliseconds now) {
+  const bool is_heartbeat = bus::matches(kGatewayHeartbeats, topic);
+  if (!is_heartbeat && !bus::matches("hyps/gateway/+/status", topic)) return;
+  const std::string name = split(topic, '/').at(2);
+  if (!is_valid_name(name) || payload.size() > kMaxHeartbeatBytes) return;
+  if (gateways_.size() >= kMaxKnownGateways && !gateways_.contains(name)) return;
+  auto& [gateway, at] = gateways_[name];
+  at = now;
+  gateway.is_online = is_heartbeat || payload == bus::kOnline;
+  if (is_heartbeat) take_heartbeat(gateway, payload, now);
+}
+
+void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Milliseconds now) {
+  has_heard_ = true;
+  gateway = {};
+  try {
+    const nlohmann::json health = parse_json(payload).value("health", nlohmann::json());
+    if (health.is_null()) return;
+    gateway.has_api = health.at("api");
+    gateway.problem = problem_in(health);
+    if (const auto zmq = health.find("zmq"); zmq != health.end()) {
+      gateway.zmq = {zmq->at("requests"), zmq->at("late"), zmq->at("failed")};
+    }
+    for (const auto& [name, report] : health.at("cameras").items()) {
+      const std::string state = report.at("state");
+      const bool is_known = state == "starting" || state == "online" || state == "failed";
+      if (!cameras_.contains(name)) continue;
+      cameras_[name] = {{is_known ? state : "unknown", problem_in(report)}, now};
+    }
+    gateway.reports_cameras = true;
+  } catch (const nlohmann::json::exception&) {
+    gateway.problem = "its heartbeat is malformed; check its version";
+  }
+}
+
+void GatewayTable::begin_listening(Milliseconds now) {
+  listening_since_ = now;
+  has_heard_ = false;
+  for (auto& [name, heard] : gateways_) {
+    if (heard.report.is_online) heard.at = now;
+  }
+  for (auto& [name, heard] : cameras_) heard.at = now;
+}
+
+bool GatewayTable::update(const std::set<std::string>& cameras, Milliseconds now,
+                          Milliseconds lag) {
+  const auto is_old = [&](Milliseconds time) { return now - lag - time > kGatewaySilence; };
+  std::erase_if(gateways_, [&](const auto& one) { return now - one.second.at > kGatewayMemory; });
+  std::erase_if(cameras_, [&](const auto& one) { return !cameras.contains(one.first); });
+
+  Health health;
+  bool has_reader = false;
+  bool has_earlier_release = false;
+  for (auto& [name, heard] : gateways_) {
+    Gateway& gateway = heard.report;
+    gateway.is_online = gateway.is_online && !is_old(heard.at);
+    if (!gateway.is_online) gateway.problem.clear();
+    has_reader = has_reader || gateway.is_online;
+    has_earlier_release = has_earlier_release || (gateway.is_online && !gateway.reports_cameras);
+    health.gateways[name] = gateway;
+  }
+  const bool has_settled = has_heard_ || is_old(listening_since_);
+  for (const std::string& name : cameras) {
+    const auto& [report, at] = cameras_.try_emplace(name, Heard<Camera>{{}, now}).first->second;
+    Camera& camera = health.cameras[name] = report;
+    if (!is_old(at) && (has_reader || !has_settled)) continue;
+    camera = has_earlier_release
+                 ? Camera{"unknown"}
+                 : Camera{"failed", "no gateway is reading; check that hyps-gateway runs"};
+  }
+  health.problem = summary_of(health, has_settled);
+  return std::exchange(health_, health) != health;
+}
+
+}  // namespace hyps::hub
