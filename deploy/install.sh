@@ -45,7 +45,7 @@ run=(
   mosquitto mosquitto-clients curl ca-certificates
   libpaho-mqttpp3-1 libpaho-mqtt1.3 libmosquitto1
   libpthreadpool0 libjpeg62-turbo libwebp7 libheif1 libxxhash0 libzstd1
-  libprometheus-cpp-core1.0
+  libprometheus-cpp-core1.0 libzmq5
   "${versioned[@]}"
 )
 build=(
@@ -58,14 +58,14 @@ build=(
   libstb-dev fonts-dejavu-core
   libspdlog-dev libfmt-dev libyaml-cpp-dev libxxhash-dev libzstd-dev
   libcereal-dev nlohmann-json3-dev libcli11-dev libeigen3-dev
-  prometheus-cpp-dev libboost-dev
+  prometheus-cpp-dev libboost-dev libzmq3-dev
   libgtest-dev libgmock-dev
 )
 test=(
   libonnx-testdata python3-onnx python3-numpy python3-pil python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
   procps iproute2 iptables clang-format chromium
-  python3-paho-mqtt mypy flake8 man-db prometheus
+  python3-paho-mqtt python3-zmq mypy flake8 man-db prometheus
   clang-tidy shellcheck patch openssl qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs

@@ -1,15 +1,33 @@
 #include "services/gateway/options.hpp"
 
+#include <arpa/inet.h>
+
+#include <charconv>
 #include <filesystem>
 
+#include "common/base/text.hpp"
 #include "common/service/options.hpp"
 
 namespace hyps::gateway {
+namespace {
+
+bool is_ipv4_network(const std::string& text) {
+  const std::size_t slash = text.find('/');
+  in_addr address{};
+  if (::inet_pton(AF_INET, text.substr(0, slash).c_str(), &address) != 1) return false;
+  if (slash == std::string::npos) return true;
+  unsigned bits = 0;
+  const auto [end, error] = std::from_chars(&text[slash + 1], &text[text.size()], bits);
+  return error == std::errc() && *end == '\0' && bits <= 32;
+}
+
+}  // namespace
 
 void declare(runtime::Schema& schema, Options& options) {
   schema.text("id", &options.id, "Name of this gateway, for `hyps camera add --on`");
   schema.text("http_address", &options.http_address,
-              "IPv4 address of the HTTP API and the dashboard. 0.0.0.0 means all addresses");
+              "IPv4 address of the HTTP API, the dashboard and zmq_port. 0.0.0.0 means all "
+              "addresses");
   schema.integer("http_port", &options.http_port, 0, 65535,
                  "Port of the HTTP API and the dashboard. 0 disables HTTP");
   schema.file("http_certificate", &options.http_certificate,
@@ -18,8 +36,16 @@ void declare(runtime::Schema& schema, Options& options) {
               "Private key for http_certificate. The default for NAME.crt is NAME.key");
   schema.integer("websocket_port", &options.websocket_port, 1, 65535,
                  "The broker's WebSocket port, to which the dashboard's connections are relayed");
-  schema.text("detector", &options.detector,
-              "Model for /v1/vision/detection. The default is the only deployed detector");
+  schema.integer("zmq_port", &options.zmq_port, 0, 65535,
+                 "Port for Frigate's ZeroMQ detector. 0 disables it");
+  schema.list("zmq_allow", &options.zmq_allow,
+              "IPv4 addresses or networks (192.168.1.0/24) that may connect to zmq_port. Empty "
+              "allows all, unless the broker requires a password or certificate");
+  schema.integer("zmq_timeout_ms", &options.zmq_timeout_ms, 10, 10'000,
+                 "Time in ms that Frigate waits for a ZeroMQ reply. A later one counts as late");
+  schema.text(
+      "detector", &options.detector,
+      "Model for /v1/vision/detection. The default is the detector that was deployed first");
   schema.integer("deadline_ms", &options.deadline_ms, 10, 3'600'000,
                  "Time in ms after which a request without a result is cancelled");
   schema.integer("client_timeout_ms", &options.client_timeout_ms, 100, 3'600'000,
@@ -44,6 +70,17 @@ Status complete(Options& options) {
       !options.broker.certificate.empty() || !options.broker.authority.empty();
   if (broker_has_tls && options.http_port != 0 && options.http_certificate.empty()) {
     return invalid("the broker uses TLS, so HTTP must too: set http_certificate, or http_port: 0");
+  }
+  const auto allowed = split(options.zmq_allow, ',');
+  if (options.zmq_port != 0 && options.requires_key() && allowed.empty()) {
+    return invalid(
+        "the cluster is secured, but ZeroMQ has no authentication: list Frigate's address in "
+        "zmq_allow, or set zmq_port: 0");
+  }
+  for (const std::string& network : allowed) {
+    if (is_ipv4_network(network)) continue;
+    return invalid("zmq_allow: '" + network +
+                   "' is not an IPv4 address or a network such as 192.168.1.0/24");
   }
   if (options.http_key.empty() && !options.http_certificate.empty()) {
     options.http_key = std::filesystem::path(options.http_certificate).replace_extension(".key");

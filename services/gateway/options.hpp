@@ -13,6 +13,9 @@ struct Options {
   std::string http_certificate;
   std::string http_key;
   std::int64_t websocket_port = 8080;
+  std::int64_t zmq_port = 0;
+  std::string zmq_allow;  // Separated by commas.
+  std::int64_t zmq_timeout_ms = 200;
   std::string detector;
   std::int64_t deadline_ms = 10'000;
   std::int64_t client_timeout_ms = 10'000;

@@ -6,6 +6,7 @@ namespace {
 bool add_record(const std::string& key, const std::string& text, Records& records) {
   const std::string name = key.substr(key.find('/') + 1);
   try {
+    if (key == kDefaultDetectorRecord) parse_json(text).get_to(records.default_detector);
     if (key.starts_with(kKeyRecords)) records.keys.emplace(name, parse_json(text).get<ApiKey>());
     if (!key.starts_with(kCameraRecords)) return true;
     auto camera = parse_json(text).get<Camera>();
@@ -33,6 +34,7 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
     const protocol::Capabilities hub{reply->value("capabilities", std::vector<std::string>())};
     records.hub_takes_offers = hub.has(protocol::capability::kOffers);
     reply->at("home_assistant").get_to(records.sensors);
+    records.home_assistant_births = reply->value("home_assistant_births", std::uint64_t{0});
     for (const auto& [key, text] : reply->at("records").items()) {
       if (!add_record(key, text, records)) records.unreadable.push_back(key);
     }

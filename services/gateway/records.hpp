@@ -8,15 +8,19 @@
 
 namespace hyps::gateway {
 
+inline constexpr const char* kDefaultDetectorRecord = "default/detector";
+
 struct Records {
   std::map<std::string, Camera> cameras;
   std::map<std::string, ApiKey> keys;
+  std::string default_detector;
   home_assistant::Settings sensors;
   std::vector<std::string> unreadable;  // The keys of records that were skipped.
   // A hub before 0.4.0 leaves these empty.
   std::string revision;
   std::string hub_machine;
   bool hub_takes_offers = false;
+  std::uint64_t home_assistant_births = 0;  // On a custom topic.
 };
 
 // Returns `known` if nothing has changed.

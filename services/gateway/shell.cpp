@@ -8,6 +8,7 @@
 #include "common/service/program.hpp"
 #include "services/gateway/cameras/fleet.hpp"
 #include "services/gateway/http/api.hpp"
+#include "services/gateway/zmq/server.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -23,7 +24,7 @@ class Shell {
         name_(std::move(name)),
         client_(client),
         catalog_(client),
-        api_(client, catalog_, options),
+        api_(client, catalog_, options, health_),
         fleet_(client, catalog_, options) {}
 
   Status run(const std::atomic<bool>& stopped) {
@@ -33,13 +34,15 @@ class Shell {
       }
     });
     for (Milliseconds due{0}; !stopped; std::this_thread::sleep_for(kWakePeriod)) {
-      HYPS_CHECK(open_port());
+      HYPS_CHECK(open_ports());
       client_.tick();
       if (!client_.is_hub_online()) {
         announced_connection_ = 0;
       } else if (announced_connection_ == 0 || runtime::now().steady >= due) {
         due = runtime::now().steady + kUpdatePeriod - kWakePeriod / 2;
         update();
+      } else if (client_.record_changes() != record_changes_) {
+        update_records();
       }
     }
     publish_status(bus::kOffline);
@@ -47,19 +50,36 @@ class Shell {
   }
 
  private:
-  // Cameras keep running while another program has the port.
-  Status open_port() {
-    if (server_ || options_.http_port == 0) return {};
-    auto server = api_.listen();
-    if (server) {
-      server_ = std::move(*server);
-      runtime::log_info("http.listening", {{"address", options_.http_address},
-                                           {"port", std::to_string(options_.http_port)}});
+  // Cameras keep running while another program has a port.
+  template <typename Server, typename Listen>
+  Status open_port(const std::string& kind, std::int64_t port, std::unique_ptr<Server>& server,
+                   Listen listen) {
+    if (server || port == 0) return {};
+    auto opened = listen();
+    if (opened) {
+      server = std::move(*opened);
+      runtime::log_info(kind + ".listening",
+                        {{"address", options_.http_address}, {"port", std::to_string(port)}});
       return {};
     }
-    if (server.error().kind != ErrorKind::io) return server.error();
-    log_once("http.unavailable", server.error().message + "; change http_port");
+    if (opened.error().kind != ErrorKind::io) return opened.error();
+    port_problem_ = opened.error().message + "; change " + kind + "_port";
+    log_once(kind + ".unavailable", port_problem_);
     return {};
+  }
+
+  Status open_ports() {
+    port_problem_.clear();
+    HYPS_CHECK(open_port("http", options_.http_port, server_, [this] { return api_.listen(); }));
+    return open_port("zmq", options_.zmq_port, zmq_server_,
+                     [this] { return ZmqServer::listen(client_, catalog_, options_, health_); });
+  }
+
+  void add_api_health(Json& health) {
+    health["api"] = options_.http_port != 0 || options_.zmq_port != 0;
+    health["problem"] =
+        port_problem_.empty() ? health_.problem(runtime::now().steady) : port_problem_;
+    if (options_.zmq_port != 0) health["zmq"] = health_.zmq_counts();
   }
 
   void update() {
@@ -72,7 +92,8 @@ class Shell {
     log_once("gateway.waiting", records ? "" : records.error().message);
     if (!records) return fleet_.reconnected();
     fleet_.update(*records);
-    if (const auto heartbeat = fleet_.due_heartbeat(*records)) {
+    if (auto heartbeat = fleet_.due_heartbeat(*records)) {
+      add_api_health((*heartbeat)["health"]);
       (void)client_.publish({.topic = "hyps/gateway/" + name_ + "/beat",
                              .payload = Blob::of(to_text(*heartbeat)),
                              .is_expendable = true});
@@ -96,7 +117,7 @@ class Shell {
     (void)client_.publish({bus::status_topic("gateway", name_), Blob::copy_of(status), true});
   }
 
-  void log_once(const char* event, const std::string& why) {
+  void log_once(const std::string& event, const std::string& why) {
     if (std::exchange(logged_[event], why) != why && !why.empty()) {
       runtime::log_warn(event, {{"why", why}});
     }
@@ -106,12 +127,15 @@ class Shell {
   const std::string name_;  // In topics. With a certificate, the broker requires its name there.
   client::Client& client_;
   Catalog catalog_;
+  ApiHealth health_;
   Api api_;
   Fleet fleet_;
   Result<Records> records_ = Records();
   int record_changes_ = 0;
   Milliseconds records_due_{0};
   std::unique_ptr<http::Server> server_;
+  std::unique_ptr<ZmqServer> zmq_server_;
+  std::string port_problem_;
   int announced_connection_ = 0;
   std::map<std::string, std::string> logged_;
 };
@@ -127,7 +151,8 @@ Status serve(const Options& options, const std::atomic<bool>& stopped) {
   }
   link.mqtt = service::mqtt_options("gateway", name, options.broker);
   HYPS_CHECK(service::follow_leader(link.mqtt, options.broker));
-  link.watched = {"hyps/gateway/+/beat", "hyps/gateway/+/status", "homeassistant/status"};
+  link.watched = {"hyps/gateway/+/beat", "hyps/gateway/+/status",
+                  home_assistant::kDefaultBirthTopic};
   link.make_bus = [&](const bus::MqttOptions& mqtt, const bus::Peer& self) {
     return service::make_client_bus(mqtt, self.id, options.broker);
   };

@@ -60,5 +60,5 @@ target_sources(bench_cameras PRIVATE cameras/gating.cpp cameras/publisher_parts.
   cameras/rtsp_parts.cpp cameras/rtsp_server.cpp)
 target_compile_definitions(bench_cameras PRIVATE HYPS_FAULTS_LIBRARY="$<TARGET_FILE:hyps_faults>")
 add_dependencies(bench_cameras hyps_faults hyps-gateway)
-hyps_bench(gateway CLUSTER hyps_http)
+hyps_bench(gateway CLUSTER hyps_http zmq)
 add_dependencies(bench_gateway hyps-gateway)

@@ -1,4 +1,6 @@
 // The gateway's added latency and memory, and the throughput of HTTP clients on emulated devices.
+#include <zmq.h>
+
 #include <future>
 #include <sstream>
 
@@ -15,21 +17,24 @@ namespace hyps::bench {
 namespace {
 
 // A crop of the size that Frigate sends.
-std::string crop_of(const std::string& photo) {
-  const auto made = test::run_program({"/usr/bin/ffmpeg", "-v", "error", "-i", photo, "-vf",
-                                       "crop=320:320", "-q:v", "3", "-f", "mjpeg", "-"});
+std::string crop_of(const std::string& photo, bool is_raw = false) {
+  const auto made = test::run_program(
+      {"/usr/bin/ffmpeg", "-v", "error", "-i", photo, "-vf", "crop=320:320", "-q:v", "3",
+       "-pix_fmt", is_raw ? "rgb24" : "yuvj420p", "-f", is_raw ? "rawvideo" : "mjpeg", "-"});
   if (made.code != 0) throw CannotRunHere("install ffmpeg, and set HYPS_ASSETS");
   return made.output;
 }
 
 class Server {
  public:
-  Server(const Devices& devices, const std::string& model, const std::string& image)
+  Server(const Devices& devices, const std::string& model, const std::string& image,
+         int zmq_port = 0)
       : cluster_(devices),
         port_(*free_port()),
         gateway_({std::filesystem::read_symlink("/proc/self/exe").replace_filename("hyps-gateway"),
                   "--set", fmt::format("broker_port={}", cluster_.port()), "--set",
-                  fmt::format("http_port={}", port_)},
+                  fmt::format("http_port={}", port_), "--set", fmt::format("zmq_port={}", zmq_port),
+                  "--set", "zmq_timeout_ms=10000"},
                  cluster_.services().folder() / "gateway.log") {
     cluster_.hyps({"deploy", model, "--name", "net", "--timeout", "600"});
     const std::string body =
@@ -97,6 +102,39 @@ void measure_latency(Report& report, const std::string& model, const std::string
   report.add({"Latency added to MQTT's", "ms", {"gateway", added}, {}, median_at_most(3)});
 }
 
+// Includes the gateway's JPEG encoding, which the MQTT client has done beforehand.
+void measure_zmq_latency(Report& report, const std::string& model, const std::string& photo) {
+  const std::string image = crop_of(photo);
+  const std::string tensor = crop_of(photo, /*is_raw=*/true);
+  const std::string header = R"({"shape": [1, 320, 320, 3], "dtype": "uint8"})";
+  const int port = *free_port();
+  Server server({.count = 1, .rate = "1gbit", .cpu = "none", .worker = "512M"}, model, image, port);
+  Client mqtt(server.cluster().port(), {"hyps/net/output"});
+  const auto hubs_ms = [&] {
+    const auto seen = mqtt.next(Client::Clock::now() + std::chrono::seconds(60));
+    return parse_json(seen.value().message.payload.text()).at("latency_ms").get<double>();
+  };
+  const std::unique_ptr<void, int (*)(void*)> context(zmq_ctx_new(), zmq_ctx_term);
+  const std::unique_ptr<void, int (*)(void*)> socket(zmq_socket(context.get(), ZMQ_REQ), zmq_close);
+  zmq_connect(socket.get(), fmt::format("tcp://127.0.0.1:{}", port).c_str());
+  Samples added;
+  for (int i = 0; i < 200; ++i) {
+    double zmq_ms = time_ms([&] {
+      zmq_send(socket.get(), header.data(), header.size(), ZMQ_SNDMORE);
+      zmq_send(socket.get(), tensor.data(), tensor.size(), 0);
+      zmq_recv(socket.get(), nullptr, 0, 0);
+    });
+    zmq_ms -= hubs_ms();
+    const double mqtt_ms = time_ms([&] {
+      mqtt.send("net", Blob::of(image), {{"durability", "none"}});
+      hubs_ms();
+    });
+    // The result arrives twice: on the response topic and on the output topic.
+    added.push_back(zmq_ms - mqtt_ms + hubs_ms());
+  }
+  report.add({"The same for ZeroMQ", "ms", {"gateway", added}, {}, median_at_most(3)});
+}
+
 void measure_rate(Report& report, int rounds, const std::string& model, const std::string& image) {
   Side one{"one device", {}};
   Side six{"six devices", {}};
@@ -134,11 +172,15 @@ int main(int argc, char** argv) {
     options.add_to(arguments);
     std::string model = test::assets_folder() + "/detectors/yolox_nano.onnx";
     arguments.option("--model", &model, "Detector to measure [YOLOX-nano]");
+    bool only_latency = false;
+    arguments.flag("--only-latency", &only_latency, "Skip the rates");
     if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;
-    const std::string image = bench::crop_of(test::assets_folder() + "/photos/darknet_dog.jpg");
+    const std::string photo = test::assets_folder() + "/photos/darknet_dog.jpg";
+    const std::string image = bench::crop_of(photo);
     bench::Report report("gateway", options);
     bench::measure_latency(report, model, image);
-    bench::measure_rate(report, options.rounds, model, image);
+    bench::measure_zmq_latency(report, model, photo);
+    if (!only_latency) bench::measure_rate(report, options.rounds, model, image);
     return report.finish();
   });
 }

@@ -63,7 +63,7 @@ class Http(unittest.TestCase):
         self.assertIn("no field 'image'", site.curl(DETECT, "-F", "a=b")["error"])
         site.hyps("deploy", "det.onnx", "--name", "other")
         eventually(lambda: site.call("/v1/vision/custom/list", "")[1]["models"] == ["det", "other"])
-        self.assertIn("several detectors", site.curl(DETECT, *frigate)["error"])
+        self.assertEqual(site.curl(DETECT, *frigate)["moduleId"], "det")
         site.kill("gateway")
         site.service("gateway", http_port=site.http_port, detector="other")
         eventually(lambda: site.call("/v2/health/ready")[0] == 200)
@@ -263,6 +263,8 @@ class Http(unittest.TestCase):
         bearer = {"Authorization": "Bearer " + key}
         eventually(lambda: site.call(INFER, jpeg(), bearer)[0] == 200)
         self.fails(401, "hyps key add", INFER, jpeg())
+        for path in "/v1/status/ping", "/v1/server/status/ping":
+            self.assertTrue(site.call(path)[1]["success"])
         self.fails(401, "hyps key add", "/v2/models/det", None, {"X-API-Key": key[:-1]})
         self.fails(403, "may not use", "/v1/models/other/infer", jpeg(), bearer)
         self.fails(403, "may not use", "/v2/models/other", None, bearer)

@@ -11,8 +11,10 @@
 #include "services/cli/cluster/known_images.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/scratch_folder.hpp"
+#include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
 #include "services/cli/output/progress.hpp"
+#include "services/gateway/default_detector.hpp"
 
 namespace hyps::cli {
 
@@ -63,6 +65,30 @@ Status test_before_upload(const Model& model, ModelFiles files) {
   return status.error().about("the model fails on a test image (--no-test deploys it anyway)");
 }
 
+void warn_of_missing_labels(const Model& model) {
+  constexpr std::int64_t kCocoClasses = 80;
+  if (!model.reader.detector || !model.reader.labels.empty()) return;
+  fmt::print(stderr,
+             "The detector has no labels, so its results name classes by number, which Frigate's "
+             "DeepStack detector discards. Add --labels FILE, with one name per line.\n");
+  const auto classes = answer::classes_of(*model.reader.detector, model.graph.outputs);
+  const auto coco = coco_labels_file();
+  if (classes && classes->value_or(kCocoClasses) == kCocoClasses && coco) {
+    fmt::print(stderr, "If it was trained on COCO's 80 classes, use --labels {}\n", coco->string());
+  }
+}
+
+void keep_default_detector(Client& client, const std::string& name) {
+  const auto kept = gateway::store_default_detector(client, name);
+  if (kept && !kept->empty() && *kept != name) {
+    fmt::print(stderr, "{} remains the default detector; this one serves /v1/vision/custom/{}\n",
+               *kept, name);
+  } else if (!kept && kept.error().kind != ErrorKind::unsupported) {  // A hub before 0.3.0.
+    fmt::print(stderr, "The default detector was not stored, so set the gateway's `detector`: {}\n",
+               kept.error().message);
+  }
+}
+
 void print_advice(Client& client) {
   const auto status = client.query("status");
   if (!status) return;
@@ -109,7 +135,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
+  warn_of_missing_labels(model);
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
+  if (model.reader.detector) keep_default_detector(*client, name);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
   if (options.keep == "newest") {

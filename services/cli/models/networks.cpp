@@ -111,6 +111,11 @@ Result<std::vector<Network>> networks() {
   return all;
 }
 
+Result<fs::path> coco_labels_file() {
+  HYPS_TRY(const fs::path models, folder());
+  return models / "yolox-nano.labels.txt";
+}
+
 Result<fs::path> fetched(const Network& network) {
   HYPS_TRY(const fs::path models, folder());
   const fs::path cache =

@@ -22,6 +22,9 @@ struct Network {
 // Those of the folder of models that belongs to this program. Errors: not_found (there is none).
 Result<std::vector<Network>> networks();
 
+// The file with the names of COCO's 80 classes. Errors: not_found.
+Result<std::filesystem::path> coco_labels_file();
+
 // Path of the network's .onnx, with labels and YAML beside it; fetched, if it is not there yet.
 Result<std::filesystem::path> fetched(const Network& network);
 

@@ -122,6 +122,11 @@ int Feed::cost() {
   return budget_.cost();
 }
 
+Json Feed::health() {
+  const std::lock_guard lock(mutex_);
+  return monitor_.health();
+}
+
 void Feed::step(const Monitor::Event& event) {
   for (bus::Message& message : monitor_.step(event, steady_now())) {
     // Messages must not pile up during an outage. Rediscover restores the retained ones.

@@ -26,6 +26,7 @@ class Feed {
   // Publishes the camera's state, and adds its rates to the report. Call it once per second.
   void tick(Monitor::Tick tick, protocol::CameraReport& report);
   [[nodiscard]] int cost();
+  [[nodiscard]] Json health();
 
  private:
   struct Run {

@@ -32,7 +32,7 @@ void Fleet::receive(const bus::Message& message) {
     take_heartbeat(sender, parse_json_or_discard(message.payload.text()));
   } else if (message.payload.text() != bus::kOnline) {
     heartbeats_.erase(sender);
-  } else if (sender == records_.sensors.prefix) {
+  } else if (message.topic == home_assistant::kDefaultBirthTopic) {
     for (auto& [name, feed] : feeds_) feed.rediscover();
   } else {
     sent_heartbeat_ = {};
@@ -61,10 +61,13 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
   const std::lock_guard lock(mutex_);
   Json cameras = Json::object();
   for (auto& [name, feed] : feeds_) cameras[name] = feed.cost() > 0 ? feed.cost() : costs_[name];
+  Json health = Json::object();
+  for (auto& [name, feed] : feeds_) health[name] = feed.health();
   Json heartbeat{{"id", options_.id},
                  {"ffmpeg", video::find_ffmpeg().ok()},
                  {"hub", !machine.empty() && records.hub_machine == machine},
-                 {"cameras", cameras}};
+                 {"cameras", cameras},
+                 {"health", {{"cameras", health}}}};
   const Milliseconds now = runtime::now().steady;
   if (heartbeat == sent_heartbeat_ && now < heartbeat_due_) return std::nullopt;
   heartbeat_due_ = now + kReportPeriod;
@@ -117,6 +120,9 @@ void Fleet::reconcile(const Records& records) {
     if (owners[name] != options_.id || feeds_.contains(name)) continue;
     runtime::log_info("camera.started", {{"camera", name}, {"url", video::redacted(camera.url)}});
     feeds_.try_emplace(name, client_, options_, camera, records.sensors, hub_takes_offers_);
+  }
+  if (records.home_assistant_births != records_.home_assistant_births) {
+    for (auto& [name, feed] : feeds_) feed.rediscover();
   }
   if (records.unreadable != records_.unreadable) {
     for (const auto& key : records.unreadable)

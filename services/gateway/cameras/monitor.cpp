@@ -2,15 +2,11 @@
 
 #include <cmath>
 
-#include "common/messaging/topics.hpp"
-
 namespace hyps::gateway {
 namespace {
 
 constexpr Milliseconds kResultTimeout{30'000};
 constexpr Milliseconds kRateWindow{10'000};
-constexpr Milliseconds kSensorRefresh{10'000};
-constexpr std::int64_t kSensorExpirySeconds = 30;  // Covers the death of the gateway itself.
 
 home_assistant::Device device_of(const Camera& camera) {
   return {"@camera/" + camera.name, camera.display_name, camera.model};
@@ -28,27 +24,32 @@ const char* warning_for(Decoding decoding) {
                "--motion on, a smaller model or more workers";
 }
 
+bus::Message to_bus(home_assistant::Sensors::Message message) {
+  return {std::move(message.topic), Blob::of(std::move(message.payload)), message.retained};
+}
+
 double rounded(double fps) { return std::round(fps * 100) / 100; }
 
 }  // namespace
 
 Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors)
-    : camera_(std::move(camera)), gateway_(std::move(gateway)), sensors_(std::move(sensors)) {
-  sensors_.expire_s = kSensorExpirySeconds;
-}
+    : camera_(std::move(camera)),
+      gateway_(std::move(gateway)),
+      settings_(std::move(sensors)),
+      sensors_(settings_, device_of(camera_), home_assistant::Sensors::Source::camera) {}
 
 Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
   now_ = now;
   std::visit([this](const auto& one) { on(one); }, event);
-  if (!sensors_.prefix.empty()) update_sensors();
+  if (!settings_.prefix.empty()) update_sensors();
   return std::exchange(effects_, {});
 }
 
 Monitor::Effects Monitor::removal(const Camera& camera, const home_assistant::Settings& sensors) {
   if (sensors.prefix.empty()) return {};
   Effects effects;
-  for (const char* what : {"config", "availability"}) {
-    effects.push_back({.topic = topic_of(sensors, device_of(camera), what), .retained = true});
+  for (auto& message : home_assistant::Sensors::removal(sensors, device_of(camera))) {
+    effects.push_back(to_bus(std::move(message)));
   }
   return effects;
 }
@@ -74,8 +75,8 @@ void Monitor::on(const Outcome& outcome) {
   try {
     if (outcome.json.at("state") == "done") {
       result_ = filtered(camera_, outcome.json);
-      if (!sensors_.prefix.empty()) sensor_state_ = home_assistant::state_of(result_);
-      if (!outcome.jpeg.empty()) frame_ = outcome.jpeg;
+      if (!settings_.prefix.empty()) sensor_state_ = home_assistant::state_of(result_);
+      frame_ = outcome.jpeg;
       job_problem_.clear();
       waiting_since_.reset();
       computed_.add(now_);
@@ -94,11 +95,10 @@ void Monitor::publish_result() {
     result_times_.pop_front();
   }
   effects_.push_back({camera_topic(camera_.name, "result"), Blob::of(to_text(result_))});
-  if (sensor_state_.is_null()) return;
-  for (const Json& label : sensor_state_["labels"]) last_seen_[label] = now_;
+  if (!sensor_state_.is_null()) sensors_.add_result(sensor_state_, now_);
 }
 
-void Monitor::on(const Rediscover& /*event*/) { told_available_.reset(); }
+void Monitor::on(const Rediscover& /*event*/) { sensors_.rediscover(); }
 
 void Monitor::on(const Tick& tick) {
   cluster_problem_ = tick.cluster_problem;
@@ -106,8 +106,7 @@ void Monitor::on(const Tick& tick) {
   const std::string why = problem();
   Json state = public_json(camera_);
   state["runs_on"] = gateway_;
-  state["state"] = !why.empty() ? "failed" : result_times_.empty() ? "starting" : "online";
-  state["problem"] = why;
+  state.update(health());
   state["warnings"] = tick.warnings;
   if (decoding_ != Decoding::all_frames) state["warnings"].push_back(warning_for(decoding_));
   state["decoding"] = to_string(decoding_);
@@ -120,6 +119,12 @@ void Monitor::on(const Tick& tick) {
   effects_.push_back({.topic = camera_topic(camera_.name, "state"),
                       .payload = Blob::of(to_text(state)),
                       .is_expendable = true});
+}
+
+Json Monitor::health() const {
+  const std::string why = problem();
+  const char* working = result_times_.empty() ? "starting" : "online";
+  return {{"state", why.empty() ? working : "failed"}, {"problem", why}};
 }
 
 std::string Monitor::problem() const {
@@ -152,30 +157,13 @@ double Monitor::measured_fps() const {
 }
 
 void Monitor::update_sensors() {
-  if (!told_available_) {
-    tell_sensors("config", Blob::of(discovery_of(sensors_, device_of(camera_))), true);
+  auto told = sensors_.step(problem().empty(), now_);
+  for (auto& message : told.announcements) effects_.push_back(to_bus(std::move(message)));
+  if (!told.state) return;
+  if (settings_.show_pictures && !frame_.empty()) {
+    effects_.push_back({topic_of(settings_, device_of(camera_), "picture"), frame_});
   }
-  const bool is_available = problem().empty() && !sensor_state_.is_null();
-  if (std::exchange(told_available_, is_available) != is_available) {
-    tell_sensors("availability", Blob::copy_of(is_available ? bus::kOnline : bus::kOffline), true);
-    refresh_at_ = now_;
-  }
-  // A label outlasts its detection, so that one missed frame does not toggle a sensor.
-  std::erase_if(last_seen_, [&](const auto& seen) {
-    return now_ - seen.second >= std::chrono::seconds(sensors_.off_s);
-  });
-  Json labels = Json::array();
-  for (const auto& seen : last_seen_) labels.push_back(seen.first);
-  if (!is_available || (labels == told_labels_ && now_ < refresh_at_)) return;
-  Json state = sensor_state_;
-  state["labels"] = told_labels_ = labels;
-  refresh_at_ = now_ + kSensorRefresh;
-  if (sensors_.show_pictures) tell_sensors("picture", frame_, false);
-  tell_sensors("state", Blob::of(to_text(state)), false);
-}
-
-void Monitor::tell_sensors(const char* what, Blob payload, bool retained) {
-  effects_.push_back({topic_of(sensors_, device_of(camera_), what), std::move(payload), retained});
+  effects_.push_back(to_bus(std::move(*told.state)));
 }
 
 }  // namespace hyps::gateway

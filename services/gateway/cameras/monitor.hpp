@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "common/base/rate_meter.hpp"
-#include "common/home_assistant/messages.hpp"
+#include "common/home_assistant/sensors.hpp"
 #include "common/protocol/client.hpp"
 #include "common/transport/bus.hpp"
 #include "services/gateway/cameras/camera.hpp"
@@ -41,6 +41,8 @@ class Monitor {
   Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors);
   Effects step(const Event& event, Milliseconds now);
   void add_to(protocol::CameraReport& report) const;
+  // The keys `state` and `problem` of the camera's state.
+  [[nodiscard]] Json health() const;
 
   // Deletes a camera from Home Assistant.
   static Effects removal(const Camera& camera, const home_assistant::Settings& sensors);
@@ -53,14 +55,13 @@ class Monitor {
   void on(const Tick& tick);
   void publish_result();
   void update_sensors();
-  void tell_sensors(const char* what, Blob payload, bool retained);
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
   [[nodiscard]] double asked_fps() const;
 
   const Camera camera_;
   const std::string gateway_;
-  home_assistant::Settings sensors_;
+  const home_assistant::Settings settings_;
   Milliseconds now_{0};
   Effects effects_;
 
@@ -75,12 +76,9 @@ class Monitor {
   RateMeter reused_;
   Decoding decoding_ = Decoding::all_frames;
 
-  Blob frame_;
+  Blob frame_;  // The one that has the latest result.
   Json sensor_state_;
-  std::map<std::string, Milliseconds> last_seen_;  // By label.
-  std::optional<bool> told_available_;             // Empty until discovery has been published.
-  Json told_labels_;
-  Milliseconds refresh_at_{0};
+  home_assistant::Sensors sensors_;
 };
 
 }  // namespace hyps::gateway

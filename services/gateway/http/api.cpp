@@ -89,6 +89,9 @@ Result<http::Reply> Api::admit(const http::Request& request) {
     HYPS_CHECK(check_readiness());
     return json_reply({{"ready", true}});
   }
+  if (request.path == "/v1/status/ping" || request.path == "/v1/server/status/ping") {
+    return json_reply({{"success", true}, {"message", "hyps " HYPS_VERSION}});
+  }
   std::optional<ApiKey> key = authenticate(secret_in(request));
   // DeepStack's clients put their key into the form.
   const bool has_form = request.method == "POST" && request.path.starts_with("/v1/vision/");
@@ -139,6 +142,11 @@ Status Api::check_hub() {
   }
   const std::lock_guard lock(mutex_);
   return records_ ? Status() : Error{ErrorKind::disconnected, records_.error().message};
+}
+
+std::string Api::stored_detector() {
+  const std::lock_guard lock(mutex_);
+  return records_ ? records_->default_detector : "";
 }
 
 std::optional<ApiKey> Api::authenticate(const std::string& secret) {

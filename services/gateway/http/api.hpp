@@ -3,6 +3,7 @@
 
 #include "common/http/form.hpp"
 #include "common/http/server.hpp"
+#include "services/gateway/api_health.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/http/kserve.hpp"
 #include "services/gateway/http/request_budget.hpp"
@@ -13,8 +14,8 @@ namespace hyps::gateway {
 
 class Api {
  public:
-  Api(client::Client& client, Catalog& catalog, const Options& options)
-      : client_(client), catalog_(catalog), options_(options) {}
+  Api(client::Client& client, Catalog& catalog, const Options& options, ApiHealth& health)
+      : client_(client), catalog_(catalog), options_(options), health_(health) {}
 
   Result<std::unique_ptr<http::Server>> listen();
   // Without current records, a key may have been revoked, so requests are refused.
@@ -35,6 +36,7 @@ class Api {
   Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);
   Status check_readiness();
   Status check_hub();
+  std::string stored_detector();
   std::optional<ApiKey> authenticate(const std::string& secret);
 
   Result<http::Reply> route(const Call& call);
@@ -52,6 +54,7 @@ class Api {
   client::Client& client_;
   Catalog& catalog_;
   const Options& options_;
+  ApiHealth& health_;
   RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
   std::mutex readiness_mutex_;  // Guards the next two.
   Status readiness_;

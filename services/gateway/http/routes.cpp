@@ -4,19 +4,13 @@
 
 #include "common/base/text.hpp"
 #include "common/runtime/process.hpp"
+#include "services/gateway/default_detector.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/http/deepstack.hpp"
+#include "services/gateway/jobs.hpp"
 
 namespace hyps::gateway {
 namespace {
-
-Status check_outcome(const Json& outcome) {
-  if (outcome.at("state") == "done") return {};
-  // The hub's refusals have no code.
-  const std::string why = outcome.at("error");
-  const bool is_overload = why.starts_with("the queue is full") || why.ends_with("per second");
-  return Error{is_overload ? ErrorKind::overloaded : ErrorKind::invalid, why};
-}
 
 Error no_route(const http::Request& request) {
   return {ErrorKind::not_found,
@@ -101,36 +95,27 @@ Result<Api::ModelPtr> Api::model_for(const Call& call, const std::string& name) 
 }
 
 Result<Api::ModelPtr> Api::default_detector(const Call& call) {
-  if (!options_.detector.empty()) return model_for(call, options_.detector);
-  HYPS_TRY(const auto names, detectors_for(call));
-  if (names.size() == 1) return model_for(call, names[0]);
-  if (names.empty()) {
-    return Error{ErrorKind::not_found, "no detector is deployed; see `hyps deploy`"};
+  Result<std::string> name = options_.detector;
+  if (name->empty()) {
+    HYPS_TRY(const auto names, detectors_for(call));
+    name = choose_default_detector(names, stored_detector());
   }
-  return invalid(
-      fmt::format("several detectors are deployed ({}); use /v1/vision/custom/NAME, or set the "
-                  "gateway's `detector`",
-                  fmt::join(names, ", ")));
+  auto model = name ? model_for(call, *name) : name.error();
+  // Clients such as Frigate treat an error like an image without objects.
+  if (!model) health_.note_failure("a detection request", model.error(), runtime::now().steady);
+  return model;
 }
 
 Result<std::vector<std::string>> Api::detectors_for(const Call& call) {
-  HYPS_TRY(const auto models, catalog_.all());
-  std::vector<std::string> names;
-  for (const ModelPtr& model : models) {
-    if (!model->layout.empty() && call.key.allows(model->name)) names.push_back(model->name);
-  }
+  HYPS_TRY(auto names, list_detectors(catalog_));
+  std::erase_if(names, [&](const std::string& name) { return !call.key.allows(name); });
   return names;
 }
 
 Result<Json> Api::run_job(const Call& call, const Model& model, const Blob& payload) {
   if (payload.size() > client::PictureLine::kMostBytes) return invalid("the input exceeds 16 MB");
-  const auto outcome = client_.infer(
-      {.submit =
-           {JobId(client::random_name()), ModelName(model.name), "", "all", {}, payload, "http"},
-       .durable = false,
-       .discoverable = false},
-      call.deadline - runtime::now().steady);
-  if (outcome) return parse_json(outcome->text());
+  auto outcome = gateway::run_job(client_, model.name, payload, "http", call.deadline);
+  if (outcome) return std::move(*outcome);
   return Error{
       ErrorKind::disconnected,
       fmt::format("no result within the deadline of {} ms; add workers, or raise deadline_ms",

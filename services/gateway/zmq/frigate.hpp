@@ -1,0 +1,27 @@
+// The messages of Frigate's ZeroMQ detector. Pure functions.
+#pragma once
+
+#include <vector>
+
+#include "common/image/image.hpp"
+#include "services/gateway/json.hpp"
+
+namespace hyps::gateway::frigate {
+
+// Returns an empty object unless the first frame is a short JSON object.
+Json header_of(const std::vector<Blob>& frames);
+
+// The square region of a camera's frame that a detection request holds.
+Result<image::Image> image_of(const std::vector<Blob>& frames);
+
+// The detector that is called `file`, with or without its extension.
+Result<std::string> detector_for(const std::string& file,
+                                 const std::vector<std::string>& detectors);
+
+// Twenty rows of six floats: class, score, top, left, bottom and right, in fractions of the image.
+// Throws Json::exception for a malformed result.
+std::string detection_rows(const Json& result, const image::Image& image);
+// The protocol has no errors, so this also stands for a failure.
+std::string empty_rows();
+
+}  // namespace hyps::gateway::frigate

@@ -1,0 +1,83 @@
+// The state machine behind the Home Assistant sensors of the gateway and the hub.
+#include "common/home_assistant/sensors.hpp"
+
+#include <gmock/gmock.h>
+
+#include "common/base/json.hpp"
+#include "services/gateway/cameras/monitor.hpp"
+
+namespace hyps::home_assistant {
+namespace {
+
+using nlohmann::json;
+using testing::ElementsAre;
+
+json result_with(const std::vector<std::string>& labels) {
+  json result{{"state", "done"}, {"detections", json::array()}};
+  for (const std::string& label : labels) result["detections"].push_back({{"label", label}});
+  return result;
+}
+
+// Gives a device one result per second for `busy_s`, and returns the seconds of its states.
+std::vector<int> times_of_states(Sensors::Source source, int expire_s, int busy_s,
+                                 const std::function<std::vector<std::string>(int)>& labels_at) {
+  Sensors sensors({"ha", "dog", "hub", 30, expire_s}, {"key", "door", "m"}, source);
+  std::vector<int> times;
+  for (int second = 0; second < 65; ++second) {
+    const std::chrono::seconds now(second);
+    if (second < busy_s) sensors.add_result(state_of(result_with(labels_at(second))), now);
+    if (const auto state = sensors.step(true, now).state) {
+      EXPECT_EQ(state->retained, source == Sensors::Source::publisher);
+      times.push_back(second);
+    }
+  }
+  return times;
+}
+
+std::vector<std::string> always_a_dog(int /*second*/) { return {"dog"}; }
+std::vector<std::string> one_dog(int second) {
+  return second == 3 ? std::vector<std::string>{"dog"} : std::vector<std::string>();
+}
+
+TEST(Sensors, APublisherTurnsOffAtOnceAndACameraLater) {
+  EXPECT_THAT(times_of_states(Sensors::Source::publisher, 0, 6, one_dog), ElementsAre(0, 3, 4, 14));
+  EXPECT_THAT(times_of_states(Sensors::Source::camera, 0, 6, one_dog),
+              ElementsAre(0, 3, 13, 23, 33, 43, 53, 63));
+}
+
+TEST(Sensors, ASilentPublisherTurnsOffAndIsNotRefreshed) {
+  EXPECT_THAT(times_of_states(Sensors::Source::publisher, 0, 15, always_a_dog),
+              ElementsAre(0, 10, 20, 44));
+}
+
+TEST(Sensors, ABusyPublisherIsRefreshedBeforeItExpires) {
+  EXPECT_THAT(times_of_states(Sensors::Source::publisher, 6, 7, always_a_dog),
+              ElementsAre(0, 2, 4, 6, 36));
+}
+
+TEST(Sensors, APublishersNewBestLabelIsAChange) {
+  const auto labels = [](int second) {
+    return second < 2 ? std::vector<std::string>{"dog", "cat"}
+                      : std::vector<std::string>{"cat", "dog"};
+  };
+  EXPECT_THAT(times_of_states(Sensors::Source::publisher, 0, 3, labels), ElementsAre(0, 2, 32));
+}
+
+TEST(Sensors, ACamerasPictureIsTheAnalysedFrameOrNone) {
+  gateway::Monitor monitor({}, "pi", {"ha", "dog", "hub", 30, 0, true});
+  const auto picture_for = [&](const std::vector<std::string>& labels, const char* jpeg) {
+    std::string picture = "none";
+    const gateway::Monitor::Outcome outcome{result_with(labels), Blob::copy_of(jpeg)};
+    for (const bus::Message& message : monitor.step(outcome, Milliseconds(0))) {
+      if (message.topic.ends_with("/picture")) picture = message.payload.text();
+    }
+    return picture;
+  };
+  EXPECT_EQ(picture_for({}, "empty"), "empty");
+  EXPECT_EQ(picture_for({"dog"}, "with a dog"), "with a dog");
+  EXPECT_EQ(picture_for({}, "later"), "none");
+  EXPECT_EQ(picture_for({"cat"}, ""), "none") << "the frame was forgotten in a reconnect";
+}
+
+}  // namespace
+}  // namespace hyps::home_assistant
