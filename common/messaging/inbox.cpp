@@ -37,12 +37,10 @@ void Inbox::take(Message message, Milliseconds now) {
     take_input(*input, std::move(message));
   } else if (message.topic == kQueries) {
     take_query(std::move(message));
-  } else if (message.topic.starts_with("hyps/gateway/")) {
+  } else if (!is_ours(message.topic) || message.topic.starts_with("hyps/gateway/")) {
     take_(ForeignMessage{std::move(message.topic), std::move(message.payload)});
   } else if (const auto status = parse_status_topic(message.topic)) {
     take_status(*status, message);
-  } else if (!is_ours(message.topic)) {
-    take_(ForeignMessage{std::move(message.topic), std::move(message.payload)});
   } else {
     take_(FrameDropped{message.topic, "unknown topic"});
   }

@@ -94,7 +94,8 @@ Result<image::Image> image_of(const std::vector<Blob>& frames) {
   }
   image::Image image{static_cast<int>(layout.width), static_cast<int>(layout.height), {}};
   if (type == "uint8") {
-    image.rgb.assign(tensor.text().begin(), tensor.text().end());
+    const auto* levels = reinterpret_cast<const std::uint8_t*>(tensor.data());
+    image.rgb.assign(levels, levels + bytes);
   } else {
     HYPS_TRY(image.rgb, levels_of_floats(tensor));
   }

@@ -42,7 +42,7 @@ struct SeriesOf {
 
 inline void restart_worker(Site& site, const std::string& id) {
   site.cluster().services().start(id);
-  while (site.cluster().hyps({"get", "status"}).find("6 online") == std::string::npos) {
+  while (site.cluster().hyps({"get", "status"}).find("workers  6 online") == std::string::npos) {
     site.wait_until_loaded();
   }
   site.wait_until_loaded();
