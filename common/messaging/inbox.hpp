@@ -65,7 +65,7 @@ struct UserQuery {  // on kQueries
   std::string correlation;
   std::optional<HistoryRequest> history = {};  // Replaces the text; arrives on an input topic.
 };
-struct ForeignMessage {  // on a topic outside hyps/: who subscribes to none is told of none
+struct ForeignMessage {  // On a subscribed topic outside hyps/, or under hyps/gateway/.
   std::string topic;
   Blob payload;
 };
