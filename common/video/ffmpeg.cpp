@@ -12,9 +12,9 @@ namespace {
 constexpr int kSnapshotsPerProcess = 1000;
 // In a stream with B-frames, a decoder holds a key frame back until this many more have arrived.
 constexpr int kMaxReorderedFrames = 3;
-// ffmpeg 7 reads a packet first, and then waits until it is due. This entry, a one-pixel PGM that a
-// snapshot's decoder rejects, takes the wait, so that the next snapshot is fetched after it.
-constexpr const char* kPause = "file 'data:image/pgm;base64,UDUKMSAxCjI1NQow'\nduration 0\n";
+// ffmpeg 7 reads a packet first, and then waits until it is due. This entry, a PGM header that
+// every decoder rejects, takes the wait, so that the next snapshot is fetched after it.
+constexpr const char* kPause = "file 'data:image/pgm;base64,UDUKMSAxCjI1NQo='\nduration 0\n";
 
 bool is_http(const Source& source) {
   return source.kind == Kind::http || source.kind == Kind::snapshots;

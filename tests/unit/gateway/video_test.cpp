@@ -80,10 +80,11 @@ TEST(FrameParser, ToleratesMetadataAndInterruptedLines) {
 
 TEST(FrameParser, DropsFramesThatDependOnAMissingOne) {
   const std::string lost = kMissingFrame + description("1x1") + kKeyFrame + description("1x1");
+  const std::string log = kMapping + lost + lost;
   for (const bool is_live : {true, false}) {
     FrameParser parser(is_live);
     std::string kept;
-    for (const Frame& frame : parse(parser, kMapping + lost + lost, "aaabbbcccddd")) {
+    for (const Frame& frame : parse(parser, log, "aaabbbcccddd")) {
       kept += frame.image.bytes.text();
     }
     EXPECT_EQ(kept, is_live ? "bbbddd" : "bbbcccddd");
