@@ -175,8 +175,11 @@ Result<std::unique_ptr<Term>> Node::begin_term() {
 
 void Node::lead() {
   if (!term_) {
-    // After a failed attempt, the allowance runs out, so that another node tries.
-    if (healthy_until_.load() == Milliseconds(0)) healthy_until_ = now() + kStartAllowance;
+    // After a failed attempt, the allowance runs out, so that another node tries. It includes the
+    // syncs of both nodes that commit the term, because a takeover would only repeat them.
+    if (healthy_until_.load() == Milliseconds(0)) {
+      healthy_until_ = now() + kStartAllowance + 2 * kSyncsInARow * options_.election_timeout;
+    }
     auto term = begin_term();
     if (!term) return runtime::log_warn("control.not_leading", {{"why", term.error().message}});
     term_ = std::move(*term);

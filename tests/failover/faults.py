@@ -161,11 +161,12 @@ def very_slow_syncs(site, machines, recorder):
 
 
 def kill_leader_with_very_slow_syncs(site, machines, recorder):
+    """A vote takes two syncs, so only attempts with a long random timeout succeed."""
     for machine in machines[1:]:
         machine.slow_syncs(2000)
     time.sleep(1)
     machines[0].kill()
-    wait_until(lambda: recorder.leader_name != machines[0].name, "another leader")
+    wait_until(lambda: recorder.leader_name != machines[0].name, "another leader", 300)
     recorder.wait_for_results(1)
     for machine in machines[1:]:
         machine.kill("strace")
