@@ -60,6 +60,9 @@ add_library(hyps_test_paths STATIC support/paths/paths.cpp)
 target_include_directories(hyps_test_paths PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(hyps_test_paths PRIVATE
   HYPS_SOURCE_DIR="${PROJECT_SOURCE_DIR}" HYPS_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+# It replaces `operator new` in the programs that link it.
+add_library(hyps_test_allocations STATIC support/allocations/allocations.cpp)
+target_include_directories(hyps_test_allocations PUBLIC ${PROJECT_SOURCE_DIR})
 # The user of a cluster, for what starts one.
 add_library(hyps_test_client STATIC support/client.cpp)
 target_compile_options(hyps_test_client PRIVATE ${compile_fast})
@@ -109,11 +112,10 @@ if(HYPS_TESTS)
   add_test(NAME tidy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/tidy_test.py)
   set_tests_properties(compose k3s skips tidy units PROPERTIES LABELS integration SKIP_RETURN_CODE 77)
 endif()
-# Not to be compiled together: files that repeat each other's names, and one that replaces `operator new`.
+# Not to be compiled together: files that repeat each other's names.
 if(HYPS_TESTS)
   set_target_properties(contract_bus PROPERTIES UNITY_BUILD OFF)
 endif()
-set_source_files_properties(unit/protocol/allocations.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(TARGET chaos_scenarios)
   target_compile_definitions(chaos_scenarios PRIVATE HYPS_FAULTS_LIBRARY="$<TARGET_FILE:hyps_faults>")
   add_dependencies(chaos_scenarios hyps_faults)

@@ -4,7 +4,7 @@
 
 #include "common/base/random.hpp"
 #include "common/protocol/codec.hpp"
-#include "tests/unit/protocol/allocations.hpp"
+#include "tests/support/allocations/allocations.hpp"
 #include "tests/unit/protocol/samples.hpp"
 
 namespace hyps::protocol {
@@ -84,7 +84,7 @@ TEST(HostileFrames, never_allocate_more_than_a_multiple_of_their_size) {
     frame[std::min(at + 3, frame.size() - 1)] = static_cast<char>(random.below(3) * 0x7f);
     repair_checksum(frame);
     const Blob blob = Blob::of(std::move(frame));
-    const auto bytes = test::bytes_allocated_by([&] { (void)decode(blob); });
+    const auto bytes = hyps::test::bytes_allocated_by([&] { (void)decode(blob); });
     ASSERT_LE(bytes, 4096 + kMultiple * blob.size()) << "round " << round;
   }
 }
@@ -94,7 +94,7 @@ TEST(HostileFrames, of_very_many_empty_elements_stay_within_the_multiple) {
   assign.partitions.resize(300'000);
   const Blob blob = encode(assign);
   bool ok = false;
-  const auto bytes = test::bytes_allocated_by([&] { ok = decode(blob).ok(); });
+  const auto bytes = hyps::test::bytes_allocated_by([&] { ok = decode(blob).ok(); });
   EXPECT_TRUE(ok);
   EXPECT_LE(bytes, kMultiple * blob.size());
 }

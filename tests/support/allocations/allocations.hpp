@@ -4,9 +4,9 @@
 #include <cstddef>
 #include <functional>
 
-namespace hyps::protocol::test {
+namespace hyps::test {
 
 // Freeing is not subtracted, so this is an upper bound of what `work` held at once.
 std::size_t bytes_allocated_by(const std::function<void()>& work);
 
-}  // namespace hyps::protocol::test
+}  // namespace hyps::test

@@ -1,4 +1,4 @@
-#include "tests/unit/protocol/allocations.hpp"
+#include "tests/support/allocations/allocations.hpp"
 
 #include <atomic>
 #include <cstdlib>
@@ -17,10 +17,13 @@ void* operator new(std::size_t size) {
   if (memory == nullptr) throw std::bad_alloc();
   return memory;
 }
+void* operator new(std::size_t size, const std::nothrow_t& /*tag*/) noexcept {
+  return operator new(size);
+}
 void operator delete(void* memory) noexcept { std::free(memory); }
 void operator delete(void* memory, std::size_t /*size*/) noexcept { std::free(memory); }
 
-namespace hyps::protocol::test {
+namespace hyps::test {
 
 std::size_t bytes_allocated_by(const std::function<void()>& work) {
   allocated_bytes = 0;
@@ -30,4 +33,4 @@ std::size_t bytes_allocated_by(const std::function<void()>& work) {
   return allocated_bytes;
 }
 
-}  // namespace hyps::protocol::test
+}  // namespace hyps::test
