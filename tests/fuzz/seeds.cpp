@@ -140,6 +140,38 @@ void add_detectors(Corpus corpus) {
   }
 }
 
+void add_forms(Corpus corpus) {
+  corpus.add(
+      "multipart/form-data; boundary=\"b\"\n--b\r\nContent-Disposition: form-data; name=\"image\"; "
+      "filename=\"a.jpg\"\r\n\r\npixels\r\n--b\r\nContent-Disposition: form-data; "
+      "name=min_confidence\r\n\r\n0.5\r\n--b--\r\n");
+}
+
+void add_tensor_requests(Corpus corpus) {
+  const std::string input = R"({"id":"1","inputs":[{"name":"x","datatype":"FP32","shape":[1,2],)";
+  corpus.add("\n" + input + R"("data":[[1,2.5]]}],"outputs":[{"name":"y"}]})");
+  const std::string binary =
+      input + R"("parameters":{"binary_data_size":8}}],"parameters":{"binary_data_output":true}})";
+  corpus.add(std::to_string(binary.size()) + "\n" + binary + "12345678");
+}
+
+void add_cameras(Corpus corpus) {
+  for (const std::string option : {"door=0,0,1,0,1,1", "dog=0.5"}) {
+    corpus.add(option + R"(
+        {"name":"a","display_name":"A","url":"rtsp://u:p@host/1","model":"m","gateway":"","fps":5,
+         "rotation":90,"max_side":640,"zones":{"yard":[[0,0],[1,0],[1,1]]},"revision":"1",
+         "thresholds":{"person":0.6},"motion":true,"sensitivity":0.5})");
+  }
+}
+
+void add_mjpeg_streams(Corpus corpus) {
+  using namespace image::testing;
+  const std::string frame = jpeg_of(smooth(12, 10), Jpeg::colour);
+  corpus.add(frame + frame);
+  corpus.add(frame + "\r\n--b\r\nContent-Type: image/jpeg\r\n\r\n" + frame.substr(0, 200) + frame);
+  corpus.add("data:image/jpeg;base64,/9j/4AAQSkZJRgABAQ==");
+}
+
 void write_all(const fs::path& root) {
   add_messages({root, "message"});
   add_streams({root, "stream"});
@@ -152,6 +184,10 @@ void write_all(const fs::path& root) {
   add_preprocessing({root, "preprocess"});
   add_detectors({root, "detector"});
   add_archives({root, "npz"});
+  add_forms({root, "form"});
+  add_tensor_requests({root, "kserve"});
+  add_cameras({root, "camera"});
+  add_mjpeg_streams({root, "mjpeg"});
   Corpus(root, "seal").add(std::string(200, '\1'));
 }
 

@@ -1,0 +1,24 @@
+// Camera definitions as the hub stores them, and the options --zone and --threshold.
+#include "services/gateway/cameras/camera.hpp"
+
+#include "tests/fuzz/check.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace hyps;
+  using gateway::Camera;
+  const auto [option, record] = fuzz::header_and_body(data, size);
+  Camera camera;
+  try {
+    parse_json(record.text()).get_to(camera);
+  } catch (const gateway::Json::exception&) {
+    return 0;
+  }
+  if (!fuzz::succeeded(add_zone(camera, option))) (void)add_threshold(camera, option);
+  if (!fuzz::succeeded(check(camera))) return 0;
+  const auto stored = parse_json(gateway::to_text(camera)).get<Camera>();
+  fuzz::require(check(stored).ok(), "a valid camera is invalid once it is stored");
+  const auto result = parse_json(R"({"picture": {"width": 64, "height": 48},
+      "detections": [{"label": "person", "class": 0, "score": 0.5, "box": [1, 2, 30, 40]}]})");
+  fuzz::require(filtered(stored, result)["detections"].size() <= 1, "an invented detection");
+  return 0;
+}
