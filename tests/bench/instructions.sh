@@ -16,31 +16,16 @@ if [[ ${1:-} == --steps ]]; then
   shift
 fi
 export QEMU_CPU=${QEMU_CPU:-cortex-a72}
-case $QEMU_CPU in
-  cortex-a72) part=0xd08 features='' ;;
-  cortex-a76) part=0xd0b features='atomics fphp asimdhp asimdrdm lrcpc dcpop asimddp' ;;
-  *) echo "instructions.sh: QEMU_CPU must be cortex-a72 or cortex-a76" >&2; exit 2 ;;
-esac
 
-root=build/root-arm64-13
 build=build/instructions
 deploy/cross/root.sh arm64 13 >&2
-deploy/cross/inside.sh $root arm64 "
+deploy/cross/inside.sh build/root-arm64-13 arm64 "
   cmake --preset release -B $build -DHYPS_TESTS=OFF -DCMAKE_TOOLCHAIN_FILE=deploy/cross/arm64.cmake >/dev/null
   cmake --build $build --target bench_instructions
   aarch64-linux-gnu-g++ -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.cpp" >&2
 cc -O2 -shared -fPIC -o $build/count.so tests/bench/instructions/count.c
 
-# The libraries choose their kernels from /proc/cpuinfo, which QEMU would take from the host.
-machine=$build/$QEMU_CPU
-mkdir -p "$machine/proc"
-ln -sfn "$PWD/$root/lib" "$PWD/$root/usr" "$machine"
-for ((cpu = 0; cpu < $(nproc --all); ++cpu)); do
-  printf '%s\t: %s\n' processor $cpu Features "fp asimd cpuid $features" 'CPU implementer' 0x41 \
-    'CPU architecture' 8 'CPU variant' 0x0 'CPU part' $part 'CPU revision' 3
-  echo
-done >"$machine/proc/cpuinfo"
-emulate() { qemu-aarch64 -L "$machine" -plugin $build/count.so "$@"; }
+emulate() { tests/support/emulate_pi.sh -plugin $build/count.so "$@"; }
 
 # Reads the lines of bench_instructions. $1 is ONNX Runtime's count, if there is one.
 summarise() {

@@ -35,6 +35,7 @@ Digest digest_of_results() {
 
 TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu ";
+  const std::string pi = "asimd XNNPACK 2024, oneDNN 3.7.2 cc 14.2.0 libc 2.41 cpu 0x41 ";
   // Each row is the output of a run. After raising the revision, replace all rows by those that you
   // can produce, and never relabel one.
   const std::map<std::string, std::string> known{
@@ -43,6 +44,9 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
       {"sse41" + same + "GenuineIntel 6 106 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
       {"avx2" + same + "AuthenticAMD 25 1 r9", "b84e0b0f530b4fae9cd6633f339a52d4"},
       {"sse41" + same + "AuthenticAMD 25 1 r9", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      // tests/arm_digests.sh produces these under emulation.
+      {pi + "0xd08 r9", "da03ef6af31942cbb38d59ab736f638b"},
+      {pi + "0xd0b r9", "da03ef6af31942cbb38d59ab736f638b"},
   };
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();
