@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 // Grey noise, with a white square whose left edge is at `x`.
 video::Frame scene(int x, int side = 40) {
   static Random random(1);
-  image::YuvImage image{.width = 640, .height = 360};
+  image::YuvImage image{.width = 640, .height = 360, .bytes = {}};
   std::string bytes(image.size(), '\0');
   for (char& byte : bytes) byte = static_cast<char>(90 + random.below(30));
   for (int y = 100; y < 100 + side; ++y) std::fill_n(bytes.begin() + y * 640 + x, side, '\xeb');
