@@ -3,7 +3,7 @@
 # missing first.
 #
 #   tests/run.sh            all tests, linters, the Raspberry Pi package, and some libraries under sanitizers
-#   tests/run.sh --all      also every library under sanitizers, the fuzzers and this machine's package
+#   tests/run.sh --all      also every library under sanitizers, the fuzzers and the long tests; it takes hours
 #   tests/run.sh --quick    release build, unit, contract, conformance and simulation tests only
 #   CI=true …               an unexpected skip is a failure (tests/skips/expected.txt)
 #   HYPS_ASSETS=DIR …       with a folder of pretrained models and photos (default: a folder `assets`
@@ -82,6 +82,7 @@ build_the_rest() {
   [[ $extent != --all ]] || all=ON
   cmake --preset asan -DHYPS_BENCH=OFF -DHYPS_SANITIZE_TESTS=$all -DHYPS_SANITIZE=$checks
   cmake --build --preset asan --target "${sanitized[@]}"
+  [[ $all == OFF ]] || cmake --build --preset asan --target hyps hyps-{gateway,hub,manager,voter,worker} hyps_faults
   cmake --preset tsan -DHYPS_BENCH=OFF
   cmake --build --preset tsan --target unit_runtime unit_bus contract_bus
   if [[ $EUID == 0 ]]; then IMAGE=no deploy/package.sh arm64 13; fi
@@ -93,7 +94,7 @@ trap 'for group in "${background[@]}"; do kill -- "-$group" 2>/dev/null || true;
 in_background() { # NAME COMMAND...
   set -m
   (
-    renice -n 19 $BASHPID >/dev/null
+    renice -n "${niceness:-19}" $BASHPID >/dev/null
     set -e
     "${@:2}"
   ) >"build/$1.log" 2>&1 &
@@ -103,6 +104,30 @@ in_background() { # NAME COMMAND...
 wait_for_background() { # NAME
   wait "${background[$1]}" || { tail -n 200 "build/$1.log"; exit 1; }
   unset "background[$1]"
+}
+show_background() { # NAME
+  local status=0
+  wait "${background[$1]}" || status=$?
+  unset "background[$1]"
+  cat "build/$1.log"
+  return $status
+}
+
+# These take hours together, so a failure does not keep the others from running.
+failed=()
+long_test() { # TITLE COMMAND...
+  say "$1"
+  "${@:2}" > >(tee -a "$log") 2>&1 || failed+=("$1")
+}
+
+search_for_bugs() {
+  local status=0
+  # File by file: so built, every file must include what it uses.
+  cmake --preset fuzz -DCMAKE_UNITY_BUILD=OFF >/dev/null
+  tests/fuzz/run.sh || status=$?
+  tests/arm_digests.sh || status=$?
+  tests/sim/bite.sh || status=$?
+  return $status
 }
 
 # Nothing depends on the linters, so they also yield to the builds in the background.
@@ -158,28 +183,27 @@ wait_for_background lint
 logged cat build/lint.log
 
 if [[ $extent == --all ]]; then
-  say "Fuzzing"
-  # File by file: so built, every file must include what it uses.
-  cmake --preset fuzz -DCMAKE_UNITY_BUILD=OFF >/dev/null
-  tests/fuzz/run.sh
-  say "The simulation finds each planted bug"
-  tests/sim/bite.sh
-  say "The gateway with real clients, and four streams for 30 minutes"
-  logged tests/gateway/clients.sh
-  tests/gateway/soak.py
-  say "20,000 jobs through every fault of the control nodes"
-  logged tests/failover/run.py --rounds 2 --jobs 20000
-  logged tests/failover/run.py --unfenced --rounds 3 delay_commit
-  say "This machine's Debian package"
-  logged tests/package/run.sh
-  say "deploy/cluster.sh on four machines"
-  logged tests/cluster/run.sh
+  in_background searches search_for_bugs
+  niceness=0 in_background soak tests/gateway/soak.py
+  long_test "Hubs, gateways and control nodes under the sanitizers" tests/sanitized.sh build/asan/bin
+  long_test "20,000 jobs through every fault of the control nodes" tests/failover/run.py --rounds 2 --jobs 20000
+  long_test "The history without fencing" tests/failover/run.py --unfenced --rounds 3 delay_commit
+  long_test "The gateway with real clients" tests/gateway/clients.sh
+  long_test "This machine's Debian package" tests/package/run.sh
+  long_test "deploy/cluster.sh on four machines" tests/cluster/run.sh
+  long_test "Four streams for 30 minutes" show_background soak
+  long_test "Fuzzing, the digests of Raspberry Pis, and the simulation's planted bugs" show_background searches
+  if ((${#failed[@]})); then
+    printf 'FAILED: %s\n' "${failed[@]}"
+    exit 1
+  fi
 else
-  skip "the other libraries, the store and the simulation under AddressSanitizer; only with --all"
+  skip "the other libraries, the store, the simulation and the services under AddressSanitizer; only with --all"
   skip "tritonclient, Ultralytics and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "the search for the simulation's planted bugs; only with --all"
   skip "fuzzing; only with --all"
+  skip "the digests of emulated Raspberry Pis; only with --all"
   skip "this machine's Debian package; only with --all"
   skip "deploy/cluster.sh on four machines; only with --all"
 fi

@@ -121,7 +121,8 @@ class Http(unittest.TestCase):
         self.fails(400, "not a KServe", "/v2/models/two/infer", "\n" * (14 << 20) + "x")
         self.fails(400, "exceeds 4096 bytes", *request(name='\\",' * (1 << 20)))
         status = Path(f"/proc/{site.processes['gateway'].pid}/status").read_text()
-        self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]), 120_000)
+        if "ASAN_OPTIONS" not in site.environment:  # The sanitizer retains freed memory.
+            self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status)[1]), 120_000)
         self.fails(400, LENGTH, "/v2/models/two/infer", "{}", {LENGTH: 3})
 
     def test_kserve_with_tiles(self):

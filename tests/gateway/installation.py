@@ -84,6 +84,7 @@ class Installation(contextlib.ExitStack):
         self.port, self.http_port, self.websocket_port = free_port(), free_port(), free_port()
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.home),
                             "HYPS_BROKER": f"127.0.0.1:{self.port}"}
+        self.environment |= {key: os.environ[key] for key in os.environ if "SAN_OPTIONS" in key}
         self.processes = {}
         self.tls = None
 
