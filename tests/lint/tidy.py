@@ -24,6 +24,7 @@ BUILD = Path(sys.argv[1]).resolve()
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "hyps-tidy"
 ANALYZER = "clang-analyzer-"
 FUNCTION_BODY = r"[)\]][^;{}]*\{"
+ENTRY_POINT = r"int (main|LLVMFuzzerTestOneInput)\("
 MAIN_FILE_CHECKS = {"misc-unused-using-decls": r"\busing\s+(?!namespace\b)[^=;]*;",
                     "misc-unused-alias-decls": r"\bnamespace\s+\w+\s*=",
                     "readability-redundant-preprocessor": r"(?s)#\s*if.*#\s*if"}
@@ -80,7 +81,7 @@ def units_of(files: list[str], prefix: str, depth: int) -> list[tuple[str, list[
     groups = defaultdict(list)
     for file in files:
         parts = Path(file).parts
-        is_program = "int main(" in Path(file).read_text()
+        is_program = re.search(ENTRY_POINT, Path(file).read_text())
         groups[parts if is_program else parts[:2 if parts[0] == "tests" else depth]].append(file)
     units = []
     for parts, members in groups.items():
