@@ -39,7 +39,8 @@ export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alon
 begin=$SECONDS
 
 say "2. Starting a broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
-"$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
+# With the default threshold, the hub would replace the worker that step 5 freezes within a second.
+HYPS_WORKER_SILENCE_PHI=100 "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
 cluster=$!
 for _ in $(seq 700); do
   grep -q 'The cluster is up' "$scratch/up.log" && break
@@ -54,7 +55,7 @@ say "3. Deploying the model: the manager splits it and places the partitions"
 "$bin/hyps" deploy models/shapes.onnx
 "$bin/hyps" get partitions
 
-"$bin/hyps" logs --follow >"$scratch/events" &
+exec {events}< <(exec "$bin/hyps" logs --follow)
 watcher=$!
 
 say "4. Classifying the sample images"
@@ -79,20 +80,17 @@ victim_pid=$(pid_of "$victim")
 frozen=$victim_pid
 hub_pid=$(pid_of hub)
 say "5. Freezing $victim (it runs $first), sending an image, then killing $victim and the hub with SIGKILL"
-past=$(wc -l <"$scratch/events")
+while read -r -t 0.5 -u "$events" _; do :; done # the events of the earlier jobs
 kill -STOP "$victim_pid"
 "$bin/hyps" infer models/images/star.jpg -o json >"$scratch/answer.json" &
 question=$!
 stored=0
-# Before the frozen worker is found out, after a second.
-for _ in $(seq 400); do
-  stored=$(tail -n +$((past + 1)) "$scratch/events" | grep -cE ' ms  stored ' || true)
-  [[ $stored -ge $before ]] && break
-  sleep 0.01
+# Until the kill, nothing here starts a process or writes a file: on a busy machine, either can take so long that the job finishes.
+while ((stored < before)) && read -r -t 10 -u "$events" job _ _ event _; do
+  [[ $event != stored ]] || stored=$((stored + 1))
 done
 kill -9 "$victim_pid" "$hub_pid"
 unset frozen
-job=$(tail -n +$((past + 1)) "$scratch/events" | awk '{ print $1; exit }')
 echo "killed with $stored partitions of job ${job:-?} stored"
 wait "$question" || fail "the interrupted job returned no result"
 
