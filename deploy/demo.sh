@@ -39,7 +39,7 @@ export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alon
 begin=$SECONDS
 
 say "2. Starting a broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
-# With the default threshold, the hub would replace the worker that step 5 freezes within a second.
+# Step 5 freezes a worker. With the default threshold, the hub would replace it within a second.
 HYPS_WORKER_SILENCE_PHI=100 "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
 cluster=$!
 for _ in $(seq 700); do
