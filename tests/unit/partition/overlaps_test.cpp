@@ -63,8 +63,9 @@ TEST(Overlaps, GiveTheWholeModelsResultWhicheverTilesReuseThem) {
     SCOPED_TRACE(seed);
     const cnn::Graph graph = random_chain(seed);
     Random random(seed);
-    auto plan = grid_of(graph, static_cast<int>(random.between(2, 5)),
-                        static_cast<int>(random.between(1, 5)));
+    const auto rows = static_cast<int>(random.between(2, 5));
+    const auto columns = static_cast<int>(random.between(1, 5));
+    auto plan = grid_of(graph, rows, columns);
     ASSERT_TRUE(plan.ok()) << plan.error().message;
     if (seed % 2 == 0) add_bands(graph, *plan, {}, 0);
     if (seed % 3 == 0) let_report_join(*plan);
