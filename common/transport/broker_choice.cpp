@@ -48,6 +48,14 @@ void BrokerChoice::note_unreachable() {
   move_to_other([](const auto& other) { return other.leader.empty() && !other.problem.empty(); });
 }
 
+bool BrokerChoice::expects_leader() const {
+  const auto is_healthy = [](const Announcement& one) {
+    return !one.node.empty() && one.problem.empty() && !one.is_retired;
+  };
+  return is_healthy(current_) ||
+         std::ranges::any_of(others_, [&](const auto& other) { return is_healthy(other.second); });
+}
+
 std::vector<Address> BrokerChoice::other_brokers() const {
   std::vector<Address> others;
   if (given_.size() > 1) {

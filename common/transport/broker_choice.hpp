@@ -22,6 +22,8 @@ class BrokerChoice {
   [[nodiscard]] const Address& broker() const { return broker_; }
   [[nodiscard]] std::vector<Address> other_brokers() const;
   [[nodiscard]] std::string refusal() const { return current_.refusal(); }
+  // True if a control node has answered, and sees nothing that would prevent an election.
+  [[nodiscard]] bool expects_leader() const;
   // The cluster's ID and addresses, which a restarted client needs.
   [[nodiscard]] const Announcement& directory() const { return directory_; }
 

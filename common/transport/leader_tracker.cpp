@@ -59,6 +59,11 @@ std::string LeaderTracker::refusal() const {
   return choice_.refusal();
 }
 
+bool LeaderTracker::expects_leader() const {
+  const std::lock_guard lock(mutex_);
+  return choice_.expects_leader();
+}
+
 void LeaderTracker::receive(const Address& from, std::string_view payload) {
   const auto announcement = decode_announcement(payload);
   const std::lock_guard lock(mutex_);

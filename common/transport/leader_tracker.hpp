@@ -20,6 +20,7 @@ class LeaderTracker {
 
   [[nodiscard]] Address broker() const;
   [[nodiscard]] std::string refusal() const;  // That of the current broker's hub.
+  [[nodiscard]] bool expects_leader() const;
   void receive(const Address& from, std::string_view payload);
   void note_unreachable();
   // Opens and closes the watching connections, and returns the broker, which is then not watched: a

@@ -225,6 +225,16 @@ class Operation(unittest.TestCase):
             self.assertIn(done[0]["job"], site.hyps("get", "jobs").stdout)
             self.assertIn(" star ", site.hyps("infer", STAR).stdout)
 
+    def test_a_command_waits_for_a_slow_election(self):
+        with Site(("hub", "manager", "worker")) as site:
+            for machine in site.machines:
+                machine.settings["hub"]["control_election_timeout_ms"] = 5000
+            site.machines[0].start()
+            leader = site.heal()[0]
+            leader.kill()
+            status = json.loads(site.hyps("get", "status", "-o", "json").stdout)
+            self.assertNotIn(status["control"]["leader"], ("", leader.name))
+
     def test_the_wear_figure_includes_etcd(self):
         def number_after(key, text):
             return float(re.search(rf"\n{key} (\S+)", text)[1])

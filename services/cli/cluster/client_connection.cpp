@@ -26,6 +26,8 @@ constexpr Milliseconds kLookAgain{100};
 constexpr int kProbeMs = 1000;
 // The time for a hub on the default port to show itself, or for `hyps up` to write its address.
 constexpr Milliseconds kWaitBeforeInit{2000};
+// Replacing a leader takes at most 10 s with the default settings.
+constexpr Milliseconds kWaitForElection{15'000};
 
 // This user's, unless another one is said.
 Result<std::string> own_certificate() {
@@ -82,7 +84,7 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
   return options;
 }
 
-Error no_broker(const BrokerAddress& broker, const std::string& reason) {
+Error no_broker(const BrokerAddress& broker, const std::string& reason, bool is_electing) {
   if (reason.starts_with(bus::kTlsFailure) || reason.starts_with(bus::kRefusalPrefix)) {
     return {ErrorKind::disconnected, reason};
   }
@@ -92,6 +94,11 @@ Error no_broker(const BrokerAddress& broker, const std::string& reason) {
             fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
                         "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",
                         broker.host, broker.port)};
+  }
+  if (is_electing) {
+    return {ErrorKind::disconnected,
+            "the control nodes have no leader yet; try again, and check their hubs' logs if this "
+            "lasts"};
   }
   if (broker.has_tls && bus::probe(broker.host, broker.port, kProbeMs).ok()) {
     return {ErrorKind::disconnected, fmt::format("no hub answers at broker {}:{}{}{}", broker.host,
@@ -113,11 +120,11 @@ Error not_initialized() {
 Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
                                                const std::vector<std::string>& watched) {
   const auto start = std::chrono::steady_clock::now();
-  const auto deadline = start + timeout;
   for (;;) {
     HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
     HYPS_TRY(Client::Options options, client_options(broker));
     options.watched = watched;
+    const auto tracker = options.mqtt.tracker;
     HYPS_TRY(auto client, Client::start(std::move(options)));
     // A `hyps up` that was begun just before says only now where its broker is.
     for (bool is_elsewhere = false; !is_elsewhere;) {
@@ -127,6 +134,8 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
       // Debian's own Mosquitto has the default port, so a connection does not prove a cluster.
       const bool has_no_cluster = needs_init(cli.broker) && !client->is_hub_online() &&
                                   environment("HYPS_BROKER_USERNAME").empty();
+      const bool is_electing = tracker->expects_leader();
+      const auto deadline = start + (is_electing ? std::max(timeout, kWaitForElection) : timeout);
       const auto found = find_broker(cli.broker);
       is_elsewhere = found.ok() && *found != broker;
       if (has_no_cluster) {
@@ -135,7 +144,7 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
       } else if (connected) {
         if (!is_elsewhere) return client;
       } else if (reason.starts_with(bus::kTlsFailure) || now >= deadline) {
-        return no_broker(broker, reason);
+        return no_broker(broker, reason, is_electing);
       }
     }
   }

@@ -57,6 +57,21 @@ TEST(BrokerChoice, LearnsWhyThereIsNoLeader) {
   EXPECT_EQ(choice.refusal(), "the control node b is alone");
 }
 
+TEST(BrokerChoice, ExpectsALeaderWhileAnyNodeThatAnswersCouldElectOne) {
+  BrokerChoice choice({broker_of("a")}, announced("a", "a", 1));
+  EXPECT_FALSE(choice.expects_leader());
+  choice.receive(broker_of("b"), announced("b", "a", 1));
+  EXPECT_TRUE(choice.expects_leader());
+  Announcement leaderless = announced("b", "", 1);
+  choice.receive(broker_of("b"), leaderless);
+  EXPECT_TRUE(choice.expects_leader());
+  leaderless.problem = "is alone";
+  choice.receive(broker_of("b"), leaderless);
+  EXPECT_FALSE(choice.expects_leader());
+  choice.receive(broker_of("a"), {});
+  EXPECT_FALSE(choice.expects_leader());
+}
+
 TEST(BrokerChoice, MovesToASingleHubOnlyFromARetiredNode) {
   BrokerChoice choice({broker_of("a")});
   Announcement leaderless = announced("a", "", 1);
