@@ -1,6 +1,9 @@
 // hyps-worker: wiring only.
 #include <fmt/format.h>
 
+#include <future>
+
+#include "common/base/priority.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
 #include "common/engine/engine.hpp"
@@ -46,11 +49,20 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   return shell;
 }
 
+// The engine's threads inherit their priority from the thread that creates it.
+std::unique_ptr<engine::Engine> make_engine(const worker::Options& options) {
+  const auto make = [&] {
+    lower_priority(kInferenceNiceness);
+    return engine::make_onednn_engine(static_cast<int>(options.threads),
+                                      engine::kernels_named(options.engine));
+  };
+  return std::async(std::launch::async, make).get();
+}
+
 Status serve(const worker::Options& options) {
   service::prepare_process("worker " + options.id, options.log);
   worker::keep_heap_small(options.memory);
-  auto engine = engine::make_onednn_engine(static_cast<int>(options.threads),
-                                           engine::kernels_named(options.engine));
+  auto engine = make_engine(options);
   worker::ShellOptions shell_config = shell_options(options, *engine);
   runtime::log_info("started",
                     {{"memory", std::to_string(options.memory)},

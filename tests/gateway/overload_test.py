@@ -14,8 +14,8 @@ OLDER = sorted(path.parent for path in ROOT.parent.glob("*/released/*/bin/hyps-g
 
 
 def niceness_of(pid):
-    return {os.getpriority(os.PRIO_PROCESS, int(thread.name))
-            for thread in Path(f"/proc/{pid}/task").iterdir()}
+    return [os.getpriority(os.PRIO_PROCESS, int(thread.name))
+            for thread in Path(f"/proc/{pid}/task").iterdir()]
 
 
 class Overload(unittest.TestCase):
@@ -53,12 +53,17 @@ class Overload(unittest.TestCase):
         self.site.hyps("camera", "remove", "door")
         eventually(lambda: not self.frames())
 
+    def test_all_inference_threads_have_a_low_priority(self):
+        self.site.service("worker", "w3", zone="safe", threads=4)
+        low = min(os.getpriority(os.PRIO_PROCESS, 0) + 10, 19)
+        eventually(lambda: niceness_of(self.site.processes["w3"].pid).count(low) >= 4)
+
     def test_busy_workers_stop_frames_at_the_gateway(self):
         site = self.site
         self.add(start_webcam(site).url + "/stream", "--motion", "off", "--fps", "20")
         own = os.getpriority(os.PRIO_PROCESS, 0)
-        self.assertEqual(niceness_of(self.decoders()[0]), {min(own + 5, 19)})
-        self.assertEqual(niceness_of(site.processes["w1"].pid), {own, min(own + 10, 19)})
+        self.assertEqual(set(niceness_of(self.decoders()[0])), {min(own + 5, 19)})
+        self.assertEqual(set(niceness_of(site.processes["w1"].pid)), {own, min(own + 10, 19)})
         for name in "w1", "w2":
             site.processes[name].send_signal(signal.SIGSTOP)
         before = site.json("get", "status")["jobs_superseded"]
