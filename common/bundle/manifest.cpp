@@ -61,6 +61,7 @@ Result<Manifest> manifest_from(const nlohmann::json& json) {
   if (const auto input = json.find("network_input"); input != json.end()) {
     HYPS_TRY(manifest.network_input, value_from(*input));
   }
+  if (json.value("precision", "") == "fp16") manifest.precision = cnn::Precision::fp16;
   return manifest;
 }
 
@@ -84,6 +85,7 @@ Status write_manifest(const Manifest& manifest, const std::filesystem::path& fil
                       {"outputs", to_json(manifest.outputs)},
                       {"memory_bytes", manifest.memory_bytes}};
   if (manifest.network_input) json["network_input"] = to_json(*manifest.network_input);
+  if (manifest.precision == cnn::Precision::fp16) json["precision"] = "fp16";
   return write_file(file, json.dump(2) + "\n");
 }
 

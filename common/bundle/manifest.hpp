@@ -21,6 +21,7 @@ struct Manifest {
   std::int64_t memory_bytes = 0;
   // What the network takes, where only some rows of it are made of the picture here, or none.
   std::optional<cnn::Value> network_input = {};
+  cnn::Precision precision = cnn::Precision::fp32;
 };
 
 Status write_manifest(const Manifest& manifest, const std::filesystem::path& file);

@@ -43,6 +43,7 @@ Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& 
                               bool keep_fp16) {
   const auto file = dir / "model.onnx";
   HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  graph.precision = manifest.precision;
   std::vector<cnn::Value> inputs = manifest.inputs;
   if (manifest.network_input) {
     if (graph.inputs.empty() || !is_part_of(graph.inputs[0], *manifest.network_input)) {

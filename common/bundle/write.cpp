@@ -117,7 +117,8 @@ Manifest manifest_of(const cnn::Graph& graph, const partition::Plan& plan, const
           part.inputs,
           partition::as_task(part, /*reuses=*/false).outputs,
           part.memory_bytes(),
-          network_input_of(graph, part)};
+          network_input_of(graph, part),
+          partition::precision_of(graph, part)};
 }
 
 }  // namespace hyps::bundle

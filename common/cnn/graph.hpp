@@ -34,6 +34,9 @@ struct Value {
   }
 };
 
+// The arithmetic that engines may use. Inputs, outputs and weights are float32 in either case.
+enum class Precision { fp32, fp16 };
+
 struct Graph {
   std::string name;
   int opset = 13;                         // of the default ONNX domain
@@ -42,6 +45,7 @@ struct Graph {
   std::map<std::string, Tensor> weights;  // every constant, by name
   std::vector<Node> nodes;                // topological order
   std::map<std::string, Value> values;    // inputs and node outputs; filled by infer_shapes
+  Precision precision = Precision::fp32;
 
   [[nodiscard]] const Value& value(const std::string& value_name) const {  // REQUIRES: it exists
     return values.at(value_name);

@@ -96,6 +96,13 @@ struct SoftmaxKernel {
   std::int64_t inner = 1;
 };
 
+// inputs: x [N,sides*bins,M], w with `bins` elements; y [N,1,sides,M] is the mean of w under the
+// softmax of each side's bins. Detectors such as YOLOv8 decode the sides of their boxes this way.
+struct ExpectationKernel {
+  static constexpr std::int64_t kMaxBins = 32;
+  std::int64_t bins = 1;
+};
+
 // inputs: x; across channels: x / (bias + alpha / size * sum of squares over the window)^beta
 struct LrnKernel {
   std::int64_t size = 1;
@@ -184,6 +191,6 @@ using Kernel =
     std::variant<ConvKernel, DeconvKernel, PoolKernel, MatMulKernel, UnaryKernel, BinaryKernel,
                  PReluKernel, AffineKernel, SoftmaxKernel, LrnKernel, ConcatKernel, ViewKernel,
                  StridedKernel, PadKernel, ResizeKernel, ReduceKernel, LayerNormKernel,
-                 QuantiseKernel, IntegerConvKernel, ReferenceKernel>;
+                 QuantiseKernel, IntegerConvKernel, ExpectationKernel, ReferenceKernel>;
 
 }  // namespace hyps::cnn

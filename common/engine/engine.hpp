@@ -78,6 +78,8 @@ class Engine {
   [[nodiscard]] virtual std::string arithmetic() const = 0;
   // What packs alike: ISA, library and its version. Part of the key of packed weights.
   [[nodiscard]] virtual std::string packer() const = 0;
+  // Whether it computes a graph of Precision::fp16 in fp16. Otherwise it uses fp32.
+  [[nodiscard]] virtual bool has_fp16() const { return false; }
 };
 
 // What computes convolutions, products and what lies between them; oneDNN does the rest.

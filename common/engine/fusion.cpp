@@ -19,7 +19,8 @@ struct Uses {
 
 class Fuser {
  public:
-  Fuser(const cnn::Graph& graph, Program program) : graph_(graph), groups_(std::move(program)) {
+  Fuser(const cnn::Graph& graph, Program program, Residuals residuals)
+      : graph_(graph), residuals_(residuals), groups_(std::move(program)) {
     for (std::size_t i = 0; i < groups_.size(); ++i) note_uses(i);
     for (const auto& output : graph.outputs) uses_[output.name].output = true;
   }
@@ -138,11 +139,21 @@ class Fuser {
 
   bool absorb_add(std::size_t i, const std::string& value, const std::string& residual) {
     Group* host = host_of(value);
-    if (host == nullptr || !is_conv(*host) || !host->post.empty()) return false;
-    if (!may_overwrite(residual, i, owner_[value])) return false;
+    if (host == nullptr || !is_conv(*host)) return false;
+    const bool overwrites = host->post.empty() && may_overwrite(residual, i, owner_[value]);
+    if (!overwrites && !may_read(residual, owner_[value])) return false;
     if (graph_.value(value).shape != graph_.value(residual).shape) return false;
     host->post.push_back({PostOp::Kind::add, {}, residual});
     return take(*host, i);
+  }
+
+  bool may_read(const std::string& residual, std::size_t host) {
+    const Group& group = groups_[host];
+    const cnn::Value& sum = graph_.value(group.outputs().front());
+    const auto adds = [](const PostOp& post) { return post.kind == PostOp::Kind::add; };
+    return residuals_ == Residuals::read && sum.shape.size() == 4 &&
+           cnn::element_count(sum.shape) > 0 && !graph_.is_weight(residual) &&
+           uses_[residual].made < host && std::ranges::none_of(group.post, adds);
   }
 
   // The sum is written over the residual when `host` runs: it must exist by then, and whoever else
@@ -166,6 +177,7 @@ class Fuser {
   }
 
   const cnn::Graph& graph_;
+  const Residuals residuals_;
   Program groups_;
   std::map<std::string, Uses> uses_;
   std::map<std::string, std::size_t> owner_;  // value → position of the group that gives it
@@ -189,9 +201,9 @@ Program live_part(const cnn::Graph& graph, Program program) {
 
 }  // namespace
 
-Program fuse(const cnn::Graph& graph, Program program) {
+Program fuse(const cnn::Graph& graph, Program program, Residuals residuals) {
   find_functions(graph, program);
-  return Fuser(graph, live_part(graph, std::move(program))).run();
+  return Fuser(graph, live_part(graph, std::move(program)), residuals).run();
 }
 
 }  // namespace hyps::engine

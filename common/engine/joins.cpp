@@ -41,7 +41,7 @@ std::span<const std::string> reunited(const cnn::Graph& graph, const ChannelPart
                                       std::span<const std::string> inputs) {
   std::int64_t channels = 0;
   for (std::size_t i = 0; i < inputs.size() && parts.contains(inputs[i]); ++i) {
-    const auto& [whole, begin] = parts.at(inputs[i]);
+    const auto& [whole, begin, pixel] = parts.at(inputs[i]);
     if (whole != parts.at(inputs[0]).whole || begin != channels) break;
     channels += channels_of(graph, inputs[i]);
     if (channels == channels_of(graph, whole)) return inputs.first(i + 1);
@@ -49,7 +49,40 @@ std::span<const std::string> reunited(const cnn::Graph& graph, const ChannelPart
   return {};
 }
 
+// Maps that are flattened to [1,C,pixels] and then concatenated along the pixels.
+void join_pixels(const cnn::Graph& graph, const Program& program,
+                 const std::set<std::string>& movable, Joins& joins) {
+  std::map<std::string, std::string> originals;
+  for (const auto& [op, absorbed, scaling, post] : program) {
+    if (std::holds_alternative<cnn::ViewKernel>(op.kernel) && movable.contains(op.inputs[0]) &&
+        keeps_channels(graph.value(op.inputs[0]).shape, graph.value(op.outputs[0]).shape)) {
+      originals[op.outputs[0]] = op.inputs[0];
+    }
+    if (!joins_pixels(graph, op) || !std::ranges::all_of(op.inputs, [&](const auto& input) {
+          return originals.contains(input);
+        }))
+      continue;
+    std::int64_t pixel = 0;
+    for (const std::string& input : op.inputs) {
+      joins.try_emplace(originals.at(input), Join{op.outputs[0], 0, pixel});
+      pixel += graph.value(input).shape[2];
+    }
+  }
+}
+
 }  // namespace
+
+bool keeps_channels(const cnn::Shape& from, const cnn::Shape& to) {
+  return from.size() > 2 && to.size() > 2 && from[0] == to[0] && from[1] == to[1];
+}
+
+bool joins_pixels(const cnn::Graph& graph, const Operation& op) {
+  const auto* concat = std::get_if<cnn::ConcatKernel>(&op.kernel);
+  if (concat == nullptr || concat->axis != 2) return false;
+  const cnn::Value& whole = graph.value(op.outputs.front());
+  return whole.type == cnn::DType::f32 && whole.shape.size() == 3 && whole.shape[0] == 1 &&
+         whole.shape[1] > 1;
+}
 
 ChannelParts channel_parts(const cnn::Graph& graph, const Operation& op) {
   const auto* kernel = std::get_if<cnn::StridedKernel>(&op.kernel);
@@ -86,6 +119,7 @@ Joins find_joins(const cnn::Graph& graph, const Program& program) {
       rest = rest.subspan(std::max<std::size_t>(run.size(), 1));
     }
   }
+  join_pixels(graph, program, movable, joins);
   return joins;
 }
 

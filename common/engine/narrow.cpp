@@ -9,12 +9,13 @@ namespace {
 
 using Form = NarrowConvolution;
 constexpr int kLanes = Form::kBlock;
-constexpr int kSums = 12;  // vectors that fit into registers beside what is multiplied
+// Vectors that fit into registers beside what is multiplied.
+constexpr int kSums = kLanes == 4 ? 24 : 12;
 using V = VectorOf<kLanes>;
 
-// Blocks of outputs at a time: two, or the last three.
+// Blocks of outputs at a time: 16 outputs, or the last three blocks.
 std::int64_t blocks_from(std::int64_t block, std::int64_t blocks) {
-  return blocks - block == 3 ? 3 : std::min<std::int64_t>(blocks - block, 2);
+  return blocks - block == 3 ? 3 : std::min<std::int64_t>(blocks - block, 16 / kLanes);
 }
 
 template <int pixels, int blocks>
@@ -24,32 +25,32 @@ HYPS_INLINE void compute_tile(const Form& form, const Form::Memory& memory) {
 #pragma GCC unroll 12
   for (int p = 0; p < pixels; ++p) {
     from[p] = memory.x + p * form.step;
-#pragma GCC unroll 3
+#pragma GCC unroll 4
     for (int b = 0; b < blocks; ++b) sums[p][b] = load<kLanes>(memory.bias + b * kLanes);
   }
   const float* weights = memory.weights;
   for (const std::int64_t read : form.reads) {
     V w[blocks];
-#pragma GCC unroll 3
+#pragma GCC unroll 4
     for (int b = 0; b < blocks; ++b) w[b] = load<kLanes>(weights + b * kLanes);
     weights += blocks * kLanes;
 #pragma GCC unroll 12
     for (int p = 0; p < pixels; ++p) {
       const float value = from[p][read];
-#pragma GCC unroll 3
+#pragma GCC unroll 4
       for (int b = 0; b < blocks; ++b) sums[p][b] += value * w[b];
     }
   }
 #pragma GCC unroll 12
   for (int p = 0; p < pixels; ++p) {
     if (memory.residual != nullptr) {
-#pragma GCC unroll 3
+#pragma GCC unroll 4
       for (int b = 0; b < blocks; ++b) {
         sums[p][b] += load<kLanes>(memory.residual + p * form.pixel + b * form.next_block);
       }
     }
     finish<kLanes>(sums[p], form.ending);
-#pragma GCC unroll 3
+#pragma GCC unroll 4
     for (int b = 0; b < blocks; ++b) {
       store<kLanes>(memory.y + p * form.pixel + b * form.next_block, sums[p][b]);
     }
@@ -110,6 +111,9 @@ void NarrowConvolution::run(const Memory& memory, std::int64_t pixels) const {
     if (count == 1) compute_all<1>(pixels, *this, some);
     if (count == 2) compute_all<2>(pixels, *this, some);
     if (count == 3) compute_all<3>(pixels, *this, some);
+    if constexpr (kLanes == 4) {
+      if (count == 4) compute_all<4>(pixels, *this, some);
+    }
     block += count;
   }
 }

@@ -19,7 +19,11 @@ struct NarrowConvolution {
   std::int64_t next_block = 0;
   Ending ending;
 
+#if defined(__aarch64__)
+  static constexpr std::int64_t kBlock = 4;
+#else
   static constexpr std::int64_t kBlock = 8;
+#endif
   // Whether this processor's instructions are those that it is written for.
   static bool is_possible();
 

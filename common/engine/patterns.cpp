@@ -29,6 +29,7 @@ class Finder {
         op.inputs[1] = op.inputs[0];
       }
       absorb_padding(op);
+      find_expectation(op);
     }
   }
 
@@ -190,6 +191,43 @@ class Finder {
     }
     conv->window = std::move(window);
     op.inputs[0] = maker->inputs[0];
+  }
+
+  // The operation that makes the first input of `op`, if it has this kind of kernel.
+  template <typename Kernel>
+  [[nodiscard]] const Operation* source_of(const Operation* op) const {
+    const Operation* maker = op == nullptr ? nullptr : maker_of(op->inputs[0]);
+    return maker != nullptr && std::holds_alternative<Kernel>(maker->kernel) &&
+                   !graph_.is_weight(maker->inputs[0])
+               ? maker
+               : nullptr;
+  }
+
+  // Reshape to [N,sides,bins,M], Transpose to [N,bins,sides,M], Softmax over the bins, and a 1x1
+  // convolution to one channel.
+  void find_expectation(Operation& op) const {
+    const auto* conv = std::get_if<cnn::ConvKernel>(&op.kernel);
+    if (conv == nullptr || op.inputs.size() != 2 || !graph_.is_weight(op.inputs[1])) return;
+    const Operation* softmax = source_of<cnn::SoftmaxKernel>(&op);
+    const Operation* transpose = source_of<cnn::StridedKernel>(softmax);
+    const Operation* reshape = source_of<cnn::ViewKernel>(transpose);
+    if (reshape == nullptr || graph_.nodes[transpose->node].op != "Transpose") return;
+    const cnn::Shape& x = graph_.value(op.inputs[0]).shape;
+    if (x.size() != 4 || x[1] > cnn::ExpectationKernel::kMaxBins || cnn::element_count(x) == 0)
+      return;
+    const auto& along = std::get<cnn::SoftmaxKernel>(softmax->kernel);
+    const auto& axes = std::get<cnn::StridedKernel>(transpose->kernel).outputs[0];
+    const cnn::Shape ones{1, 1};
+    const bool matches =
+        graph_.weights.at(op.inputs[1]).shape == cnn::Shape{1, x[1], 1, 1} &&
+        conv->window.strides == ones &&
+        graph_.value(op.outputs[0]).shape == cnn::Shape{x[0], 1, x[2], x[3]} &&
+        along.outer == x[0] && along.length == x[1] && axes[0].source == 0 && axes[1].source == 2 &&
+        axes[2].source == 1 &&
+        graph_.value(reshape->inputs[0]).shape == cnn::Shape{x[0], x[2] * x[1], x[3]};
+    if (!matches) return;
+    op.kernel = cnn::ExpectationKernel{x[1]};
+    op.inputs[0] = reshape->inputs[0];
   }
 
   const cnn::Graph& graph_;

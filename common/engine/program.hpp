@@ -24,7 +24,7 @@ struct PostOp {
   enum class Kind { add, unary };
   Kind kind = Kind::unary;
   cnn::UnaryKernel unary;  // Kind::unary
-  std::string operand;     // Kind::add: a value that dies here, so it may be overwritten
+  std::string operand;     // Kind::add: the residual (fusion.hpp)
 };
 
 // An operation and the followers it has absorbed. `absorbed` keeps what they were, so that an

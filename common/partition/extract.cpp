@@ -429,7 +429,12 @@ Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Part
     if (other.ok()) part = std::move(*other);
   }
   HYPS_CHECK(convert_levels(graph, partition, part));
+  part.precision = precision_of(graph, partition);
   return part;
+}
+
+cnn::Precision precision_of(const cnn::Graph& graph, const Partition& partition) {
+  return partition.kind == Kind::vertical ? graph.precision : cnn::Precision::fp32;
 }
 
 Result<cnn::Graph> extract_reusing(const cnn::Graph& graph, const Plan& plan,

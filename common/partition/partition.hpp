@@ -66,6 +66,8 @@ Result<Plan> make_plan(const cnn::Graph& graph, const Request& request);
 // was cut into slices it begins with the Concat that joins them. Errors: the plan belongs to
 // another graph.
 Result<cnn::Graph> extract(const cnn::Graph& graph, const Plan& plan, const Partition& partition);
+// Only V-partitions take the precision of the model; slices and tiles are computed in fp32.
+cnn::Precision precision_of(const cnn::Graph& graph, const Partition& partition);
 // The same for a tile that gets the overlaps that it takes, as further inputs.
 Result<cnn::Graph> extract_reusing(const cnn::Graph& graph, const Plan& plan,
                                    const Partition& tile);

@@ -86,6 +86,8 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
   HYPS_CHECK(check_devices(given));
   std::vector<Device> devices = given;
   take_map_parts(graph, devices);
+  const bool keeps_layers_whole =
+      strategy == Strategy::automatic && graph.precision == cnn::Precision::fp16;
   if (strategy == Strategy::automatic) strategy = strategy_for(objective, wishes);
   const StrategyRow& row = *std::ranges::find(kStrategies, strategy, &StrategyRow::strategy);
   if (wishes.bind() && !row.assigns_layers) {
@@ -99,6 +101,11 @@ Result<Plan> plan_for(const cnn::Graph& graph, const std::string& model_name,
   const bool may_fall_back =
       row.assigns_layers && objective == partition::Objective::bytes && !wishes.bind();
   if (!plan && may_fall_back) return plan_whole(order);
+  // Tiles and slices are computed in fp32.
+  const auto is_part_of_layer = [](const auto& part) { return partition::is_sibling(part.kind); };
+  if (plan && keeps_layers_whole && !row.assigns_layers &&
+      std::ranges::any_of(plan->partitions, is_part_of_layer))
+    return plan_whole(order);
   return plan;
 }
 

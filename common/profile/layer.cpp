@@ -108,6 +108,7 @@ struct KindOf {
   std::string operator()(const cnn::PReluKernel&) const { return "activation"; }
   std::string operator()(const cnn::AffineKernel&) const { return "batch norm"; }
   std::string operator()(const cnn::SoftmaxKernel&) const { return "softmax"; }
+  std::string operator()(const cnn::ExpectationKernel&) const { return "softmax"; }
   std::string operator()(const cnn::BinaryKernel&) const { return "sum"; }
   std::string operator()(const cnn::ConcatKernel&) const { return "concatenation"; }
   std::string operator()(const cnn::LrnKernel&) const { return "normalisation across channels"; }

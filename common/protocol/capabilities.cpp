@@ -10,7 +10,7 @@ Capabilities worker_capabilities() {
 Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
-           capability::kLevels, capability::kOffers}};
+           capability::kLevels, capability::kOffers, capability::kFp16}};
 }
 
 }  // namespace hyps::protocol

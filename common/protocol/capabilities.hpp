@@ -17,6 +17,8 @@ inline constexpr const char* kFusion = "fusion";             // Runs several par
 inline constexpr const char* kResidentOutputs = "resident-outputs";  // See Run::shared.
 // Workers and hubs:
 inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
+// A worker has fp16 arithmetic. A hub keeps ModelOptions::fp16.
+inline constexpr const char* kFp16 = "fp16";
 // Hubs:
 inline constexpr const char* kBands = "bands";  // Serves outputs that are stored in bands.
 inline constexpr const char* kLiveReplanning = "live-replanning";  // Changes plans without a pause.

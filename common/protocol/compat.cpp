@@ -9,6 +9,7 @@ bool has_base_protocol_only(const std::string& arithmetic) {
 void learn_capabilities(const Message& message, Capabilities& known) {
   if (const auto* declared = std::get_if<Capabilities>(&message)) {
     known = worker_capabilities();
+    known.add(capability::kFp16);  // It depends on the processor.
     std::erase_if(known.names, [&](const std::string& name) { return !declared->has(name); });
   } else if (const auto* report = std::get_if<HubReport>(&message)) {
     known = report->capabilities;

@@ -63,6 +63,8 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
   model.labels = answer::parse_labels(labels);
   HYPS_TRY(const std::string yaml, download_settings(client, files));
   model.layout = setting_in(yaml, "detector");
+  model.letterboxes =
+      setting_in(yaml, "resize") == "letterbox" && setting_in(yaml, "layout") == "nchw";
   model.task = setting_in(yaml, "task");
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
     parse_json(shape).get_to(model.keypoints);

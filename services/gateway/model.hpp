@@ -16,6 +16,7 @@ struct Model {
   std::string layout;  // The value of the setting `detector`; empty for other models.
   std::string task;    // Empty for the default.
   std::vector<int> keypoints;
+  bool letterboxes = false;
 };
 
 }  // namespace hyps::gateway

@@ -211,8 +211,9 @@ BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
   if (order.options.any_zone) {
     for (planning::Device& device : order.devices) device.safe_zone = true;
   }
-  const auto graph = load_model(order.files, order.options.half_weights);
+  auto graph = load_model(order.files, order.options.half_weights);
   if (!graph) return failure(graph.error());
+  if (order.options.fp16) graph->precision = cnn::Precision::fp16;
   const auto inputs = read_inputs(order);
   if (!inputs) return failure(inputs.error());
   const auto has_picture = bundle::wants_picture(*graph, *inputs);

@@ -16,6 +16,7 @@ class BoardWatch {
 
   explicit BoardWatch(engine::FileReader read);
 
+  [[nodiscard]] bool has_sensors() const { return voltage_alarm_.has_value(); }
   // Call this often. It reads sysfs every two seconds, and never on other machines.
   void look(Milliseconds now);
   // The phrases of common/protocol/board.hpp, followed by `other`.

@@ -35,6 +35,7 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   shell.core.sources.sources = split(options.sources, ',');
   info.isa = engine.isa();
   info.arithmetic = engine.arithmetic();
+  if (engine.has_fp16()) shell.core.capabilities.add(protocol::capability::kFp16);
   shell.measure = [threads = static_cast<int>(options.threads),
                    kernels = engine::kernels_named(options.engine)] {
     return worker::measure_pace(threads, kernels);

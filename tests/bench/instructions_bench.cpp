@@ -1,13 +1,15 @@
 // What instructions.sh counts the instructions of: single layers on the engine and as bare XNNPACK
 // operators, and whole networks. Each step is a line: subject, step, the subject's multiply-adds;
-// the emulator's plugin ends it with the count.
+// the emulator's plugin ends it with the trace.
 #include <unistd.h>
 
 #include <array>
 #include <limits>
 
 #include "common/base/file.hpp"
+#include "common/base/text.hpp"
 #include "common/cnn/graph.hpp"
+#include "common/cnn/input_size.hpp"
 #include "common/engine/onednn/onednn_engine.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
 #include "tests/bench/support/inputs.hpp"
@@ -18,7 +20,7 @@ namespace {
 
 using namespace hyps;
 
-// As in instructions/count.c.
+// As in instructions/trace.cpp.
 enum class Mark : long { begin, stop, print };
 void set(Mark mark) { (void)::syscall(10001, static_cast<long>(mark)); }
 
@@ -45,7 +47,8 @@ void count(const std::string& subject, const cnn::Graph& graph, bool warms_up = 
   engine::OneDnnOptions options;
   options.threads = 1;
   options.after_step = [&](const std::string& step) {
-    if (warm) counter.end(step);
+    if (!warm) return;
+    counter.end(step);
     counter.begin();
   };
   auto executable = engine::make_onednn_engine(options)->compile(graph);
@@ -54,7 +57,7 @@ void count(const std::string& subject, const cnn::Graph& graph, bool warms_up = 
   for (const bool counts : {false, true}) {
     if (!counts && !warms_up) continue;
     warm = counts;
-    counter.begin();
+    if (counts) counter.begin();
     if (!(*executable)->run(inputs).ok()) bench::fail("a network fails");
   }
 }
@@ -147,10 +150,23 @@ int main(int argc, char** argv) {
     }
     for (const auto& name : networks) {
       const TemporaryFolder folder("hyps-network");
-      const auto file = bench::file_of(name, folder.path());
+      const std::vector<std::string> words = split(name, ':');
+      const auto file = bench::file_of(words.at(0), folder.path());
       if (!file) continue;
-      const auto graph = onnx::load(*file);
+      cnn::Shape shape;
+      cnn::Precision precision = cnn::Precision::fp32;
+      for (const std::string& word : std::span(words).subspan(1)) {
+        if (word == "fp16") {
+          precision = cnn::Precision::fp16;
+        } else {
+          shape = cnn::parse_shape(word).value_or(cnn::Shape());
+          if (shape.size() != 4) bench::fail("'" + word + "' is neither fp16 nor a shape");
+        }
+      }
+      auto graph = onnx::load(*file);
+      if (graph.ok() && !shape.empty()) graph = cnn::with_input_size(*graph, shape[2], shape[3]);
       if (!graph.ok()) bench::fail(graph.error().message);
+      graph->precision = precision;
       count(name, *graph, !cold);
     }
     return EXIT_SUCCESS;

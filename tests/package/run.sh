@@ -202,6 +202,15 @@ while IFS=$'\t' read -r file label _; do
 done <"$root/models/images/expected.tsv"
 say "$(tail -n 1 "$work/expect.log")"
 
+if [[ $architecture == arm64 && $(dpkg --print-architecture) != arm64 ]]; then
+  say "one image in fp16 on an emulated Cortex-A76"
+  on_pi_5() { on second env QEMU_CPU=cortex-a76 hyps run $models/shapes.onnx --input $models/images/star.jpg -o json "$@"; }
+  on_pi_5 >"$work/fp32.log" 2>/dev/null || fail "hyps run on a Cortex-A76"
+  on_pi_5 --precision fp16 >"$work/fp16.log" 2>/dev/null || fail "hyps run in fp16"
+  grep -q '"top":\[{"id":[0-9]*,"label":"star"' "$work/fp16.log" || fail "the result in fp16 is wrong"
+  ! cmp -s "$work/fp32.log" "$work/fp16.log" || fail "fp16 was not used"
+fi
+
 if [[ -f ${HYPS_ASSETS:-}/detectors/yolox_nano.onnx ]]; then
   say "YOLOX-nano on a photograph"
   cp "$HYPS_ASSETS"/{detectors/yolox_nano.onnx,photos/darknet_dog.jpg} "$work/second/root/"

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "common/base/half.hpp"
 #include "common/cnn/fp16.hpp"
@@ -231,8 +232,8 @@ Place Builder::define(const std::string& value, const Desc& desc) {
 // made elsewhere and copied in at the end.
 std::optional<Place> Builder::place_in_whole(const std::string& value, const Desc& desc) {
   const auto join = joins_.find(value);
-  if (join == joins_.end()) return std::nullopt;
-  const auto& [whole, begin] = join->second;
+  if (join == joins_.end() || join->second.pixel) return std::nullopt;
+  const auto& [whole, begin, pixel] = join->second;
   const auto layout = is_defined(whole) ? place(whole).desc : with_channels(desc, shape(whole)[1]);
   if (!layout) return std::nullopt;
   const auto slice = channel_slice(*layout, 0, begin, begin + shape(value)[1]);
@@ -250,6 +251,14 @@ bool Builder::is_defined(const std::string& value) const {
 std::optional<Join> Builder::joined(const std::string& value) const {
   const auto join = joins_.find(value);
   return join == joins_.end() ? std::nullopt : std::optional(join->second);
+}
+
+Joins Builder::take_joins_into(const std::set<std::string>& wholes) {
+  Joins taken;
+  for (auto& [part, join] : std::exchange(joins_, {})) {
+    (wholes.contains(join.whole) ? taken : joins_)[part] = std::move(join);
+  }
+  return taken;
 }
 
 void Builder::define_at(const std::string& value, const Place& place) { places_[value] = {place}; }

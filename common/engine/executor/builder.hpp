@@ -105,6 +105,8 @@ class Builder {
   [[nodiscard]] bool is_defined(const std::string& value) const;
   // Of which value it is to be a part, if any.
   [[nodiscard]] std::optional<Join> joined(const std::string& value) const;
+  // Hands the joins into these values to a backend that holds them in a form of its own.
+  Joins take_joins_into(const std::set<std::string>& wholes);
   // True if the buffer is the arena's and no other value's, so that a dead value in it may be
   // overwritten.
   [[nodiscard]] bool is_writable(BufferId buffer) const;
@@ -160,7 +162,7 @@ class Builder {
   const cnn::Graph& graph_;
   const dnnl::engine& engine_;
   const int lanes_;
-  const Joins joins_;
+  Joins joins_;
   Constants& constants_;
   std::map<std::string, std::vector<Place>> places_;  // every layout a value is there in
   std::map<std::string, std::function<Place()>> deferred_;

@@ -82,6 +82,23 @@ void add_copy(Builder& builder, const cnn::Shape& extents, const Addressing& to,
   add_loop_nest(builder, extents, {to, from}, {"copy", kMoveCost, copy_tile});
 }
 
+LoopKernel after_copy(LoopKernel kernel) {
+  kernel.body = [body = std::move(kernel.body)](const LoopTile& tile) {
+    constexpr std::int64_t kColumns = 64;
+    for (std::int64_t left = 0; left < tile.length; left += kColumns) {
+      LoopTile part = tile;
+      part.length = std::min(kColumns, tile.length - left);
+      for (const std::size_t k : {0U, 1U}) part.data[k] += left * tile.step[k];
+      copy_tile(part);
+      part.data[1] = part.data[0];
+      part.row_step[1] = part.row_step[0];
+      part.step[1] = part.step[0];
+      body(part);
+    }
+  };
+  return kernel;
+}
+
 void add_fill(Builder& builder, const cnn::Shape& extents, const Addressing& to, float value) {
   const auto fill = [value]<typename Cursor>(const Cursor& at) {
     at.write(splat<typename Cursor::V>(value));

@@ -9,6 +9,9 @@ namespace hyps::engine {
 
 void add_copy(Builder& builder, const cnn::Shape& extents, const Addressing& to,
               const Addressing& from);
+// Copies operand 1 to operand 0 in small parts, and runs the unary kernel on each part in place.
+// That is faster than the kernel alone if the layouts differ.
+LoopKernel after_copy(LoopKernel kernel);
 void add_fill(Builder& builder, const cnn::Shape& extents, const Addressing& to, float value);
 
 // Zeroes the last block if the channels do not fill it, because convolutions sum over whole blocks.

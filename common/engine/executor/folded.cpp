@@ -20,6 +20,21 @@ std::vector<float> folded_weights(const cnn::Graph& graph, const Group& group,
   return folded;
 }
 
+std::vector<float> folded_weights_by_tap(const cnn::Graph& graph, const Group& group) {
+  const cnn::Shape& shape = graph.weights.at(group.head.inputs[1]).shape;
+  const std::vector<float> source = folded_weights(graph, group, {0, shape[0]});
+  const auto inputs = static_cast<std::size_t>(shape[1]);
+  const std::size_t taps = source.size() / static_cast<std::size_t>(shape[0]) / inputs;
+  std::vector<float> packed(source.size());
+  for (std::size_t first = 0; first < source.size(); first += taps * inputs) {
+    for (std::size_t tap = 0; tap < taps; ++tap) {
+      for (std::size_t c = 0; c < inputs; ++c)
+        packed[first + tap * inputs + c] = source[first + c * taps + tap];
+    }
+  }
+  return packed;
+}
+
 std::vector<float> folded_bias(const cnn::Graph& graph, const Group& group,
                                const cnn::Range& outputs) {
   const auto& inputs = group.head.inputs;

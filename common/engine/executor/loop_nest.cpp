@@ -89,7 +89,10 @@ void add_pieces_of(const Nest& nest, double cost, std::vector<Nest>& pieces) {
   constexpr std::int64_t kWidestVector = 16;
   for (const Loop& loop : nest.loops) cost *= static_cast<double>(loop.extent);
   const std::int64_t wanted = piece_count(cost);
-  const auto unit = [&](std::size_t i) { return i + 1 == nest.loops.size() ? kWidestVector : 1; };
+  // Pieces of a transposition would otherwise read the same cache lines.
+  const auto unit = [&](std::size_t i) {
+    return i + 1 == nest.loops.size() || nest.loops[i].steps[1] == 1 ? kWidestVector : 1;
+  };
   const auto units = [&](std::size_t i) { return (nest.loops[i].extent + unit(i) - 1) / unit(i); };
   std::size_t divided = 0;
   for (std::size_t i = 1; i < nest.loops.size(); ++i) {

@@ -54,6 +54,10 @@ Place channels_of(const Place& whole, std::int64_t begin, const cnn::Shape& shap
           whole.offset + static_cast<std::size_t>(begin) * sizeof(float)};
 }
 
+Place pixels_from(const Place& whole, std::int64_t begin, const cnn::Shape& shape) {
+  return channels_of(whole, begin * pixels_of(whole.desc)->stride, shape);
+}
+
 Place define_last(Builder& builder, const std::string& value) {
   const auto& shape = builder.shape(value);
   const auto join = builder.joined(value);
@@ -61,7 +65,8 @@ Place define_last(Builder& builder, const std::string& value) {
   const auto whole = builder.is_defined(join->whole) ? builder.place(join->whole)
                                                      : define_last(builder, join->whole);
   if (!pixels_of(whole.desc)) return builder.define(value, channels_last(shape));
-  const auto part = channels_of(whole, join->begin, shape);
+  const auto part = join->pixel ? pixels_from(whole, *join->pixel, shape)
+                                : channels_of(whole, join->begin, shape);
   builder.buffers[part.buffer].shared = true;
   builder.define_at(value, part);
   return part;

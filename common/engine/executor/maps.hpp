@@ -27,5 +27,7 @@ Place readable_beyond(Builder& builder, const std::string& value, const Place& p
 Place define_last(Builder& builder, const std::string& value);
 // The channels of `whole` from `begin` on, as a map of this shape. REQUIRES: they are innermost.
 Place channels_of(const Place& whole, std::int64_t begin, const cnn::Shape& shape);
+// The same for its pixels from `begin` on.
+Place pixels_from(const Place& whole, std::int64_t begin, const cnn::Shape& shape);
 
 }  // namespace hyps::engine

@@ -27,8 +27,10 @@ BufferId pack_int8(Builder& builder, const cnn::Tensor& weights, const cnn::Rang
                           });
 }
 
-Place place_of(const Levels& levels) {
-  return {levels.buffer, {}, static_cast<std::size_t>(levels.offset)};
+PixelMap place_of(const Levels& levels) {
+  return {levels.buffer, static_cast<std::size_t>(levels.offset),
+          levels.pixels, levels.channels,
+          levels.stride, 1};
 }
 
 }  // namespace

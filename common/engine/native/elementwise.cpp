@@ -155,8 +155,16 @@ void add_folded(Builder& builder, const Group& group, const LoopKernel& kernel) 
 bool add_mapping(Builder& builder, const Group& group, LoopKernel kernel) {
   if (!builder.is_floats(group.outputs().front())) return false;
   const Place x = builder.place(group.head.inputs[0]);
-  const Place y = define_like(builder, group.outputs().front(), x.desc);
-  add_loop_nest(builder, dims_of(y.desc), {addressing_of(y), addressing_of(x)}, std::move(kernel));
+  const std::string& output = group.outputs().front();
+  const auto join = builder.joined(output);
+  // A detector's scores end up in a plain output, so this pass reorders them too.
+  const bool reorders = join && !join->pixel && builder.is_defined(join->whole) &&
+                        is_plain(builder.place(join->whole).desc) && pixels_of(x.desc) &&
+                        !is_plain(x.desc);
+  const Place y = reorders ? builder.define(output, plain_desc(builder.shape(output)))
+                           : define_like(builder, output, x.desc);
+  add_loop_nest(builder, dims_of(y.desc), {addressing_of(y), addressing_of(x)},
+                reorders ? after_copy(std::move(kernel)) : std::move(kernel));
   return true;
 }
 
@@ -202,6 +210,25 @@ bool emit_native(Builder& builder, const Group& group, const cnn::AffineKernel& 
       {addressing_of(y), addressing_of(x), per_channel(kernel.scale), per_channel(kernel.shift)},
       {"scaled", kMoveCost, by_vectors<4>(scale)});
   return true;
+}
+
+PixelOp activation(const cnn::UnaryKernel& kernel, const PixelMap& y, const PixelMap& x) {
+  PixelOp op = elementwise(loop_of(kernel), {y, x});
+#if defined(__aarch64__)
+  if (kernel.function == cnn::UnaryKernel::Function::swish && y.is_half() && y == x) {
+    op.run = [y](const Addresses& addresses, const MapPatch& patch) {
+      const auto& [pixels, channels] = patch;
+      swish_fp16({reinterpret_cast<Half*>(y.at(addresses, pixels.begin, channels.begin)), y.stride},
+                 {pixels.size(), channels.size()});
+    };
+  }
+#endif
+  return op;
+}
+
+PixelOp arithmetic(const cnn::BinaryKernel& kernel, const PixelMap& y, const PixelMap& a,
+                   const PixelMap& b) {
+  return elementwise(loop_of(kernel.function), {y, a, b});
 }
 
 void add_sum(Builder& builder, const cnn::Shape& extents, const Addressing& y,

@@ -2,7 +2,7 @@
 // or adds nothing and returns false if a library should run it.
 #pragma once
 
-#include "common/engine/executor/loop_nest.hpp"
+#include "common/engine/executor/pixel_op.hpp"
 #include "common/engine/program.hpp"
 
 namespace hyps::engine {
@@ -13,6 +13,7 @@ bool emit_native(Builder& builder, const Group& group, const cnn::PReluKernel& k
 bool emit_native(Builder& builder, const Group& group, const cnn::AffineKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::QuantiseKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::SoftmaxKernel& kernel);
+bool emit_native(Builder& builder, const Group& group, const cnn::ExpectationKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::LayerNormKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::ReduceKernel& kernel);
 bool emit_native(Builder& builder, const Group& group, const cnn::ResizeKernel& kernel);
@@ -26,6 +27,10 @@ template <typename Other>
 bool emit_native(Builder& /*builder*/, const Group& /*group*/, const Other& /*kernel*/) {
   return false;
 }
+
+PixelOp activation(const cnn::UnaryKernel& kernel, const PixelMap& y, const PixelMap& x);
+PixelOp arithmetic(const cnn::BinaryKernel& kernel, const PixelMap& y, const PixelMap& a,
+                   const PixelMap& b);
 
 // y += x
 void add_sum(Builder& builder, const cnn::Shape& extents, const Addressing& y, const Addressing& x);

@@ -103,6 +103,23 @@ LoopKernel softmax_loop(std::int64_t length, std::int64_t step) {
   return kernel;
 }
 
+// Operand 2 holds the value of each bin.
+LoopKernel expectation_loop(std::int64_t bins, std::int64_t step) {
+  const auto across = [=]<typename Cursor>(const Cursor& at) {
+    using Lanes = typename Cursor::V;
+    Lanes terms[cnn::ExpectationKernel::kMaxBins];
+    const Lanes largest = accumulate<Lanes>(
+        bins, -INFINITY, kLarger, [&](std::int64_t i) { return terms[i] = at.read(1, i * step); });
+    const Lanes factor = 1.0F / accumulate<Lanes>(bins, 0, std::plus(), [&](std::int64_t i) {
+                           return terms[i] = softmax_term(terms[i] - largest);
+                         });
+    Lanes mean{};
+    for (std::int64_t i = 0; i < bins; ++i) mean += (factor * terms[i]) * at.row[2][i];
+    at.write(mean);
+  };
+  return {"expectation", 4 * kMoveCost * static_cast<double>(bins), by_vectors<2>(across)};
+}
+
 LoopKernel layer_norm_loop(std::int64_t length, float epsilon) {
   const auto along = [=]<int lanes>(const Pointers& data) {
     const float* x = data[1];
@@ -161,6 +178,21 @@ bool emit_native(Builder& builder, const Group& group, const cnn::SoftmaxKernel&
   const Place y = builder.define(output, plain_desc(builder.shape(output)));
   add_loop_nest(builder, {kernel.outer, 1, kernel.inner}, {reshaped(y, shape), reshaped(x, shape)},
                 softmax_loop(kernel.length, kernel.inner));
+  return true;
+}
+
+bool emit_native(Builder& builder, const Group& group, const cnn::ExpectationKernel& kernel) {
+  const auto& inputs = group.head.inputs;
+  const std::string& output = group.outputs().front();
+  const Place map = builder.place(inputs[0]);
+  Addressing x = addressing_of(channel_block(map.desc) > 1 ? builder.place_plain(inputs[0]) : map);
+  const std::int64_t step = x.strides[1];
+  x.strides[1] *= kernel.bins;
+  const Place y = builder.define(output, plain_desc(builder.shape(output)));
+  const cnn::Shape extents{dims_of(y.desc)[0], dims_of(y.desc)[2], dims_of(y.desc)[3]};
+  const Addressing values{builder.place(inputs[1]).buffer, 0, {0, 0, 0}};
+  add_loop_nest(builder, extents, {reshaped(y, extents), x, values},
+                expectation_loop(kernel.bins, step));
   return true;
 }
 

@@ -1,7 +1,6 @@
 #include "common/engine/onednn/narrow.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/pieces.hpp"
@@ -20,135 +19,155 @@ bool is_blocked(const Desc& map) {
   return layout.blocks.size() == 1 && layout.blocks[0] == block && is_dense(map);
 }
 
-bool is_narrow(const cnn::ConvKernel& kernel, const cnn::Shape& weights, const Desc& x,
-               const Desc& y) {
+bool is_narrow(const cnn::ConvKernel& kernel, const cnn::Shape& weights) {
   return NarrowConvolution::is_possible() && kernel.window.kernel.size() == 2 &&
-         kernel.groups == 1 && weights[1] <= kFewInputs && is_plain(x) && is_blocked(y);
+         kernel.groups == 1 && weights[1] <= kFewInputs;
 }
 
-// A map as it is, or with its padding.
-struct Source {
-  Place place;
-  std::int64_t image = 0;  // floats to the next
-  std::int64_t row = 0;
-  std::int64_t pixel = 0;
-};
+// The inputs of one row of the result, with their padding: [row of the window][channel][column].
+struct Strip {
+  cnn::Window window;
+  cnn::Shape x;
+  std::int64_t width = 0;
 
-Source as_it_is(const Place& x) {
-  const auto strides = layout_of(x.desc).strides;
-  return {x, strides[0], strides[2], strides[3]};
-}
+  [[nodiscard]] std::size_t floats() const {
+    return static_cast<std::size_t>(window.kernel[0] * x[1] * width);
+  }
 
-// With as much beside the map as the windows of a result of that shape reach.
-Source padded(Builder& builder, const Place& x, const cnn::Window& window, const cnn::Shape& y) {
-  const auto shape = dims_of(x.desc);
-  const auto extent = [&](std::size_t i) {
-    const auto reach = (window.kernel[i] - 1) * window.dilations[i] + 1;
-    return std::max((y[i + 2] - 1) * window.strides[i] + reach,
-                    shape[i + 2] + window.pads_begin[i]);
-  };
-  const auto height = extent(0);
-  const auto width = extent(1);
-  if (height == shape[2] && width == shape[3]) return as_it_is(x);
-  const auto planes = shape[0] * shape[1];
-  const Place to{builder.scratch(static_cast<std::size_t>(planes * height * width) * sizeof(float)),
-                 plain_desc({shape[0], shape[1], height, width})};
-  const auto run = [=, above = window.pads_begin[0], left = window.pads_begin[1]](
-                       const Addresses& addresses, const cnn::Range& rows) {
-    const auto* from = reinterpret_cast<const float*>(addresses[x.buffer] + x.offset);
-    auto* into = reinterpret_cast<float*>(addresses[to.buffer]);
-    for (auto i = rows.begin; i < rows.end; ++i) {
-      float* row = into + i * width;
-      std::fill_n(row, width, 0.0F);
-      const auto inside = i % height - above;
-      if (inside < 0 || inside >= shape[2]) continue;
-      std::copy_n(from + (i / height * shape[2] + inside) * shape[3], shape[3], row + left);
+  // In the order of the weights: [tap][channel] as in XNNPACK, or else [channel][tap].
+  [[nodiscard]] std::vector<std::int64_t> reads(bool by_tap) const {
+    const std::int64_t taps = window.kernel[0] * window.kernel[1];
+    std::vector<std::int64_t> offsets;
+    for (std::int64_t i = 0; i < taps * x[1]; ++i) {
+      const std::int64_t tap = by_tap ? i / x[1] : i % taps;
+      const std::int64_t channel = by_tap ? i % x[1] : i / taps;
+      offsets.push_back((tap / window.kernel[1] * x[1] + channel) * width +
+                        tap % window.kernel[1] * window.dilations[1]);
     }
-  };
-  constexpr double kValueCost = 8;  // in operations of a convolution
-  const auto work = kValueCost * static_cast<double>(planes * height * width);
-  builder.add(std::make_unique<LoopStep>(split(planes * height, 1, work), run),
-              std::array{x.buffer, to.buffer}, "padding");
-  return as_it_is(to);
-}
+    return offsets;
+  }
 
-std::vector<std::int64_t> reads_of(const Source& source, const cnn::Window& window,
-                                   std::int64_t inputs) {
-  const auto layout = layout_of(source.place.desc);
-  std::vector<std::int64_t> reads;
-  for (std::int64_t c = 0; c < inputs; ++c) {
+  // It does not write the columns of the padding, which must be zero.
+  void fill(float* strip, const float* image, std::int64_t row) const {
     for (std::int64_t i = 0; i < window.kernel[0]; ++i) {
-      for (std::int64_t j = 0; j < window.kernel[1]; ++j) {
-        reads.push_back(c * layout.strides[1] + i * window.dilations[0] * source.row +
-                        j * window.dilations[1] * source.pixel);
+      const auto source = row * window.strides[0] + i * window.dilations[0] - window.pads_begin[0];
+      for (std::int64_t c = 0; c < x[1]; ++c) {
+        float* to = strip + (i * x[1] + c) * width + window.pads_begin[1];
+        if (source < 0 || source >= x[2]) {
+          std::fill_n(to, x[3], 0.0F);
+        } else {
+          std::copy_n(image + (c * x[2] + source) * x[3], x[3], to);
+        }
       }
     }
   }
-  return reads;
-}
+};
 
-}  // namespace
+// A blocked or channels-last result. `map` addresses the first block of the first image.
+struct Destination {
+  PixelMap map;
+  std::int64_t next_image = 0;
+  std::int64_t next_block = 0;
+  std::optional<Place> residual;  // in the same layout
+  bool is_blocked = false;
+};
 
-bool emit_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& kernel, const Desc& x,
-                 const Desc& y) {
-  const auto& window = kernel.window;
-  const auto& weights = builder.shape(group.head.inputs[1]);
-  if (!is_narrow(kernel, weights, x, y)) return false;
-  const auto map = builder.place_as(group.head.inputs[0], x);
-  const auto absorbed = absorbed_of(group.post);
-  std::optional<Place> residual;
-  if (absorbed.adds) residual = builder.place_as(group.post[0].operand, y);
-  const auto shape = dims_of(y);
-  const auto source = padded(builder, map, window, shape);
-
-  const auto to = builder.define(group.outputs().front(), y);
-  const auto strides = layout_of(y).strides;
-  NarrowConvolution form;
-  form.reads = reads_of(source, window, weights[1]);
-  form.step = window.strides[1] * source.pixel;
-  form.blocks = weights[0] / NarrowConvolution::kBlock;
-  form.pixel = strides[3];
-  form.next_block = strides[1];
-  form.ending = absorbed.ending;
-  const cnn::Range outputs{0, weights[0]};
-  const auto layout = plain_desc(weights);
+void add_rows(Builder& builder, const Group& group, const cnn::Window& window, const Place& x,
+              const Destination& y) {
+  const cnn::Shape shape = builder.shape(group.outputs().front());
+  const Strip strip{window, dims_of(x.desc),
+                    window.pads_begin[1] + dims_of(x.desc)[3] + window.pads_end[1]};
+  const bool by_tap = !y.is_blocked;
+  const bool converts = y.map.is_half();
+  const NarrowConvolution form{.reads = strip.reads(by_tap),
+                               .step = window.strides[1],
+                               .blocks = shape[1] / NarrowConvolution::kBlock,
+                               .pixel = converts ? shape[1] : y.map.stride,
+                               .next_block = y.next_block,
+                               .ending = absorbed_of(group.post).ending};
+  const auto layout = plain_desc(builder.shape(group.head.inputs[1]));
   const auto packed = builder.packed_of(
-      [&] { return form.packed(folded_weights(builder.graph(), group, outputs)); }, layout, layout);
-  auto bias_values = folded_bias(builder.graph(), group, outputs);
-  bias_values.resize(static_cast<std::size_t>(weights[0]));
+      [&] {
+        return form.packed(by_tap ? folded_weights_by_tap(builder.graph(), group)
+                                  : folded_weights(builder.graph(), group, {0, shape[1]}));
+      },
+      layout, layout);
+  auto bias_values = folded_bias(builder.graph(), group, {0, shape[1]});
+  bias_values.resize(static_cast<std::size_t>(shape[1]));
   const auto bias = builder.constant(bias_values);
 
-  const auto next_row = window.strides[0] * source.row;
   const auto height = shape[2];
   const auto width = shape[3];
   const auto run = [=](const Addresses& addresses, const cnn::Range& pixels) {
     const auto floats = [&](const Place& place) {
       return reinterpret_cast<float*>(addresses[place.buffer] + place.offset);
     };
+    std::vector<float> inputs(strip.floats());
+    std::vector<float> results(converts ? static_cast<std::size_t>(width * shape[1]) : 0);
     for (auto pixel = pixels.begin; pixel < pixels.end;) {
       const auto column = pixel % width;
-      const auto row = pixel / width % height;
       const auto image = pixel / width / height;
-      const auto result = image * strides[0] + row * strides[2] + column * strides[3];
+      const auto result = image * y.next_image + pixel % (height * width) * y.map.stride;
       const auto count = std::min(width - column, pixels.end - pixel);
-      form.run(
-          {.x = floats(source.place) + image * source.image + row * next_row + column * form.step,
-           .weights = reinterpret_cast<const float*>(addresses[packed]),
-           .bias = reinterpret_cast<const float*>(addresses[bias]),
-           .residual = residual ? floats(*residual) + result : nullptr,
-           .y = floats(to) + result},
-          count);
+      std::byte* to = y.map.at(addresses, 0, result);
+      strip.fill(inputs.data(), floats(x) + image * strip.x[1] * strip.x[2] * strip.x[3],
+                 pixel / width % height);
+      form.run({.x = inputs.data() + column * form.step,
+                .weights = reinterpret_cast<const float*>(addresses[packed]),
+                .bias = reinterpret_cast<const float*>(addresses[bias]),
+                .residual = y.residual ? floats(*y.residual) + result : nullptr,
+                .y = converts ? results.data() : reinterpret_cast<float*>(to)},
+               count);
+      if (converts)
+        convert(Rows<Half>{reinterpret_cast<Half*>(to), y.map.stride}, {results.data(), shape[1]},
+                {count, shape[1]});
       pixel += count;
     }
   };
-  std::vector<BufferId> used{source.place.buffer, to.buffer, packed, bias};
-  if (residual) used.push_back(residual->buffer);
+  std::vector<BufferId> used{x.buffer, y.map.buffer, packed, bias};
+  if (y.residual) used.push_back(y.residual->buffer);
   const auto flops =
       2.0 * static_cast<double>(cnn::element_count(shape)) * static_cast<double>(form.reads.size());
   builder.add(std::make_unique<LoopStep>(split(shape[0] * height * width, 1, flops), run), used,
               "by rows");
+}
+
+}  // namespace
+
+bool emit_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& kernel, const Desc& x,
+                 const Desc& y) {
+  if (!is_narrow(kernel, builder.shape(group.head.inputs[1])) || !is_plain(x) || !is_blocked(y))
+    return false;
+  const auto map = builder.place_as(group.head.inputs[0], x);
+  const auto absorbed = absorbed_of(group.post);
+  std::optional<Place> residual;
+  if (absorbed.adds) residual = builder.place_as(group.post[0].operand, y);
+  const auto to = builder.define(group.outputs().front(), y);
+  const auto strides = layout_of(y).strides;
+  add_rows(builder, group, kernel.window, map,
+           {{.buffer = to.buffer, .offset = to.offset, .stride = NarrowConvolution::kBlock},
+            strides[0],
+            strides[1],
+            residual,
+            true});
   add_post_ops(builder, to, std::span(group.post).subspan(absorbed.count));
   return true;
+}
+
+bool suits_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& kernel) {
+  const cnn::Shape& weights = builder.shape(group.head.inputs[1]);
+  // XNNPACK is fast on windows that tile the rows, as in a patch embedding.
+  return is_narrow(kernel, weights) && kernel.window.strides[1] < weights[3] &&
+         weights[0] % NarrowConvolution::kBlock == 0 && !absorbed_of(group.post).adds &&
+         is_plain(builder.place(group.head.inputs[0]).desc);
+}
+
+std::span<const PostOp> add_narrow(Builder& builder, const Group& group,
+                                   const cnn::ConvKernel& kernel, const PixelMap& y) {
+  const Place x = builder.place_plain(group.head.inputs[0]);
+  add_rows(builder, group, kernel.window, x,
+           {y, y.pixels / dims_of(x.desc)[0] * y.stride, NarrowConvolution::kBlock, {}});
+  return std::span(group.post).subspan(absorbed_of(group.post).count);
 }
 
 }  // namespace hyps::engine

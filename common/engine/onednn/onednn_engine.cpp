@@ -7,6 +7,7 @@
 
 #include "common/engine/arithmetic.hpp"
 #include "common/engine/executor/executable.hpp"
+#include "common/engine/fp16/emitter.hpp"
 #include "common/engine/fusion.hpp"
 #include "common/engine/integer/emitter.hpp"
 #include "common/engine/measured.hpp"
@@ -24,18 +25,29 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 9;
+constexpr int kLayoutVersion = 10;
+
+Kernels requested(Kernels kernels) {
+  const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
+  return kernels == Kernels::automatic && name != nullptr ? kernels_named(name) : kernels;
+}
 
 bool chooses_xnnpack(Kernels kernels) {
-  if (kernels == Kernels::automatic) {
-    const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
-    if (name != nullptr) kernels = kernels_named(name);
-  }
   if (kernels != Kernels::automatic) return kernels == Kernels::xnnpack;
 #if defined(__aarch64__)
   return (::getauxval(AT_HWCAP) & HWCAP_SVE) == 0;
 #else
   return !kHasSoundConvolutions;
+#endif
+}
+
+// On x86, fp16 is no faster than fp32. Naming XNNPACK enables it there, for trying its accuracy.
+bool offers_fp16(Kernels kernels) {
+#if defined(__aarch64__)
+  return chooses_xnnpack(kernels) && (::getauxval(AT_HWCAP) & HWCAP_ASIMDHP) != 0 &&
+         Convolution::has_fp16();
+#else
+  return kernels == Kernels::xnnpack && Convolution::has_fp16();
 #endif
 }
 
@@ -83,7 +95,8 @@ class OneDnnEngine : public Engine {
  public:
   explicit OneDnnEngine(const OneDnnOptions& options)
       : options_(options),
-        xnnpack_(chooses_xnnpack(options.kernels)),
+        xnnpack_(chooses_xnnpack(requested(options.kernels))),
+        fp16_(offers_fp16(requested(options.kernels))),
         shared_(std::make_shared<Shared>(options.threads > 0 ? options.threads : usable_cpus())),
         engine_(dnnl::engine::kind::cpu, 0) {}
 
@@ -94,13 +107,17 @@ class OneDnnEngine : public Engine {
     try {
       shared_->arena.trim();  // packing needs memory, and nobody runs
       HYPS_TRY(auto program, lower(graph));
-      if (options_.fuse) program = fuse(graph, std::move(program));
+      const Residuals residuals = xnnpack_ ? Residuals::read : Residuals::overwritten;
+      if (options_.fuse) program = fuse(graph, std::move(program), residuals);
       Constants constants(packing);
       Builder builder(graph, engine_, shared_->pool.lanes(), find_joins(graph, program), constants);
       IntegerEmitter integers(builder);
+      std::optional<Fp16Emitter> halves;
+      if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);
       for (const auto& group : program) {
         builder.label = graph.nodes[group.head.node].name;
-        if (!integers.emit(group.head)) emit_group(builder, group, xnnpack_);
+        const bool is_emitted = (halves && halves->emit(group)) || integers.emit(group.head);
+        if (!is_emitted) emit_group(builder, group, xnnpack_);
         if (constants.goes_to_file()) give_back_sources(graph, group);
       }
       builder.keep_outputs();
@@ -116,8 +133,9 @@ class OneDnnEngine : public Engine {
   [[nodiscard]] std::string isa() const override { return effective_isa(); }
   [[nodiscard]] std::string arithmetic() const override { return arithmetic_of(isa(), library()); }
   [[nodiscard]] std::string packer() const override {
-    return fmt::format("{} {} layout {}", isa(), library(), kLayoutVersion);
+    return fmt::format("{} {}{} layout {}", isa(), library(), fp16_ ? " fp16" : "", kLayoutVersion);
   }
+  [[nodiscard]] bool has_fp16() const override { return fp16_; }
 
  private:
   [[nodiscard]] std::string library() const {
@@ -129,6 +147,7 @@ class OneDnnEngine : public Engine {
 
   OneDnnOptions options_;
   bool xnnpack_;
+  bool fp16_;
   std::shared_ptr<Shared> shared_;
   dnnl::engine engine_;
 };

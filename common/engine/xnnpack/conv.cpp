@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/base/half.hpp"
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/maps.hpp"
 #include "common/engine/native/kernels.hpp"
+#include "common/engine/onednn/narrow.hpp"
 #include "common/engine/winograd/emitter.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
 #include "common/engine/xnnpack/depthwise.hpp"
@@ -24,12 +26,20 @@ class ConvolutionStep : public Step {
     std::optional<std::size_t> bias;
     std::optional<Requantisation> integer;
   };
-  ConvolutionStep(const ConvolutionForm& form, const Place& x, const Place& y, Constants constants)
-      : form_(form), x_(x), y_(y), constants_(std::move(constants)) {}
+  ConvolutionStep(const ConvolutionForm& form, const PixelMap& x, const PixelMap& y,
+                  Constants constants, std::vector<PixelOp> epilogue = {})
+      : form_(form),
+        x_(x),
+        y_(y),
+        constants_(std::move(constants)),
+        epilogue_(std::move(epilogue)) {}
 
   void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
     if (!packed_) pack(weights);
-    packed_->run(addresses[x_.buffer] + x_.offset, addresses[y_.buffer] + y_.offset, pool);
+    const auto finish = [&](const cnn::Range& pixels, const cnn::Range& channels) {
+      for (const PixelOp& op : epilogue_) op.run(addresses, {pixels, channels});
+    };
+    packed_->run(x_.at(addresses, 0), y_.at(addresses, 0), pool, finish);
     if (!weights.stays(constants_.weights)) packed_.reset();
   }
   [[nodiscard]] std::vector<std::size_t> streams() const override { return {constants_.weights}; }
@@ -63,113 +73,50 @@ class ConvolutionStep : public Step {
   }
 
   const ConvolutionForm form_;
-  const Place x_;
-  const Place y_;
+  const PixelMap x_;
+  const PixelMap y_;
   const Constants constants_;
+  const std::vector<PixelOp> epilogue_;
   std::optional<Convolution> packed_;
 };
 
-class LastConvEmitter {
- public:
-  LastConvEmitter(Builder& builder, const Group& group, const cnn::ConvKernel& kernel)
-      : builder_(builder),
-        group_(group),
-        kernel_(kernel),
-        weights_(builder.graph().weights.at(group.head.inputs[1])),
-        limits_(limits_of(group.post)) {}
-
-  void run() {
-    const auto& input = group_.head.inputs[0];
-    const auto x = place_last(builder_, input);
-    const auto& shape = builder_.shape(group_.outputs().front());
-    if (suits_winograd(builder_, group_, kernel_, x.desc, channels_last(shape))) {
-      run_winograd(x);
-    } else {
-      run_plain(readable_beyond(builder_, input, x));
-    }
-  }
-
- private:
-  [[nodiscard]] bool adds_residual() const {
-    return !group_.post.empty() && group_.post[0].kind == PostOp::Kind::add;
-  }
-
-  void run_winograd(const Place& x) {
-    std::optional<Place> residual;
-    if (adds_residual()) residual = place_last(builder_, group_.post[0].operand);
-    const auto y = define_last(builder_, group_.outputs().front());
-    finish(y, add_winograd(builder_, group_, kernel_, x, residual, y));
-  }
-
-  void run_plain(const Place& x) {
-    const auto y = define_last(builder_, group_.outputs().front());
-    add_convolution(builder_, form_of(x, y), x, y, pack_weights(),
-                    folded_bias(builder_.graph(), group_, outputs()));
-    finish(y, limits_.absorbed ? 1 : 0);
-  }
-
-  // What follows in the group, but the first `done`.
-  void finish(const Place& y, std::size_t done) {
-    add_post_ops(builder_, y, std::span(group_.post).subspan(done));
-  }
-
-  [[nodiscard]] ConvolutionForm form_of(const Place& x, const Place& y) const {
-    ConvolutionForm form =
-        convolution_form(kernel_, builder_.shape(group_.head.inputs[0]), weights_.shape);
-    form.x_stride = pixels_of(x.desc)->stride;
-    form.y_stride = pixels_of(y.desc)->stride;
-    form.least = limits_.least;
-    form.most = limits_.most;
-    return with_merged_columns(form);
-  }
-
-  // If windows tile the rows, as in a patch embedding, each row of a window is one wide pixel.
-  // XNNPACK is slow on the three channels of an image.
-  static ConvolutionForm with_merged_columns(ConvolutionForm form) {
-    const std::int64_t columns = form.kernel.width;
-    if (form.strides.width != columns || form.dilations.width != 1 || form.x.width % columns != 0 ||
-        form.pads_begin.width + form.pads_end.width != 0 || form.x_stride != form.inputs) {
-      return form;
-    }
-    form.x.width /= columns;
-    form.x_stride = form.inputs *= columns;
-    form.kernel.width = form.strides.width = 1;
+// If windows tile the rows, as in a patch embedding, each row of a window is one wide pixel.
+// XNNPACK is slow on the three channels of an image.
+ConvolutionForm with_merged_columns(ConvolutionForm form) {
+  const std::int64_t columns = form.kernel.width;
+  if (form.strides.width != columns || form.dilations.width != 1 || form.x.width % columns != 0 ||
+      form.pads_begin.width + form.pads_end.width != 0 || form.x_stride != form.inputs) {
     return form;
   }
+  form.x.width /= columns;
+  form.x_stride = form.inputs *= columns;
+  form.kernel.width = form.strides.width = 1;
+  return form;
+}
 
-  // [output][pixel of the window][input], scaled.
-  BufferId pack_weights() {
-    const auto inputs = weights_.shape[1];
-    const auto pixels = cnn::element_count(weights_.shape) / (weights_.shape[0] * inputs);
-    const auto plain = plain_desc(weights_.shape);
-    if (!group_.scaling && (pixels == 1 || inputs == 1)) {
-      return builder_.packed(weights_, 0, plain, plain);
-    }
-    return builder_.packed_of(
-        [&] {
-          const auto source = folded_weights(builder_.graph(), group_, outputs());
-          std::vector<float> packed(source.size());
-          std::size_t at = 0;
-          for (std::int64_t m = 0; m < weights_.shape[0]; ++m) {
-            for (std::int64_t p = 0; p < pixels; ++p) {
-              for (std::int64_t c = 0; c < inputs; ++c) {
-                packed[at++] = source[static_cast<std::size_t>((m * inputs + c) * pixels + p)];
-              }
-            }
-          }
-          return packed;
-        },
-        plain, plain);
+// [output][pixel of the window][input], scaled.
+BufferId pack_weights(Builder& builder, const Group& group) {
+  const cnn::Tensor& weights = builder.graph().weights.at(group.head.inputs[1]);
+  const auto plain = plain_desc(weights.shape);
+  const auto inputs = weights.shape[1];
+  if (!group.scaling &&
+      (inputs == 1 || cnn::element_count(weights.shape) == weights.shape[0] * inputs)) {
+    return builder.packed(weights, 0, plain, plain);
   }
+  return builder.packed_of([&] { return folded_weights_by_tap(builder.graph(), group); }, plain,
+                           plain);
+}
 
-  [[nodiscard]] cnn::Range outputs() const { return {0, weights_.shape[0]}; }
-
-  Builder& builder_;
-  const Group& group_;
-  const cnn::ConvKernel& kernel_;
-  const cnn::Tensor& weights_;
-  const Limits limits_;
-};
+void add_by_winograd(Builder& builder, const Group& group, const cnn::ConvKernel& kernel,
+                     const Place& x) {
+  std::optional<Place> residual;
+  if (!group.post.empty() && group.post[0].kind == PostOp::Kind::add) {
+    residual = place_last(builder, group.post[0].operand);
+  }
+  const auto y = define_last(builder, group.outputs().front());
+  const std::size_t done = add_winograd(builder, group, kernel, x, residual, y);
+  add_post_ops(builder, y, std::span(group.post).subspan(done));
+}
 
 }  // namespace
 
@@ -205,8 +152,23 @@ Limits limits_of(std::span<const PostOp> post) {
   return clips ? Limits{true, unary.alpha, unary.beta} : limits;
 }
 
-void add_convolution(Builder& builder, const ConvolutionForm& form, const Place& x, const Place& y,
-                     BufferId weights, const std::vector<float>& bias) {
+std::vector<PixelOp> epilogue_of(std::span<const PostOp> post, const PixelMap& y,
+                                 const MapOf& map_of) {
+  std::vector<PixelOp> epilogue;
+  for (const PostOp& op : post) {
+    epilogue.push_back(op.kind == PostOp::Kind::add
+                           ? elementwise(post_op_loop(op), {y, y, map_of(op.operand)})
+                           : activation(op.unary, y, y));
+  }
+  return epilogue;
+}
+
+void add_convolution(Builder& builder, ConvolutionForm form, const PixelMap& x, const PixelMap& y,
+                     BufferId weights, const std::vector<float>& bias,
+                     std::vector<PixelOp> epilogue) {
+  form.x_stride = x.stride;
+  form.y_stride = y.stride;
+  form.is_half = y.is_half();
   const auto& buffer = builder.buffers[weights];
   ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, {}};
   std::vector<BufferId> used{x.buffer, y.buffer, weights};
@@ -214,11 +176,37 @@ void add_convolution(Builder& builder, const ConvolutionForm& form, const Place&
     used.push_back(builder.constant(bias));
     constants.bias = builder.buffers[used.back()].constant;
   }
-  builder.add(std::make_unique<ConvolutionStep>(form, x, y, constants), used, "xnnpack");
+  for (const PixelOp& op : epilogue) {
+    for (const PixelMap& operand : op.operands) used.push_back(operand.buffer);
+  }
+  builder.add(std::make_unique<ConvolutionStep>(with_merged_columns(form), x, y, constants,
+                                                std::move(epilogue)),
+              used, form.is_half ? "xnnpack fp16" : "xnnpack");
 }
 
-void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const Place& x,
-                             const Place& y, BufferId weights, Requantisation with) {
+void add_convolution(Builder& builder, const Group& group, const PixelMap& x, const PixelMap& y,
+                     const Limits& limits, std::vector<PixelOp> epilogue) {
+  const cnn::Shape& weights = builder.shape(group.head.inputs[1]);
+  ConvolutionForm form = convolution_form(std::get<cnn::ConvKernel>(group.head.kernel),
+                                          builder.shape(group.head.inputs[0]), weights);
+  form.least = limits.least;
+  form.most = limits.most;
+  add_convolution(builder, form, x, y, pack_weights(builder, group),
+                  folded_bias(builder.graph(), group, {0, weights[0]}), std::move(epilogue));
+}
+
+void add_convolution(Builder& builder, const Group& group, const PixelMap& x, const PixelMap& y,
+                     const MapOf& map_of) {
+  Limits limits = limits_of(group.post);
+  // XNNPACK refuses limits that are equal after rounding.
+  if (y.is_half() && nearest_half(limits.least) == nearest_half(limits.most))
+    limits = limits_of({});
+  add_convolution(builder, group, x, y, limits,
+                  epilogue_of(std::span(group.post).subspan(limits.absorbed ? 1 : 0), y, map_of));
+}
+
+void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const PixelMap& x,
+                             const PixelMap& y, BufferId weights, Requantisation with) {
   const auto& buffer = builder.buffers[weights];
   ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, std::move(with)};
   builder.add(std::make_unique<ConvolutionStep>(form, x, y, std::move(constants)),
@@ -227,18 +215,16 @@ void add_integer_convolution(Builder& builder, const ConvolutionForm& form, cons
 
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,
                    const std::vector<float>& bias) {
-  const Pixels from = pixels_of(x.desc).value();
-  const Pixels to = pixels_of(y.desc).value();
+  const PixelMap from = pixel_map(x);
+  const PixelMap to = pixel_map(y);
   const Limits none = limits_of({});
   ConvolutionForm form;
-  form.x.width = from.count;
+  form.x.width = from.pixels;
   form.inputs = from.channels;
-  form.x_stride = from.stride;
   form.outputs = to.channels;
-  form.y_stride = to.stride;
   form.least = none.least;
   form.most = none.most;
-  add_convolution(builder, form, x, y, weights, bias);
+  add_convolution(builder, form, from, to, weights, bias);
 }
 
 bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kernel) {
@@ -249,7 +235,20 @@ bool emit_last(Builder& builder, const Group& group, const cnn::ConvKernel& kern
   if (kernel.window.kernel.size() > 2 || !builder.is_floats(group.head.outputs[0])) return false;
   if (emit_wide_depthwise(builder, group, kernel) || emit_by_taps(builder, group, kernel))
     return true;
-  LastConvEmitter(builder, group, kernel).run();
+  const std::string& output = group.outputs().front();
+  if (suits_narrow(builder, group, kernel)) {
+    const Place y = define_last(builder, output);
+    add_post_ops(builder, y, add_narrow(builder, group, kernel, pixel_map(y)));
+    return true;
+  }
+  const Place x = place_last(builder, inputs[0]);
+  if (suits_winograd(builder, group, kernel, x.desc, channels_last(builder.shape(output)))) {
+    add_by_winograd(builder, group, kernel, x);
+    return true;
+  }
+  const PixelMap from = pixel_map(readable_beyond(builder, inputs[0], x));
+  add_convolution(builder, group, from, pixel_map(define_last(builder, output)),
+                  [&](const std::string& value) { return pixel_map(place_last(builder, value)); });
   return true;
 }
 

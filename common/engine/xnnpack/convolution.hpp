@@ -3,15 +3,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "common/cnn/region.hpp"
 #include "common/engine/pool.hpp"
 
 struct xnn_operator;
 
 namespace hyps::engine {
+
+struct Blocking;
 
 // Maps lie with their channels innermost; a stride is the elements from one pixel to the next.
 struct ConvolutionForm {
@@ -33,7 +37,9 @@ struct ConvolutionForm {
   std::int64_t y_stride = 1;
   float least = 0;  // results are cut off at
   float most = 0;
+  bool is_half = false;  // The maps and the arithmetic are fp16.
 
+  [[nodiscard]] Plane y() const;
   [[nodiscard]] bool reads_pixels_as_they_lie() const;
 };
 
@@ -51,8 +57,10 @@ class Convolution {
   Convolution(const ConvolutionForm& form, const float* weights, const float* bias);
   // The same between maps of int8 levels (cnn::IntegerConvKernel). The form's limits do not apply.
   Convolution(const ConvolutionForm& form, const std::int8_t* weights, const Requantisation& with);
-  // Reads up to 16 bytes beyond x.
-  void run(const void* x, void* y, Pool& pool);
+  // Reads up to 16 bytes beyond x. Calls `finish` for each part of y while it is in the cache.
+  using Finish = std::function<void(const cnn::Range& pixels, const cnn::Range& channels)>;
+  void run(
+      const void* x, void* y, Pool& pool, const Finish& finish = [](auto&, auto&) {});
 
   // XNNPACK keeps a table of where each output pixel finds its inputs. Those that are large beside
   // the map are made anew for each run: that takes a hundredth of its time, and many layers' would
@@ -61,9 +69,12 @@ class Convolution {
   static bool keeps_table(const ConvolutionForm& form);
   // The release, as far as results may differ by it.
   static std::string library();
+  // Whether it has fp16 kernels for this processor. Those for x86 are no faster than fp32.
+  static bool has_fp16();
 
  private:
   void shape(const ConvolutionForm::Plane& x, std::int64_t images, const void* from, void* to);
+  [[nodiscard]] Blocking blocking(const Finish& finish) const;
 
   struct Delete {
     void operator()(xnn_operator* op) const;

@@ -5,7 +5,7 @@
 
 #include <span>
 
-#include "common/engine/executor/builder.hpp"
+#include "common/engine/executor/pixel_op.hpp"
 #include "common/engine/program.hpp"
 #include "common/engine/xnnpack/convolution.hpp"
 
@@ -16,6 +16,7 @@ bool emit_last(Builder& builder, const Group& group, const cnn::DeconvKernel& ke
 bool emit_last(Builder& builder, const Group& group, const cnn::MatMulKernel& kernel);
 bool emit_last(Builder& builder, const Group& group, const cnn::PoolKernel& kernel);
 bool emit_last(Builder& builder, const Group& group, const cnn::ConcatKernel& kernel);
+bool emit_last(Builder& builder, const Group& group, const cnn::ResizeKernel& kernel);
 template <typename Other>
 bool emit_last(Builder& /*builder*/, const Group& /*group*/, const Other& /*kernel*/) {
   return false;
@@ -31,11 +32,23 @@ Limits limits_of(std::span<const PostOp> post);
 // The form of a convolution between these shapes, without strides between pixels or limits.
 ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape& x,
                                  const cnn::Shape& weights);
-// The places hold int8 levels, so only their buffers and offsets apply.
-void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const Place& x,
-                             const Place& y, BufferId weights, Requantisation with);
-void add_convolution(Builder& builder, const ConvolutionForm& form, const Place& x, const Place& y,
-                     BufferId weights, const std::vector<float>& bias);
+void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const PixelMap& x,
+                             const PixelMap& y, BufferId weights, Requantisation with);
+// The maps set the form's strides and type. `epilogue` runs on each patch of the result.
+void add_convolution(Builder& builder, ConvolutionForm form, const PixelMap& x, const PixelMap& y,
+                     BufferId weights, const std::vector<float>& bias,
+                     std::vector<PixelOp> epilogue = {});
+// Adds the group's convolution and post-ops, between maps that are both float32 or both fp16.
+// `map_of` gives the map of a residual.
+using MapOf = std::function<PixelMap(const std::string& value)>;
+void add_convolution(Builder& builder, const Group& group, const PixelMap& x, const PixelMap& y,
+                     const MapOf& map_of);
+// The same with other limits and operations in place of the group's post-ops.
+void add_convolution(Builder& builder, const Group& group, const PixelMap& x, const PixelMap& y,
+                     const Limits& limits, std::vector<PixelOp> epilogue);
+// The post-ops as operations in place on y.
+std::vector<PixelOp> epilogue_of(std::span<const PostOp> post, const PixelMap& y,
+                                 const MapOf& map_of);
 // A 1x1 convolution without limits between channels-last maps. The weights are [output][input].
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,
                    const std::vector<float>& bias);

@@ -80,11 +80,11 @@ class LastProductEmitter {
     if (rows == 1) {
       const auto y = builder_.define(output, plain_desc(builder_.shape(output)));
       add_neurons(x, y);
-      finish(y, 0);
+      add_post_ops(builder_, y, group_.post);
     } else {
       const auto readable = readable_beyond(builder_, group_.head.inputs[0], x);
       const auto y = builder_.define(output, plain_desc(builder_.shape(output)));
-      finish(y, add_pixels(rows, readable, y));
+      add_pixels(rows, readable, y);
     }
   }
 
@@ -103,21 +103,19 @@ class LastProductEmitter {
                  "loop");
   }
 
-  // Gives how many functions after it are done.
-  std::size_t add_pixels(std::int64_t rows, const Place& x, const Place& y) {
+  void add_pixels(std::int64_t rows, const Place& x, const Place& y) {
     const auto limits = limits_of(group_.post);
     ConvolutionForm form;
     form.x.width = rows;
-    form.inputs = form.x_stride = depth_;
-    form.outputs = form.y_stride = columns_;
+    form.inputs = depth_;
+    form.outputs = columns_;
     form.least = limits.least;
     form.most = limits.most;
-    add_convolution(builder_, form, x, y, neurons({0, columns_}), bias_);
-    return limits.absorbed ? 1 : 0;
-  }
-
-  void finish(const Place& y, std::size_t done) {
-    add_post_ops(builder_, y, std::span(group_.post).subspan(done));
+    const PixelMap to{y.buffer, y.offset, rows, columns_, columns_};
+    // A product absorbs no residual.
+    auto epilogue = epilogue_of(std::span(group_.post).subspan(limits.absorbed ? 1 : 0), to, {});
+    add_convolution(builder_, form, {x.buffer, x.offset, rows, depth_, depth_}, to,
+                    neurons({0, columns_}), bias_, std::move(epilogue));
   }
 
   BufferId neurons(const cnn::Range& range) {

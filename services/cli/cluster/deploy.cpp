@@ -8,6 +8,7 @@
 #include "common/onnx/onnx.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
+#include "services/cli/cluster/fp16.hpp"
 #include "services/cli/cluster/known_images.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/scratch_folder.hpp"
@@ -29,8 +30,10 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   HYPS_TRY(Model model, load_model(original));
   model.file = scratch / "model.onnx";
   model.half_weights = true;
+  const cnn::Precision precision = model.graph.precision;
   HYPS_CHECK(onnx::save_rounded(std::move(model.graph), model.file));
   HYPS_TRY(model.graph, onnx::load_keeping_fp16(model.file));
+  model.graph.precision = precision;
   return model;
 }
 
@@ -41,7 +44,8 @@ protocol::ModelOptions model_options(const DeployOptions& given) {
       .half_weights = given.files.weights == "half",
       .durable = given.durability != "none",
       .fixed_objective = cut.objective == "latency",
-      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic()};
+      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
+      .fp16 = given.files.precision == "fp16"};
   // The manager plans again only what was planned for the real workers.
   if (cut.workers > 0 || !cut.plan_file.empty()) return options;
   if (cut.strategy != "auto") options.strategy = cut.strategy;
@@ -104,6 +108,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const ScratchFolder scratch("hyps-deploy");
   HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_CHECK(check_no_payload(model));
+  const bool is_fp16 = model.graph.precision == cnn::Precision::fp16;
+  if (is_fp16 && (replication.replicas > 1 || !options.known.empty()))
+    return fp16_cannot_be_verified();
   const std::string name = options.name.empty() ? model.name : options.name;
   if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
     return Error{
@@ -118,6 +125,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     named.name = name;
     HYPS_TRY(auto plan, plan_with(named, cut));
     if (replication.replicas > 1) partition::replicate(plan, replication);
+    if (is_fp16) HYPS_CHECK(check_fp16_plan(plan, cut));
     return partition::to_json(plan);
   };
   const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
@@ -137,6 +145,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
   warn_of_missing_labels(model);
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
+  if (is_fp16) HYPS_CHECK(check_fp16_on_cluster(*client, model, !options.no_test));
   if (model.reader.detector) keep_default_detector(*client, name);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
@@ -174,6 +183,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
              ready.value("partitions", 0), name);
   (void)std::fflush(stdout);
   print_advice(*client);
+  if (!is_fp16 && replication.replicas == 1 && options.known.empty()) suggest_fp16(*client, model);
   return kOk;
 }
 

@@ -55,13 +55,15 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
   return files;
 }
 
-// The model as it is computed. Whoever plans it, of whatever release, has the rounded weights.
-Result<Files> files_of_rounded(const Model& model, const std::filesystem::path& scratch) {
+// The model as it is computed. Whoever plans it, of whatever release, has the rounded weights
+// and the new size.
+Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path& scratch) {
   const char* weights = "weights.bin";
   if (model.file != scratch / "model.onnx") {
-    HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights, onnx::Precision::half));
+    HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights,
+                          model.half_weights ? onnx::Precision::half : onnx::Precision::full));
   }
-  HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
+  if (model.half_weights) HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
   Files files;
   for (const char* name : {"model.onnx", weights, protocol::kHalfWeightsFile}) {
     if (std::filesystem::exists(scratch / name)) files.emplace_back(scratch / name, name);
@@ -72,8 +74,9 @@ Result<Files> files_of_rounded(const Model& model, const std::filesystem::path& 
 }  // namespace
 
 Result<Files> files_of(const Model& model, const std::filesystem::path& scratch) {
-  HYPS_TRY(Files files, model.half_weights ? files_of_rounded(model, scratch)
-                                           : files_of_original(model, scratch));
+  HYPS_TRY(Files files, model.half_weights || model.is_rewritten
+                            ? files_of_rewritten(model, scratch)
+                            : files_of_original(model, scratch));
   // A manager of 0.1.0 reads the first one only: it refuses what was asked for, and does not know
   // of the rest.
   const std::string reading = reading_of(model);

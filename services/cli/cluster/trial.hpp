@@ -11,5 +11,8 @@ namespace hyps::cli {
 // another, and removes it. Their median latency.
 Result<double> try_latency_s(Client& client, const Model& model, partition::Plan plan,
                              const Blob& picture);
+// The same with one image, for the model's raw outputs.
+Result<std::vector<cnn::Tensor>> try_outputs(Client& client, const Model& model,
+                                             partition::Plan plan, const Blob& image);
 
 }  // namespace hyps::cli

@@ -8,12 +8,18 @@
 
 #include "common/base/random.hpp"
 #include "common/base/units.hpp"
+#include "common/cnn/round_weights.hpp"
 #include "common/engine/onednn/onednn_engine.hpp"
+#include "common/runtime/process.hpp"
 #include "common/zoo/zoo.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/local/board_facts.hpp"
+#include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"
+#include "services/worker/board.hpp"
+#include "services/worker/neighbours.hpp"
 
 namespace hyps::cli {
 
@@ -25,10 +31,13 @@ using Clock = std::chrono::steady_clock;
 
 struct BenchOptions {
   std::vector<std::string> models{"squeezenet1_1", "mobilenet_v2", "resnet18"};
+  ModelFiles files;  // without the model
   int runs = 10;
   int threads = 0;
   std::string engine = "auto";
   bool steps = false;
+  bool report = false;
+  double seconds = 0;  // Unless it is 0, each model runs for this long instead of `runs` times.
 };
 
 struct StepTime {
@@ -60,13 +69,20 @@ cnn::Tensor random_tensor(const cnn::Value& input) {
   return cnn::Tensor::floats(input.shape, std::move(values));
 }
 
-Result<cnn::Graph> graph_of(const std::string& model) {
+Result<cnn::Graph> graph_of(const std::string& model, ModelFiles files) {
   const auto names = zoo::names();
-  if (std::ranges::find(names, model) != names.end()) return zoo::make(model, 1);
-  ModelFiles files;
-  files.model = model;
-  HYPS_TRY(const Model loaded, load_model(files));
-  return loaded.graph;
+  if (std::ranges::find(names, model) == names.end()) {
+    files.model = model;
+    HYPS_TRY(const Model loaded, load_model(files));
+    HYPS_CHECK(check_no_payload(loaded));
+    return loaded.graph;
+  }
+  if (!files.inputs.empty())
+    return invalid("--input needs a model file; " + model + " is built in and has a fixed size");
+  HYPS_TRY(cnn::Graph graph, zoo::make(model, 1));
+  if (files.weights == "half") HYPS_CHECK(cnn::round_weights(graph));
+  if (files.precision == "fp16") graph.precision = cnn::Precision::fp16;
+  return graph;
 }
 
 double since(Clock::time_point begin) {
@@ -74,7 +90,7 @@ double since(Clock::time_point begin) {
 }
 
 Result<Measured> measure(const std::string& model, const BenchOptions& options) {
-  HYPS_TRY(const cnn::Graph graph, graph_of(model));
+  HYPS_TRY(const cnn::Graph graph, graph_of(model, options.files));
   std::vector<StepTime> steps;
   Clock::time_point step_begin;
   engine::OneDnnOptions engine_options;
@@ -85,6 +101,7 @@ Result<Measured> measure(const std::string& model, const BenchOptions& options) 
     step_begin = Clock::now();
   };
   const auto engine = engine::make_onednn_engine(engine_options);
+  warn_of_missing_fp16(graph, *engine);
   HYPS_TRY(const auto executable, engine->compile(graph));
 
   std::vector<cnn::Tensor> inputs;
@@ -94,7 +111,10 @@ Result<Measured> measure(const std::string& model, const BenchOptions& options) 
   measured.model = model;
   measured.products = static_cast<double>(cnn::cost_of(graph).flops) / 2;
   measured.bytes = executable->resident_bytes();
-  for (int i = 0; i < options.runs; ++i) {
+  const auto start = Clock::now();
+  for (int i = 0;
+       options.seconds > 0 ? i < 3 || since(start) < 1000 * options.seconds : i < options.runs;
+       ++i) {
     steps.clear();
     const auto begin = step_begin = Clock::now();
     HYPS_CHECK(executable->run(inputs));
@@ -138,7 +158,64 @@ void print_steps(const Measured& measured) {
   fmt::print("\n{}\n{}", measured.model, table.text());
 }
 
+// The runs are long enough for a board without a fan to heat up.
+Result<int> report(const Cli& cli, BenchOptions options) {
+  constexpr double kSeconds = 48;
+  const std::vector<std::string> models{"squeezenet1_1", "mobilenet_v2", "resnet50", "yolov2"};
+  const auto engine = engine::make_onednn_engine(1, engine::kernels_named(options.engine));
+  std::vector<std::string> precisions{"fp32"};
+  if (engine->has_fp16()) precisions.emplace_back("fp16");
+  options.seconds = kSeconds / static_cast<double>(models.size() * precisions.size());
+  const engine::FileReader read = worker::this_system().read;
+  worker::BoardWatch watch(read);
+  json times = json::array();
+  Table table({"model", "precision", "median ms", "least ms"});
+  for (const std::string& model : models) {
+    for (const std::string& precision : precisions) {
+      const Progress progress(fmt::format("measuring {} in {}", model, precision));
+      options.files.precision = precision;
+      HYPS_TRY(const Measured measured, measure(model, options));
+      watch.look(runtime::now().steady);
+      times.push_back({{"model", model},
+                       {"precision", precision},
+                       {"median_ms", median_of(measured)},
+                       {"least_ms", measured.ms.front()}});
+      table.add({model, precision, fmt::format("{:.1f}", median_of(measured)),
+                 fmt::format("{:.1f}", measured.ms.front())});
+    }
+  }
+  BoardFacts facts = board_facts(read);
+  const std::string problem = watch.problem("", runtime::now().steady);
+  facts.insert(
+      facts.end(),
+      {{"throttling", !watch.has_sensors() ? "unknown"
+                      : problem.empty()    ? "none"
+                                           : problem},
+       {"threads", std::to_string(options.threads > 0 ? options.threads : engine::usable_cpus())},
+       {"release", HYPS_VERSION},
+       {"engine", engine->arithmetic()}});
+  json all{{"times", times}};
+  std::string text;
+  for (const auto& [name, value] : facts) {
+    all[name] = value;
+    text += fmt::format("{:<12} {}\n", name, value);
+  }
+  fmt::print("{}", cli.json() ? all.dump(2) + "\n" : text + "\n" + table.text());
+  return kOk;
+}
+
 Result<int> run(const Cli& cli, const BenchOptions& options) {
+  if (options.report) {
+    const BenchOptions usual;
+    const ModelFiles& files = options.files;
+    if (options.models == usual.models && options.runs == usual.runs && !options.steps &&
+        files.inputs.empty() && files.weights == usual.files.weights &&
+        files.precision == usual.files.precision) {
+      return report(cli, options);
+    }
+    return invalid(
+        "--report chooses its own models and runs; it takes only --threads and --engine");
+  }
   std::vector<Measured> all;
   for (const auto& model : options.models) {
     Progress progress("measuring " + model);
@@ -184,6 +261,9 @@ void add_bench(Cli& cli) {
       .show_default();
   verb.flag("--steps", &options->steps,
             "Print the time of each step; steps marked scalar use a slow reference implementation");
+  options->files.add_input(verb);
+  verb.flag("--report", &options->report,
+            "Print this board's facts and times, to share; this takes about a minute");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

@@ -36,7 +36,7 @@ Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
 // Copies the keys that a gateway measures, if they have the right type.
 void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
   for (const char* key : {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms",
-                          "asked_fps", "computed_fps", "reused_fps", "decoding"}) {
+                          "asked_fps", "computed_fps", "reused_fps", "decoding", "advice"}) {
     const auto value = reported.find(key);
     if (value == reported.end()) continue;
     if (!state.contains(key) || value->type() == state[key].type()) state[key] = *value;
@@ -88,6 +88,7 @@ void print_camera_states(const Cli& cli, const CameraStates& states) {
                computed.is_number() ? fmt::format("{:.1f}", computed.get<double>()) : "-"});
     auto lines = state["warnings"];
     lines.push_back(state["problem"]);
+    lines.push_back(state.value("advice", nlohmann::json()));
     for (const auto& line : lines) {
       const std::string text = line.is_string() ? line.get<std::string>() : "";
       if (!text.empty()) notes += fmt::format("{}: {}\n", name, printable(text));

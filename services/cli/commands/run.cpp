@@ -74,6 +74,7 @@ Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine
   HYPS_TRY(const Model model, load_model(options.files));
   if (model.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const auto made, load_inputs(model.payload, model));
+  warn_of_missing_fp16(model.graph, engine);
   FolderResult result;
   HYPS_TRY(result.outputs, run_whole(model.graph, made.tensors, engine));
   result.output_values = model.graph.outputs;
@@ -92,6 +93,10 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
   if (options.files.weights != "full") {
     return Error{ErrorKind::invalid,
                  "a folder of partitions has fixed weights; pass --weights to `hyps partition`"};
+  }
+  if (options.files.precision != "fp32") {
+    return invalid(
+        "a folder of partitions has a fixed precision; pass --precision to `hyps partition`");
   }
   if (inputs.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));

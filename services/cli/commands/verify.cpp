@@ -229,6 +229,7 @@ Result<int> run(const VerifyOptions& options) {
         "nothing to compare: pass --expected, or a partitioning option such as --threshold"};
   }
   const auto engine = engine::make_onednn_engine(options.threads);
+  warn_of_missing_fp16(model.graph, *engine);
   HYPS_TRY(auto ways, ways_of(model, options));
   HYPS_CHECK(measure(model, cases, *engine, ways));
   bool good = true;

@@ -1,5 +1,7 @@
 #include "services/cli/models/local_run.hpp"
 
+#include <fmt/format.h>
+
 #include <cmath>
 #include <limits>
 #include <map>
@@ -42,6 +44,13 @@ Status run_bundle(const std::filesystem::path& folder, const partition::Partitio
 }
 
 }  // namespace
+
+void warn_of_missing_fp16(const cnn::Graph& graph, const engine::Engine& engine) {
+  if (graph.precision != cnn::Precision::fp16 || engine.has_fp16()) return;
+  fmt::print(stderr,
+             "This processor has no fp16 arithmetic, so the model runs in fp32. On a PC with AVX2, "
+             "HYPS_ENGINE=xnnpack emulates it.\n");
+}
 
 Result<std::vector<cnn::Tensor>> run_whole(const cnn::Graph& graph,
                                            const std::vector<cnn::Tensor>& inputs,

@@ -13,6 +13,9 @@
 
 namespace hyps::cli {
 
+// Tells the user if the graph asks for fp16 and will be computed in fp32.
+void warn_of_missing_fp16(const cnn::Graph& graph, const engine::Engine& engine);
+
 // Whole, in one piece.
 Result<std::vector<cnn::Tensor>> run_whole(const cnn::Graph& graph,
                                            const std::vector<cnn::Tensor>& inputs,

@@ -20,6 +20,7 @@
 #include "common/planning/planning.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/inputs.hpp"
+#include "services/cli/models/other_size.hpp"
 #include "services/cli/models/sent_shape.hpp"
 
 namespace hyps::cli {
@@ -104,7 +105,7 @@ Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
     HYPS_TRY(payload, read_file(model.payload, kMaxInputBytes));
   }
   const onnx::GivenInputs given = model.given;
-  return onnx::load(model.file, given, [&](const cnn::Value& open) {
+  auto graph = onnx::load(model.file, given, [&](const cnn::Value& open) {
     auto shape = payload.empty() ? std::nullopt
                                  : shape_sent(image::without_base64(payload), model.yaml, open);
     if (shape) return shape;
@@ -112,6 +113,8 @@ Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
     if (shape) model.given.shapes[open.name] = *shape;  // The manager reads no metadata.
     return shape;
   });
+  if (graph) return graph;
+  return load_at_other_size(model, graph.error());
 }
 
 // Prefers the labels file to the metadata. `labels_text` becomes one plain name per line, which
@@ -194,12 +197,18 @@ void ModelFiles::add_options(const Arguments& verb) {
 void ModelFiles::add_input(const Arguments& verb, const std::string& what) {
   verb.option("--input", &inputs,
               (what.empty() ? "" : what + "; or ") +
-                  "SHAPE (1x3x224x224) or NAME=SHAPE to fix a dynamic input shape; NAME=FILE.npy "
+                  "SHAPE (1x3x224x224) or NAME=SHAPE to fix a dynamic input shape or change a "
+                  "YOLO's size; NAME=FILE.npy "
                   "to make an input constant (repeatable)")
       .one_at_a_time();
   verb.option("--weights", &weights,
               "Weight precision: full is fp32; half is fp16, which halves storage and transfer")
       .one_of({"full", "half"})
+      .show_default();
+  verb.option("--precision", &precision,
+              "Arithmetic: fp16 is faster on a Raspberry Pi 5, and less exact. Other processors "
+              "use fp32")
+      .one_of({"fp32", "fp16"})
       .show_default();
 }
 
@@ -231,6 +240,7 @@ Result<Model> load_model(const ModelFiles& files) {
   model.yaml_name = files.preprocess.empty() ? beside.filename().string() : files.preprocess;
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
+  if (files.precision == "fp16") model.graph.precision = cnn::Precision::fp16;
   model.half_weights = files.weights == "half";
   if (model.half_weights) HYPS_CHECK(cnn::round_weights(model.graph));
   if (!model.given.empty()) {

@@ -146,6 +146,7 @@ Monitor::Tick Fleet::check_model(const Camera& camera, const std::string& watche
   if (!camera.zones.empty() && (*model)->layout.empty()) {
     tick.warnings.push_back("zones have no effect, because " + camera.model + " is not a detector");
   }
+  if ((*model)->letterboxes) tick.letterbox = (*model)->inputs.front().shape;
   return tick;
 }
 

@@ -1,5 +1,7 @@
 #include "services/gateway/cameras/monitor.hpp"
 
+#include <fmt/format.h>
+
 #include <cmath>
 
 namespace hyps::gateway {
@@ -10,6 +12,29 @@ constexpr Milliseconds kRateWindow{10'000};
 
 home_assistant::Device device_of(const Camera& camera) {
   return {"@camera/" + camera.name, camera.display_name, camera.model};
+}
+
+// Suggests a smaller input if at least a quarter of this one is padding.
+std::optional<std::string> padding_advice(const Json& result,
+                                          const std::vector<std::int64_t>& input) {
+  const auto side = [&](const char* name) {
+    const Json::json_pointer path("/picture/" + std::string(name));
+    return result.contains(path) && result[path].is_number() ? result[path].get<double>() : 0;
+  };
+  if (input.size() != 4 || side("height") < 1 || side("width") < 1) return std::nullopt;
+  const auto rows = static_cast<double>(input[2]);
+  const auto columns = static_cast<double>(input[3]);
+  const double scale = std::min(rows / side("height"), columns / side("width"));
+  const double height = std::round(scale * side("height"));
+  const double width = std::round(scale * side("width"));
+  const double padding = 1 - height * width / (rows * columns);
+  constexpr double kStride = 32;
+  const auto covering = [](double pixels) { return std::ceil(pixels / kStride) * kStride; };
+  if (padding < 0.25 || covering(height) * covering(width) >= rows * columns) return std::nullopt;
+  return fmt::format(
+      "{:.0f} % of the model's input is padding; deploying it with --input 1x{}x{:.0f}x{:.0f} is "
+      "faster",
+      100 * padding, input[1], covering(height), covering(width));
 }
 
 const char* warning_for(Decoding decoding) {
@@ -109,6 +134,7 @@ void Monitor::on(const Tick& tick) {
   state.update(health());
   state["warnings"] = tick.warnings;
   if (decoding_ != Decoding::all_frames) state["warnings"].push_back(warning_for(decoding_));
+  if (const auto advice = padding_advice(result_, tick.letterbox)) state["advice"] = *advice;
   state["decoding"] = to_string(decoding_);
   state["motion"] = camera_.motion;
   state["asked_fps"] = rounded(asked_fps());

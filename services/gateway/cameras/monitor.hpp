@@ -34,6 +34,7 @@ class Monitor {
     std::string cluster_problem = {};
     std::vector<std::string> warnings = {};
     Decoding decoding = Decoding::all_frames;
+    std::vector<std::int64_t> letterbox = {};  // The model's input shape, if it pads images.
   };
   using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;

@@ -1,4 +1,4 @@
-// Runs a model once in ONNX Runtime, on one thread, between the marks that count.c looks for.
+// Runs a model once in ONNX Runtime, on one thread, between the marks that trace.cpp looks for.
 // Usage: onnxruntime LIBRARY MODEL [warm]. With "warm", an uncounted run comes first.
 // The npm package has no headers, so functions are found by their position in the C API's table,
 // which never changes.
@@ -28,7 +28,7 @@ enum {
   kGetAllocatorWithDefaultOptions = 78,
 };
 enum { kApiVersion = 17, kLogErrors = 3, kFloat = 1 };
-enum { kMark = 10001, kBegin = 0, kStop = 1, kPrint = 2 };  // As in count.c.
+enum { kMark = 10001, kBegin = 0, kStop = 1, kPrint = 2 };  // As in trace.cpp.
 
 void* const* api = nullptr;
 

@@ -34,6 +34,7 @@ constexpr std::array kKernels{"convolution",
                               "layer norm",
                               "quantise",
                               "integer convolution",
+                              "expectation",
                               "reference"};
 static_assert(kKernels.size() == std::variant_size_v<Kernel>);
 

@@ -36,6 +36,24 @@ TEST(Camera, ZonesMayBeConcaveAndReachTheBorder) {
   EXPECT_EQ(count(75, 100), 1U);
 }
 
+TEST(Camera, SuggestsAnInputWithLessPadding) {
+  const auto advice_for = [](int width, int height, std::vector<std::int64_t> input) {
+    Monitor monitor(door(), "g1", {});
+    Json result = person_at(50, 50);
+    result["picture"] = {{"width", width}, {"height", height}};
+    monitor.step(Monitor::Outcome{result}, Milliseconds(0));
+    const auto state = monitor.step(Monitor::Tick{.letterbox = std::move(input)}, Milliseconds(1));
+    return parse_json(state.at(0).payload.text()).value("advice", "");
+  };
+  EXPECT_EQ(
+      advice_for(1280, 720, {1, 3, 640, 640}),
+      "44 % of the model's input is padding; deploying it with --input 1x3x384x640 is faster");
+  EXPECT_THAT(advice_for(480, 640, {1, 3, 416, 416}), testing::EndsWith("1x3x416x320 is faster"));
+  EXPECT_EQ(advice_for(1280, 720, {1, 3, 384, 640}), "");
+  EXPECT_EQ(advice_for(1280, 1024, {1, 3, 640, 640}), "");
+  EXPECT_EQ(advice_for(1280, 720, {}), "");
+}
+
 TEST(Camera, RefusesBadDefinitions) {
   EXPECT_TRUE(check(door()));
   for (const char* text : {"", "a", "a=0,0,1,1", "a=0,0,1,1,1", "a=0,0,640,0,0,480",

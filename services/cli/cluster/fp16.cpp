@@ -1,0 +1,164 @@
+#include "services/cli/cluster/fp16.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+
+#include "common/base/printable.hpp"
+#include "common/protocol/capabilities.hpp"
+#include "services/cli/cluster/devices.hpp"
+#include "services/cli/cluster/trial.hpp"
+#include "services/cli/models/local_run.hpp"
+#include "services/cli/models/pictures.hpp"
+
+namespace hyps::cli {
+namespace {
+
+constexpr double kLargestError = 0.1;
+constexpr double kFp32Error = 1e-5;  // Two machines may differ by this much in fp32.
+
+bool declares_fp16(const nlohmann::json& node) {
+  const protocol::Capabilities known{node.value("capabilities", std::vector<std::string>())};
+  return known.has(protocol::capability::kFp16);
+}
+
+// Those that may be given a whole model.
+Result<std::vector<planning::Device>> fp16_workers(Client& client) {
+  HYPS_TRY(const nlohmann::json reply, client.query("workers"));
+  std::set<std::string> capable;
+  for (const auto& worker : reply.at("workers")) {
+    if (declares_fp16(worker)) capable.insert(worker.value("id", ""));
+  }
+  if (capable.empty()) return std::vector<planning::Device>();
+  HYPS_TRY(auto devices, workers_there(client, ""));
+  std::erase_if(devices, [&](const auto& device) {
+    return !device.safe_zone || !capable.contains(device.id.text);
+  });
+  return devices;
+}
+
+// The results of the convolutions that no other follows. Later values cannot be compared: a
+// detector may sort its boxes by scores that differ in the last digit.
+std::vector<cnn::Value> last_convolutions(const cnn::Graph& graph) {
+  std::vector<cnn::Value> results;
+  std::set<std::string> before_convolution;
+  for (auto node = graph.nodes.rbegin(); node != graph.nodes.rend(); ++node) {
+    const bool is_followed = std::ranges::any_of(
+        node->outputs, [&](const auto& name) { return before_convolution.contains(name); });
+    const bool convolves = node->op == "Conv" && !graph.value(node->outputs[0]).measured;
+    if (convolves && !is_followed) results.push_back(graph.value(node->outputs[0]));
+    if (convolves || is_followed)
+      before_convolution.insert(node->inputs.begin(), node->inputs.end());
+  }
+  return results;
+}
+
+// The model up to its last convolutions, which returns only tensors.
+Result<Model> model_for_comparison(Model model) {
+  model.graph.outputs = last_convolutions(model.graph);
+  if (model.graph.outputs.empty())
+    return invalid("the model has no float convolution, so fp16 gains nothing; omit --precision");
+  HYPS_CHECK(cnn::fold_constants(model.graph));
+  model.reader = {{}, {}, answer::Task::tensors};
+  model.labels_text.clear();
+  model.is_rewritten = true;
+  return model;
+}
+
+// The root-mean-square difference, relative to `expected`.
+double distance(const cnn::Tensor& actual, const cnn::Tensor& expected) {
+  double differences = 0;
+  double squares = 1e-30;
+  for (std::size_t i = 0; i < expected.f32().size(); ++i) {
+    differences += std::pow(double{actual.f32()[i]} - expected.f32()[i], 2);
+    squares += std::pow(double{expected.f32()[i]}, 2);
+  }
+  return std::isfinite(differences) ? std::sqrt(differences / squares) : INFINITY;
+}
+
+Result<double> error_on(Client& client, const planning::Device& worker, const Model& original) {
+  HYPS_TRY(const Model model, model_for_comparison(original));
+  const Blob image = noise_pictures(1).front();
+  HYPS_TRY(const auto input,
+           image::ingest(image, model.preprocess, model.graph.inputs, &onnx::parse_tensor));
+  HYPS_TRY(auto plan, planning::plan_for(model.graph, model.name, {worker},
+                                         partition::Objective::latency, planning::Strategy::whole));
+  for (partition::Partition& part : plan.partitions) part.worker = worker.id;
+  HYPS_TRY(const auto actual, try_outputs(client, model, plan, image));
+  cnn::Graph exact = model.graph;
+  exact.precision = cnn::Precision::fp32;
+  HYPS_TRY(const auto expected,
+           run_partitioned(exact, plan, input.tensors, *engine::make_onednn_engine(1)));
+  double error = 0;
+  for (std::size_t i = 0; i < expected.size(); ++i)
+    error = std::max(error, distance(actual[i], expected[i]));
+  return error;
+}
+
+}  // namespace
+
+Error fp16_cannot_be_verified() {
+  return invalid(
+      "--precision fp16 cannot be combined with replicas or --known: fp16 results differ from fp32 "
+      "by far more than the voting "
+      "tolerance, so honest workers would be accused");
+}
+
+Status check_fp16_plan(const partition::Plan& plan, const CutOptions& cut) {
+  for (const partition::Partition& part : plan.partitions) {
+    if (part.replication.replicas > 1) return fp16_cannot_be_verified();
+    if (part.kind == partition::Kind::tile || !cut.slices.empty()) {
+      return invalid(
+          "--precision fp16 needs an uncut or vertically cut model; omit the tiles and slices");
+    }
+  }
+  return {};
+}
+
+Status check_fp16_on_cluster(Client& client, const Model& model, bool compares) {
+  HYPS_TRY(const nlohmann::json status, client.query("status"));
+  if (!declares_fp16(status)) {
+    return Error{ErrorKind::unsupported,
+                 "--precision fp16 needs hyps 0.4.0 on the hub; upgrade the hub first"};
+  }
+  if (!compares) return {};
+  HYPS_TRY(const auto workers, fp16_workers(client));
+  if (workers.empty()) {
+    return Error{ErrorKind::unsupported,
+                 "no safe-zone worker with fp16 arithmetic, such as a Raspberry Pi 5, is online to "
+                 "test the model on. Omit --precision, or "
+                 "pass --no-test to deploy it untested"};
+  }
+  const planning::Device& worker =
+      *std::ranges::max_element(workers, {}, &planning::Device::memory_bytes);
+  const std::string name = printable(worker.id.text);
+  const auto error = error_on(client, worker, model);
+  if (!error)
+    return error.error().about("the fp16 test on " + name + " failed (--no-test skips it)");
+  if (*error > kLargestError) {
+    return invalid(fmt::format(
+        "in fp16 on {}, the model's features differ from fp32 by {:.0f} %; use --precision fp32",
+        name, 100 * *error));
+  }
+  fmt::print(stderr, "in fp16 on {}, the model's features differ from fp32 by {:.2f} %\n", name,
+             100 * *error);
+  if (*error < kFp32Error) {
+    fmt::print(stderr,
+               "fp16 was not used: no convolution suits it, or the manager is older than 0.4.0\n");
+  }
+  return {};
+}
+
+void suggest_fp16(Client& client, const Model& model) {
+  if (last_convolutions(model.graph).empty()) return;
+  const auto workers = fp16_workers(client);
+  if (!workers || workers->empty()) return;
+  fmt::print(
+      stderr,
+      "{} of the workers {} fp16 arithmetic. `--precision fp16` is faster there, and less exact.\n",
+      workers->size(), workers->size() == 1 ? "has" : "have");
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,20 @@
+// What `hyps deploy` checks for --precision fp16.
+#pragma once
+
+#include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/models/model_files.hpp"
+
+namespace hyps::cli {
+
+// Why fp16 is refused together with replicas and spot checks.
+Error fp16_cannot_be_verified();
+Status check_fp16_plan(const partition::Plan& plan, const CutOptions& cut);
+
+// Checks that the hub knows fp16. If `compares`, it also runs a test image on a worker that has
+// fp16, and compares the results of the last convolutions with those in fp32.
+Status check_fp16_on_cluster(Client& client, const Model& model, bool compares);
+
+// Prints advice if a worker has fp16 and the model has convolutions that would use it.
+void suggest_fp16(Client& client, const Model& model);
+
+}  // namespace hyps::cli

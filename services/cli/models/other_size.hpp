@@ -1,0 +1,12 @@
+// Loads a YOLO that was exported with a fixed size at the size that --input gives.
+#pragma once
+
+#include "services/cli/models/model_files.hpp"
+
+namespace hyps::cli {
+
+// Call it if loading with `model.given` has failed, after the YAML and the metadata are read. It
+// returns `failure` if a fixed size was not the reason. On success it sets `model.is_rewritten`.
+Result<cnn::Graph> load_at_other_size(Model& model, const Error& failure);
+
+}  // namespace hyps::cli

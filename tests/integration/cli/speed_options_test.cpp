@@ -1,0 +1,135 @@
+// `hyps deploy` with --precision fp16, and with --input for a detector of a fixed size.
+#include <nlohmann/json.hpp>
+
+#include "common/cnn/graph.hpp"
+#include "common/onnx/onnx.hpp"
+#include "tests/integration/cli/up.hpp"
+
+namespace hyps::test {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+class SpeedOptions : public Up {
+ protected:
+  // On a PC, naming XNNPACK enables its emulation of fp16.
+  void start_with(const std::string& engine) {
+    up_ = Process(
+        command(engine, {"up", "--workers", "2", "--dir", (home_.path() / "up").string()}), log());
+    for (int waited = 0; text_of(log()).find("The cluster is up") == std::string::npos; ++waited) {
+      ASSERT_TRUE(up_.running() && waited < 600) << text_of(log());
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+  }
+  std::vector<std::string> command(const std::string& engine,
+                                   const std::vector<std::string>& words) {
+    auto all = hyps_command(home_.path(), words);
+    all.insert(all.begin() + 3, "HYPS_ENGINE=" + engine);
+    return all;
+  }
+  bool has_fp16() {
+    return run_program(
+               command("xnnpack", {"run", shapes_, "--input", star_, "--precision", "fp16"}))
+        .errors.empty();
+  }
+  Outcome deploy_fp16(const std::string& model, std::vector<std::string> more = {}) {
+    more.insert(more.begin(), {"deploy", model, "--precision", "fp16"});
+    return hyps(more);
+  }
+  static nlohmann::json json_of(const Outcome& outcome) {
+    EXPECT_EQ(outcome.code, 0) << outcome.errors;
+    const auto json = nlohmann::json::parse(outcome.output);
+    return json.is_array() ? json.at(0) : json;
+  }
+
+  const std::string shapes_ = source("models/shapes.onnx").string();
+  const std::string star_ = source("models/images/star.jpg").string();
+};
+
+TEST_F(SpeedOptions, WorkersWithFp16ComputeInIt) {
+  if (!has_fp16()) GTEST_SKIP() << "this processor has no fp16 arithmetic";
+  ASSERT_NO_FATAL_FAILURE(start_with("xnnpack"));
+  const auto digest = [&] {
+    const auto result = json_of(hyps({"infer", star_, "-o", "json"}));
+    EXPECT_EQ(result.at("top").at(0).at("label"), "star");
+    return result.at("outputs").at(0).at("digest");
+  };
+  EXPECT_THAT(hyps({"deploy", shapes_}).errors, HasSubstr("2 of the workers have fp16"));
+  const auto exact = digest();
+
+  const Outcome deployed = deploy_fp16(shapes_);
+  ASSERT_EQ(deployed.code, 0) << deployed.errors;
+  EXPECT_THAT(deployed.errors, HasSubstr("features differ from fp32 by 0."));
+  EXPECT_THAT(deployed.errors, Not(HasSubstr("was not used")));
+  const auto local = json_of(run_program(
+      command("xnnpack", {"run", shapes_, "--input", star_, "--precision", "fp16", "-o", "json"})));
+  EXPECT_EQ(digest(), local.at("outputs").at(0).at("digest"));
+  EXPECT_NE(digest(), exact);
+
+  ASSERT_EQ(deploy_fp16(shapes_, {"--strategy", "stages", "--weights", "half"}).code, 0);
+  EXPECT_NE(digest(), exact);
+  const std::string models = hyps({"get", "models", "-o", "json"}).output;
+  EXPECT_THAT(models, HasSubstr(R"("precision": "fp16")"));
+  EXPECT_THAT(models, Not(HasSubstr("trial-")));
+}
+
+TEST_F(SpeedOptions, AModelThatOverflowsIsRefused) {
+  if (!has_fp16()) GTEST_SKIP() << "this processor has no fp16 arithmetic";
+  ASSERT_NO_FATAL_FAILURE(start_with("xnnpack"));
+  cnn::Graph graph;
+  graph.inputs = {{"x", cnn::DType::f32, {1, 3, 16, 16}}};
+  graph.outputs = {{"y", cnn::DType::f32, {}}};
+  graph.weights["w"] = cnn::Tensor::floats({3, 3, 1, 1}, std::vector<float>(9, 1000));
+  graph.nodes = {{"Conv", "first", {"x", "w"}, {"a"}, {}},
+                 {"Conv", "second", {"a", "w"}, {"b"}, {}},
+                 {"Sigmoid", "last", {"b"}, {"y"}, {}}};
+  const auto file = home_.path() / "large.onnx";
+  ASSERT_TRUE(cnn::infer_shapes(graph).ok() && onnx::save(graph, file).ok());
+  const Outcome refused = deploy_fp16(file.string());
+  EXPECT_NE(refused.code, 0);
+  EXPECT_THAT(refused.errors, HasSubstr("exceeds 65504"));
+  EXPECT_THAT(hyps({"get", "models", "-o", "json"}).output, Not(HasSubstr("precision")));
+}
+
+TEST_F(SpeedOptions, WorkersWithoutFp16ComputeInFp32) {
+  ASSERT_NO_FATAL_FAILURE(start_with("onednn"));
+  EXPECT_THAT(deploy_fp16(shapes_, {"--replicas", "2"}).errors, HasSubstr("would be accused"));
+  EXPECT_THAT(deploy_fp16(shapes_, {"--known", star_}).errors, HasSubstr("would be accused"));
+  EXPECT_THAT(deploy_fp16(shapes_, {"--strategy", "ftp-share"}).errors,
+              HasSubstr("uncut or vertically cut"));
+  EXPECT_THAT(deploy_fp16(shapes_).errors, HasSubstr("no safe-zone worker with fp16"));
+  ASSERT_EQ(deploy_fp16(shapes_, {"--no-test"}).code, 0);
+  const auto exact =
+      json_of(run_program(command("onednn", {"run", shapes_, "--input", star_, "-o", "json"})));
+  EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("outputs"), exact.at("outputs"));
+}
+
+TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
+  const std::string model = assets_folder() + "/detectors/yolox_nano.onnx";
+  if (!std::filesystem::exists(model)) GTEST_SKIP() << "no HYPS_ASSETS/detectors";
+  const std::string photo = assets_folder() + "/photos/darknet_dog.jpg";
+  ASSERT_NO_FATAL_FAILURE(start_with("auto"));
+  const Outcome deployed = hyps({"deploy", model, "--input", "1x3x320x416"});
+  ASSERT_EQ(deployed.code, 0) << deployed.errors;
+  const auto result = json_of(hyps({"infer", photo, "-o", "json"}));
+  EXPECT_EQ(result.at("outputs").at(0).at("shape").at(1), 40 * 52 + 20 * 26 + 10 * 13);
+  const auto square =
+      json_of(hyps({"run", model, "--input", photo, "-o", "json"})).at("detections").at(0);
+  const auto& found = result.at("detections").at(0);
+  EXPECT_EQ(found.at("id"), square.at("id"));
+  for (std::size_t i = 0; i < 4; ++i)
+    EXPECT_NEAR(found.at("box").at(i).get<double>(), square.at("box").at(i).get<double>(), 10);
+  EXPECT_THAT(hyps({"bench", model, "--input", "1x3x300x416"}).errors,
+              HasSubstr("multiples of 32"));
+}
+
+TEST_F(SpeedOptions, OtherModelsAreRefusedWithTheExportCommand) {
+  const Outcome refused = hyps({"bench", shapes_, "--input", "1x3x32x64"});
+  EXPECT_NE(refused.code, 0);
+  EXPECT_THAT(refused.errors, HasSubstr("not a recognised YOLO"));
+  EXPECT_THAT(refused.errors, HasSubstr("torch.zeros(1, 3, 32, 64)"));
+}
+
+}  // namespace
+}  // namespace hyps::test
