@@ -20,6 +20,9 @@ class Decoder {
   // besides `held_bytes`, where that is faster.
   virtual Status read(const TakeRow& take, std::int64_t spare_bytes) = 0;
 
+  // Reduces `size`, though not below `needed`, if that makes decoding faster.
+  virtual void reduce_towards(const Size& /*needed*/) {}
+
   Size size;
   std::int64_t held_bytes = 0;  // while it reads, besides a few rows
 };

@@ -60,6 +60,7 @@ struct Preprocess {
   // Of the side that follows from the other one, and of half a pixel that center_crop leaves away.
   enum class Rounding { nearest, down, torchvision };
   Rounding rounding = Rounding::nearest;
+  bool scales_jpeg = false;  // A large JPEG is decoded at a half, a quarter or an eighth.
 };
 // What is usual for a model with these inputs: ImageNet's, in the layout that the shape of the one
 // picture among them shows; grey where it has one channel. An extent may be open (negative).

@@ -159,6 +159,18 @@ class JpegDecoder final : public Decoder {
                                std::generic_category().message(jpeg_.problem())};
   }
 
+  // Only exact divisors are used, so that the pixels cover the same area as before.
+  void reduce_towards(const Size& needed) override {
+    const auto can_halve = [](std::int64_t side, std::int64_t least) {
+      return side % 2 == 0 && side / 2 >= least;
+    };
+    while (jpeg_.info.scale_denom < DCTSIZE && can_halve(size.width, needed.width) &&
+           can_halve(size.height, needed.height)) {
+      jpeg_.info.scale_denom *= 2;
+      size = {size.width / 2, size.height / 2};
+    }
+  }
+
   Status read(const TakeRow& take, std::int64_t spare_bytes) override {
     const std::int64_t coefficients = coefficient_bytes(jpeg_.info);
     if (coefficients > std::min(spare_bytes, kMostInMemory)) {

@@ -111,11 +111,19 @@ Side within(const Side& side, cnn::Range part) {
 // Makes a model's input of a picture that comes row by row as it is stored.
 class Preparation {
  public:
-  static Result<Preparation> of(const Size& stored, int orientation, const Preprocess& settings,
-                                const cnn::Value& input, const cnn::Region& part = {}) {
+  // With a decoder, the rows have its size, which this may reduce.
+  static Result<Preparation> of(Size stored, int orientation, const Preprocess& settings,
+                                const cnn::Value& input, const cnn::Region& part = {},
+                                Decoder* decoder = nullptr) {
     HYPS_TRY(Target target, target_of(input, settings));
     const Turn turn = settings.upright ? turn_of(orientation) : Turn{};
     HYPS_TRY(Fit fit, fit_of(upright(stored, turn), settings, target));
+    if (settings.scales_jpeg && decoder != nullptr) {
+      decoder->reduce_towards(upright({fit.x.axis.target, fit.y.axis.target}, turn));
+      stored = decoder->size;
+      fit.x.axis.source = upright(stored, turn).width;
+      fit.y.axis.source = upright(stored, turn).height;
+    }
     if (!part.empty()) {
       fit.y = within(fit.y, part.at(0));
       fit.x = within(fit.x, part.at(1));
@@ -180,14 +188,15 @@ Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const 
                             std::int64_t most_bytes, const cnn::Region& part) {
   HYPS_TRY(const auto decoder, open(file));
   const int orientation = settings.upright ? orientation_in(file) : 1;
+  const Size stored = decoder->size;
   HYPS_TRY(Preparation preparation,
-           Preparation::of(decoder->size, orientation, settings, input, part));
+           Preparation::of(stored, orientation, settings, input, part, decoder.get()));
   HYPS_CHECK(read_within({most_bytes, preparation.held_bytes()}, *decoder,
                          [&](const std::uint8_t* row) { preparation.add(row); }));
   cnn::Shape shape = input.shape;
   for (std::size_t i = 0; i < part.size(); ++i) shape[2 + i] = part[i].size();
   return Prepared{preparation.take(input.type, shape),
-                  placed(decoder->size, orientation, settings, input)};
+                  placed(stored, orientation, settings, input)};
 }
 
 Result<Placement> placement_in(const Blob& file, const Preprocess& settings,

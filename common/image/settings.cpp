@@ -107,6 +107,12 @@ Status read_rounding(const std::string& key, const YAML::Node& node, Preprocess&
   return {};
 }
 
+Status read_jpeg(const std::string& key, const YAML::Node& node, Preprocess& out) {
+  HYPS_TRY(const std::string word, choice(key, node, {"full", "scaled"}));
+  out.scales_jpeg = word == "scaled";
+  return {};
+}
+
 struct Key {
   const char* name;
   Status (*read)(const std::string&, const YAML::Node&, Preprocess&);
@@ -124,6 +130,7 @@ constexpr Key kKeys[] = {
     {"place", read_place},
     {"orientation", read_orientation},
     {"rounding", read_rounding},
+    {"jpeg", read_jpeg},
 };
 
 Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& out) {
@@ -211,13 +218,14 @@ std::string to_yaml(const Preprocess& settings) {
   const std::string size = settings.size ? fmt::format("size: {}\n", *settings.size) : "";
   return fmt::format(
       "resize: {}\n{}center_crop: {}\nchannels: {}\nscale: {}\nmean: [{}]\n"
-      "deviation: [{}]\nlayout: {}\n{}{}{}",
+      "deviation: [{}]\nlayout: {}\n{}{}{}{}",
       resize, size, settings.center_crop,
       settings.gray  ? "gray"
       : settings.bgr ? "bgr"
                      : "rgb",
       settings.scale, fmt::join(settings.mean, ", "), fmt::join(settings.deviation, ", "),
-      settings.channels_last ? "nhwc" : "nchw", padding, turning, rounding);
+      settings.channels_last ? "nhwc" : "nchw", padding, turning, rounding,
+      settings.scales_jpeg ? "jpeg: scaled\n" : "");
 }
 
 }  // namespace hyps::image

@@ -6,6 +6,12 @@ bool has_base_protocol_only(const std::string& arithmetic) {
   return arithmetic == "0.1.0" || arithmetic.ends_with(" 0.1.0");
 }
 
+bool lacks_scaled_jpeg(const std::string& arithmetic) {
+  // The fingerprints of 0.2.0 and 0.3.0 end with the revision of their kernels.
+  return has_base_protocol_only(arithmetic) || arithmetic.ends_with(" r5") ||
+         arithmetic.ends_with(" r9");
+}
+
 void learn_capabilities(const Message& message, Capabilities& known) {
   if (const auto* declared = std::get_if<Capabilities>(&message)) {
     known = worker_capabilities();

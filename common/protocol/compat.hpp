@@ -11,6 +11,9 @@ namespace hyps::protocol {
 
 // Whether a worker with this numerics fingerprint runs 0.1.0, which has no capabilities.
 bool has_base_protocol_only(const std::string& arithmetic);
+// Whether it runs a release before 0.4.0, which refuses bundles with the setting `jpeg: scaled`.
+// Unlike its capabilities, its fingerprint is known to managers and to a hub that has restarted.
+bool lacks_scaled_jpeg(const std::string& arithmetic);
 // Updates what is known about the sender of `message`. Releases before 0.3.0 declare nothing, so
 // this is the one place that infers their capabilities from the messages that they send.
 void learn_capabilities(const Message& message, Capabilities& known);

@@ -172,8 +172,10 @@ Result<bundle::Extras> read_inputs(const BuildOrder& order) {
   inputs.half_weights = order.options.half_weights;
   HYPS_TRY(inputs.labels, read_text(order.files / "labels.txt"));
   HYPS_TRY(inputs.preprocess, read_text(order.files / "reading.yaml"));
-  if (!inputs.preprocess.empty()) return inputs;
-  HYPS_TRY(inputs.preprocess, read_text(order.files / "preprocess.yaml"));
+  if (inputs.preprocess.empty()) {
+    HYPS_TRY(inputs.preprocess, read_text(order.files / "preprocess.yaml"));
+  }
+  if (order.options.scaled_jpeg) inputs.preprocess += "\njpeg: scaled\n";
   return inputs;
 }
 

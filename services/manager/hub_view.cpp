@@ -95,6 +95,7 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   snapshot_ = snapshot;
   streaming_.clear();
   volatile_.clear();
+  scaling_.clear();
   names_.clear();
   for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
     ModelRecord& model = snapshot_->models[i];
@@ -106,6 +107,7 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
     }
     if (report_->models[i].is_streaming) streaming_.insert(model.name);
     if (!model.options.durable) volatile_.insert(model.name);
+    if (model.options.scaled_jpeg) scaling_.insert(model.name);
   }
   devices_ = devices_of(snapshot, paces_, conditions_);
   std::erase_if(devices_, [&](const planning::Device& device) {
@@ -128,6 +130,14 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
   }
   for (auto& device : devices)
     device.hub.overlaps = capabilities_.has(protocol::capability::kOverlaps);
+  if (scaling_.contains(model) && snapshot_) {
+    // Only the safe zone decodes images.
+    for (const protocol::WorkerState& worker : snapshot_->workers) {
+      if (!protocol::lacks_scaled_jpeg(worker.info.arithmetic)) continue;
+      const auto device = std::ranges::find(devices, worker.info.id, &planning::Device::id);
+      if (device != devices.end()) device->safe_zone = false;
+    }
+  }
   const auto shown = model_gflops_.find(model);
   if (shown != model_gflops_.end()) planning::take_model_speeds(shown->second, devices);
   return devices;

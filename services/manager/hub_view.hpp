@@ -54,6 +54,7 @@ class HubView {
   std::optional<protocol::HubReport> report_;
   std::set<ModelName> streaming_;
   std::set<ModelName> volatile_;  // The models without durability.
+  std::set<ModelName> scaling_;   // The models that decode JPEGs at a reduced scale.
   std::multiset<ModelName> names_;
 };
 

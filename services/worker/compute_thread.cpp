@@ -15,17 +15,7 @@ namespace hyps::worker {
 
 namespace {
 
-class Stopwatch {
- public:
-  [[nodiscard]] std::uint64_t microseconds() const {
-    const auto passed = std::chrono::steady_clock::now() - start_;
-    const auto count = std::chrono::duration_cast<std::chrono::microseconds>(passed).count();
-    return static_cast<std::uint64_t>(std::max<std::int64_t>(count, 1));
-  }
-
- private:
-  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
-};
+using Stopwatch = SharedClock::Stopwatch;
 
 bool is_fault_of_input(ErrorKind kind) {
   return kind == ErrorKind::invalid || kind == ErrorKind::unsupported;
@@ -58,6 +48,28 @@ Result<std::vector<Blob>> in_order(const std::vector<NamedBlob>& given,
   return ordered;
 }
 
+// Adds the runner's outputs to each item's tensors, unless it fails.
+Status run_on(Runner& runner, std::vector<std::vector<NamedBlob>>& tensors) {
+  std::vector<std::vector<Blob>> batch;
+  for (const auto& known : tensors) {
+    HYPS_TRY(batch.emplace_back(), in_order(known, runner.inputs()));
+    if (const auto more = in_order(known, runner.optional_inputs())) {
+      batch.back().insert(batch.back().end(), more->begin(), more->end());
+    }
+  }
+  HYPS_TRY(const auto results, runner.run_many(batch));
+  for (std::size_t item = 0; item < tensors.size(); ++item) {
+    for (std::size_t i = 0; i < runner.outputs().size(); ++i) {
+      tensors[item].push_back({runner.outputs()[i].name, results.at(item).at(i)});
+    }
+  }
+  return {};
+}
+
+bool is_corrupt(const Status& status) {
+  return !status && status.error().kind == ErrorKind::corrupt;
+}
+
 }  // namespace
 
 ComputeThread::ComputeThread(std::unique_ptr<engine::Engine> engine, BundleCache& cache,
@@ -70,26 +82,64 @@ ComputeThread::~ComputeThread() {
   stopping_ = true;
   queue_.close();
   thread_.join();
+  if (second_thread_.joinable()) second_thread_.join();
 }
 
-void ComputeThread::add(Work work) { queue_.push(std::move(work)); }
+void ComputeThread::add(Work work) {
+  const auto* compute = std::get_if<Compute>(&work);
+  if (compute != nullptr && compute->is_second && !second_thread_.joinable()) {
+    second_thread_ = std::thread([this] { loop(); });
+  }
+  queue_.push(std::move(work));
+}
 
 void ComputeThread::loop() {
   lower_priority(kInferenceNiceness);
   constexpr auto kLong = std::chrono::hours(1);
   while (!stopping_) {
-    const auto until = waits_until_.value_or(Clock::now() + kLong);
-    if (const auto work = queue_.pop_until(until)) {
-      std::visit([this](const auto& item) { work_on(item); }, *work);
-    } else if (waits_until_ && Clock::now() >= *waits_until_) {
+    std::unique_lock dispatching(dispatch_mutex_);
+    const auto work = queue_.pop_until(waits_until_.value_or(Clock::now() + kLong));
+    if (!work) {
+      if (!waits_until_ || Clock::now() < *waits_until_) continue;
       waits_until_.reset();
       post_(Waited{wait_});
+    } else if (const auto* compute = std::get_if<Compute>(&*work)) {
+      if (compute->is_second) open_or_close_twin(*compute);
+      const std::shared_lock computing(work_mutex_);
+      dispatching.unlock();
+      work_on(*compute);
+    } else {
+      const std::lock_guard alone(work_mutex_);
+      if (!std::holds_alternative<Wait>(*work)) twin_ = {};  // Its memory may be needed now.
+      std::visit([this](const auto& item) { work_on(item); }, *work);
     }
   }
 }
 
+// The twin belongs to the first partition that wants it, until that one no longer does.
+void ComputeThread::open_or_close_twin(const Compute& compute) {
+  const auto found = partitions_.find(compute.serial);
+  if (found == partitions_.end()) return;
+  std::unique_lock pairing(pairing_mutex_);
+  const bool is_wanted = compute.has_room_for_twin && found->second.pairing.is_side_by_side();
+  pairing.unlock();
+  if (twin_.serial != (is_wanted ? 0 : compute.serial)) return;
+  const std::lock_guard alone(work_mutex_);
+  twin_ = {is_wanted ? compute.serial : 0, nullptr};
+  // If it cannot be opened, the frames run in turn.
+  try {
+    if (is_wanted) {
+      auto runner = open_cached(found->second.load, cache_, *engine_, mapped_);
+      if (runner) twin_.runner = std::move(*runner);
+    }
+  } catch (const std::bad_alloc&) {
+    twin_.runner.reset();
+  }
+  give_back_unused();
+}
+
 void ComputeThread::work_on(const Load& load) {
-  const Stopwatch stopwatch;
+  const Stopwatch stopwatch(clock_);
   try {
     auto runner = open_cached(load, cache_, *engine_, mapped_);
     give_back_unused();
@@ -144,28 +194,28 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   if (found == partitions_.end()) {
     return Error{ErrorKind::not_found, "the partition is not loaded"};
   }
-  const auto& runner = found->second.runner;
+  const auto& [load, runner, retained, pairing] = found->second;
+  std::unique_lock network(network_mutex_, std::try_to_lock);
+  if (network) prefetch_after(serial);
+  if (load.partition.kind == "ingest" || load.partition.kind == "report") {
+    if (network) network.unlock();
+    const std::lock_guard image(image_mutex_);
+    return run_on(*runner, tensors);
+  }
+  if (!network && twin_.serial == serial) {
+    const std::lock_guard twin(twin_mutex_);
+    if (twin_.runner) {
+      const Status status = run_on(*twin_.runner, tensors);
+      if (!is_corrupt(status)) return status;
+      twin_.runner.reset();
+    }
+  }
+  if (!network) network.lock();
   if (runner == nullptr) HYPS_CHECK(load_anew(serial, {ErrorKind::corrupt, "it is not loaded"}));
-  std::vector<std::vector<Blob>> batch;
-  for (const auto& known : tensors) {
-    HYPS_TRY(batch.emplace_back(), in_order(known, runner->inputs()));
-    if (const auto more = in_order(known, runner->optional_inputs())) {
-      batch.back().insert(batch.back().end(), more->begin(), more->end());
-    }
-  }
-  prefetch_after(serial);
-  auto results = runner->run_many(batch);
-  if (!results && results.error().kind == ErrorKind::corrupt) {
-    HYPS_CHECK(load_anew(serial, results.error()));
-    results = runner->run_many(batch);
-  }
-  if (!results) return results.error();
-  for (std::size_t item = 0; item < tensors.size(); ++item) {
-    for (std::size_t i = 0; i < runner->outputs().size(); ++i) {
-      tensors[item].push_back({runner->outputs()[i].name, results->at(item).at(i)});
-    }
-  }
-  return {};
+  const Status status = run_on(*runner, tensors);
+  if (!is_corrupt(status)) return status;
+  HYPS_CHECK(load_anew(serial, status.error()));
+  return run_on(*runner, tensors);
 }
 
 Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compute,
@@ -192,7 +242,7 @@ void ComputeThread::work_on(const Compute& compute) {
 }
 
 bool ComputeThread::compute_together(const Compute& compute) {
-  const Stopwatch stopwatch;
+  const Stopwatch stopwatch(clock_);
   std::vector<std::vector<Output>> outputs;
   try {
     auto computed = run(compute, compute.items);
@@ -211,11 +261,16 @@ bool ComputeThread::compute_together(const Compute& compute) {
 }
 
 void ComputeThread::compute_alone(const Compute& compute, const Compute::Item& item) {
-  const Stopwatch stopwatch;
+  const Stopwatch stopwatch(clock_);
   try {
     auto outputs = run(compute, {&item, 1});
     if (outputs) {
-      post_(Computed{item.task, std::move(outputs->front()), stopwatch.microseconds()});
+      const std::uint64_t us = stopwatch.microseconds();
+      if (compute.is_second) {
+        const std::lock_guard lock(pairing_mutex_);
+        partitions_.at(compute.serial).pairing.note(us);
+      }
+      post_(Computed{item.task, std::move(outputs->front()), us});
     } else {
       const Error& error = outputs.error();
       post_(ComputeFailed{item.task, is_fault_of_input(error.kind), error.message});

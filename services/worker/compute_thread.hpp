@@ -1,4 +1,5 @@
-// ComputeThread: the one thread that loads partitions and computes. Answers with core events.
+// ComputeThread: the thread that loads partitions and computes. Answers with core events. A second
+// thread joins it when frames overlap (README.md, "Overlapping frames").
 #pragma once
 
 #include <atomic>
@@ -6,7 +7,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <span>
 #include <thread>
 
@@ -14,7 +17,9 @@
 #include "common/engine/engine.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/open_cached.hpp"
+#include "services/worker/pairing.hpp"
 #include "services/worker/runner.hpp"
+#include "services/worker/shared_clock.hpp"
 
 namespace hyps::worker {
 
@@ -22,7 +27,7 @@ class ComputeThread final : public Computer {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // `post` is called on the thread. The cache outlives this.
+  // `post` is called on either thread. The cache outlives this.
   ComputeThread(std::unique_ptr<engine::Engine> engine, BundleCache& cache,
                 std::function<void(Event)> post);
   ~ComputeThread() override;  // waits for the work going on
@@ -40,6 +45,7 @@ class ComputeThread final : public Computer {
   void work_on(const Retain& retain);
   void work_on(const Compute& compute);
   void work_on(const Wait& wait);
+  void open_or_close_twin(const Compute& compute);
   void prefetch_after(Serial serial);
   // Its weights have changed on the disk.
   Status load_anew(Serial serial, const Error& why);
@@ -57,7 +63,22 @@ class ComputeThread final : public Computer {
     Load load;
     std::unique_ptr<Runner> runner;
     std::optional<std::uint64_t> retained;  // the last Retain's bytes
+    Pairing pairing = {};
   };
+  // A second instance of one network.
+  struct Twin {
+    Serial serial = 0;
+    std::unique_ptr<Runner> runner;
+  };
+
+  std::mutex dispatch_mutex_;     // Keeps the work in order until it has the next lock.
+  std::shared_mutex work_mutex_;  // Shared while computing, and exclusive for all other work.
+  std::mutex image_mutex_;        // Guards the ingest and report partitions.
+  std::mutex network_mutex_;      // Guards all other partitions, and the cache.
+  std::mutex twin_mutex_;         // Guards the twin's runner.
+  std::mutex pairing_mutex_;
+  Twin twin_;
+  SharedClock clock_;
   std::map<Serial, Partition> partitions_;
   MappedWeights mapped_;
   BoundedQueue<Work> queue_{kMaxWork};
@@ -65,6 +86,7 @@ class ComputeThread final : public Computer {
   std::optional<Clock::time_point> waits_until_;
   std::atomic<bool> stopping_ = false;
   std::thread thread_;
+  std::thread second_thread_;
 };
 
 }  // namespace hyps::worker

@@ -243,7 +243,7 @@ std::optional<TaskKey> Core::key_of_task(TaskId id) {
 }
 
 void Core::on(const Computed& event) {
-  answered();
+  answered(event.task);
   learn(event);
   const auto key = key_of_task(event.task);
   if (!key) return;  // nobody wants it any more
@@ -271,7 +271,7 @@ bool Core::go_on(const JobId& job) {
 }
 
 void Core::on(const ComputeFailed& event) {
-  answered();
+  answered(event.task);
   const auto key = key_of_task(event.task);
   if (!key) return;
   send_results_of(key->job);  // that it has made of the job before

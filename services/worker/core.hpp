@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "common/base/time.hpp"
@@ -22,6 +23,7 @@ struct CoreConfig {
   Milliseconds batch_wait{0};  // for more tasks of a partition, while there is nothing else to do
   Milliseconds batch_latency{1000};  // a task's time here, which none exceeds for others' sake
   protocol::Capabilities capabilities = protocol::worker_capabilities();
+  bool overlaps_frames = false;  // The computer takes two fused tasks at a time.
 };
 
 class Core {
@@ -78,7 +80,9 @@ class Core {
   [[nodiscard]] std::vector<Milliseconds> ages_of(const Batch& batch) const;
   [[nodiscard]] Milliseconds patience(const Partition& partition, const Batch& batch) const;
   void wait(Milliseconds time);
-  void answered();
+  void start_second_frame();
+  void answered(std::optional<TaskId> task = {});
+  void lend_to_frames();
   void learn(const Computed& event);
   void start_computing(Partition& partition, const Batch& batch);
   void start_loading(Partition& partition);
@@ -111,12 +115,13 @@ class Core {
   Partitions partitions_;
   GoingOn going_on_;
   bool connected_ = false;
-  bool hub_reads_palettes_ = false;  // this one; the next one says so itself
-  std::size_t outstanding_ = 0;      // answers of the compute thread: it loads or computes
-  Serial computing_ = 0;             // the partition that it computed with last
-  bool waiting_ = false;             // for more tasks of a batch
-  bool waited_ = false;              // long enough: now it is computed as it is
-  std::uint64_t wait_ = 0;           // the number of the last wait
+  bool hub_reads_palettes_ = false;       // this one; the next one says so itself
+  std::size_t outstanding_ = 0;           // answers of the compute thread: it loads or computes
+  Serial computing_ = 0;                  // the partition that it computed with last
+  std::map<TaskId, std::size_t> frames_;  // The input bytes of running tasks that may overlap.
+  bool waiting_ = false;                  // for more tasks of a batch
+  bool waited_ = false;                   // long enough: now it is computed as it is
+  std::uint64_t wait_ = 0;                // the number of the last wait
   std::uint64_t next_stream_;
   Milliseconds last_hello_{0};
   Milliseconds last_beat_{0};

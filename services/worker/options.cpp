@@ -28,7 +28,8 @@ void declare(runtime::Schema& schema, Options& options) {
   schema.choice("engine", &options.engine, engine::kernel_names(),
                 "Convolution library. auto picks the fastest for this CPU");
   schema.integer("max_batch", &options.max_batch, 1, 64,
-                 "Maximum number of tasks that are computed as one batch, when batching is faster");
+                 "Maximum number of tasks that are computed as one batch, when batching is faster. "
+                 "With 1, camera frames do not overlap either");
   schema.integer("batch_wait_ms", &options.batch_wait_ms, 0, 1000,
                  "Time in ms that an idle worker waits to fill a batch");
   schema.integer(

@@ -359,6 +359,13 @@ std::uint64_t Partitions::used_bytes() const {
   return bytes;
 }
 
+std::uint64_t Partitions::spare_bytes() {
+  const auto all = streaming();
+  std::uint64_t room = room_for(all);
+  for (const Partition* partition : all) room = less(room, partition->needs.streamable);
+  return room;
+}
+
 std::size_t Partitions::loading() const {
   std::size_t count = 0;
   for (const auto& [key, partition] : partitions_) {

@@ -99,6 +99,7 @@ class Partitions {
   [[nodiscard]] std::vector<PartitionName> loaded_names() const;
   [[nodiscard]] std::uint64_t resident_bytes() const;
   [[nodiscard]] std::uint64_t used_bytes() const;  // of the budget, by those that do not stream
+  [[nodiscard]] std::uint64_t spare_bytes();       // What is left when all weights are resident.
   [[nodiscard]] std::size_t loading() const;       // how many
   [[nodiscard]] std::string problem() const;       // of all, for people; empty: none
 

@@ -12,10 +12,18 @@ namespace {
 
 constexpr int kMaxOvertaken = 8;
 
+// Overlapping would keep a partition that gains from batches from ever forming one.
+bool may_overlap(const TaskKey& task, const Partition& partition) {
+  return protocol::stages_of(task.partition).size() > 1 && !partition.gains_from_batches;
+}
+
+// The decoded image and the raw outputs.
+std::uint64_t frame_bytes(const Needs& needs) { return needs.inputs + needs.outputs; }
+
 }  // namespace
 
 void Core::schedule() {
-  if (outstanding_ > 0) return;
+  if (outstanding_ > 0) return start_second_frame();
   Partition* partition = nullptr;
   if (choose_task(partition) == nullptr) {
     waiting_ = waited_ = false;
@@ -27,6 +35,23 @@ void Core::schedule() {
   const Milliseconds time = patience(*partition, batch);
   if (time.count() == 0) return start_computing(*partition, batch);
   wait(time);
+}
+
+// Only the oldest task is considered, so that other work gets its turn when both frames are done.
+void Core::start_second_frame() {
+  if (!config_.overlaps_frames || outstanding_ != 1 || frames_.size() != 1) return;
+  TaskMap::value_type* oldest = nullptr;
+  for (auto& entry : tasks_.all()) {
+    if (entry.second.state != TaskState::ready) continue;
+    if (oldest == nullptr || entry.second.id < oldest->second.id) oldest = &entry;
+  }
+  if (oldest == nullptr) return;
+  auto& [key, task] = *oldest;
+  Partition* partition = partitions_.next_for(key);
+  if (partition != nullptr && partition->state == PartitionState::loaded &&
+      may_overlap(key, *partition) && frame_bytes(partition->needs) <= partitions_.spare_bytes()) {
+    start_computing(*partition, {{key, &task}});
+  }
 }
 
 // The oldest whose partition is loaded; the oldest of all once that was overtaken often enough, or
@@ -140,8 +165,17 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
         {{"partition", to_string(partition.key())}, {"images", std::to_string(batch.size())}});
   }
   partitions_.touch(partition);
-  tasks_.begin_computing(
-      input_bytes, (batch.size() - 1) * static_cast<std::size_t>(partition.needs.further_image));
+  const Needs& needs = partition.needs;
+  if (may_overlap(first, partition)) {
+    compute.is_second = outstanding_ > 0;
+    compute.has_room_for_twin =
+        frame_bytes(needs) + needs.weights + needs.activations <= partitions_.spare_bytes();
+    frames_[compute.items.front().task] = input_bytes;
+    lend_to_frames();
+  } else {
+    tasks_.begin_computing(input_bytes,
+                           (batch.size() - 1) * static_cast<std::size_t>(needs.further_image));
+  }
   outstanding_ += batch.size();
   computing_ = partition.serial;
   waiting_ = waited_ = false;
@@ -149,8 +183,15 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
 }
 
 // The thread is done with one thing.
-void Core::answered() {
+void Core::answered(std::optional<TaskId> task) {
+  if (task && frames_.erase(*task) > 0) lend_to_frames();
   if (--outstanding_ == 0) tasks_.end_computing();
+}
+
+void Core::lend_to_frames() {
+  std::size_t input_bytes = 0;
+  for (const auto& [task, bytes] : frames_) input_bytes += bytes;
+  tasks_.begin_computing(input_bytes, 0);
 }
 
 // The last answer of a batch tells how long it took.

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Measures YOLOX-nano's mAP50-95 on labelled photos, in fp32 and in fp16.
+"""Measures YOLOX-nano's mAP50-95 on labelled photos, with and without the options that save time.
 
-    tests/bench/accuracy.py [--photos N] COMMAND...
+    tests/bench/accuracy.py [--photos N] [--only fp16|jpeg] COMMAND...
 
 COMMAND starts `hyps`, for example on an emulated Pi 5. HYPS_ASSETS names a folder with
 detectors/yolox_nano.onnx, and with coco/, which holds the photos and boxes.tsv.
@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 SETTINGS = "detector: yolox\nscore: 0.001\niou: 0.65\n"  # as in YOLOX's own evaluation
 MOST_BOXES = 100
+ENLARGING = "scale=1920:1920:force_original_aspect_ratio=decrease:force_divisible_by=8"
 
 
 class Box(NamedTuple):
@@ -78,24 +79,39 @@ def average_precision(found: list[Box], labels: list[Box], threshold: float) -> 
                 for step in range(101))
 
 
+def enlarge(photo: Path, folder: Path) -> Path:
+    subprocess.run(["ffmpeg", "-v", "error", "-i", photo, "-vf", ENLARGING, "-q:v", "3",
+                    "-pix_fmt", "yuvj420p", folder / photo.name], check=True)
+    return folder / photo.name
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--photos", type=int, help="use only the first photos")
+    parser.add_argument("--only", choices=["fp16", "jpeg"], help="compare only this option")
     parser.add_argument("command", nargs="+")
     options = parser.parse_args()
     assets = Path(os.environ["HYPS_ASSETS"])
     photos = sorted((assets / "coco").glob("*.jpg"))[:options.photos]
     labels = read_labels(assets / "coco", photos)
-    print("| Precision | Photos | mAP50-95 |\n|---|---|---|")
-    with tempfile.NamedTemporaryFile("w", suffix=".yaml") as settings:
-        print(SETTINGS, file=settings, flush=True)
-        for precision in ("fp32", "fp16"):
+    print("| Photos | Precision | JPEG | mAP50-95 |\n|---|---|---|---|")
+    with tempfile.TemporaryDirectory() as folder:
+        cases = []
+        if options.only != "jpeg":
+            cases += [("original", photos, precision, "full") for precision in ("fp32", "fp16")]
+        if options.only != "fp16":
+            enlarged = [enlarge(photo, Path(folder)) for photo in photos]
+            cases += [("enlarged", enlarged, "fp32", jpeg) for jpeg in ("full", "scaled")]
+        settings = Path(folder) / "settings.yaml"
+        for kind, files, precision, jpeg in cases:
+            settings.write_text(f"{SETTINGS}jpeg: {jpeg}\n")
             found = detect([*options.command, "run", str(assets / "detectors/yolox_nano.onnx"),
-                            "--preprocess", settings.name, "--precision", precision,
-                            "--threads", "1", "-o", "json"], photos)
+                            "--preprocess", str(settings), "--precision", precision,
+                            "--threads", "1", "-o", "json"], files)
             score = mean(average_precision(found[number], boxes, percent / 100)
                          for number, boxes in labels.items() for percent in range(50, 100, 5))
-            print(f"| {precision} | {len(photos)} | {100 * score:.1f} |", flush=True)
+            print(f"| {len(files)}, {kind} | {precision} | {jpeg} | {100 * score:.1f} |",
+                  flush=True)
 
 
 if __name__ == "__main__":

@@ -95,7 +95,7 @@ void OneDnnExecutable::take_weights(Constants& constants, const std::set<std::si
   footprint_.streamable = weights_.streamable_bytes();
   footprint_.filed = weights_.filed_bytes();
   footprint_.shared = common_bytes(constants, order);
-  footprint_.window = weights_.largest_bytes() * static_cast<std::size_t>(shared_->pool.lanes());
+  footprint_.window = weights_.largest_bytes() * static_cast<std::size_t>(shared_->cores.lanes());
   std::size_t running = 0;
   for (const auto& step : steps_) {
     const auto own = step->own_memory();
@@ -198,8 +198,9 @@ void OneDnnExecutable::run_steps(std::size_t begin, std::size_t end) {
     binding.memory.set_data_handle(addresses_[binding.buffer] + binding.offset);
   }
   if (weights_.stream()) weights_.begin(uses(begin, end));
+  Cores::Claim cores(shared_->cores);
   for (std::size_t i = begin; i < end; ++i) {
-    steps_[i]->run(addresses_, shared_->pool, weights_);
+    steps_[i]->run(addresses_, cores.pool(), weights_);
     if (after_step_) after_step_(steps_[i]->label);
   }
 }
@@ -304,7 +305,7 @@ void OneDnnExecutable::run_stretches(const std::vector<Addresses>& images) {
     }
     auto& step = *steps_[stretch.begin];
     if (weights_.stream()) weights_.begin(uses(stretch.begin, stretch.end));
-    step.run_many(images, shared_->pool, weights_);
+    step.run_many(images, Cores::Claim(shared_->cores).pool(), weights_);
     if (after_step_) after_step_(step.label);
   }
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/engine/cores.hpp"
 #include "common/engine/engine.hpp"
 #include "common/engine/executor/batch.hpp"
 #include "common/engine/executor/builder.hpp"
@@ -19,10 +20,10 @@ namespace hyps::engine {
 
 // What the executables of one engine share.
 struct Shared {
-  Pool pool;
+  Cores cores;
   SharedArena arena;
 
-  explicit Shared(int threads) : pool(threads) {}
+  explicit Shared(int threads) : cores(threads) {}
 };
 
 class OneDnnExecutable : public Executable {

@@ -4,6 +4,7 @@
 
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "common/engine/executor/memory.hpp"
 
@@ -15,24 +16,29 @@ class SharedArena {
   AlignedBytes take(std::size_t bytes) {
     {
       const std::lock_guard lock(mutex_);
-      if (spare_.size() >= bytes) return std::exchange(spare_, {});
-      spare_ = {};  // a larger one is coming back
+      if (!spares_.empty()) {
+        AlignedBytes spare = std::move(spares_.back());
+        spares_.pop_back();
+        if (spare.size() >= bytes) return spare;  // Otherwise a larger one replaces it.
+      }
     }
     return AlignedBytes(bytes);
   }
   void give_back(AlignedBytes arena) {
     const std::lock_guard lock(mutex_);
-    if (arena.size() > spare_.size()) spare_ = std::move(arena);
+    if (spares_.size() < kMaxSpares) spares_.push_back(std::move(arena));
   }
   // The next run makes one of its own size.
   void trim() {
     const std::lock_guard lock(mutex_);
-    spare_ = {};
+    spares_.clear();
   }
 
  private:
+  static constexpr std::size_t kMaxSpares = 2;  // For two images side by side.
+
   std::mutex mutex_;
-  AlignedBytes spare_;
+  std::vector<AlignedBytes> spares_;
 };
 
 }  // namespace hyps::engine

@@ -110,7 +110,8 @@ class OneDnnEngine : public Engine {
       const Residuals residuals = xnnpack_ ? Residuals::read : Residuals::overwritten;
       if (options_.fuse) program = fuse(graph, std::move(program), residuals);
       Constants constants(packing);
-      Builder builder(graph, engine_, shared_->pool.lanes(), find_joins(graph, program), constants);
+      Builder builder(graph, engine_, shared_->cores.lanes(), find_joins(graph, program),
+                      constants);
       IntegerEmitter integers(builder);
       std::optional<Fp16Emitter> halves;
       if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);

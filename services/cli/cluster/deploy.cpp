@@ -37,7 +37,7 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   return model;
 }
 
-protocol::ModelOptions model_options(const DeployOptions& given) {
+protocol::ModelOptions model_options(const DeployOptions& given, const Model& model) {
   const CutOptions& cut = given.cut;
   protocol::ModelOptions options{
       .keep_newest = given.keep == "newest",
@@ -45,7 +45,8 @@ protocol::ModelOptions model_options(const DeployOptions& given) {
       .durable = given.durability != "none",
       .fixed_objective = cut.objective == "latency",
       .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
-      .fp16 = given.files.precision == "fp16"};
+      .fp16 = given.files.precision == "fp16",
+      .scaled_jpeg = model.preprocess.scales_jpeg};
   // The manager plans again only what was planned for the real workers.
   if (cut.workers > 0 || !cut.plan_file.empty()) return options;
   if (cut.strategy != "auto") options.strategy = cut.strategy;
@@ -140,6 +141,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     HYPS_TRY(plan_json, wanted_plan(cut));
   }
   HYPS_TRY(const bool takes_options, hub_takes_options(*client, options.durability));
+  // An earlier manager would decode in full, and the known outputs would then accuse its workers.
+  if (!options.known.empty()) model.preprocess.scales_jpeg = false;
   HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
@@ -166,8 +169,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
       plan_json,
       replication.replicas > 1 ? partition::to_json(replication) : std::string(),
       options.cut.objective.empty() ? "latency" : options.cut.objective};
-  const protocol::DeployWithOptions extended{order,
-                                             protocol::encode_options(model_options(options))};
+  const protocol::DeployWithOptions extended{
+      order, protocol::encode_options(model_options(options, model))};
   HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
   if (options.keep == "newest" && !reply.contains("keep")) {
     fmt::print(stderr,

@@ -79,8 +79,8 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
                             : files_of_original(model, scratch));
   // A manager of 0.1.0 reads the first one only: it refuses what was asked for, and does not know
   // of the rest.
-  const std::string reading = reading_of(model);
-  const std::string once = reading_of(as_of_0_1_0(model));
+  const std::string reading = uploaded_reading(model);
+  const std::string once = uploaded_reading(as_of_0_1_0(model));
   HYPS_CHECK(write_file(scratch / "preprocess.yaml", once));
   files.emplace_back(scratch / "preprocess.yaml", "preprocess.yaml");
   if (reading != once) {

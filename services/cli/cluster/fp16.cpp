@@ -63,6 +63,7 @@ Result<Model> model_for_comparison(Model model) {
   HYPS_CHECK(cnn::fold_constants(model.graph));
   model.reader = {{}, {}, answer::Task::tensors};
   model.labels_text.clear();
+  model.preprocess.scales_jpeg = false;  // Trials do not pass this option.
   model.is_rewritten = true;
   return model;
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "common/protocol/compat.hpp"
@@ -59,6 +60,17 @@ Status limit_to_0_2_0(Client& client, Model& model) {
   return {};
 }
 
+// Scaled decoding is only an optimisation, so it is not worth excluding a worker for.
+Status limit_to_0_3_0(Client& client, Model& model) {
+  if (!model.preprocess.scales_jpeg) return {};
+  HYPS_TRY(const json reply, client.query("workers"));
+  model.preprocess.scales_jpeg = std::ranges::none_of(reply.at("workers"), [](const json& worker) {
+    return worker.value("zone", "") == "safe" && worker.value("online", false) &&
+           protocol::lacks_scaled_jpeg(worker.value("arithmetic", ""));
+  });
+  return {};
+}
+
 }  // namespace
 
 Model as_of_0_1_0(Model model) {
@@ -75,9 +87,15 @@ Model as_of_0_1_0(Model model) {
   return model;
 }
 
+std::string uploaded_reading(Model model) {
+  model.preprocess.scales_jpeg = false;
+  return reading_of(model);
+}
+
 Status ask_no_more_than_known(Client& client, Model& model) {
+  HYPS_CHECK(limit_to_0_3_0(client, model));
   HYPS_CHECK(limit_to_0_2_0(client, model));
-  if (reading_of(model) == reading_of(as_of_0_1_0(model))) return {};
+  if (uploaded_reading(model) == uploaded_reading(as_of_0_1_0(model))) return {};
   HYPS_TRY(const std::string old, those_of_0_1_0(client));
   if (old.empty()) return {};
   fmt::print(stderr,

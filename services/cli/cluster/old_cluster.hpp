@@ -9,6 +9,9 @@ namespace hyps::cli {
 // As a model is read that nobody asked anything new of: what 0.1.0 made of its files.
 Model as_of_0_1_0(Model model);
 
+// The model's settings for its manager, without `jpeg`, which travels in the model's options.
+std::string uploaded_reading(Model model);
+
 // What nobody asked for, but a new release does by itself, is left out for a cluster of which the
 // hub or a worker of the safe zone does not know it; says so.
 Status ask_no_more_than_known(Client& client, Model& model);

@@ -168,6 +168,7 @@ Status read_reading(const std::string& yaml, Model& model) {
   image::Preprocess usual = resolved.defaults;
   HYPS_TRY(const image::Preprocess as_stored, image::parse_preprocess(yaml, usual));
   usual.upright = true;
+  usual.scales_jpeg = model.reader.detector.has_value();
   HYPS_TRY(model.preprocess, image::parse_preprocess(yaml, usual));
   model.turns_unasked = model.preprocess.upright && !as_stored.upright;
   return {};

@@ -1,7 +1,10 @@
-// `hyps deploy` with --precision fp16, and with --input for a detector of a fixed size.
+// `hyps deploy` with --precision, with --input for a detector of a fixed size, and with scaled
+// JPEGs.
 #include <nlohmann/json.hpp>
 
+#include "common/base/file.hpp"
 #include "common/cnn/graph.hpp"
+#include "common/image/image.hpp"
 #include "common/onnx/onnx.hpp"
 #include "tests/integration/cli/up.hpp"
 
@@ -122,6 +125,31 @@ TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
     EXPECT_NEAR(found.at("box").at(i).get<double>(), square.at("box").at(i).get<double>(), 10);
   EXPECT_THAT(hyps({"bench", model, "--input", "1x3x300x416"}).errors,
               HasSubstr("multiples of 32"));
+}
+
+TEST_F(SpeedOptions, ADetectorDecodesLargeJpegsAtAReducedScaleAsHypsRunDoes) {
+  const std::string model = assets_folder() + "/detectors/yolox_nano.onnx";
+  if (!std::filesystem::exists(model)) GTEST_SKIP() << "no HYPS_ASSETS/detectors";
+  image::Image large{1664, 832, {}};
+  for (int i = 0; i < 3 * large.width * large.height; ++i)
+    large.rgb.push_back(static_cast<std::uint8_t>(i / 7));
+  const std::string photo = home_.path() / "large.jpg";
+  const std::string full = home_.path() / "full.yaml";
+  ASSERT_TRUE(write_file(photo, image::to_jpeg(large).value()).ok());
+  ASSERT_TRUE(write_file(full, "jpeg: full").ok());
+  ASSERT_NO_FATAL_FAILURE(start_with("auto"));
+  std::vector<nlohmann::json> outputs;
+  for (const auto& settings : {std::vector<std::string>(), {"--preprocess", full}}) {
+    const auto with_settings = [&](std::vector<std::string> words) {
+      words.insert(words.end(), settings.begin(), settings.end());
+      return hyps(words);
+    };
+    ASSERT_EQ(with_settings({"deploy", model, "--strategy", "whole"}).code, 0);
+    outputs.push_back(json_of(hyps({"infer", photo, "-o", "json"})).at("outputs"));
+    EXPECT_EQ(json_of(with_settings({"run", model, "--input", photo, "-o", "json"})).at("outputs"),
+              outputs.back());
+  }
+  EXPECT_NE(outputs[0], outputs[1]);
 }
 
 TEST_F(SpeedOptions, OtherModelsAreRefusedWithTheExportCommand) {

@@ -98,6 +98,21 @@ TEST(ManagerPlacing, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
   EXPECT_EQ(world.placement("m")["v2"], "old") << "what does not see the picture";
 }
 
+TEST(ManagerPlacing, OnlyCapableWorkersDecodeAtAReducedScale) {
+  for (const char* revision : {" r5", " r9"}) {
+    World world;
+    world.truth.workers = {worker("old", 1000), worker("new", 100)};
+    world.truth.workers[0].info.arithmetic = std::string("avx2 oneDNN 3.6") + revision;
+    world.truth.workers[1].info.arithmetic = "avx2 oneDNN 3.6 r10";
+    world.report = {protocol::encode_options({.scaled_jpeg = true})};
+    world.deploy_planned(chain("m", 3, 40));
+    world.start();
+    world.settle(world.all);
+    EXPECT_EQ(world.placement("m")["ingest"], "new");
+    EXPECT_EQ(world.placement("m")["v2"], "old");
+  }
+}
+
 // Regression: a worker killed together with the hub was replaced three seconds late.
 TEST(ManagerPlacing, AfterARestartOfTheHubOnlyWorkersNotYetHeardAreWaitedFor) {
   World world;

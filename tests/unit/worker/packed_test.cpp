@@ -144,6 +144,27 @@ TEST_F(WorkerPacked, AreMadeAnewWhenTheyChangeWhileTheyAreUsed) {
   EXPECT_EQ(answer(), expected);
 }
 
+TEST_F(WorkerPacked, ServeTwoTasksAtATimeWithTheSameBits) {
+  BoundedQueue<Event> events(8);
+  const auto next = [&] {
+    return events.pop_until(std::chrono::steady_clock::now() + std::chrono::minutes(1)).value();
+  };
+  const std::string expected = answer();
+  ComputeThread thread(engine::make_onednn_engine(4), *cache_,
+                       [&](const Event& event) { events.push(event); });
+  const auto begin = [&](TaskId task) {
+    thread.add(Compute{1, {{task, {{"x", random_input(3).data}}}}, {}, task > 0, true});
+  };
+  thread.add(load_);
+  ASSERT_TRUE(std::holds_alternative<Loaded>(next()));
+  begin(0);
+  for (TaskId task = 1; task < 1200; ++task) {  // Several trials of both ways.
+    begin(task);
+    if (task % 500 == 25) thread.add(Retain{1, 1U << 20U});
+    ASSERT_EQ(std::get<Computed>(next()).outputs.at(0).data.text(), expected);
+  }
+}
+
 TEST_F(WorkerPacked, OfRottenWeightsAreNotMade) {
   flip(weights(), 5);
   const auto refused = open_cached(load_, *cache_, *engine_, mapped_);
