@@ -40,8 +40,11 @@ bool is_elementwise(const std::string& op) {
 // Copies the graph node by node, and replaces what can be computed on 8-bit levels.
 class IntegerRewriter {
  public:
-  IntegerRewriter(const cnn::Graph& graph, const QuantisedValues& clamped)
-      : graph_(graph), clamped_(clamped), builder_(graph, /*weight_bytes=*/0) {}
+  IntegerRewriter(const cnn::Graph& graph, const QuantisedValues& clamped, Rounding rounding)
+      : graph_(graph),
+        clamped_(clamped),
+        rounds_all_(rounding == Rounding::all),
+        builder_(graph, /*weight_bytes=*/0) {}
 
   Result<cnn::Graph> run() {
     for (const cnn::Value& input : graph_.inputs) reproducible_.insert(input.name);
@@ -125,7 +128,7 @@ class IntegerRewriter {
       if (input == quantiser && table.values == input.values()) return table.source;
       y = add_quantise(builder_, table.source, input, table.values);
       tables_[y] = std::move(table);
-    } else if (reproducible_.contains(x)) {
+    } else if (rounds_all_ || reproducible_.contains(x)) {
       y = add_quantise(builder_, x, quantiser);
     } else {
       return std::nullopt;
@@ -147,6 +150,12 @@ class IntegerRewriter {
       if (input != nullptr && selects_elements(context)) rounded_[output] = *input;
     }
     if (builder_.status() && is_elementwise(node.op)) tabulate(node, outputs[0]);
+    if (rounds_all_ && builder_.status() && tables_.contains(outputs[0])) {
+      // As a table, an activation that is not quantised keeps its map in 8 bits too.
+      const Table table = tables_.at(outputs[0]);
+      outputs[0] = add_quantise(builder_, table.source, rounded_.at(table.source), table.values);
+      tables_[outputs[0]] = table;
+    }
     return outputs;
   }
 
@@ -199,6 +208,7 @@ class IntegerRewriter {
 
   const cnn::Graph& graph_;
   const QuantisedValues& clamped_;
+  const bool rounds_all_;
   GraphBuilder builder_;
   std::map<std::string, std::vector<const cnn::Node*>> readers_;  // by original name
   std::map<std::string, std::string> renamed_;
@@ -210,9 +220,9 @@ class IntegerRewriter {
 
 }  // namespace
 
-Result<cnn::Graph> with_integer_arithmetic(const cnn::Graph& graph,
-                                           const QuantisedValues& clamped) {
-  return IntegerRewriter(graph, clamped).run();
+Result<cnn::Graph> with_integer_arithmetic(const cnn::Graph& graph, const QuantisedValues& clamped,
+                                           Rounding rounding) {
+  return IntegerRewriter(graph, clamped, rounding).run();
 }
 
 }  // namespace hyps::onnx

@@ -7,6 +7,7 @@
 
 #include "common/cnn/graph.hpp"
 #include "common/cnn/quantiser.hpp"
+#include "common/onnx/onnx.hpp"
 
 namespace hyps::onnx {
 
@@ -15,6 +16,7 @@ using QuantisedValues = std::map<std::string, cnn::Quantiser>;
 
 // `clamped` has the outputs of the Clip nodes that stand for the model's quantisations. Nodes that
 // become unnecessary are left to cnn::fold_constants().
-Result<cnn::Graph> with_integer_arithmetic(const cnn::Graph& graph, const QuantisedValues& clamped);
+Result<cnn::Graph> with_integer_arithmetic(const cnn::Graph& graph, const QuantisedValues& clamped,
+                                           Rounding rounding);
 
 }  // namespace hyps::onnx

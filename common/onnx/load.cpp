@@ -13,14 +13,14 @@ namespace hyps::onnx {
 namespace {
 
 Result<cnn::Graph> load_model(const std::filesystem::path& file, GivenInputs given,
-                              const ShapeOf& shape_of, bool keep_fp16 = false) {
+                              const ShapeOf& shape_of, Rounding rounding, bool keep_fp16 = false) {
   HYPS_TRY(::onnx::ModelProto model, read_model(file));
   if (shape_of) ask_for_shapes(model.graph(), shape_of, given);
   ExternalFiles files(file.parent_path(), keep_fp16);
   HYPS_TRY(SourceGraph source, read_graph(*model.mutable_graph(), opset_of(model), files, given));
   HYPS_CHECK(check_and_sort(source.graph));
   settle_weight_types(source);
-  HYPS_TRY(cnn::Graph graph, lower(std::move(source)));
+  HYPS_TRY(cnn::Graph graph, lower(std::move(source), rounding));
   if (graph.name.empty()) graph.name = file.stem().string();
   // Reshape and its like need their constants before shapes can be inferred.
   HYPS_CHECK(cnn::fold_constants(graph));
@@ -57,14 +57,14 @@ Result<std::vector<std::string>> list_external_files(const std::filesystem::path
 }  // namespace
 
 Result<cnn::Graph> load(const std::filesystem::path& file, const GivenInputs& given,
-                        const ShapeOf& shape_of) {
-  auto graph = load_model(file, given, shape_of);
+                        const ShapeOf& shape_of, Rounding rounding) {
+  auto graph = load_model(file, given, shape_of, rounding);
   if (!graph) return graph.error().about(file.string());
   return graph;
 }
 
 Result<cnn::Graph> load_keeping_fp16(const std::filesystem::path& file) {
-  auto graph = load_model(file, {}, {}, /*keep_fp16=*/true);
+  auto graph = load_model(file, {}, {}, Rounding::reproducible, /*keep_fp16=*/true);
   if (!graph) return graph.error().about(file.string());
   return graph;
 }

@@ -88,7 +88,7 @@ class Lowering {
  public:
   explicit Lowering(const SourceGraph& source) : builder_(source.graph, weight_bytes_of(source)) {}
 
-  Result<cnn::Graph> run(const SourceGraph& source) {
+  Result<cnn::Graph> run(const SourceGraph& source, Rounding rounding) {
     note_reads(source);
     Names inputs;
     for (const cnn::Value& input : source.graph.inputs) inputs.push_back(input.name);
@@ -102,7 +102,7 @@ class Lowering {
     }
     HYPS_TRY(cnn::Graph graph, builder_.finish(results));
     if (tensors_.clamped_values().empty()) return graph;
-    return with_integer_arithmetic(graph, tensors_.clamped_values());
+    return with_integer_arithmetic(graph, tensors_.clamped_values(), rounding);
   }
 
  private:
@@ -327,7 +327,7 @@ bool is_lowered(const std::string& domain, const std::string& op, int opset) {
          opset >= found->second.since;
 }
 
-Result<cnn::Graph> lower(SourceGraph source) {
+Result<cnn::Graph> lower(SourceGraph source, Rounding rounding) {
   const auto needs_lowering = [](const cnn::Node& node) {
     // LSTM may omit outputs, which the builder names.
     return lowered_operators().contains(node.op) ||
@@ -336,7 +336,7 @@ Result<cnn::Graph> lower(SourceGraph source) {
   if (source.int8_weights.empty() && std::ranges::none_of(source.graph.nodes, needs_lowering)) {
     return std::move(source.graph);
   }
-  return Lowering(source).run(source);
+  return Lowering(source).run(source, rounding);
 }
 
 }  // namespace hyps::onnx

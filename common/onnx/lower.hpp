@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/cnn/graph.hpp"
+#include "common/onnx/onnx.hpp"
 
 namespace hyps::onnx {
 
@@ -24,6 +24,6 @@ struct SourceGraph {
 bool is_lowered(const std::string& domain, const std::string& op, int opset);
 
 // Returns the graph unchanged if it has nothing to lower. REQUIRES: check_operators() accepted it.
-Result<cnn::Graph> lower(SourceGraph source);
+Result<cnn::Graph> lower(SourceGraph source, Rounding rounding);
 
 }  // namespace hyps::onnx

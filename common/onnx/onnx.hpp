@@ -27,6 +27,9 @@ struct GivenInputs {
 // has no shape) and that nobody has fixed.
 using ShapeOf = std::function<std::optional<cnn::Shape>(const cnn::Value& open)>;
 
+// Which activations of a quantised model are rounded (README.md, "Quantised models").
+enum class Rounding { reproducible, all };
+
 // Reads an ONNX model, checks it, infers shapes and folds constants. The file and its external
 // weight files are mapped, not read: weights are slices of the mapping and cost no memory until
 // they are touched. Errors: invalid (no ONNX file, truncated, a shape that does not fit, a dynamic
@@ -35,7 +38,7 @@ using ShapeOf = std::function<std::optional<cnn::Shape>(const cnn::Value& open)>
 // dimensions of some; an open first dimension that nobody fixes is taken as 1. An answer of
 // `shape_of` that does not fit the input is ignored.
 Result<cnn::Graph> load(const std::filesystem::path& file, const GivenInputs& given = {},
-                        const ShapeOf& shape_of = {});
+                        const ShapeOf& shape_of = {}, Rounding rounding = Rounding::reproducible);
 
 // As load(), but large fp16 weights of convolutions and matrix products keep their type
 // (common/cnn/fp16.hpp). Planning, partitioning, save() and the engines accept such a graph.

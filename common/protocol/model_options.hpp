@@ -17,6 +17,7 @@ struct ModelOptions {
   bool fixed_objective = false;  // The objective was given, so the plan does not follow the load.
   bool copies = false;       // The client made the plan, and counted on copies of its partitions.
   bool fp16 = false;         // Workers that have fp16 arithmetic use it.
+  bool int8 = false;         // The client has rounded all quantised activations.
   bool scaled_jpeg = false;  // The setting `jpeg: scaled`, which earlier managers would refuse.
   // Planning constraints, in the syntax of the command line. Empty strings constrain nothing.
   std::string strategy = {};

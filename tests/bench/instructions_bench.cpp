@@ -159,7 +159,7 @@ int main(int argc, char** argv) {
         if (word == "fp16") {
           precision = cnn::Precision::fp16;
         } else {
-          shape = cnn::parse_shape(word).value_or(cnn::Shape());
+          if (const auto parsed = cnn::parse_shape(word)) shape = *parsed;
           if (shape.size() != 4) bench::fail("'" + word + "' is neither fp16 nor a shape");
         }
       }

@@ -99,9 +99,32 @@ void look_up(Runs<std::int8_t, std::int8_t> runs, const ByteTable& table) {
   runs.from += full;
   runs.length -= full;
 #endif
-  convert_each(runs, [bytes = table.data()](std::int8_t level) {
-    return static_cast<std::int8_t>(bytes[static_cast<std::uint8_t>(level)]);
-  });
+  for (std::int64_t row = 0; row < runs.rows; ++row) {
+    std::int8_t* to = runs.to + row * runs.to_stride;
+    const std::int8_t* from = runs.from + row * runs.from_stride;
+#pragma GCC unroll 4
+    for (std::int64_t i = 0; i < runs.length; ++i) {
+      to[i] = static_cast<std::int8_t>(table[static_cast<std::uint8_t>(from[i])]);
+    }
+  }
+}
+
+// The index of a level's bits in a list that begins with the lowest level, and the reverse.
+std::size_t flip_sign(std::size_t index) { return index ^ (Quantiser::kLevels / 2); }
+
+PixelOp looking_up(const PixelMap& to, const PixelMap& from, const ByteTable& table) {
+  const auto run = [=](const Addresses& addresses, const MapPatch& patch) {
+    const auto& [pixels, channels] = patch;
+    const bool is_dense = to.stride == channels.size() && from.stride == channels.size();
+    const auto at = [&](const PixelMap& map) {
+      return reinterpret_cast<std::int8_t*>(
+          map.at(addresses, patch.pixels.begin, patch.channels.begin));
+    };
+    look_up({at(to), at(from), is_dense ? 1 : pixels.size(),
+             channels.size() * (is_dense ? pixels.size() : 1), to.stride, from.stride},
+            table);
+  };
+  return {"lookup", kMoveCost, {to, from}, run};
 }
 
 // The quantiser whose values these are, if there is one.
@@ -133,16 +156,81 @@ void add_quantising(Builder& builder, const Levels& to, const Place& from,
   });
 }
 
-void add_requantising(Builder& builder, const Levels& to, const Levels& from,
-                      const Quantiser& quantiser) {
+void add_quantising_planes(Builder& builder, const Levels& to, const Place& from,
+                           std::int64_t images, const Quantiser& quantiser) {
+  constexpr std::int64_t kChunk = 256;
+  const std::int64_t area = to.pixels / images;
+  const auto run = [=, y = to.map()](const Addresses& addresses, const cnn::Range& pixels) {
+    const auto* x = reinterpret_cast<const float*>(addresses[from.buffer] + from.offset);
+    std::array<std::int8_t, kChunk> chunk{};
+    for (std::int64_t begin = pixels.begin; begin < pixels.end; begin += kChunk) {
+      const std::int64_t count = std::min(kChunk, pixels.end - begin);
+      for (std::int64_t plane = 0; plane < images * y.channels; ++plane) {
+        const Runs<std::int8_t, float> runs{chunk.data(), x + plane * area + begin, 1, count, 0, 0};
+        vectorised([&]<int>() {
+          convert_each(runs, [quantiser](float value) { return quantiser.level_of(value); });
+        });
+        std::byte* __restrict out =
+            y.at(addresses, plane / y.channels * area + begin, plane % y.channels);
+#pragma GCC unroll 8
+        for (std::int64_t i = 0, stride = y.stride; i < count; ++i) {
+          out[i * stride] = static_cast<std::byte>(runs.to[i]);
+        }
+      }
+    }
+  };
+  const double work = kMoveCost * static_cast<double>(to.pixels * to.channels);
+  builder.add(std::make_unique<LoopStep>(split(area, kChunk, work), run),
+              std::array{to.buffer, from.buffer}, "quantise");
+}
+
+PixelOp requantising(const Levels& to, const Levels& from, const Quantiser& quantiser) {
   ByteTable table{};
-  int level = Quantiser::kLowest;
-  for (const float value : from.values) {
-    table.at(static_cast<std::uint8_t>(level++)) =
-        static_cast<std::uint8_t>(quantiser.level_of(value));
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    table.at(flip_sign(i)) = static_cast<std::uint8_t>(quantiser.level_of(from.values[i]));
   }
-  add_conversion(builder, to, side_of(to), side_of(from), "lookup",
-                 [table](auto runs) { look_up(runs, table); });
+  return looking_up(to.map(), from.map(), table);
+}
+
+Levels sorted(Builder& builder, const Levels& levels) {
+  if (std::ranges::is_sorted(levels.values)) return levels;
+  Levels result = new_levels(builder, {1, levels.channels, levels.pixels}, levels.values);
+  std::ranges::sort(result.values);
+  ByteTable table{};
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    const auto rank =
+        std::ranges::lower_bound(result.values, levels.values[i]) - result.values.begin();
+    table.at(flip_sign(i)) = static_cast<std::uint8_t>(flip_sign(static_cast<std::size_t>(rank)));
+  }
+  add_pixel_op(builder, looking_up(result.map(), levels.map(), table));
+  return result;
+}
+
+void add_combining(Builder& builder, const Levels& to, const Levels& a, const Levels& b,
+                   const std::function<float(float, float)>& combine, const Quantiser& quantiser) {
+  constexpr std::size_t kLevels = Quantiser::kLevels;
+  const BufferId table = builder.constant(kLevels * kLevels, [&](std::byte* entry) {
+    for (std::size_t i = 0; i < kLevels * kLevels; ++i) {
+      entry[i] = static_cast<std::byte>(quantiser.level_of(
+          combine(a.values[flip_sign(i / kLevels)], b.values[flip_sign(i % kLevels)])));
+    }
+  });
+  const std::array maps{to.map(), a.map(), b.map()};
+  const auto run = [=](const Addresses& addresses, const MapPatch& patch) {
+    const std::byte* entries = addresses[table];
+    const std::int64_t first = patch.channels.begin;
+    for (std::int64_t pixel = patch.pixels.begin; pixel < patch.pixels.end; ++pixel) {
+      std::byte* y = maps[0].at(addresses, pixel, first);
+      const std::byte* row = maps[1].at(addresses, pixel, first);
+      const std::byte* column = maps[2].at(addresses, pixel, first);
+#pragma GCC unroll 8
+      for (std::int64_t c = 0, count = patch.channels.size(); c < count; ++c) {
+        y[c] = entries[static_cast<std::size_t>(row[c]) * kLevels +
+                       static_cast<std::size_t>(column[c])];
+      }
+    }
+  };
+  add_pixel_op(builder, {"int8 arithmetic", kMoveCost, {maps[0], maps[1], maps[2], {table}}, run});
 }
 
 void add_dequantising(Builder& builder, const Place& to, const Levels& from) {

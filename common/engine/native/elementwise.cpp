@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "common/engine/executor/copy.hpp"
+#include "common/engine/executor/maps.hpp"
 #include "common/engine/executor/vector_loop.hpp"
 #include "common/engine/native/kernels.hpp"
 #include "common/engine/vector_math.hpp"

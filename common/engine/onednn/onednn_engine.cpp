@@ -112,12 +112,12 @@ class OneDnnEngine : public Engine {
       Constants constants(packing);
       Builder builder(graph, engine_, shared_->cores.lanes(), find_joins(graph, program),
                       constants);
-      IntegerEmitter integers(builder);
+      IntegerEmitter integers(builder, program);
       std::optional<Fp16Emitter> halves;
       if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);
       for (const auto& group : program) {
         builder.label = graph.nodes[group.head.node].name;
-        const bool is_emitted = (halves && halves->emit(group)) || integers.emit(group.head);
+        const bool is_emitted = (halves && halves->emit(group)) || integers.emit(group);
         if (!is_emitted) emit_group(builder, group, xnnpack_);
         if (constants.goes_to_file()) give_back_sources(graph, group);
       }

@@ -206,11 +206,13 @@ void add_convolution(Builder& builder, const Group& group, const PixelMap& x, co
 }
 
 void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const PixelMap& x,
-                             const PixelMap& y, BufferId weights, Requantisation with) {
+                             const PixelMap& y, BufferId weights, Requantisation with,
+                             std::vector<PixelOp> epilogue) {
   const auto& buffer = builder.buffers[weights];
   ConvolutionStep::Constants constants{buffer.constant, buffer.bytes, {}, std::move(with)};
-  builder.add(std::make_unique<ConvolutionStep>(form, x, y, std::move(constants)),
-              std::vector{x.buffer, y.buffer, weights}, "xnnpack int8");
+  builder.add(
+      std::make_unique<ConvolutionStep>(form, x, y, std::move(constants), std::move(epilogue)),
+      std::vector{x.buffer, y.buffer, weights}, "xnnpack int8");
 }
 
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,

@@ -33,7 +33,8 @@ Limits limits_of(std::span<const PostOp> post);
 ConvolutionForm convolution_form(const cnn::ConvKernel& kernel, const cnn::Shape& x,
                                  const cnn::Shape& weights);
 void add_integer_convolution(Builder& builder, const ConvolutionForm& form, const PixelMap& x,
-                             const PixelMap& y, BufferId weights, Requantisation with);
+                             const PixelMap& y, BufferId weights, Requantisation with,
+                             std::vector<PixelOp> epilogue);
 // The maps set the form's strides and type. `epilogue` runs on each patch of the result.
 void add_convolution(Builder& builder, ConvolutionForm form, const PixelMap& x, const PixelMap& y,
                      BufferId weights, const std::vector<float>& bias,
@@ -49,6 +50,11 @@ void add_convolution(Builder& builder, const Group& group, const PixelMap& x, co
 // The post-ops as operations in place on y.
 std::vector<PixelOp> epilogue_of(std::span<const PostOp> post, const PixelMap& y,
                                  const MapOf& map_of);
+// Whether the kernel only selects elements, so that it can run on int8 levels.
+bool pools_levels(const cnn::PoolKernel& kernel, const cnn::Shape& x, const cnn::Shape& y);
+// Both maps are float32, or int8 if pools_levels(). REQUIRES: one or two spatial axes.
+void add_pooling(Builder& builder, const cnn::PoolKernel& kernel, const PixelMap& x,
+                 const cnn::Shape& x_shape, const PixelMap& y, const cnn::Shape& y_shape);
 // A 1x1 convolution without limits between channels-last maps. The weights are [output][input].
 void add_pointwise(Builder& builder, const Place& x, const Place& y, BufferId weights,
                    const std::vector<float>& bias);

@@ -1,6 +1,7 @@
 // Pooling: each pixel of the result goes over its window, all channels at a time.
 #include <algorithm>
 #include <array>
+#include <type_traits>
 
 #include "common/engine/executor/maps.hpp"
 #include "common/engine/executor/pieces.hpp"
@@ -29,20 +30,23 @@ struct PoolLoop {
   std::int64_t height = 1;  // of the result
   std::int64_t width = 1;
   std::int64_t channels = 1;
-  std::int64_t x_stride = 1;  // floats from one pixel to the next
+  std::int64_t x_stride = 1;  // elements from one pixel to the next
   std::int64_t y_stride = 1;
 };
 
-void take(bool is_max, const float* x, float* y, std::int64_t channels) {
+template <typename Element>
+void take(bool is_max, const Element* x, Element* y, std::int64_t channels) {
   if (is_max) {
     for (std::int64_t c = 0; c < channels; ++c) y[c] = x[c] > y[c] ? x[c] : y[c];
-  } else {
+  } else if constexpr (std::is_floating_point_v<Element>) {
     for (std::int64_t c = 0; c < channels; ++c) y[c] += x[c];
   }
 }
 
 // One pixel: of output row i and column j, from the image at x.
-void pool_pixel(const PoolLoop& loop, const float* x, float* y, std::int64_t i, std::int64_t j) {
+template <typename Element>
+void pool_pixel(const PoolLoop& loop, const Element* x, Element* y, std::int64_t i,
+                std::int64_t j) {
   using Kind = cnn::PoolKernel::Kind;
   const auto& [kind, rows, columns, height, width, channels, x_stride, y_stride] = loop;
   std::int64_t count = 0;
@@ -60,11 +64,24 @@ void pool_pixel(const PoolLoop& loop, const float* x, float* y, std::int64_t i, 
       }
     }
   }
-  if (count == 0) std::fill_n(y, channels, 0.0F);
-  if (kind == Kind::max) return;
-  if (kind == Kind::average_with_pads) count = rows.kernel * columns.kernel;
-  const auto divisor = static_cast<float>(std::max<std::int64_t>(count, 1));
-  for (std::int64_t c = 0; c < channels; ++c) y[c] /= divisor;
+  if constexpr (std::is_floating_point_v<Element>) {
+    if (count == 0) std::fill_n(y, channels, 0.0F);
+    if (kind == Kind::max) return;
+    if (kind == Kind::average_with_pads) count = rows.kernel * columns.kernel;
+    const auto divisor = static_cast<float>(std::max<std::int64_t>(count, 1));
+    for (std::int64_t c = 0; c < channels; ++c) y[c] /= divisor;
+  }
+}
+
+template <typename Element>
+void pool_pixels(const PoolLoop& loop, const std::byte* x, std::byte* y, const cnn::Range& range) {
+  const auto image = loop.rows.length * loop.columns.length * loop.x_stride;
+  for (auto pixel = range.begin; pixel < range.end; ++pixel) {
+    const auto row = pixel / loop.width;
+    pool_pixel(loop, reinterpret_cast<const Element*>(x) + row / loop.height * image,
+               reinterpret_cast<Element*>(y) + pixel * loop.y_stride, row % loop.height,
+               pixel % loop.width);
+  }
 }
 
 Axis axis_of(const cnn::Window& window, std::size_t axis, std::int64_t length) {
@@ -75,12 +92,29 @@ Axis axis_of(const cnn::Window& window, std::size_t axis, std::int64_t length) {
 }  // namespace
 
 bool emit_last(Builder& builder, const Group& group, const cnn::PoolKernel& kernel) {
-  const auto& x_shape = builder.shape(group.head.inputs[0]);
-  const auto& y_shape = builder.shape(group.head.outputs[0]);
-  const auto axes = kernel.window.kernel.size();
-  if (axes > 2 || !builder.is_floats(group.head.outputs[0])) return false;
+  if (kernel.window.kernel.size() > 2 || !builder.is_floats(group.head.outputs[0])) return false;
   const auto x = place_last(builder, group.head.inputs[0]);
   const auto y = define_last(builder, group.outputs().front());
+  add_pooling(builder, kernel, pixel_map(x), builder.shape(group.head.inputs[0]), pixel_map(y),
+              builder.shape(group.head.outputs[0]));
+  return true;
+}
+
+bool pools_levels(const cnn::PoolKernel& kernel, const cnn::Shape& x, const cnn::Shape& y) {
+  const std::size_t axes = kernel.window.kernel.size();
+  if (kernel.kind != cnn::PoolKernel::Kind::max || axes > 2) return false;
+  for (std::size_t i = 0; i < axes; ++i) {  // No window may lie wholly in the padding.
+    const Axis axis = axis_of(kernel.window, i, x[2 + i]);
+    if (axis.dilation != 1 || axis.pad_begin >= axis.kernel ||
+        axis.start(y[2 + i] - 1) >= axis.length)
+      return false;
+  }
+  return true;
+}
+
+void add_pooling(Builder& builder, const cnn::PoolKernel& kernel, const PixelMap& x,
+                 const cnn::Shape& x_shape, const PixelMap& y, const cnn::Shape& y_shape) {
+  const auto axes = kernel.window.kernel.size();
   PoolLoop loop;
   loop.kind = kernel.kind;
   if (axes == 2) {
@@ -90,18 +124,12 @@ bool emit_last(Builder& builder, const Group& group, const cnn::PoolKernel& kern
   loop.columns = axis_of(kernel.window, axes - 1, x_shape.back());
   loop.width = y_shape.back();
   loop.channels = y_shape[1];
-  loop.x_stride = pixels_of(x.desc)->stride;
-  loop.y_stride = pixels_of(y.desc)->stride;
+  loop.x_stride = x.stride;
+  loop.y_stride = y.stride;
 
+  const auto pool = y.element_bytes == 1 ? pool_pixels<std::int8_t> : pool_pixels<float>;
   const auto run = [=](const Addresses& addresses, const cnn::Range& range) {
-    const auto* from = reinterpret_cast<const float*>(addresses[x.buffer] + x.offset);
-    auto* to = reinterpret_cast<float*>(addresses[y.buffer] + y.offset);
-    const auto image = loop.rows.length * loop.columns.length * loop.x_stride;
-    for (auto pixel = range.begin; pixel < range.end; ++pixel) {
-      const auto row = pixel / loop.width;
-      pool_pixel(loop, from + row / loop.height * image, to + pixel * loop.y_stride,
-                 row % loop.height, pixel % loop.width);
-    }
+    pool(loop, x.at(addresses, 0), y.at(addresses, 0), range);
   };
   constexpr double kTapCost = 8;  // in operations of a convolution
   const auto taps = loop.rows.kernel * loop.columns.kernel;
@@ -109,7 +137,6 @@ bool emit_last(Builder& builder, const Group& group, const cnn::PoolKernel& kern
   builder.add(
       std::make_unique<LoopStep>(split(y_shape[0] * loop.height * loop.width, 1, work), run),
       std::array{x.buffer, y.buffer}, "loop");
-  return true;
 }
 
 }  // namespace hyps::engine

@@ -46,6 +46,7 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
       .fixed_objective = cut.objective == "latency",
       .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
       .fp16 = given.files.precision == "fp16",
+      .int8 = given.files.precision == "int8",
       .scaled_jpeg = model.preprocess.scales_jpeg};
   // The manager plans again only what was planned for the real workers.
   if (cut.workers > 0 || !cut.plan_file.empty()) return options;
@@ -110,8 +111,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
   HYPS_CHECK(check_no_payload(model));
   const bool is_fp16 = model.graph.precision == cnn::Precision::fp16;
-  if (is_fp16 && (replication.replicas > 1 || !options.known.empty()))
-    return fp16_cannot_be_verified();
+  const std::string& precision = options.files.precision;
+  const bool is_verified = replication.replicas > 1 || !options.known.empty();
+  if (precision != "fp32" && is_verified) return cannot_be_verified(precision);
   const std::string name = options.name.empty() ? model.name : options.name;
   if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
     return Error{
@@ -126,7 +128,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     named.name = name;
     HYPS_TRY(auto plan, plan_with(named, cut));
     if (replication.replicas > 1) partition::replicate(plan, replication);
-    if (is_fp16) HYPS_CHECK(check_fp16_plan(plan, cut));
+    if (precision != "fp32") HYPS_CHECK(check_inexact_plan(plan, cut, precision));
     return partition::to_json(plan);
   };
   const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
@@ -186,7 +188,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
              ready.value("partitions", 0), name);
   (void)std::fflush(stdout);
   print_advice(*client);
-  if (!is_fp16 && replication.replicas == 1 && options.known.empty()) suggest_fp16(*client, model);
+  if (precision == "fp32" && !is_verified) suggest_fp16(*client, model);
   return kOk;
 }
 

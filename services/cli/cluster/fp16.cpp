@@ -100,16 +100,18 @@ Result<double> error_on(Client& client, const planning::Device& worker, const Mo
 
 }  // namespace
 
-Error fp16_cannot_be_verified() {
-  return invalid(
-      "--precision fp16 cannot be combined with replicas or --known: fp16 results differ from fp32 "
-      "by far more than the voting "
-      "tolerance, so honest workers would be accused");
+Error cannot_be_verified(const std::string& precision) {
+  return invalid(fmt::format(
+      "--precision {} cannot be combined with replicas or --known: its results differ between "
+      "processors by far more than the voting tolerance, so honest workers would be accused",
+      precision));
 }
 
-Status check_fp16_plan(const partition::Plan& plan, const CutOptions& cut) {
+Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
+                          const std::string& precision) {
   for (const partition::Partition& part : plan.partitions) {
-    if (part.replication.replicas > 1) return fp16_cannot_be_verified();
+    if (part.replication.replicas > 1) return cannot_be_verified(precision);
+    if (precision != "fp16") continue;
     if (part.kind == partition::Kind::tile || !cut.slices.empty()) {
       return invalid(
           "--precision fp16 needs an uncut or vertically cut model; omit the tiles and slices");

@@ -1,4 +1,4 @@
-// What `hyps deploy` checks for --precision fp16.
+// What `hyps deploy` checks for --precision.
 #pragma once
 
 #include "services/cli/cluster/client_connection.hpp"
@@ -7,8 +7,9 @@
 namespace hyps::cli {
 
 // Why fp16 is refused together with replicas and spot checks.
-Error fp16_cannot_be_verified();
-Status check_fp16_plan(const partition::Plan& plan, const CutOptions& cut);
+Error cannot_be_verified(const std::string& precision);
+Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
+                          const std::string& precision);
 
 // Checks that the hub knows fp16. If `compares`, it also runs a test image on a worker that has
 // fp16, and compares the results of the last convolutions with those in fp32.

@@ -79,6 +79,7 @@ Result<cnn::Graph> graph_of(const std::string& model, ModelFiles files) {
   }
   if (!files.inputs.empty())
     return invalid("--input needs a model file; " + model + " is built in and has a fixed size");
+  if (files.precision == "int8") return invalid("--precision int8 needs a quantised model file");
   HYPS_TRY(cnn::Graph graph, zoo::make(model, 1));
   if (files.weights == "half") HYPS_CHECK(cnn::round_weights(graph));
   if (files.precision == "fp16") graph.precision = cnn::Precision::fp16;

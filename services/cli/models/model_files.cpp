@@ -105,14 +105,17 @@ Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
     HYPS_TRY(payload, read_file(model.payload, kMaxInputBytes));
   }
   const onnx::GivenInputs given = model.given;
-  auto graph = onnx::load(model.file, given, [&](const cnn::Value& open) {
-    auto shape = payload.empty() ? std::nullopt
-                                 : shape_sent(image::without_base64(payload), model.yaml, open);
-    if (shape) return shape;
-    shape = answer::input_shape(model.metadata, open.shape);
-    if (shape) model.given.shapes[open.name] = *shape;  // The manager reads no metadata.
-    return shape;
-  });
+  auto graph = onnx::load(
+      model.file, given,
+      [&](const cnn::Value& open) {
+        auto shape = payload.empty() ? std::nullopt
+                                     : shape_sent(image::without_base64(payload), model.yaml, open);
+        if (shape) return shape;
+        shape = answer::input_shape(model.metadata, open.shape);
+        if (shape) model.given.shapes[open.name] = *shape;  // The manager reads no metadata.
+        return shape;
+      },
+      model.rounding);
   if (graph) return graph;
   return load_at_other_size(model, graph.error());
 }
@@ -207,9 +210,9 @@ void ModelFiles::add_input(const Arguments& verb, const std::string& what) {
       .one_of({"full", "half"})
       .show_default();
   verb.option("--precision", &precision,
-              "Arithmetic: fp16 is faster on a Raspberry Pi 5, and less exact. Other processors "
-              "use fp32")
-      .one_of({"fp32", "fp16"})
+              "Arithmetic: fp16 is faster on a Raspberry Pi 5, and less exact; other processors "
+              "use fp32. With int8, a quantised model returns to integers after a float layer")
+      .one_of({"fp32", "fp16", "int8"})
       .show_default();
 }
 
@@ -240,7 +243,16 @@ Result<Model> load_model(const ModelFiles& files) {
   HYPS_TRY(model.yaml, text_of(files.preprocess, beside));
   model.yaml_name = files.preprocess.empty() ? beside.filename().string() : files.preprocess;
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
+  if (files.precision == "int8") model.rounding = onnx::Rounding::all;
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
+  if (model.rounding == onnx::Rounding::all) {
+    if (std::ranges::count(model.graph.nodes, "IntegerConv", &cnn::Node::op) == 0) {
+      return invalid(
+          "--precision int8 needs layers with quantised inputs, weights and results; "
+          "quantise the model with ONNX Runtime's quantize_static, or omit --precision");
+    }
+    model.is_rewritten = true;
+  }
   if (files.precision == "fp16") model.graph.precision = cnn::Precision::fp16;
   model.half_weights = files.weights == "half";
   if (model.half_weights) HYPS_CHECK(cnn::round_weights(model.graph));

@@ -23,7 +23,7 @@ struct ModelFiles {
   std::string preprocess;           // path; empty: beside the model if there, else ImageNet's usual
   std::vector<std::string> inputs;  // as given (inputs.hpp)
   std::string weights = "full";     // or "half"
-  std::string precision = "fp32";   // or "fp16"
+  std::string precision = "fp32";   // or "fp16" or "int8"
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
 
   // Every file that loading the model may read, in addition to `more`.
@@ -39,8 +39,9 @@ struct Model {
   cnn::Graph graph;           // as it is computed
   bool half_weights = false;  // rounded: the file has others
   bool is_rewritten = false;  // The graph is not the file's, for example in its input size.
-  onnx::GivenInputs given;    // shapes of all inputs by name, if anything was given
-  std::string payload;        // path of what to run on; empty: none was given
+  onnx::Rounding rounding = onnx::Rounding::reproducible;
+  onnx::GivenInputs given;  // shapes of all inputs by name, if anything was given
+  std::string payload;      // path of what to run on; empty: none was given
   std::string labels_text;
   image::Preprocess preprocess;
   answer::Reader reader;  // its labels, and how a detector's outputs are read

@@ -123,7 +123,9 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"jobs_superseded", counted.superseded},
               {"keep", model.options.keep_newest ? kNewest : "all"},
               {"weights", model.options.half_weights ? "half" : "full"},
-              {"precision", model.options.fp16 ? "fp16" : "fp32"},
+              {"precision", model.options.fp16   ? "fp16"
+                            : model.options.int8 ? "int8"
+                                                 : "fp32"},
               {"durability", model.options.durable ? "full" : "none"},
               {"available", is_available(s, model)},
               {"submit", true}};

@@ -1,5 +1,6 @@
 // Quantised models on integer kernels.
 #include "common/compression/compress.hpp"
+#include "common/engine/onednn/onednn_engine.hpp"
 #include "tests/conformance/onnx/text_models.hpp"
 
 namespace hyps::conformance {
@@ -38,14 +39,18 @@ class QdqWriter {
   }
   void write(const std::string& nodes) { nodes_ += nodes + "\n"; }
 
-  [[nodiscard]] cnn::Graph graph(const std::string& result, int opset = 17) const {
+  [[nodiscard]] cnn::Graph graph(const std::string& result, int opset = 17,
+                                 onnx::Rounding rounding = onnx::Rounding::reproducible) const {
     return checked(load_text(
         fmt::format(
             "({}) => (float y) <float s0 = {{0.02}}, float s1 = {{0.031}}, int8 z0 = {{-3}},"
             "uint8 z1 = {{100}}, int8 z2 = {{20}}, int8 lowest = {{-127}},"
-            "float unit = {{0.002}}, int64[3] tokens = {{1, 32, 400}}> {{ {} y = Identity({}) }}",
+            "float unit = {{0.002}}, int64[3] tokens = {{1, 32, 400}}, int64[3] rows = {{0, 32, "
+            "-1}},"
+            "int64[3] anchors = {{1, 32, -1}}, int64[4] bins = {{1, 4, 8, -1}},"
+            "float[4] twice = {{1, 1, 2, 2}}> {{ {} y = Identity({}) }}",
             inputs_, nodes_, result),
-        opset));
+        opset, rounding));
   }
 
  private:
@@ -126,6 +131,88 @@ TEST(IntegerNetwork, EveryEngineGivesTheBitsOfTheReference) {
     expect_the_bits_of_the_reference(with_all_outputs(graph));
     if (HasFailure()) return;
   }
+}
+
+std::vector<std::string> steps_of(const cnn::Graph& graph) {
+  std::vector<std::string> steps;
+  engine::OneDnnOptions options;
+  options.after_step = [&](const std::string& step) {
+    steps.push_back(step.substr(step.rfind(": ") + 2));
+  };
+  Random random(3);
+  const auto engine = engine::make_onednn_engine(options);
+  checked(test::run_whole(graph, test::random_inputs(graph, random), *engine));
+  return steps;
+}
+
+TEST(IntegerNetwork, StaysInEightBitsFromItsInputToItsOutput) {
+  QdqWriter net("1,3,40,40");
+  const std::string fine = backbone(net);
+  const std::string coarse = net.swish(net.conv(fine, 32, "32,2,2", "strides = [2,2]"));
+  const std::string pooled =
+      net.add(fmt::format("MaxPool<kernel_shape = [5,5], pads = [2,2,2,2]>({})", coarse));
+  const std::string large = net.add(fmt::format("Resize({}, _, twice)", pooled));
+  net.write(fmt::format("a, b = Split<axis = 1>({})  swapped = Concat<axis = 1>(b, a)", large));
+  const std::string mixed = net.add(fmt::format("Sub({}, swapped)", fine));
+  net.write(fmt::format("p = Reshape({}, rows)  q = Reshape({}, rows)",
+                        net.add(fmt::format("Mul({}, {})", mixed, large)), coarse));
+  const cnn::Graph graph = net.graph(net.add("Concat<axis = 2>(p, q)"));
+  expect_the_bits_of_the_reference(graph);
+  const auto steps = steps_of(graph);
+  EXPECT_EQ(std::ranges::count(steps, "quantise"), 1) << testing::PrintToString(steps);
+  EXPECT_EQ(std::ranges::count(steps, "dequantise"), 1) << testing::PrintToString(steps);
+}
+
+TEST(IntegerNetwork, DecodesDistributionsOfBoxSidesInEightBits) {
+  QdqWriter net("1,3,40,40");
+  const std::string anchors = net.add(fmt::format("Reshape({}, anchors)", backbone(net)));
+  net.write(fmt::format("sides = Reshape({}, bins)  turned = Transpose<perm = [0,2,1,3]>(sides)",
+                        anchors));
+  const cnn::Graph graph = net.graph(net.conv(net.add("Softmax<axis = 1>(turned)"), 1, "8,1,1"));
+  expect_the_bits_of_the_reference(graph);
+  expect_the_bits_of_the_reference(with_all_outputs(graph));
+  const auto steps = steps_of(graph);
+  EXPECT_EQ(std::ranges::count(steps, "int8 softmax"), 1) << testing::PrintToString(steps);
+  EXPECT_EQ(std::ranges::count(steps, "dequantise"), 1) << testing::PrintToString(steps);
+  // The results themselves, which the convolution would blur.
+  cnn::Graph shares = graph;
+  const auto conv =
+      std::ranges::find(shares.nodes.rbegin(), shares.nodes.rend(), "IntegerConv", &cnn::Node::op);
+  shares.outputs.push_back(shares.value(conv->inputs[0]));
+  expect_the_bits_of_the_reference(shares);
+}
+
+TEST(IntegerNetwork, FirstLayersOfAnyShapeGiveTheBitsOfTheReference) {
+  for (const auto& [input, filter, attributes] : std::vector<std::array<std::string, 3>>{
+           {"2,3,23,37", "3,7,7", "pads = [3,3,3,3], strides = [2,2]"},
+           {"1,1,9,40", "1,3,3", "pads = [0,2,1,0]"},
+           {"1,4,32,32", "4,4,4", "strides = [4,4]"},
+           {"1,2,5,300", "2,1,2", "pads = [2,3,2,3], strides = [1,3]"},
+           {"1,3,12,12", "3,3,3", "dilations = [2,2]"}}) {
+    SCOPED_TRACE(input);
+    QdqWriter net(input);
+    expect_the_bits_of_the_reference(
+        net.graph(net.conv(net.add("Identity(x)"), 8, filter, attributes)));
+  }
+}
+
+TEST(IntegerNetwork, ReturnsToIntegersAfterAFloatLayerOnlyIfAllIsRounded) {
+  QdqWriter net("1,3,24,24");
+  net.write(fmt::format("first = Conv(x, {})", net.weights(16, "3,3,3")));
+  const std::string second = net.conv(net.add("Identity(first)"), 16, "16,1,1");
+  net.write(fmt::format("gate = Sigmoid({0})  active = Mul({0}, gate)", second));
+  const std::string y = net.conv(net.add("Concat<axis = 1>(active, active)"), 8, "32,1,1");
+  EXPECT_EQ(count_of(net.graph(y), "IntegerConv"), 0);
+  const cnn::Graph graph = net.graph(y, 17, onnx::Rounding::all);
+  EXPECT_EQ(count_of(graph, "IntegerConv"), 2);
+  EXPECT_EQ(std::ranges::count(steps_of(graph), "quantise"), 1);
+  Random random(3);
+  const auto inputs = test::random_inputs(graph, random);
+  const auto unrounded = checked(cnn::run_reference(net.graph(y), inputs));
+  const auto rounded = checked(test::run_whole(graph, inputs, *engine::make_onednn_engine(1)));
+  EXPECT_THAT(Floats(rounded[0].f32().begin(), rounded[0].f32().end()),
+              testing::Pointwise(testing::FloatNear(0.1F),
+                                 Floats(unrounded[0].f32().begin(), unrounded[0].f32().end())));
 }
 
 TEST(IntegerNetwork, FeatureMapsCompressToEightBits) {

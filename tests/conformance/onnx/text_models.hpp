@@ -27,7 +27,8 @@ T checked(Result<T> result) {
 }
 
 // Inputs after the first become random weights, float or 8-bit. "_" is an omitted input or output.
-inline Result<cnn::Graph> load_text(const std::string& text, int opset = 17) {
+inline Result<cnn::Graph> load_text(const std::string& text, int opset = 17,
+                                    onnx::Rounding rounding = onnx::Rounding::reproducible) {
   ::onnx::ModelProto model;
   model.set_ir_version(8);
   model.add_opset_import()->set_version(opset);
@@ -56,7 +57,7 @@ inline Result<cnn::Graph> load_text(const std::string& text, int opset = 17) {
   }
   const TemporaryFolder folder;
   HYPS_CHECK(write_file(folder.path() / "model.onnx", model.SerializeAsString()));
-  return onnx::load(folder.path() / "model.onnx");
+  return onnx::load(folder.path() / "model.onnx", {}, {}, rounding);
 }
 
 inline std::string refusal_of(const std::string& text, int opset = 17) {

@@ -108,6 +108,22 @@ TEST_F(SpeedOptions, WorkersWithoutFp16ComputeInFp32) {
   EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("outputs"), exact.at("outputs"));
 }
 
+TEST_F(SpeedOptions, Int8IsForQuantisedModelsWithoutReplicas) {
+  const std::string cases = assets_folder() + "/../cases/models/quant_qdq_int8_classifier";
+  if (!std::filesystem::exists(cases + ".onnx")) GTEST_SKIP() << "no HYPS_ASSETS/../cases";
+  ASSERT_NO_FATAL_FAILURE(start_with("auto"));
+  EXPECT_THAT(hyps({"deploy", shapes_, "--precision", "int8"}).errors,
+              HasSubstr("quantize_static"));
+  EXPECT_THAT(hyps({"deploy", cases + ".onnx", "--precision", "int8", "--replicas", "2"}).errors,
+              HasSubstr("would be accused"));
+  ASSERT_EQ(hyps({"deploy", cases + ".onnx", "--precision", "int8"}).code, 0);
+  EXPECT_THAT(hyps({"get", "models", "-o", "json"}).output, HasSubstr(R"("precision": "int8")"));
+  EXPECT_EQ(
+      json_of(hyps({"infer", star_, "-o", "json"})).at("outputs"),
+      json_of(hyps({"run", cases + ".onnx", "--input", star_, "--precision", "int8", "-o", "json"}))
+          .at("outputs"));
+}
+
 TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
   const std::string model = assets_folder() + "/detectors/yolox_nano.onnx";
   if (!std::filesystem::exists(model)) GTEST_SKIP() << "no HYPS_ASSETS/detectors";
