@@ -199,12 +199,22 @@ def frame() -> str:
             + source("frame"))
 
 
-def instructions() -> str:
-    tables = []
-    for name, processor in (("instructions", "Cortex-A72 (Pi 4)"), ("instructions-a76", "Cortex-A76 (Pi 5)")):
-        counts, origin = script_result(name)
-        tables.append(figure_table([processor, "hyps", "ONNX Runtime", "Ratio"], ([network, *cells] for network, cells in counts.items())) + origin)
+def script_tables(*names: str) -> str:
+    """The tables of these scripts' results as they were printed, each followed by its source."""
+    tables = [(RESULTS / f"{name}.md").read_text().split("\n\n")[1] + script_result(name)[1] for name in names]
     return "\n".join(tables)
+
+
+def threads() -> str:
+    return script_tables("threads")
+
+
+def estimates() -> str:
+    return script_tables("estimates-pi4", "estimates-pi5")
+
+
+def accuracy() -> str:
+    return script_tables("accuracy-fp16", "accuracy-jpeg")
 
 
 def overhead() -> str:
@@ -339,8 +349,8 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, camera_faults, publishers, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, instructions,
-    overhead, hybrid, tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
+    headline, cameras, camera_faults, publishers, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, threads,
+    estimates, accuracy, overhead, hybrid, tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 
 def with_figures(text: str) -> str:

@@ -80,6 +80,8 @@ class Engine {
   [[nodiscard]] virtual std::string packer() const = 0;
   // Whether it computes a graph of Precision::fp16 in fp16. Otherwise it uses fp32.
   [[nodiscard]] virtual bool has_fp16() const { return false; }
+  // While the result exists, a run leaves half of the threads' cores to the caller's other work.
+  [[nodiscard]] virtual std::shared_ptr<void> claim_cores() { return nullptr; }
 };
 
 // What computes convolutions, products and what lies between them; oneDNN does the rest.

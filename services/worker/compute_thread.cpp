@@ -199,6 +199,8 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   if (network) prefetch_after(serial);
   if (load.partition.kind == "ingest" || load.partition.kind == "report") {
     if (network) network.unlock();
+    // Otherwise the other frame's threads would wait for one that competes with this thread.
+    const auto cores = twin_.serial != 0 ? engine_->claim_cores() : nullptr;
     const std::lock_guard image(image_mutex_);
     return run_on(*runner, tensors);
   }

@@ -40,9 +40,9 @@ emulate() { tests/support/emulate_pi.sh -plugin $build/trace.so "$@"; }
 trace() {
   (($# > 0)) || emulate $build/bin/bench_instructions
   for network; do
-    # The extra work of a first run matters only for the short runs of quantised networks.
+    # The extra work of a first run is negligible in fp32, so no warm-up precedes it.
     local cold=--cold warm=''
-    [[ $network != *_qdq ]] || cold='' warm=warm
+    [[ $network != *_qdq && $network != *:fp16* ]] || cold='' warm=warm
     emulate $build/bin/bench_instructions $cold --networks "$network"
     [[ -n $library ]] || continue
     printf '%s in ONNX Runtime\tall\t0\t' "$network"

@@ -62,7 +62,7 @@ bool is_fp16_convolution(const cnn::Graph& graph, const Group& group) {
   constexpr std::int64_t kMaxDepthwiseTaps = 25;  // XNNPACK does not vectorise larger windows.
   // From these sizes on, Winograd in fp32 takes fewer cycles than a direct sum in fp16.
   constexpr std::int64_t kWinogradChannels = 128;
-  constexpr std::int64_t kWinogradPixels = 100;
+  constexpr std::int64_t kWinogradPixels = 500;
   const auto* conv = std::get_if<cnn::ConvKernel>(&group.head.kernel);
   const auto& inputs = group.head.inputs;
   const auto is_constant = [&](const std::string& name) {

@@ -37,11 +37,6 @@ void look_up(const cnn::QuantiseKernel& kernel, std::vector<float>& values) {
   }
 }
 
-bool is_lossless(const std::vector<float>& values, const cnn::Quantiser& quantiser) {
-  return std::ranges::all_of(
-      values, [&](float value) { return quantiser.value_of(quantiser.level_of(value)) == value; });
-}
-
 bool gains_from_gathering(const ConvolutionForm& form) {
   constexpr std::int64_t kMaxChannels = 4;
   constexpr std::int64_t kMaxTaps = 49;
@@ -242,7 +237,7 @@ bool IntegerEmitter::emit(const Operation& op, const cnn::ReduceKernel& /*kernel
   const auto softmax = find_softmax(readers_, op, x->second[0]);
   if (!softmax) return false;
   const Levels y = new_levels(builder_, builder_.shape(op.inputs[0]), softmax->output.values());
-  add_softmax(builder_, y, x->second[0], *softmax);
+  add_softmax(builder_, y, to_levels(op.inputs[0], softmax->input), *softmax);
   absorbed_.insert(softmax->followers.begin(), softmax->followers.end());
   define(softmax->followers.back()->outputs[0], {y});
   return true;

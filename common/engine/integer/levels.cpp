@@ -138,6 +138,11 @@ std::optional<Quantiser> linear_form(const std::vector<float>& values) {
 
 }  // namespace
 
+bool is_lossless(const std::vector<float>& values, const Quantiser& quantiser) {
+  return std::ranges::all_of(
+      values, [&](float value) { return quantiser.value_of(quantiser.level_of(value)) == value; });
+}
+
 Levels new_levels(Builder& builder, const cnn::Shape& shape, std::vector<float> values) {
   const std::int64_t count = cnn::element_count(shape);
   return {builder.scratch(static_cast<std::size_t>(count)),

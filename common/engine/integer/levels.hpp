@@ -26,6 +26,9 @@ struct Levels {
   }
 };
 
+// Whether the quantiser has a level for each of the values.
+bool is_lossless(const std::vector<float>& values, const cnn::Quantiser& quantiser);
+
 // New memory for a map of this shape.
 Levels new_levels(Builder& builder, const cnn::Shape& shape, std::vector<float> values);
 

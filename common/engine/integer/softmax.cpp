@@ -28,15 +28,16 @@ const Operation* normalising(const Readers& readers, const Operation& reduction,
 }
 
 // Empty unless the table depends only on the distance of two levels, and all sums are exact.
-std::vector<std::int32_t> powers_by_distance(const Levels& x, const cnn::QuantiseKernel& table) {
+std::vector<std::int32_t> powers_by_distance(const std::vector<float>& values,
+                                             std::int64_t channels,
+                                             const cnn::QuantiseKernel& table) {
   constexpr std::int64_t kExactInFloat = 1 << 24;
-  if (!std::ranges::is_sorted(x.values)) return {};
-  const std::int64_t limit = kExactInFloat / x.channels;
+  const std::int64_t limit = kExactInFloat / channels;
   std::vector<std::int32_t> powers;
-  for (std::size_t largest = 0; largest < x.values.size(); ++largest) {
+  for (std::size_t largest = 0; largest < values.size(); ++largest) {
     for (std::size_t level = 0; level <= largest; ++level) {
       const int index =
-          table.input.level_of(x.values[level] - x.values[largest]) - cnn::Quantiser::kLowest;
+          table.input.level_of(values[level] - values[largest]) - cnn::Quantiser::kLowest;
       const float power = table.values[static_cast<std::size_t>(index)];
       if (power != std::rint(power) || power < 0 || power > static_cast<float>(limit)) return {};
       if (level == 0) powers.push_back(static_cast<std::int32_t>(power));
@@ -62,9 +63,13 @@ std::optional<LevelSoftmax> find_softmax(const Readers& readers, const Operation
   const Operation* quotient = normalising(readers, *uses[0], Binary::divide);
   if (quotient == nullptr) return {};
   const auto output = readers.rounding(quotient->outputs[0]);
-  auto powers = powers_by_distance(x, std::get<cnn::QuantiseKernel>(table->kernel));
-  if (!output || powers.empty()) return {};
-  return LevelSoftmax{{distance, table, uses[0], quotient}, std::move(powers), *output};
+  const auto& kernel = std::get<cnn::QuantiseKernel>(table->kernel);
+  // Distances have the input's scale. Its lowest value gets the lowest level.
+  cnn::Quantiser input{kernel.input.scale, cnn::Quantiser::kHighest};
+  input.zero_point += cnn::Quantiser::kLowest - input.level_of(std::ranges::min(x.values));
+  auto powers = powers_by_distance(input.values(), x.channels, kernel);
+  if (!output || powers.empty() || !is_lossless(x.values, input)) return {};
+  return LevelSoftmax{{distance, table, uses[0], quotient}, std::move(powers), input, *output};
 }
 
 void add_softmax(Builder& builder, const Levels& to, const Levels& from,

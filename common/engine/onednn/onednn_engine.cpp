@@ -137,6 +137,9 @@ class OneDnnEngine : public Engine {
     return fmt::format("{} {}{} layout {}", isa(), library(), fp16_ ? " fp16" : "", kLayoutVersion);
   }
   [[nodiscard]] bool has_fp16() const override { return fp16_; }
+  [[nodiscard]] std::shared_ptr<void> claim_cores() override {
+    return std::make_shared<Cores::Claim>(shared_->cores);
+  }
 
  private:
   [[nodiscard]] std::string library() const {

@@ -191,9 +191,10 @@ std::size_t Convolution::table_bytes(const ConvolutionForm& form) {
 }
 
 bool Convolution::keeps_table(const ConvolutionForm& form) {
-  constexpr std::size_t kSmall = std::size_t{64} << 10U;
+  // fp16 spends the memory that its smaller maps save on time.
+  const std::size_t small = std::size_t{form.is_half ? 2048U : 64U} << 10U;
   const auto map = size(form.x.height * form.x.width * form.groups * form.inputs) * sizeof(float);
-  return table_bytes(form) <= std::max(kSmall, map / 4);
+  return table_bytes(form) <= std::max(small, map / 4);
 }
 
 bool Convolution::has_fp16() {

@@ -43,6 +43,7 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
       {"sse41" + same + "AuthenticAMD 25 1 r10", "e9c019a6b57f3500ad5efeb7be9e2988"},
       // tests/arm_digests.sh produces these under emulation.
       {pi + "0xd08 r10", "da03ef6af31942cbb38d59ab736f638b"},
+      {pi + "0xd0b r10", "da03ef6af31942cbb38d59ab736f638b"},
   };
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();

@@ -191,8 +191,8 @@ TEST(Joins, NothingIsCopiedWhereChannelsFit) {
   // Five convolutions, and around them the input with its padding where its rows are computed one
   // by one, and the output in plain order where they leave it blocked.
   EXPECT_LE(steps_of(Kernels::onednn, graph, inputs).size(), 7U);
-  // XNNPACK wants the input's channels innermost, too.
-  EXPECT_EQ(steps_of(Kernels::xnnpack, graph, inputs).size(), 7U);
+  // With XNNPACK, only the output is copied.
+  EXPECT_EQ(steps_of(Kernels::xnnpack, graph, inputs).size(), 6U);
   expect_like_reference(*make_onednn_engine(2), graph, inputs);
 }
 
