@@ -7,7 +7,9 @@ bool has_base_protocol_only(const std::string& arithmetic) {
 }
 
 bool lacks_scaled_jpeg(const std::string& arithmetic) {
-  // The fingerprints of 0.2.0 and 0.3.0 end with the revision of their kernels.
+  // The fingerprints of 0.2.0 and 0.3.0 end with the revision of their kernels. Those of their
+  // groups end with a random number.
+  if (arithmetic.starts_with("cluster ")) return !arithmetic.ends_with(" v2");
   return has_base_protocol_only(arithmetic) || arithmetic.ends_with(" r5") ||
          arithmetic.ends_with(" r9");
 }

@@ -124,7 +124,7 @@ bus::MqttOptions client_options(const MemberOptions& options) {
 }  // namespace
 
 Status be_a_worker(const MemberOptions& options, const std::atomic<bool>& stopped) {
-  const std::string arithmetic = fmt::format("cluster {:08x}", random_number() >> 32U);
+  const std::string arithmetic = fmt::format("cluster {:08x} v2", random_number() >> 32U);
   const std::string client = options.manager + "/group";
   HYPS_TRY(auto bus, service::make_client_bus(client_options(options), client, options.own));
   Cluster cluster({arithmetic, options.times}, client, !options.safe_zone, std::move(bus));

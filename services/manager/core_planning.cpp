@@ -110,7 +110,8 @@ bool Core::has_answer(const ModelRecord& model) {
   if (found == outcomes_.end()) return false;
   Outcome& outcome = found->second;
   const bool same = outcome.basis == basis_of(model);
-  const bool others = !outcome.final && outcome.devices != fingerprint(hub_.devices());
+  const bool others =
+      !outcome.final && outcome.devices != fingerprint(hub_.devices_with(model.name));
   const bool due = outcome.retry_at && now_.steady >= *outcome.retry_at;
   // The hub takes the plan no more: its files were dropped there. All over again.
   const bool in_vain = outcome.sends > kMaxSends;

@@ -85,7 +85,8 @@ Operator conv() {
   const auto flops = [](const NodeContext& context) {
     return convolution_flops(context, output_elements(context));
   };
-  const auto kernel = [](const NodeContext& context) {
+  const auto kernel = [](const NodeContext& context) -> Kernel {
+    if (element_count(context.shape(0)) == 0) return ReferenceKernel{};
     return ConvKernel{kernel_window(conv_axes(context)), groups_of(context)};
   };
   const auto tile = [](const NodeContext& context, const Region& output) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <numbers>
+#include <stdexcept>
 
 #if defined(__aarch64__)
 #include <arm_neon.h>
@@ -83,7 +84,7 @@ HYPS_CONVERTS void convert_rows(Rows<To> to, Rows<From> from, RowsExtent extent)
 void convert(Rows<float> to, Rows<Half> from, RowsExtent extent) { convert_rows(to, from, extent); }
 void convert(Rows<Half> to, Rows<float> from, RowsExtent extent) { convert_rows(to, from, extent); }
 
-bool are_finite(Rows<Half> x, RowsExtent extent) {
+void require_finite(Rows<Half> x, RowsExtent extent) {
   constexpr Half kExponent = 0x7c00;
   if (x.stride == extent.length) extent = {1, extent.rows * extent.length};
   Half largest = 0;
@@ -92,7 +93,10 @@ bool are_finite(Rows<Half> x, RowsExtent extent) {
     for (std::int64_t i = 0; i < extent.length; ++i)
       largest = std::max(largest, static_cast<Half>(values[i] & kExponent));
   }
-  return largest != kExponent;
+  if (largest == kExponent) {
+    throw std::overflow_error(
+        "a feature map exceeds 65504, the range of fp16; use --precision fp32");
+  }
 }
 
 #if defined(__aarch64__)

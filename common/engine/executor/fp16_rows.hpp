@@ -23,7 +23,8 @@ void convert(Rows<float> to, Rows<Half> from, RowsExtent extent);
 // Rounds to the nearest value. Magnitudes from 65520 on become infinite.
 void convert(Rows<Half> to, Rows<float> from, RowsExtent extent);
 
-bool are_finite(Rows<Half> x, RowsExtent extent);
+// Throws if a value has overflowed, because later functions, such as a sigmoid, would hide that.
+void require_finite(Rows<Half> x, RowsExtent extent);
 
 #if defined(__aarch64__)
 // x * sigmoid(x), in place. The error is at most 0.0005 plus 0.3 % of the result.

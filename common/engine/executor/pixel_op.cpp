@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <stdexcept>
 #include <utility>
 
 #include "common/engine/executor/maps.hpp"
@@ -43,6 +42,7 @@ void run_on_patch(const LoopKernel& kernel, const std::vector<PixelMap>& operand
   kernel.body(tile);
   if (!operands[0].is_half()) return;
   convert(rows_at<Half>(operands[0], addresses, patch), {chunks[0].data(), extent.length}, extent);
+  require_finite(rows_at<Half>(operands[0], addresses, patch), extent);
 }
 
 }  // namespace
@@ -83,11 +83,9 @@ PixelOp copying(const PixelMap& to, const PixelMap& from) {
     if (converts && to.is_half()) {
       convert(rows_at<Half>(to, addresses, patch), rows_at<float>(from, addresses, patch),
               extent_of(patch));
+      require_finite(rows_at<Half>(to, addresses, patch), extent_of(patch));
     } else if (converts) {
-      if (!are_finite(rows_at<Half>(from, addresses, patch), extent_of(patch))) {
-        throw std::overflow_error(
-            "a feature map exceeds 65504, the range of fp16; use --precision fp32");
-      }
+      require_finite(rows_at<Half>(from, addresses, patch), extent_of(patch));
       convert(rows_at<float>(to, addresses, patch), rows_at<Half>(from, addresses, patch),
               extent_of(patch));
     } else {

@@ -54,7 +54,7 @@ struct PixelOp {
 // An element-wise float32 kernel. fp16 operands are converted in chunks that stay in the cache.
 PixelOp elementwise(LoopKernel kernel, const std::vector<PixelMap>& operands);
 // Copies between maps of one type, or converts between float32 and fp16. It throws if an fp16 value
-// has overflowed, because later functions, such as a sigmoid, would hide that.
+// has overflowed.
 PixelOp copying(const PixelMap& to, const PixelMap& from);
 
 // Whether each output pixel is a copy of one input pixel.

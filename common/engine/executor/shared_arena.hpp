@@ -2,6 +2,7 @@
 // runs, the others need none. Thread-safe; runs at the same time get one each.
 #pragma once
 
+#include <algorithm>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -17,9 +18,11 @@ class SharedArena {
     {
       const std::lock_guard lock(mutex_);
       if (!spares_.empty()) {
-        AlignedBytes spare = std::move(spares_.back());
-        spares_.pop_back();
-        if (spare.size() >= bytes) return spare;  // Otherwise a larger one replaces it.
+        // The smallest that fits. If none does, the new one replaces the largest.
+        const auto chosen = spares_.front().size() >= bytes ? spares_.begin() : spares_.end() - 1;
+        AlignedBytes spare = std::move(*chosen);
+        spares_.erase(chosen);
+        if (spare.size() >= bytes) return spare;
       }
     }
     return AlignedBytes(bytes);
@@ -27,6 +30,7 @@ class SharedArena {
   void give_back(AlignedBytes arena) {
     const std::lock_guard lock(mutex_);
     if (spares_.size() < kMaxSpares) spares_.push_back(std::move(arena));
+    std::ranges::sort(spares_, {}, &AlignedBytes::size);
   }
   // The next run makes one of its own size.
   void trim() {

@@ -118,9 +118,11 @@ void add_rows(Builder& builder, const Group& group, const cnn::Window& window, c
                 .residual = y.residual ? floats(*y.residual) + result : nullptr,
                 .y = converts ? results.data() : reinterpret_cast<float*>(to)},
                count);
-      if (converts)
-        convert(Rows<Half>{reinterpret_cast<Half*>(to), y.map.stride}, {results.data(), shape[1]},
-                {count, shape[1]});
+      if (converts) {
+        const Rows<Half> halves{reinterpret_cast<Half*>(to), y.map.stride};
+        convert(halves, {results.data(), shape[1]}, {count, shape[1]});
+        require_finite(halves, {count, shape[1]});
+      }
       pixel += count;
     }
   };

@@ -38,7 +38,8 @@ bool emit_last(Builder& builder, const Group& group, const cnn::ConcatKernel& ke
   const auto& output = group.outputs().front();
 
   // They may make up the result where they are: as the first parts of a wider one.
-  if (axis == 1 && parts.size() > 1 && pixels_of(parts[0].desc)) {
+  const auto first = pixels_of(parts[0].desc);
+  if (axis == 1 && parts.size() > 1 && first && first->stride >= builder.shape(output)[1]) {
     const auto view = channels_of(parts[0], 0, builder.shape(output));
     if (std::ranges::equal(slots_of(view, parts, axis), parts, same_place)) {
       builder.define_at(output, view);

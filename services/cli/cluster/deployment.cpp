@@ -87,6 +87,14 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
     HYPS_CHECK(write_file(scratch / "reading.yaml", reading));
     files.emplace_back(scratch / "reading.yaml", "reading.yaml");
   }
+  // The hub matches a plan to a deployment by its files, so they must differ if the bundles do.
+  const std::string variant =
+      std::string(model.graph.precision == cnn::Precision::fp16 ? "fp16\n" : "") +
+      (model.preprocess.scales_jpeg ? "scaled JPEG\n" : "");
+  if (!variant.empty()) {
+    HYPS_CHECK(write_file(scratch / "variant.txt", variant));
+    files.emplace_back(scratch / "variant.txt", "variant.txt");
+  }
   if (!model.labels_text.empty()) {
     HYPS_CHECK(write_file(scratch / "labels.txt", model.labels_text));
     files.emplace_back(scratch / "labels.txt", "labels.txt");

@@ -64,10 +64,14 @@ Status limit_to_0_2_0(Client& client, Model& model) {
 Status limit_to_0_3_0(Client& client, Model& model) {
   if (!model.preprocess.scales_jpeg) return {};
   HYPS_TRY(const json reply, client.query("workers"));
-  model.preprocess.scales_jpeg = std::ranges::none_of(reply.at("workers"), [](const json& worker) {
-    return worker.value("zone", "") == "safe" && worker.value("online", false) &&
-           protocol::lacks_scaled_jpeg(worker.value("arithmetic", ""));
-  });
+  // A worker that is offline will return, and the first one to join may be old.
+  std::vector<bool> is_old;
+  for (const json& worker : reply.at("workers")) {
+    if (worker.value("zone", "") != "safe") continue;
+    is_old.push_back(protocol::lacks_scaled_jpeg(worker.value("arithmetic", "")));
+  }
+  model.preprocess.scales_jpeg =
+      !is_old.empty() && std::count(is_old.begin(), is_old.end(), true) == 0;
   return {};
 }
 

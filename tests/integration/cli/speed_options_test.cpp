@@ -60,6 +60,10 @@ TEST_F(SpeedOptions, WorkersWithFp16ComputeInIt) {
   };
   EXPECT_THAT(hyps({"deploy", shapes_}).errors, HasSubstr("2 of the workers have fp16"));
   const auto exact = digest();
+  const auto revision = [&] {
+    return json_of(hyps({"get", "models", "-o", "json"})).at("models").at(0).at("revision");
+  };
+  const auto exact_revision = revision();
 
   const Outcome deployed = deploy_fp16(shapes_);
   ASSERT_EQ(deployed.code, 0) << deployed.errors;
@@ -69,6 +73,7 @@ TEST_F(SpeedOptions, WorkersWithFp16ComputeInIt) {
       command("xnnpack", {"run", shapes_, "--input", star_, "--precision", "fp16", "-o", "json"})));
   EXPECT_EQ(digest(), local.at("outputs").at(0).at("digest"));
   EXPECT_NE(digest(), exact);
+  EXPECT_NE(revision(), exact_revision);
 
   ASSERT_EQ(deploy_fp16(shapes_, {"--strategy", "stages", "--weights", "half"}).code, 0);
   EXPECT_NE(digest(), exact);

@@ -93,6 +93,16 @@ TEST(ChannelsLast, TheFirstLayerReadsThePlainImage) {
   }
 }
 
+TEST(ChannelsLast, AConvolutionWithoutInputChannelsGivesItsBias) {
+  Net net(1);
+  const auto index = [&](std::int64_t i) {
+    return net.constant(cnn::Tensor::integers({1}, Ints{i}));
+  };
+  const auto none = net.add("Slice", {net.input({1, 3, 8, 8}), index(0), index(0), index(1)});
+  net.output(net.conv(none, {16, 0, 3, 3}));
+  EXPECT_THAT(checked_steps(net), Contains("reference"));
+}
+
 TEST(ChannelsLast, NearestResizingTakesOnePass) {
   Net net(5);
   const auto x = net.conv(net.input({2, 8, 5, 7}), {6, 8, 1, 1});

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/engine/executor/shared_arena.hpp"
+
 namespace hyps::engine {
 namespace {
 
@@ -25,6 +27,16 @@ TEST(Cores, EachRunHasAtLeastItsOwnThread) {
   Cores::Claim second(cores);
   EXPECT_EQ(first.pool().lanes(), 1);
   EXPECT_EQ(second.pool().lanes(), 1);
+}
+
+TEST(SharedArena, ALargeRunNeverReplacesTheSmallSpare) {
+  SharedArena arenas;
+  arenas.give_back(AlignedBytes(1 << 20));
+  arenas.give_back(AlignedBytes(1 << 12));
+  arenas.give_back(arenas.take(1 << 20));
+  arenas.give_back(arenas.take(1 << 21));
+  EXPECT_EQ(arenas.take(1).size(), 1U << 12);
+  EXPECT_EQ(arenas.take(1).size(), 1U << 21);
 }
 
 }  // namespace

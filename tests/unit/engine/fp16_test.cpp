@@ -170,6 +170,25 @@ TEST_F(Fp16, AnOverflowFailsTheRunEvenBeforeASigmoid) {
   EXPECT_TRUE(run(0.001F).ok());
 }
 
+TEST_F(Fp16, AValueTooLargeToConvertFailsTheRunEvenIfAReluFollows) {
+  for (const std::int64_t channels : {3, 8}) {  // With three, the first layer computes in fp32.
+    Net net(1);
+    const auto filled = [&](const cnn::Shape& shape, float value) {
+      const auto count = static_cast<std::size_t>(cnn::element_count(shape));
+      return cnn::Tensor::floats(shape, std::vector<float>(count, value));
+    };
+    const auto conv = [&](const std::string& x, const cnn::Shape& shape, float weight) {
+      return net.add("Conv", {x, net.constant(filled(shape, weight))});
+    };
+    const cnn::Shape shape{1, channels, 40, 40};
+    const auto first = conv(net.input(shape), {16, channels, 3, 3}, 1);
+    net.output(conv(net.add("Relu", {conv(first, {8, 16, 1, 1}, -0.001F)}), {8, 8, 1, 1}, 1));
+    const auto executable = make_onednn_engine(2, Kernels::xnnpack)->compile(graph_of(net));
+    EXPECT_FALSE((*executable)->run({filled(shape, 1e5F)}).ok()) << channels;
+    EXPECT_TRUE((*executable)->run({filled(shape, 1)}).ok()) << channels;
+  }
+}
+
 TEST_F(Fp16, PackedAndStreamedWeightsGiveTheSameBits) {
   Net net(2);
   net.output(convolve(net, convolve(net, net.input({1, 96, 5, 5}), {96, 96, 3, 3}), {8, 96, 3, 3}));

@@ -177,6 +177,18 @@ std::vector<std::string> steps_of(Kernels kernels, const cnn::Graph& graph,
   return labels;
 }
 
+TEST(Joins, ABatchIsConcatenatedWithoutTheReference) {
+  Net net(1);
+  const auto x = net.input({2, 8, 4, 4});
+  net.output(net.add("Concat", {net.conv(x, {8, 8, 1, 1}), net.conv(x, {8, 8, 1, 1})}, kChannels));
+  const auto graph = *net.graph();
+  const auto inputs = net.inputs();
+  for (const std::string& step : steps_of(Kernels::xnnpack, graph, inputs)) {
+    EXPECT_FALSE(step.ends_with("reference")) << step;
+  }
+  expect_like_reference(*make_onednn_engine(2, Kernels::xnnpack), graph, inputs);
+}
+
 TEST(Joins, NothingIsCopiedWhereChannelsFit) {
   Net net(1);
   auto x = net.add("Relu", {net.conv(net.input({1, 3, 8, 8}), {32, 3, 3, 3}, kSame)});
@@ -191,8 +203,9 @@ TEST(Joins, NothingIsCopiedWhereChannelsFit) {
   // Five convolutions, and around them the input with its padding where its rows are computed one
   // by one, and the output in plain order where they leave it blocked.
   EXPECT_LE(steps_of(Kernels::onednn, graph, inputs).size(), 7U);
-  // With XNNPACK, only the output is copied.
-  EXPECT_EQ(steps_of(Kernels::xnnpack, graph, inputs).size(), 6U);
+  // XNNPACK wants the input's channels innermost, too, unless the first layer has its own kernel.
+  const auto steps = steps_of(Kernels::xnnpack, graph, inputs);
+  EXPECT_EQ(steps.size(), steps.front().ends_with("by rows") ? 6U : 7U);
   expect_like_reference(*make_onednn_engine(2), graph, inputs);
 }
 

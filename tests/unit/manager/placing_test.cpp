@@ -99,11 +99,13 @@ TEST(ManagerPlacing, WorkersOf010AreNotGivenWhatTheyDoNotKnow) {
 }
 
 TEST(ManagerPlacing, OnlyCapableWorkersDecodeAtAReducedScale) {
-  for (const char* revision : {" r5", " r9"}) {
+  for (const auto& [old, current] : {std::pair{"avx2 oneDNN 3.6 r5", "avx2 oneDNN 3.6 r10"},
+                                     {"avx2 oneDNN 3.6 r9", "avx2 oneDNN 3.6 r10"},
+                                     {"cluster 0a1b2c3d", "cluster 4e5f6a7b v2"}}) {
     World world;
     world.truth.workers = {worker("old", 1000), worker("new", 100)};
-    world.truth.workers[0].info.arithmetic = std::string("avx2 oneDNN 3.6") + revision;
-    world.truth.workers[1].info.arithmetic = "avx2 oneDNN 3.6 r10";
+    world.truth.workers[0].info.arithmetic = old;
+    world.truth.workers[1].info.arithmetic = current;
     world.report = {protocol::encode_options({.scaled_jpeg = true})};
     world.deploy_planned(chain("m", 3, 40));
     world.start();

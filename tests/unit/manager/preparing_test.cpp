@@ -143,6 +143,18 @@ TEST(ManagerPreparing, TooSmallWorkersAreToldOnceAndANewOneIsTried) {
   EXPECT_EQ(orders[0].devices.size(), 2U);
 }
 
+TEST(ManagerPreparing, AFailureIsReportedWhileAnOldWorkerCannotDecodeForTheModel) {
+  World world;
+  world.truth.workers = {worker("old", 100)};
+  world.truth.workers[0].info.arithmetic = "avx2 oneDNN 3.6 r9";
+  world.report = {protocol::encode_options({.scaled_jpeg = true})};
+  world.deploy("m");
+  world.start();
+  const Effects effects = world.send(PrepareFailed{work_of(world), Cause::workers, "none is safe"});
+  EXPECT_EQ(published<ModelFailed>(effects).size(), 1U);
+  EXPECT_THAT(effects_of<PrepareModel>(effects), IsEmpty());
+}
+
 TEST(ManagerPreparing, WhatMayPassIsTriedAgain) {
   World world = with_model();
   world.send(PrepareFailed{work_of(world), Cause::passing, "disk full"});
