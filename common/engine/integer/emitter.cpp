@@ -338,7 +338,8 @@ Place IntegerEmitter::to_plain_floats(const std::string& value) {
     Levels packed = new_levels(builder_, column, part.values);
     add_packing(builder_, packed.buffer, part, 1);
     // Packing flips the sign bit of each level.
-    std::ranges::rotate(packed.values, packed.values.begin() - cnn::Quantiser::kLowest);
+    std::rotate(packed.values.begin(), packed.values.begin() - cnn::Quantiser::kLowest,
+                packed.values.end());
     add_dequantising(builder_, {floats.buffer, channels_last(column), offset}, packed);
     offset += static_cast<std::size_t>(packed.pixels) * sizeof(float);
   }

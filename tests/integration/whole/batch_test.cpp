@@ -23,15 +23,15 @@ class Batches : public ShapesCluster {
     }
     ASSERT_TRUE(client_.wait_answered(60'000)) << cluster_.log("hub");
   }
-  void expect_answers_like_alone() {
+  void expect_answers_like_alone(const std::string& prefix = "together-") {
     for (const Picture& picture : pictures_) {
       client_.ask("shapes", "alone-" + picture.file, picture.bytes);
       ASSERT_TRUE(client_.wait_answered(60'000)) << cluster_.log("hub");
       const json& alone = client_.answer_of("alone-" + picture.file);
-      const json& together = client_.answer_of("together-" + picture.file);
+      const json& together = client_.answer_of(prefix + picture.file);
       ASSERT_EQ(together.value("state", ""), "done") << together;
       EXPECT_EQ(alone.at("outputs"), together.at("outputs"));
-      EXPECT_EQ(label_of("together-" + picture.file), picture.label);
+      EXPECT_EQ(label_of(prefix + picture.file), picture.label);
     }
   }
   // Whether this worker computed several images in one go.
@@ -42,13 +42,21 @@ class Batches : public ShapesCluster {
 
 TEST_F(Batches, GiveTheAnswersOfOneImageAfterAnother) {
   start_and_deploy();
-  ask_all("together-");
-  const auto names = cluster_.worker_names();
-  EXPECT_TRUE(std::ranges::any_of(names, [&](auto& name) { return computed_together(name); }));
-  expect_answers_like_alone();
+  const auto has_batched = [&] {
+    return std::ranges::any_of(cluster_.worker_names(),
+                               [&](auto& name) { return computed_together(name); });
+  };
+  // A worker first times single images, and on a busy machine these may be all that it gets.
+  std::string prefix;
+  for (int round = 0; round < 4 && !has_batched(); ++round) {
+    prefix = "together" + std::to_string(round) + "-";
+    ask_all(prefix);
+  }
+  ASSERT_TRUE(has_batched());
+  expect_answers_like_alone(prefix);
   const auto bundles = write_bundles(cluster_, client_, "shapes", source("models/shapes.onnx"));
   expect_same_bits(cluster_, bundles, source("models/images/star.jpg"),
-                   client_.answer_of("together-star.jpg"));
+                   client_.answer_of(prefix + "star.jpg"));
 }
 
 TEST_F(Batches, OfOneReplicaAgreeWithSingleImagesOfAnother) {

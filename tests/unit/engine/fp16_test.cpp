@@ -1,8 +1,9 @@
 // Graphs of Precision::fp16.
 #include <gmock/gmock.h>
 
+#include <cmath>
+
 #include "common/base/file.hpp"
-#include "common/base/half.hpp"
 #include "common/engine/packed_file.hpp"
 #include "tests/unit/engine/sweep.hpp"
 
@@ -140,8 +141,10 @@ TEST_F(Fp16, MapsStayFp16UntilTheLastConvolution) {
 
 TEST_F(Fp16, SwishIsAccurateForEveryValue) {
   std::vector<float> values;
-  for (float x = 0x1p-14F; x < 65504; x = nearest_half(x * (1 + 0x1p-10F)))
+  for (int i = 0; i < 30 * 1024 - 1; ++i) {  // the normal values below 65504
+    const float x = std::ldexp(static_cast<float>(1024 + i % 1024), i / 1024 - 24);
     values.insert(values.end(), {x, -x});
+  }
   Net net(1);
   const cnn::Shape shape{1, 1, 2, std::ssize(values) / 2};
   const auto one = net.constant(cnn::Tensor::floats({1, 1, 1, 1}, {1}));
