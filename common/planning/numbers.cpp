@@ -45,7 +45,7 @@ Crew crew_for(const std::vector<Partition>& parts, const std::vector<Device>& de
   Crew crew;
   for (const Device& device : devices) {
     const ByteTimes byte = byte_times(device, link);
-    crew.hop_s.push_back(link.latency_s + device.round_trip_s);  // to it, and away from it
+    crew.hop_s.push_back(transfer_s(device, 0, link));  // to it, and away from it
     crew.sending_s.push_back(byte.sending_s);
     crew.arriving_s.push_back(byte.arriving_s);
     const double speed = speeds.at(device.id);

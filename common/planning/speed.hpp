@@ -1,15 +1,9 @@
-// How fast a device is, and how long a partition keeps it busy (private to this folder).
+// How long a partition keeps a device busy (private to this folder).
 #pragma once
 
-#include <map>
-#include <vector>
-
-#include "common/planning/planning.hpp"
+#include "common/planning/estimator.hpp"
 
 namespace hyps::planning {
-
-// Flops per second; measured, or assumed from the number of cores.
-std::map<WorkerId, double> speeds_of(const std::vector<Device>& devices);
 
 // What a picture that was read takes on its way, of its size: common/compression, palettes.
 inline constexpr double kPictureOnItsWay = 0.25;
@@ -19,13 +13,6 @@ inline constexpr double kFlopsPerIngestedByte = 1000;
 
 // And while a tile decodes one, of which it resizes some rows: a megapixel or so.
 inline constexpr double kFlopsPerPicture = 1e9;
-
-// What a byte takes from a device to the hub, and from there to it.
-struct ByteTimes {
-  double sending_s = 0;
-  double arriving_s = 0;
-};
-ByteTimes byte_times(const Device& device, const Link& link);
 
 // How long the picture, as it was sent, is on its way to the device; 0 for who does not read it.
 double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte);

@@ -2,52 +2,12 @@
 
 #include <algorithm>
 
+#include "common/planning/estimator.hpp"
 #include "common/protocol/compat.hpp"
 
 namespace hyps::manager {
 
 using protocol::ModelRecord;
-
-namespace {
-
-std::vector<planning::Device> devices_of(const protocol::Snapshot& snapshot,
-                                         const std::vector<protocol::WorkerPace>& paces,
-                                         const std::vector<protocol::WorkerCondition>& conditions) {
-  std::vector<planning::Device> devices;
-  for (const protocol::WorkerState& worker : snapshot.workers) {
-    if (!worker.online) continue;
-    devices.push_back({.id = worker.info.id,
-                       .memory_bytes = static_cast<std::int64_t>(worker.info.memory_bytes),
-                       .cores = static_cast<int>(worker.info.cores),
-                       .safe_zone = worker.info.safe_zone,
-                       .features = protocol::has_base_protocol_only(worker.info.arithmetic)
-                                       ? planning::kNoFeatures
-                                       : planning::Features(),
-                       .quarantined = worker.quarantined});
-  }
-  std::map<WorkerId, planning::Device*> by_id;
-  for (planning::Device& device : devices) by_id.emplace(device.id, &device);
-  for (const auto& [id, pace] : paces) {
-    const auto found = by_id.find(id);
-    if (found == by_id.end()) continue;
-    planning::Device& device = *found->second;
-    device.gflops = pace.gflops * pace.cores;
-    device.machine = pace.machine;
-    if (pace.machine_cores > 0) device.part_of_machine = pace.cores / pace.machine_cores;
-  }
-  for (const auto& [id, condition] : conditions) {
-    const auto found = by_id.find(id);
-    if (found == by_id.end()) continue;
-    planning::Device& device = *found->second;
-    device.slowdown = condition.slowdown;
-    device.sending_rate = static_cast<double>(condition.sending_rate);
-    device.arriving_rate = static_cast<double>(condition.arriving_rate);
-    device.round_trip_s = condition.round_trip_s;
-  }
-  return devices;
-}
-
-}  // namespace
 
 void HubView::reset() {
   snapshot_.reset();
@@ -64,9 +24,11 @@ HubView::Change HubView::take(const protocol::Message& message) {
   } else if (const auto* damaged = std::get_if<protocol::Damaged>(&message)) {
     damaged_ = {damaged->plans.begin(), damaged->plans.end()};
   } else if (const auto* paces = std::get_if<protocol::Paces>(&message)) {
-    paces_ = paces->workers;
+    paces_.clear();
+    for (const auto& [worker, pace] : paces->workers) paces_[worker] = pace;
   } else if (const auto* conditions = std::get_if<protocol::Conditions>(&message)) {
-    conditions_ = conditions->workers;
+    conditions_.clear();
+    for (const auto& [worker, condition] : conditions->workers) conditions_[worker] = condition;
   } else if (const auto* draining = std::get_if<protocol::Draining>(&message)) {
     draining_ = draining->workers;
   } else if (const auto* own = std::get_if<protocol::SourceWorkers>(&message)) {
@@ -109,10 +71,13 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
     if (!model.options.durable) volatile_.insert(model.name);
     if (model.options.scaled_jpeg) scaling_.insert(model.name);
   }
-  devices_ = devices_of(snapshot, paces_, conditions_);
-  std::erase_if(devices_, [&](const planning::Device& device) {
-    return std::find(draining_.begin(), draining_.end(), device.id) != draining_.end();
-  });
+  devices_.clear();
+  for (const protocol::WorkerState& worker : snapshot.workers) {
+    const WorkerId& id = worker.info.id;
+    if (!worker.online || std::ranges::count(draining_, id) > 0) continue;
+    devices_.push_back(planning::device_of(worker.info, paces_[id], conditions_[id]));
+    devices_.back().quarantined = worker.quarantined;
+  }
   const auto is_removed = [&](const auto& entry) { return !names_.contains(entry.first); };
   std::erase_if(picture_bytes_, is_removed);
   std::erase_if(model_gflops_, is_removed);

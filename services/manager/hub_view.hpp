@@ -43,8 +43,8 @@ class HubView {
   bool any_version_ = true;  // the next snapshot counts whatever its version
   std::optional<protocol::Snapshot> snapshot_;
   std::set<PlanId> damaged_;
-  std::vector<protocol::WorkerPace> paces_;
-  std::vector<protocol::WorkerCondition> conditions_;
+  std::map<WorkerId, protocol::Pace> paces_;
+  std::map<WorkerId, protocol::Condition> conditions_;
   std::vector<WorkerId> draining_;
   std::vector<protocol::SourceWorker> source_workers_;
   std::map<ModelName, std::uint64_t> picture_bytes_;  // These two outlive a restart of the hub.

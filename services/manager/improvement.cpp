@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/planning/estimator.hpp"
+
 namespace hyps::manager {
 
 namespace {
@@ -19,33 +21,29 @@ bool are_close(double a, double b, double part) {
   return less >= more * part;
 }
 
-// Of a link that is not known yet what planning takes it for; beyond half a gigabit all are alike.
-double rate_of(double bytes_per_second) {
-  return bytes_per_second > 0 ? std::min(bytes_per_second, kFastLink)
-                              : planning::Link().bytes_per_second;
-}
+// Beyond half a gigabit, all links are alike.
+double rate_of(double byte_s) { return std::min(1 / byte_s, kFastLink); }
 
 bool have_links_alike(const planning::Device& a, const planning::Device& b) {
-  return are_close(rate_of(a.sending_rate), rate_of(b.sending_rate), kSlowerLink) &&
-         are_close(rate_of(a.arriving_rate), rate_of(b.arriving_rate), kSlowerLink) &&
+  const planning::ByteTimes of_a = planning::byte_times(a);
+  const planning::ByteTimes of_b = planning::byte_times(b);
+  return are_close(rate_of(of_a.sending_s), rate_of(of_b.sending_s), kSlowerLink) &&
+         are_close(rate_of(of_a.arriving_s), rate_of(of_b.arriving_s), kSlowerLink) &&
          are_close(std::max(a.round_trip_s, kShortTrip_s), std::max(b.round_trip_s, kShortTrip_s),
                    kSlowerLink);
 }
 
 // How long a picture is on its way to it.
 double fetch_s(const planning::Device& device) {
-  return std::max(device.picture_bytes / rate_of(device.arriving_rate), kShortFetch_s);
-}
-
-double speed_of(const planning::Device& device) {
-  return device.gflops * device.model_speed / device.slowdown;
+  return std::max(device.picture_bytes / rate_of(planning::byte_times(device).arriving_s),
+                  kShortFetch_s);
 }
 
 // The same one, neither much faster nor slower than it was.
 bool is_as_fast(const planning::Device& a, const planning::Device& b) {
   return a.id == b.id && a.memory_bytes == b.memory_bytes && a.safe_zone == b.safe_zone &&
          a.quarantined == b.quarantined && a.features == b.features &&
-         are_close(speed_of(a), speed_of(b), kSlower);
+         are_close(planning::gflops_of(a), planning::gflops_of(b), kSlower);
 }
 
 bool is_alike(const planning::Device& a, const planning::Device& b) {

@@ -175,10 +175,7 @@ constexpr Measure<Known> kOfWorkers[] = {
     {"hyps_worker_memory_used_bytes", kGauge, "Memory used by the worker's loaded partitions",
      [](const Known& k) { return number(k.worker.resident_bytes); }},
     {"hyps_worker_pace_flops", kGauge, "Compute speed in FLOP/s, or 0 if unknown",
-     [](const Known& k) {
-       const protocol::Pace pace = k.worker.pace.value_or(protocol::Pace());
-       return pace.gflops * 1e9 * pace.cores;
-     }},
+     [](const Known& k) { return k.worker.device.gflops * 1e9; }},
     {"hyps_worker_link_bytes_per_second", kGauge,
      "Measured receive rate of the worker's link, or 0 if unknown",
      [](const Known& k) { return number(k.worker.arriving_rate); }},

@@ -2,8 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "services/hub/workers/conditions.hpp"
-#include "services/hub/workers/model_paces.hpp"
+#include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
 
@@ -82,8 +81,7 @@ json worker_json(const State& s, const Worker& worker) {
   }
   json model_gflops = json::object();
   for (const auto& pace : model_paces_of(worker)) model_gflops[pace.model.text] = pace.gflops;
-  const protocol::Pace pace = worker.pace.value_or(protocol::Pace());
-  const protocol::Condition condition = condition_of(s, worker);
+  const protocol::Condition condition = condition_of(s.workers, worker);
   return {{"id", worker.info.id.text},
           {"online", worker.online},
           {"draining", worker.draining},
@@ -100,10 +98,10 @@ json worker_json(const State& s, const Worker& worker) {
           {"link_in_bytes_per_s", condition.arriving_rate},
           {"round_trip_ms", condition.round_trip_s * 1000},
           {"slowdown", condition.slowdown},
-          {"gflops", pace.gflops * pace.cores},
+          {"gflops", worker.device.gflops},
           {"model_gflops", model_gflops},
-          {"machine", pace.machine},
-          {"part_of_machine", pace.machine_cores > 0 ? pace.cores / pace.machine_cores : 0},
+          {"machine", worker.device.machine},
+          {"part_of_machine", worker.device.part_of_machine},
           {"loaded", loaded},
           {"assigned", assigned},
           {"tasks", worker.credits.size()},

@@ -32,18 +32,6 @@ bool waits(const State& s, const PlanState& plan, const TaskPlace& at) {
          worker.credits.backlog_ms(s.now.steady, key_of(*at.job, partition)) > 0;
 }
 
-// Workers of one machine share its cores.
-bool has_free_cores(const State& s, const Worker& worker) {
-  if (!worker.pace || worker.pace->machine.empty() || worker.pace->machine_cores == 0) return true;
-  double busy = 0;
-  for (const auto& [id, other] : s.workers) {
-    const bool is_beside =
-        other.online && other.pace && other.pace->machine == worker.pace->machine;
-    if (is_beside && !other.credits.empty()) busy += std::max(other.pace->cores, 0.0);
-  }
-  return busy < worker.pace->machine_cores;
-}
-
 // Whether all that were asked for are there, and somebody else could help.
 bool may_have_another(const State& s, const PlanState& plan, const partition::Partition& partition,
                       const Crowd& crowd) {
@@ -59,7 +47,8 @@ bool may_have_another(const State& s, const PlanState& plan, const partition::Pa
     const auto& [id, worker] = entry;
     return worker.online && worker.credits.empty() && !worker.draining &&
            !s.workers.is_quarantined(id) && may_run(worker, partition) &&
-           has_free_cores(s, worker) && route_to(plan, partition.name, id) == nullptr;
+           s.workers.spare_cores(worker, /*only_busy=*/true) > 0 &&
+           route_to(plan, partition.name, id) == nullptr;
   });
 }
 

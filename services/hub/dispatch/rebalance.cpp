@@ -102,15 +102,14 @@ void note_computed(State& s, const WorkerId& id, const protocol::TaskDone& done)
   const PlanState* plan = s.plans.find(done.task.plan);
   const auto index = plan == nullptr ? std::nullopt : index_of(*plan, done.task.partition);
   if (!index) return;
-  const CostModel::Host host = host_of(*worker);
   const double sustained_ms = std::min(ms, compute_ms(s, *plan, *index, *worker));
   const Job* job = s.jobs.find(done.task.job);
   const bool is_frame = job != nullptr && job->summary.keeps_newest;
-  s.plans.costs(plan->id).add_compute(*index, host, ms, s.now.steady, is_frame);
+  s.plans.costs(plan->id).add_compute(*index, worker->device, ms, s.now.steady, is_frame);
   // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
   constexpr double kNoticeableMs = 50;
-  const double limit_ms =
-      static_cast<double>(s.config.straggler_factor) * plan->costs.healthy_ms(*index, host);
+  const double limit_ms = static_cast<double>(s.config.straggler_factor) *
+                          plan->costs.healthy_ms(*index, worker->device);
   if (s.config.help_after_ms > 0 && sustained_ms > limit_ms + kNoticeableMs) {
     request_backup_worker(s, done.task);
   }

@@ -18,7 +18,7 @@
 #include "services/hub/tasks/replicas.hpp"
 #include "services/hub/verification/ballots.hpp"
 #include "services/hub/verification/values.hpp"
-#include "services/hub/workers/model_paces.hpp"
+#include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
 
@@ -126,7 +126,8 @@ void on_stored(State& s, const protocol::TaskKey& key, const Outputs& outputs,
   const TimelineEvent& stored = events[events.size() / 2];
   if (const WorkerId worker(stored.worker); s.workers.contains(worker)) {
     s.workers.note_stored(worker, static_cast<std::int64_t>(*stored.compute_ms * 1000.0));
-    note_run(s, worker, job.summary.model, found->partition(), *stored.compute_ms);
+    note_run(s.workers, s.due, worker, job.summary.model, found->partition(), *stored.compute_ms,
+             s.now.steady);
   }
   if (s.ballots.is_undecided(key)) {
     task.end_attempts();  // it is kept until the vote is over

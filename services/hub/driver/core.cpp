@@ -37,8 +37,8 @@
 #include "services/hub/tasks/relays.hpp"
 #include "services/hub/verification/ballots.hpp"
 #include "services/hub/verification/spot_checks.hpp"
-#include "services/hub/workers/conditions.hpp"
 #include "services/hub/workers/drain.hpp"
+#include "services/hub/workers/telemetry.hpp"
 #include "services/hub/workers/workers.hpp"
 
 namespace hyps::hub {
@@ -66,7 +66,9 @@ struct FromWorker {
   WorkerId id{peer.id};
   void operator()(const protocol::Hello& m) const { on_hello(s, id, protocol::upgraded(m)); }
   void operator()(const protocol::Pace& m) const { on_pace(s, id, m); }
-  void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
+  void operator()(const protocol::Condition& m) const {
+    on_condition(s.workers, s.io, s.due, id, m);
+  }
   void operator()(const protocol::Sources& m) const {
     if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
   }
@@ -187,7 +189,7 @@ struct Handle {
   void operator()(const Beat& e) const { on_beat(s, e); }
   void operator()(const TensorArrived& e) const {
     if (e.peer.role != Role::worker) return drop(s, e.peer);
-    note_stream(s, WorkerId(e.peer.id), e.arrival);
+    note_stream(s.workers, s.io, s.due, WorkerId(e.peer.id), e.arrival);
     on_tensor(s, WorkerId(e.peer.id), e.arrival);
   }
   void operator()(const InputSent& e) const { on_input_sent(s, e); }

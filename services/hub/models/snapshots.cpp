@@ -6,9 +6,8 @@
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/storage/keys.hpp"
-#include "services/hub/workers/conditions.hpp"
 #include "services/hub/workers/drain.hpp"
-#include "services/hub/workers/model_paces.hpp"
+#include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
 
@@ -105,11 +104,11 @@ void send_snapshots(State& s) {
   // Frames cannot gain fields, so later additions precede the snapshot as messages of their own.
   const std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
                                                 paces_of(s),
-                                                conditions_of(s),
+                                                conditions_of(s.workers),
                                                 draining(s),
                                                 source_workers(s),
                                                 picture_sizes(s),
-                                                model_paces(s),
+                                                model_paces(s.workers),
                                                 report_of(s, snapshot),
                                                 snapshot};
   for (const auto& id : s.managers.online) {

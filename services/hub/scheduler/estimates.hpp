@@ -5,8 +5,6 @@
 
 namespace hyps::hub {
 
-CostModel::Host host_of(const Worker& worker);
-
 double compute_ms(const State& s, const PlanState& plan, std::size_t index, const Worker& worker);
 // The time to send the inputs that the worker has not computed itself.
 double transfer_ms(const PlanState& plan, const Job& job, std::size_t index, const Worker& worker);

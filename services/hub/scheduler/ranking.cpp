@@ -93,7 +93,7 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
 void spare_late_hub(const State& s, const PlanState& plan, std::vector<Candidate>& candidates) {
   if (!s.frame_load.is_hub_late(s.now.steady) || candidates.size() < 2) return;
   const auto remembered_ms = [&](const Candidate& c) {
-    return plan.costs.compute_ms(*plan.fused, host_of(s.workers.at(c.route->worker)), s.now.steady,
+    return plan.costs.compute_ms(*plan.fused, s.workers.at(c.route->worker).device, s.now.steady,
                                  kRetryForLateHub);
   };
   std::ranges::sort(candidates, {}, remembered_ms);

@@ -40,7 +40,7 @@ Reuse choose_reuse(const State& s, const Job& job, std::size_t index, const Work
   }
   const auto saved_flops =
       static_cast<double>(plan.plan.partitions[index].cost.flops - reusing->cost.flops);
-  return wait_ms < saved_flops / host_of(worker).gflops / 1e6 ? Reuse::wait : Reuse::no;
+  return wait_ms < saved_flops / planning::gflops_of(worker.device) / 1e6 ? Reuse::wait : Reuse::no;
 }
 
 }  // namespace hyps::hub

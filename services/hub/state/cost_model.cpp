@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/planning/planning.hpp"
+#include "common/planning/estimator.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -24,19 +24,19 @@ CostModel::CostModel(const std::vector<partition::Partition>& partitions) {
   }
 }
 
-void CostModel::add_compute(std::size_t index, const Host& host, double ms, Milliseconds now,
-                            bool is_frame) {
+void CostModel::add_compute(std::size_t index, const planning::Device& device, double ms,
+                            Milliseconds now, bool is_frame) {
   Cost& cost = costs_[index];
   ms = std::max(ms, 0.001);
-  const double work = ms * host.gflops;
+  const double work = ms * planning::gflops_of(device);
   cost.work = is_measured(index) ? std::min(work, cost.work * kWorkDrift) : work;
-  Sample& sample = cost.samples[host.id];
+  Sample& sample = cost.samples[device.id];
   // A sudden change counts immediately, but expires soon unless later tasks confirm it.
   const bool confirms = is_within_factor_two(ms, sample.ms);
   const double max_ms = is_frame ? kMaxFrameLifetimeMs : kMaxLifetimeMs;
   const double extended_ms = confirms ? std::min(4 * sample.lifetime_ms, max_ms) : 0;
-  sample = {confirms ? sample.ms + kSampleWeight * (ms - sample.ms) : ms, host.gflops, now,
-            std::max({kMinLifetimeMs, 2 * ms, extended_ms})};
+  sample = {confirms ? sample.ms + kSampleWeight * (ms - sample.ms) : ms,
+            planning::gflops_of(device), now, std::max({kMinLifetimeMs, 2 * ms, extended_ms})};
 }
 
 void CostModel::add_overhead(std::size_t index, double ms) {
@@ -44,26 +44,26 @@ void CostModel::add_overhead(std::size_t index, double ms) {
   overhead += (overhead == 0 ? 1 : kSampleWeight) * (std::max(0.0, ms) - overhead);
 }
 
-double CostModel::healthy_ms(std::size_t index, const Host& host) const {
-  return costs_[index].work / host.gflops;
+double CostModel::healthy_ms(std::size_t index, const planning::Device& device) const {
+  return costs_[index].work / planning::gflops_of(device);
 }
 
-double CostModel::compute_ms(std::size_t index, const Host& host, Milliseconds now,
+double CostModel::compute_ms(std::size_t index, const planning::Device& device, Milliseconds now,
                              Milliseconds min_lifetime) const {
   const auto& samples = costs_[index].samples;
-  const auto own = samples.find(host.id);
+  const auto own = samples.find(device.id);
   const bool is_current =
       own != samples.end() &&
       (static_cast<double>((now - own->second.at).count()) <= own->second.lifetime_ms ||
        now - own->second.at <= min_lifetime) &&
-      is_within_factor_two(host.gflops, own->second.gflops);
-  return is_current ? own->second.ms : healthy_ms(index, host);
+      is_within_factor_two(planning::gflops_of(device), own->second.gflops);
+  return is_current ? own->second.ms : healthy_ms(index, device);
 }
 
-std::optional<double> CostModel::turnaround_ms(std::size_t index, const Host& host,
+std::optional<double> CostModel::turnaround_ms(std::size_t index, const planning::Device& device,
                                                Milliseconds now) const {
   const auto measured_ms = [&](std::size_t i) {
-    return compute_ms(i, host, now) + costs_[i].overhead_ms;
+    return compute_ms(i, device, now) + costs_[i].overhead_ms;
   };
   if (is_measured(index)) return measured_ms(index);
   // Extrapolate pessimistically, because an underestimate would duplicate healthy tasks.

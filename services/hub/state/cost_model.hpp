@@ -6,35 +6,31 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/partition/plan.hpp"
+#include "common/planning/planning.hpp"
 
 namespace hyps::hub {
 
 class CostModel {
  public:
-  struct Host {
-    WorkerId id;
-    double gflops = 1;  // The speed that it reports, reduced by the load of other programs.
-  };
-
   CostModel() = default;
   explicit CostModel(const std::vector<partition::Partition>& partitions);
 
   // With cameras, the sample expires sooner, because the load of decoding changes quickly, and
   // trying a slow worker again costs only one frame.
-  void add_compute(std::size_t index, const Host& host, double ms, Milliseconds now,
+  void add_compute(std::size_t index, const planning::Device& device, double ms, Milliseconds now,
                    bool is_frame = false);
   // Records the time that a task took beyond queueing and computing: transfers and loading.
   void add_overhead(std::size_t index, double ms);
 
   // The worker's own recent time or, without one, healthy_ms(). That time counts as recent for at
   // least `min_lifetime`.
-  [[nodiscard]] double compute_ms(std::size_t index, const Host& host, Milliseconds now,
-                                  Milliseconds min_lifetime = {}) const;
+  [[nodiscard]] double compute_ms(std::size_t index, const planning::Device& device,
+                                  Milliseconds now, Milliseconds min_lifetime = {}) const;
   // What a worker of this speed takes when nothing slows it down.
-  [[nodiscard]] double healthy_ms(std::size_t index, const Host& host) const;
+  [[nodiscard]] double healthy_ms(std::size_t index, const planning::Device& device) const;
   // Computing and overhead together. Returns nullopt until a task of the plan has finished.
-  [[nodiscard]] std::optional<double> turnaround_ms(std::size_t index, const Host& host,
+  [[nodiscard]] std::optional<double> turnaround_ms(std::size_t index,
+                                                    const planning::Device& device,
                                                     Milliseconds now) const;
   [[nodiscard]] bool is_measured(std::size_t index) const { return !costs_[index].samples.empty(); }
 

@@ -47,27 +47,4 @@ std::optional<Milliseconds> failed_at(const Worker& worker, const PartitionKey& 
   return at != nullptr && now - *at < kFailureMemory ? std::optional(*at) : std::nullopt;
 }
 
-bool ModelSpeed::begin_sample(Milliseconds now) {
-  constexpr Milliseconds kInterval{500};
-  if (now - sampled_ < kInterval) return false;
-  sampled_ = now;
-  return true;
-}
-
-bool ModelSpeed::add_sample(double fraction) {
-  constexpr std::size_t kMinSamples = 5;
-  constexpr std::size_t kMaxSamples = 15;
-  constexpr double kMinChange = 1.33;
-  samples_.push_back(fraction);
-  if (samples_.size() > kMaxSamples) samples_.pop_front();
-  if (samples_.size() < kMinSamples) return false;
-  // The fastest third counts, because a worker reports other load some seconds after it begins.
-  std::deque<double> sorted = samples_;
-  std::ranges::sort(sorted, std::greater());
-  const double estimate = sorted[sorted.size() / 3];
-  if (std::max(estimate, reported_) < std::min(estimate, reported_) * kMinChange) return false;
-  reported_ = estimate;
-  return true;
-}
-
 }  // namespace hyps::hub

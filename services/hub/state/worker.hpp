@@ -1,7 +1,6 @@
 // Worker: what the hub knows about one worker, and what that worker can run.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "common/messaging/stream_rate.hpp"
+#include "common/planning/estimator.hpp"
 #include "common/protocol/capabilities.hpp"
 #include "common/protocol/worker.hpp"
 #include "services/hub/state/credits.hpp"
@@ -16,21 +16,6 @@
 #include "services/hub/state/plan_table.hpp"
 
 namespace hyps::hub {
-
-// A worker's speed with one model, as a fraction of the speed that it reports.
-class ModelSpeed {
- public:
-  // Limits how often runs are sampled. Returns whether this one should be.
-  bool begin_sample(Milliseconds now);
-  // Returns whether the estimate has changed enough to tell the managers.
-  bool add_sample(double fraction);
-  [[nodiscard]] double fraction() const { return reported_; }  // 0 until there are enough samples.
-
- private:
-  std::deque<double> samples_;
-  Milliseconds sampled_{0};
-  double reported_ = 0;
-};
 
 struct Worker {
   protocol::WorkerInfo info;
@@ -44,9 +29,10 @@ struct Worker {
   std::optional<Milliseconds> twin_heard;  // when that one was heard all the same
   std::uint64_t arriving_rate = 0;         // bytes/s that its link brings; 0: not known
   std::optional<protocol::Pace> pace;      // workers of earlier releases tell none
-  std::map<ModelName, ModelSpeed> model_speeds;
+  std::map<ModelName, planning::ModelSpeed> model_speeds;
   bus::StreamRate sending;                       // of its link
-  std::optional<protocol::Condition> condition;  // conditions.hpp
+  std::optional<protocol::Condition> condition;  // workers/telemetry.hpp
+  planning::Device device;                       // Estimated from info, pace and condition.
   protocol::Capabilities capabilities;
   bool draining = false;             // until its process starts anew (drain.hpp)
   std::set<std::string> sources;     // that are its own

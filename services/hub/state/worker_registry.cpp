@@ -1,6 +1,7 @@
 #include "services/hub/state/worker_registry.hpp"
 
 #include <algorithm>
+#include <limits>
 
 #include "common/protocol/compat.hpp"
 
@@ -19,7 +20,17 @@ void forget_process(Worker& worker) {
   if (worker.condition) worker.condition->slowdown = 1;
 }
 
+void estimate(Worker& worker) {
+  worker.device = planning::device_of(worker.info, worker.pace.value_or(protocol::Pace()),
+                                      worker.condition.value_or(protocol::Condition()));
+}
+
 }  // namespace
+
+void WorkerRegistry::restore(Worker worker) {
+  estimate(worker);
+  rows_[worker.info.id] = std::move(worker);
+}
 
 const Worker& WorkerRegistry::set_online(const protocol::WorkerInfo& info, Milliseconds now) {
   Worker& worker = rows_[info.id];
@@ -32,6 +43,7 @@ const Worker& WorkerRegistry::set_online(const protocol::WorkerInfo& info, Milli
   if (std::exchange(worker.info, info) != info) worker.capabilities = {};
   worker.online = worker.known = true;
   worker.detector.begin(now);
+  estimate(worker);
   return worker;
 }
 
@@ -117,6 +129,28 @@ void WorkerRegistry::set_vote_late(const WorkerId& id, const protocol::TaskKey& 
 
 void WorkerRegistry::forget_missing(const Digest& file) {
   for (auto& [id, worker] : rows_) worker.lacks.erase(file);
+}
+
+void WorkerRegistry::set_pace(const WorkerId& id, protocol::Pace pace) {
+  rows_.at(id).pace = std::move(pace);
+  estimate(rows_.at(id));
+}
+
+void WorkerRegistry::set_condition(const WorkerId& id, const protocol::Condition& condition) {
+  rows_.at(id).condition = condition;
+  estimate(rows_.at(id));
+}
+
+double WorkerRegistry::spare_cores(const Worker& worker, bool only_busy) const {
+  if (!worker.pace || worker.pace->machine.empty() || worker.pace->machine_cores == 0) {
+    return std::numeric_limits<double>::infinity();
+  }
+  double used = 0;
+  for (const auto& [id, other] : rows_) {
+    if (!other.online || !other.pace || (only_busy && other.credits.empty())) continue;
+    if (other.pace->machine == worker.pace->machine) used += other.pace->cores;
+  }
+  return worker.pace->machine_cores - used;
 }
 
 void WorkerRegistry::set_sources(const WorkerId& id, const std::vector<std::string>& sources) {

@@ -21,7 +21,7 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   static constexpr std::size_t kMaxListed = 10'000;  // Of any list.
 
   // Membership. A worker is online from its Hello until it is found to be gone.
-  void restore(Worker worker) { rows_[worker.info.id] = std::move(worker); }
+  void restore(Worker worker);
   // Adds the worker if it is new, and forgets what its previous process has reported.
   const Worker& set_online(const protocol::WorkerInfo& info, Milliseconds now);
   void set_offline(const WorkerId& id);
@@ -57,16 +57,17 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   void forget_missing(const Digest& file);
 
   // Telemetry.
-  void set_pace(const WorkerId& id, protocol::Pace pace) { rows_.at(id).pace = std::move(pace); }
-  void set_condition(const WorkerId& id, const protocol::Condition& condition) {
-    rows_.at(id).condition = condition;
-  }
+  void set_pace(const WorkerId& id, protocol::Pace pace);
+  void set_condition(const WorkerId& id, const protocol::Condition& condition);
   void set_sources(const WorkerId& id, const std::vector<std::string>& sources);
   bus::StreamRate& sending(const WorkerId& id) { return rows_.at(id).sending; }
-  ModelSpeed& speed(const WorkerId& id, const ModelName& model) {
+  planning::ModelSpeed& speed(const WorkerId& id, const ModelName& model) {
     return rows_.at(id).model_speeds[model];
   }
   void forget_model(const ModelName& model);
+  // The cores of the worker's machine, less those that its online workers, or only the busy ones,
+  // may use. It is infinite if the machine is unknown.
+  [[nodiscard]] double spare_cores(const Worker& worker, bool only_busy = false) const;
 
   // Reputations outlive workers, so these accept any name.
   [[nodiscard]] const Reputations& reputations() const { return reputations_; }

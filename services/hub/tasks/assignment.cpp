@@ -40,7 +40,7 @@ Attempt begin_attempt(State& s, const TaskPlace& at, const protocol::Route& rout
       .epoch = route.epoch,
       .given = s.now.steady,
       .queued_ms = worker.credits.backlog_ms(s.now.steady),
-      .turnaround_ms = at.plan().costs.turnaround_ms(at.index, host_of(worker), s.now.steady),
+      .turnaround_ms = at.plan().costs.turnaround_ms(at.index, worker.device, s.now.steady),
       .as_suspect = s.suspects.contains(at.key())};
   attempt.lease.begin(s.now.steady);
   take_credit(s, at, worker);

@@ -1,9 +1,8 @@
 // Managers are told how fast workers are with the models that they compute.
-#include "services/hub/workers/model_paces.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "services/hub/workers/telemetry.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -28,7 +27,7 @@ class PacesOfModels : public testing::Test {
     }
   }
   double told() {
-    const auto paces = model_paces(w.state()).paces;
+    const auto paces = model_paces(w.state().workers).paces;
     return paces.empty() ? 0 : paces.front().gflops;
   }
 
@@ -82,11 +81,19 @@ TEST_F(PacesOfModels, AreNotKnownWhereWorkersShareTheirCores) {
   EXPECT_EQ(told(), 0);
 }
 
+TEST_F(PacesOfModels, AreKnownWhereTheMachineIsNot) {
+  w.add_worker("w2", false);
+  w.run_dry();
+  for (const char* worker : {"w1", "w2"}) w.from_worker(worker, protocol::Pace{50, 2, "", 2});
+  compute(5, 100);
+  EXPECT_DOUBLE_EQ(told(), 10);
+}
+
 TEST_F(PacesOfModels, GoWithTheirModel) {
   compute(5, 100);
   w.request(protocol::Remove{1, kNet});
   w.run_dry();
-  EXPECT_TRUE(model_paces(w.state()).paces.empty());
+  EXPECT_TRUE(model_paces(w.state().workers).paces.empty());
 }
 
 }  // namespace

@@ -237,8 +237,8 @@ TEST(Credits, TheRoundTripGrowsWhileAWorkerWaitsForItsFrames) {
 TEST(CostModel, AWorkerThatIsSlowAtCameraFramesIsTriedAgainSoon) {
   for (const bool is_frame : {false, true}) {
     CostModel costs(diamond_plan().partitions);
-    const CostModel::Host slow{WorkerId("w2"), 10};
-    costs.add_compute(1, {WorkerId("w1"), 10}, 100, {}, is_frame);
+    const planning::Device slow{.id = WorkerId("w2"), .gflops = 10};
+    costs.add_compute(1, {.id = WorkerId("w1"), .gflops = 10}, 100, {}, is_frame);
     for (int i = 0; i < 5; ++i) costs.add_compute(1, slow, 900, {}, is_frame);
     EXPECT_EQ(costs.compute_ms(1, slow, Milliseconds(5000)) < 200, is_frame);
   }

@@ -87,14 +87,14 @@ TEST(CostModel, ExtrapolatesToOtherWorkersAndPartitions) {
   partitions[2].cost.flops = 4000;
   partitions[3].cost.flops = 10;
   CostModel costs(partitions);
-  const CostModel::Host host{WorkerId("w1"), 10};
+  const planning::Device host{.id = WorkerId("w1"), .gflops = 10};
   EXPECT_FALSE(costs.turnaround_ms(1, host, {}));
   costs.add_compute(1, host, 80, {});
   costs.add_overhead(1, 20);
   EXPECT_DOUBLE_EQ(*costs.turnaround_ms(1, host, {}), 100);
   EXPECT_DOUBLE_EQ(*costs.turnaround_ms(2, host, {}), 400);
   EXPECT_DOUBLE_EQ(*costs.turnaround_ms(3, host, {}), 100);
-  EXPECT_DOUBLE_EQ(costs.compute_ms(1, {WorkerId("w2"), 20}, {}), 40);
+  EXPECT_DOUBLE_EQ(costs.compute_ms(1, {.id = WorkerId("w2"), .gflops = 20}, {}), 40);
 }
 
 TEST(Demand, ABacklogStartsAStreamAndRecurringBurstsProlongIt) {

@@ -1,0 +1,93 @@
+#include "services/hub/workers/telemetry.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
+
+namespace hyps::hub {
+namespace {
+
+// A rate or round-trip time of 0 is unknown, and keeps its previous value.
+void merge_condition(WorkerRegistry& workers, Io& io, Due& due, const Worker& worker,
+                     const protocol::Condition& news) {
+  const protocol::Condition before = worker.condition.value_or(protocol::Condition());
+  protocol::Condition after = before;
+  if (news.sending_rate > 0) after.sending_rate = news.sending_rate;
+  if (news.arriving_rate > 0) after.arriving_rate = news.arriving_rate;
+  if (news.round_trip_s > 0) after.round_trip_s = news.round_trip_s;
+  const bool has_new_link = after != before;
+  after.slowdown = news.slowdown;
+  if (worker.condition == after) return;
+  workers.set_condition(worker.info.id, after);
+  due.snapshot = true;
+  if (has_new_link) io.put(condition_key(worker.info.id), encode_condition(after));
+}
+
+}  // namespace
+
+void on_condition(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
+                  const protocol::Condition& report) {
+  const Worker* worker = workers.find(id);
+  const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0; };
+  if (worker == nullptr || !is_amount(report.round_trip_s) || !is_amount(report.slowdown)) return;
+  merge_condition(workers, io, due, *worker,
+                  {0, report.arriving_rate, report.round_trip_s, std::max(1.0, report.slowdown)});
+}
+
+void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
+                 const bus::Arrival& arrival) {
+  const Worker* worker = workers.find(id);
+  if (worker == nullptr) return;
+  workers.sending(id).came(arrival);
+  const std::uint64_t rate = worker->sending.bytes_per_second();
+  if (rate > 0) merge_condition(workers, io, due, *worker, {rate, 0, 0, worker->device.slowdown});
+}
+
+void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
+              const partition::Partition& partition, double compute_ms, Milliseconds now) {
+  const Worker* worker = workers.find(id);
+  if (worker == nullptr) return;
+  planning::ModelSpeed& speed = workers.speed(id, model);
+  // The planner accounts for shared cores itself, so they must not lower this speed as well.
+  if (!speed.wants_run(partition, compute_ms, now) || workers.spare_cores(*worker) < 0) return;
+  if (speed.add_run(worker->device, partition, compute_ms)) due.snapshot = true;
+}
+
+protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker) {
+  constexpr double kClose = 0.7;
+  protocol::Condition condition = worker.condition.value_or(protocol::Condition());
+  for (const auto& [id, other] : workers) {
+    const auto [low, high] = std::minmax(other.device.sending_rate, worker.device.arriving_rate);
+    if (&other != &worker && low > high * kClose) condition.arriving_rate = 0;
+  }
+  return condition;
+}
+
+protocol::Conditions conditions_of(const WorkerRegistry& workers) {
+  protocol::Conditions all;
+  for (const auto& [id, worker] : workers) {
+    if (worker.condition) all.workers.push_back({id, condition_of(workers, worker)});
+  }
+  return all;
+}
+
+std::vector<protocol::ModelPace> model_paces_of(const Worker& worker) {
+  std::vector<protocol::ModelPace> paces;
+  for (const auto& [model, speed] : worker.model_speeds) {
+    const double gflops = speed.fraction() * worker.device.gflops;
+    if (gflops > 0) paces.push_back({model, worker.info.id, gflops});
+  }
+  return paces;
+}
+
+protocol::ModelPaces model_paces(const WorkerRegistry& workers) {
+  protocol::ModelPaces all;
+  for (const auto& [id, worker] : workers) {
+    std::ranges::move(model_paces_of(worker), std::back_inserter(all.paces));
+  }
+  return all;
+}
+
+}  // namespace hyps::hub

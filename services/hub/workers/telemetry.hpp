@@ -1,0 +1,24 @@
+// Collects the workers' telemetry for the estimator (common/planning) and for the managers.
+#pragma once
+
+#include "services/hub/state/io.hpp"
+#include "services/hub/state/worker_registry.hpp"
+
+namespace hyps::hub {
+
+// These three ignore an unknown worker. Links are stored, so that a restarted hub knows them.
+void on_condition(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
+                  const protocol::Condition& report);
+// Measures the worker's uplink by a tensor that it has sent.
+void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
+                 const bus::Arrival& arrival);
+void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
+              const partition::Partition& partition, double compute_ms, Milliseconds now);
+
+// Omits a downlink rate that is close to another worker's uplink rate, which may be its limit.
+protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker);
+protocol::Conditions conditions_of(const WorkerRegistry& workers);
+std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);
+protocol::ModelPaces model_paces(const WorkerRegistry& workers);
+
+}  // namespace hyps::hub
