@@ -1,11 +1,13 @@
 #include "common/engine/cpus.hpp"
 
 #include <sched.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
-#include <iterator>
+#include <sstream>
 #include <thread>
 #include <vector>
 
@@ -32,66 +34,27 @@ std::optional<double> ratio(std::optional<std::int64_t> quota, std::optional<std
   return static_cast<double>(*quota) / static_cast<double>(*period);
 }
 
-std::optional<double> tighter(std::optional<double> a, std::optional<double> b) {
-  if (!a) return b;
-  if (!b) return a;
-  return std::min(*a, *b);
+std::optional<double> quota_of(const FileReader& read, const std::string& folder) {
+  if (const auto v2 = read(folder + "/cpu.max")) return parse_cpu_max(*v2);
+  return parse_cfs_quota(read(folder + "/cpu.cfs_quota_us").value_or(""),
+                         read(folder + "/cpu.cfs_period_us").value_or(""));
 }
 
-std::optional<double> limit_of_v1(const FileReader& read, const std::string& folder) {
-  const auto quota = read(folder + "/cpu.cfs_quota_us");
-  const auto period = read(folder + "/cpu.cfs_period_us");
-  if (!quota || !period) return std::nullopt;
-  return parse_cfs_quota(*quota, *period);
-}
-
-std::optional<double> limit_of_v2(const FileReader& read, const std::string& folder) {
-  const auto text = read(folder + "/cpu.max");
-  return text ? parse_cpu_max(*text) : std::nullopt;
-}
-
-struct Membership {
-  std::vector<std::string> v1;  // paths of the cpu controller
-  std::vector<std::string> v2;
-};
-
-bool names_cpu(std::string_view controllers) {
-  while (!controllers.empty()) {
-    const auto comma = std::min(controllers.find(','), controllers.size());
-    if (controllers.substr(0, comma) == "cpu") return true;
-    controllers.remove_prefix(std::min(comma + 1, controllers.size()));
-  }
-  return false;
-}
-
-// Lines "id:controllers:path"; v2 is the line without controllers.
-Membership parse_membership(std::string_view text) {
-  Membership found;
-  while (!text.empty()) {
-    const auto end = std::min(text.find('\n'), text.size());
-    const auto line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const auto first = line.find(':');
-    if (first == std::string_view::npos) continue;
-    const auto second = line.find(':', first + 1);
-    if (second == std::string_view::npos) continue;
-    const auto controllers = line.substr(first + 1, second - first - 1);
-    const std::string path(line.substr(second + 1));
-    if (controllers.empty()) found.v2.push_back(path);
-    if (names_cpu(controllers)) found.v1.push_back(path);
+// The process's cgroups that have a quota. Each mount's root follows the cgroups below it.
+std::vector<CpuLoad> limited_cgroups(const FileReader& read, bool with_ancestors) {
+  const std::string v1 = cgroup_path(read, "cpu").value_or("");
+  const std::string v2 = cgroup_path(read, "").value_or("");
+  std::vector<CpuLoad> found;
+  for (auto [mount, path] :
+       {std::pair{"/cpu", v1}, {"/cpu,cpuacct", v1}, {"", v2}, {"/unified", v2}}) {
+    while (true) {
+      const std::string folder = "/sys/fs/cgroup" + (mount + path);
+      if (const auto cpus = quota_of(read, folder)) found.push_back({folder, *cpus});
+      if (path.empty()) break;
+      path.resize(with_ancestors && path.starts_with('/') ? path.rfind('/') : 0);
+    }
   }
   return found;
-}
-
-template <typename LimitOf>
-std::optional<double> tightest_up_to_root(const std::string& mount, std::string path,
-                                          const LimitOf& limit_of) {
-  std::optional<double> limit = limit_of(mount);
-  while (!path.empty() && path != "/") {
-    limit = tighter(limit, limit_of(mount + path));
-    path.resize(path.find_last_of('/') == std::string::npos ? 0 : path.find_last_of('/'));
-  }
-  return limit;
 }
 
 int affinity_count() {
@@ -114,23 +77,50 @@ std::optional<double> parse_cfs_quota(std::string_view quota, std::string_view p
 }
 
 std::optional<double> cgroup_cpu_limit(const FileReader& read) {
-  const auto membership = parse_membership(read("/proc/self/cgroup").value_or(""));
-  const auto v1 = [&](const std::string& folder) { return limit_of_v1(read, folder); };
-  const auto v2 = [&](const std::string& folder) { return limit_of_v2(read, folder); };
-  std::optional<double> limit;
-  for (const char* mount : {"/sys/fs/cgroup/cpu", "/sys/fs/cgroup/cpu,cpuacct"}) {
-    limit = tighter(limit, tightest_up_to_root(mount, "", v1));
-    for (const auto& path : membership.v1) {
-      limit = tighter(limit, tightest_up_to_root(mount, path, v1));
-    }
+  const auto cgroups = limited_cgroups(read, /*with_ancestors=*/true);
+  if (cgroups.empty()) return std::nullopt;
+  return std::ranges::min(cgroups, {}, &CpuLoad::cpus).cpus;
+}
+
+std::optional<std::string> cgroup_path(const FileReader& read, const std::string& controller) {
+  std::istringstream lines(read("/proc/self/cgroup").value_or(""));
+  for (std::string line; std::getline(lines, line);) {  // "id:controller,controller:path"
+    const std::size_t first = line.find(':');
+    const std::size_t second = line.find(':', first + 1);
+    if (second == std::string::npos) continue;
+    const std::string names = "," + line.substr(first + 1, second - first - 1) + ",";
+    if (names.find("," + controller + ",") != std::string::npos) return line.substr(second + 1);
   }
-  for (const char* mount : {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"}) {
-    limit = tighter(limit, tightest_up_to_root(mount, "", v2));
-    for (const auto& path : membership.v2) {
-      limit = tighter(limit, tightest_up_to_root(mount, path, v2));
-    }
+  return std::nullopt;
+}
+
+double number_after(const std::string& key, const std::string& text) {
+  std::istringstream words(text);
+  double number = 0;
+  for (std::string word; words >> word;) {
+    if (word == key && words >> number) break;
   }
-  return limit;
+  return number;
+}
+
+CpuLoad read_cpu_load(const FileReader& read) {
+  CpuLoad load{.cgroup = {}, .cpus = static_cast<double>(std::thread::hardware_concurrency())};
+  if (const auto own = limited_cgroups(read, /*with_ancestors=*/false); !own.empty()) {
+    load = own.front();
+    const std::string stat = read(load.cgroup + "/cpu.stat").value_or("");
+    load.busy_s = number_after("usage_usec", stat) * 1e-6;
+    load.system_s = number_after("system_usec", stat) * 1e-6;
+    if (load.busy_s > 0) return load;
+  }
+  std::istringstream words(read("/proc/stat").value_or(""));
+  std::array<double, 7> ticks{};
+  words.ignore(3);  // "cpu"
+  for (double& count : ticks) words >> count;
+  const auto [user, nice, system, idle, iowait, irq, softirq] = ticks;
+  const auto ticks_per_s = static_cast<double>(::sysconf(_SC_CLK_TCK));
+  load.system_s = (system + irq + softirq) / ticks_per_s;
+  load.busy_s = (user + nice) / ticks_per_s + load.system_s;
+  return load;
 }
 
 int cpus_within(int affinity, std::optional<double> limit) {

@@ -1,5 +1,4 @@
-// How many CPUs the control groups of a process leave it. The parsing is pure; usable_cpus() in
-// engine.hpp feeds it from /proc and /sys.
+// Reads the CPU limits of a process's control groups, and the CPU load, through a FileReader.
 #pragma once
 
 #include <functional>
@@ -21,6 +20,20 @@ std::optional<double> parse_cfs_quota(std::string_view quota, std::string_view p
 // container /proc/self/cgroup may name a path that is only visible outside; the mounted root is
 // then the own group, which is why the roots are always looked at.
 std::optional<double> cgroup_cpu_limit(const FileReader& read);
+
+// The process's cgroup for a v1 controller, or its v2 cgroup for "". It is relative to the mount.
+std::optional<std::string> cgroup_path(const FileReader& read, const std::string& controller);
+// The number after the word `key` in a file such as cpu.stat or /proc/meminfo, or 0.
+double number_after(const std::string& key, const std::string& text);
+
+struct CpuLoad {
+  std::string cgroup;  // The folder of the process's own cgroup. It is empty if that has no quota.
+  double cpus = 0;     // That quota, or the machine's CPUs.
+  // The CPU time so far of that cgroup if it is of v2, and otherwise of the machine.
+  double busy_s = 0;
+  double system_s = 0;
+};
+CpuLoad read_cpu_load(const FileReader& read);
 
 // Rounded up, never below 1, never above `affinity`.
 int cpus_within(int affinity, std::optional<double> limit);

@@ -1,11 +1,9 @@
 #include "common/profiler/load.hpp"
 
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <sstream>
 
 #include "common/base/proc_file.hpp"
@@ -14,47 +12,6 @@
 namespace hyps::profile {
 
 namespace {
-
-// Of lines "key value …"; 0 where there is none.
-double number_of(const std::string& text, const std::string& key) {
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream words(line);
-    std::string word;
-    double value = 0;
-    if (words >> word >> value && word == key) return value;
-  }
-  return 0;
-}
-
-// The first line of /proc/stat: ticks of user, nice, system, idle, iowait, irq, softirq, steal.
-void read_machine(const ReadsFile& read, Usage& usage) {
-  std::istringstream words(read("/proc/stat").value_or(""));
-  std::string cpu;
-  double user = 0;
-  double nice = 0;
-  double system = 0;
-  double idle = 0;
-  double waiting = 0;
-  double interrupts = 0;
-  double soft = 0;
-  words >> cpu >> user >> nice >> system >> idle >> waiting >> interrupts >> soft;
-  const auto ticks_per_s = static_cast<double>(::sysconf(_SC_CLK_TCK));
-  usage.system_s = (system + interrupts + soft) / ticks_per_s;
-  usage.busy_s = (user + nice) / ticks_per_s + usage.system_s;
-  const std::string memory = read("/proc/meminfo").value_or("");
-  usage.free_bytes = number_of(memory, "MemAvailable:") * 1024;
-  usage.used_bytes = number_of(memory, "MemTotal:") * 1024 - usage.free_bytes;
-}
-
-// "0::/user.slice/…": empty where there is no group of version 2.
-std::string own_group(const ReadsFile& read) {
-  std::istringstream lines(read("/proc/self/cgroup").value_or(""));
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("0::")) return "/sys/fs/cgroup" + line.substr(3);
-  }
-  return {};
-}
 
 double steady_s() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
@@ -71,17 +28,12 @@ double own_processor_s() {
 
 }  // namespace
 
-Usage usage_now(const ReadsFile& read) {
-  Usage usage;
-  read_machine(read, usage);
-  const std::string group = own_group(read);
-  if (group.empty()) return usage;
-  const std::string quota = read(group + "/cpu.max").value_or("max");
-  const std::string stat = read(group + "/cpu.stat").value_or("");
-  if (!quota.starts_with("max") && !stat.empty()) {
-    usage.busy_s = number_of(stat, "usage_usec") * 1e-6;
-    usage.system_s = number_of(stat, "system_usec") * 1e-6;
-  }
+Usage usage_now(const engine::FileReader& read) {
+  const engine::CpuLoad cpu = engine::read_cpu_load(read);
+  const std::string memory = read("/proc/meminfo").value_or("");
+  Usage usage{cpu.busy_s, cpu.system_s, engine::number_after("MemAvailable:", memory) * 1024};
+  usage.used_bytes = engine::number_after("MemTotal:", memory) * 1024 - usage.free_bytes;
+  const std::string group = "/sys/fs/cgroup" + engine::cgroup_path(read, "").value_or("");
   std::istringstream limit(read(group + "/memory.max").value_or("max"));
   std::istringstream current(read(group + "/memory.current").value_or(""));
   double most = 0;

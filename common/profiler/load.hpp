@@ -1,16 +1,10 @@
 // Reads what else a device does.
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-
+#include "common/engine/cpus.hpp"
 #include "common/profile/layer.hpp"
 
 namespace hyps::profile {
-
-// The text of a file; nullopt where it cannot be read.
-using ReadsFile = std::function<std::optional<std::string>(const std::string& path)>;
 
 // Since the system or the control group began. Of the control group (version 2) where its processor
 // time is limited, else of the machine; so is its memory.
@@ -20,7 +14,7 @@ struct Usage {
   double free_bytes = 0;
   double used_bytes = 0;
 };
-Usage usage_now(const ReadsFile& read);
+Usage usage_now(const engine::FileReader& read);
 
 // Between two readings, `seconds` apart, in which this process itself computed for `own_s`.
 Load load_between(const Usage& before, const Usage& after, double seconds, double own_s,

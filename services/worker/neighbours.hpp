@@ -33,7 +33,7 @@ class Neighbours {
  private:
   const System system_;
   std::map<int, double> before_s_;  // by process: what it had taken
-  double machine_before_s_ = 0;
+  engine::CpuLoad before_;
   double looked_s_ = -1;
 };
 

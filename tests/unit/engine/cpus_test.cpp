@@ -66,6 +66,27 @@ TEST(Cpus, Version1FollowsTheLineThatNamesCpu) {
             3.0);
 }
 
+TEST(Cpus, LoadIsThatOfTheOwnCgroupIfItHasAQuota) {
+  const CpuLoad load = read_cpu_load(
+      files({{"/proc/self/cgroup", "0::/../outside\n"},
+             {"/sys/fs/cgroup/cpu.max", "50000 100000"},
+             {"/sys/fs/cgroup/cpu.stat", "usage_usec 3000000\nsystem_usec 1000000\n"}}));
+  EXPECT_EQ(load.cgroup, "/sys/fs/cgroup");
+  EXPECT_EQ(load.cpus, 0.5);
+  EXPECT_DOUBLE_EQ(load.busy_s, 3);
+  EXPECT_DOUBLE_EQ(load.system_s, 1);
+}
+
+TEST(Cpus, LoadIsThatOfTheMachineIfOnlyAnAncestorHasAQuota) {
+  const CpuLoad load = read_cpu_load(files({{"/proc/self/cgroup", "nonsense\n0::/a/b\n"},
+                                            {"/sys/fs/cgroup/a/cpu.max", "50000 100000"},
+                                            {"/proc/stat", "cpu  100 200 300 9000 50 40 60 7\n"}}));
+  EXPECT_EQ(load.cgroup, "");
+  EXPECT_DOUBLE_EQ(load.busy_s, 7);
+  EXPECT_DOUBLE_EQ(load.system_s, 4);
+  EXPECT_EQ(read_cpu_load(files({})).busy_s, 0);
+}
+
 TEST(Cpus, LimitIsRoundedUpAndStaysBetweenOneAndTheAffinity) {
   EXPECT_EQ(cpus_within(8, std::nullopt), 8);
   EXPECT_EQ(cpus_within(8, 1.5), 2);

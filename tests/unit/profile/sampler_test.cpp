@@ -63,7 +63,7 @@ TEST(Samples, GoOnWhereTheyEndedAndRefuseAnotherDevices) {
 }
 
 using Files = std::map<std::string, std::string>;
-ReadsFile reader_of(const Files& files) {
+engine::FileReader reader_of(const Files& files) {
   return [&files](const std::string& path) -> std::optional<std::string> {
     const auto file = files.find(path);
     return file == files.end() ? std::nullopt : std::optional(file->second);

@@ -78,6 +78,19 @@ TEST(Neighbours, OfALimitedGroupAreThoseInIt) {
   }
 }
 
+TEST(Neighbours, AreMeasuredAfreshWhenTheQuotaIsLifted) {
+  Machine machine;
+  machine.files["/sys/fs/cgroup/cpu.max"] = "30000 100000";
+  machine.files["/sys/fs/cgroup/cpu.stat"] = "usage_usec 1000000";
+  machine.took(1, "other", 1000);
+  Neighbours neighbours(machine.system());
+  neighbours.look(0);
+  machine.files["/sys/fs/cgroup/cpu.max"] = "max 100000";
+  EXPECT_EQ(neighbours.look(10).cores, 0);
+  machine.took(1, "other", 5);
+  EXPECT_NEAR(neighbours.look(20).cores, 0.5, 1e-9);
+}
+
 TEST(Neighbours, SlowDownAWorkerOnceCoresAreScarce) {
   EXPECT_EQ(slowdown_by({.cores = 1, .programs = 1, .of = 4}, 2), 1);
   EXPECT_EQ(slowdown_by({.cores = 4, .programs = 4, .of = 4}, 4), 2);
