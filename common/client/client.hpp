@@ -152,7 +152,7 @@ class Client {
   std::map<std::uint64_t, std::optional<Result<std::string>>> replies_;
   std::map<std::string, std::optional<Blob>> outcomes_;            // By job.
   std::map<std::pair<std::string, std::string>, Output> outputs_;  // By job and tensor.
-  bus::StreamReader streams_{kMaxOutputBytes, kMaxOutputBytes};
+  bus::StreamReader streams_{kMaxOutputBytes, kMaxOutputBytes, bus::StreamReader::Digests::skip};
   std::vector<protocol::Message> file_answers_;
   std::deque<bus::Message> messages_;
 

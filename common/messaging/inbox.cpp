@@ -15,8 +15,10 @@ StreamReader no_streams(const Inbox::Bounds& bounds) {
   return {bounds.tensor_bytes, bounds.all_bytes};
 }
 
+// A Submit is a frame, whose own checksum covers the assembled stream.
 StreamReader no_submits() {
-  return {protocol::kMaxFrameBytes, kMostSubmits * protocol::kMaxFrameBytes};
+  return {protocol::kMaxFrameBytes, kMostSubmits * protocol::kMaxFrameBytes,
+          StreamReader::Digests::skip};
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ Status StreamReader::Stream::append(const protocol::Chunk& chunk) {
     news = room;
   }
   arrival.wire_bytes += chunk.data.size();
-  digester.add(news);  // while it is in the processor's cache
+  if (digester) digester->add(news);  // while it is in the processor's cache
   return {};
 }
 
@@ -118,6 +118,7 @@ Status StreamReader::open(const Key& key, const protocol::Chunk& chunk, Millisec
   }
   Stream stream;
   stream.arrival = {chunk.task, chunk.epoch, chunk.tensor, {}, {}, chunk.stream, 0};
+  if (digests_ == Digests::compute) stream.digester.emplace();
   stream.began = now;
   stream.total = chunk.total;
   stream.data = std::make_shared<Assembly>(chunk.total);
@@ -170,7 +171,7 @@ Result<std::optional<Arrival>> StreamReader::append(Streams::iterator found,
   if (stream.data->filled() < stream.total) return std::optional<Arrival>();
   Arrival arrival = std::move(stream.arrival);
   arrival.data = Assembly::part(std::move(stream.data), 0, stream.total);
-  arrival.digest = stream.digester.result();
+  if (stream.digester) arrival.digest = stream.digester->result();
   arrival.took = now - stream.began;
   forget(found);
   return std::optional<Arrival>(std::move(arrival));

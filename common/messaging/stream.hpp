@@ -83,8 +83,10 @@ struct Arrival {
 // announced.
 class StreamReader {
  public:
-  StreamReader(std::size_t max_stream_bytes, std::size_t max_bytes)
-      : max_stream_bytes_(max_stream_bytes), max_bytes_(max_bytes) {}
+  enum class Digests { compute, skip };  // With `skip`, Arrival::digest stays empty.
+  StreamReader(std::size_t max_stream_bytes, std::size_t max_bytes,
+               Digests digests = Digests::compute)
+      : max_stream_bytes_(max_stream_bytes), max_bytes_(max_bytes), digests_(digests) {}
 
   Result<std::optional<Arrival>> accept(const std::string& sender, const protocol::Chunk& chunk,
                                         Milliseconds now);
@@ -109,7 +111,7 @@ class StreamReader {
   struct Stream {
     Arrival arrival;
     std::shared_ptr<Assembly> data;
-    Digester digester;
+    std::optional<Digester> digester;
     std::uint64_t total = 0;
     Milliseconds began{0};
     Milliseconds last{0};
@@ -130,6 +132,7 @@ class StreamReader {
   std::deque<Key> ended_;  // the latest, to tell a late duplicate from a gap
   std::size_t max_stream_bytes_;
   std::size_t max_bytes_;
+  Digests digests_;
   std::size_t bytes_ = 0;  // announced by the streams under way
 };
 

@@ -83,6 +83,15 @@ TEST(Streams, compressed_chunks_arrive_as_they_were_among_others) {
   }
 }
 
+TEST(Streams, a_reader_can_skip_the_digest) {
+  const std::string data = pattern(1000, 1);
+  StreamReader reader(kMax, kMax, StreamReader::Digests::skip);
+  const auto arrivals = feed(reader, chunks_of(data, 300));
+  ASSERT_EQ(arrivals.size(), 1U);
+  EXPECT_EQ(arrivals[0].data.text(), data);
+  EXPECT_EQ(arrivals[0].digest, Digest());
+}
+
 TEST(Streams, what_becomes_no_smaller_stays_as_it_is) {
   const Chunk chunk = chunks_of(pattern(1000, 1), 1000)[0];
   EXPECT_EQ(compressed(chunk).raw_bytes, 0U);
