@@ -7,16 +7,15 @@
 #include <vector>
 
 #include "common/engine/ending.hpp"
+#include "common/engine/map_view.hpp"
 
 namespace hyps::engine {
 
 struct NarrowConvolution {
   // What a pixel of the result reads: floats from where its window begins.
   std::vector<std::int64_t> reads;
-  std::int64_t step = 1;    // floats from one pixel's window to the next one's
-  std::int64_t blocks = 1;  // of kBlock outputs
-  std::int64_t pixel = 1;   // floats to the next pixel of the result
-  std::int64_t next_block = 0;
+  std::int64_t step = 1;  // floats from one pixel's window to the next one's
+  MapView y;              // Its blocks have kBlock channels. A residual has the same layout.
   Ending ending;
 
 #if defined(__aarch64__)
@@ -30,15 +29,8 @@ struct NarrowConvolution {
   // [output][read] as run() takes them.
   [[nodiscard]] std::vector<float> packed(std::span<const float> weights) const;
 
-  struct Memory {
-    const float* x = nullptr;
-    const float* weights = nullptr;  // packed
-    const float* bias = nullptr;
-    const float* residual = nullptr;  // added to the results, if given; lies as y does
-    float* y = nullptr;
-  };
   // So many pixels, which follow each other in both maps.
-  void run(const Memory& memory, std::int64_t pixels) const;
+  void run(const ConvMemory& memory, std::int64_t pixels) const;
 };
 
 }  // namespace hyps::engine

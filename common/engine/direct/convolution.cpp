@@ -49,7 +49,7 @@ HYPS_INLINE void multiply_add(V& sum, V a, V b) {
 }
 
 template <int pixels, int blocks>
-HYPS_INLINE void multiply(const Tile& tile, const Map& y) {
+HYPS_INLINE void multiply(const Tile& tile, const MapView& y) {
   const auto result = [&](int p, int b) { return tile.y + p * y.next_pixel + b * y.next_block; };
   V sums[pixels][blocks];
 #pragma GCC unroll 6
@@ -133,7 +133,7 @@ class TapCursor {
     return (row_ * map_.width + column_) * map_.next_pixel;
   }
 
-  const Map map_;
+  const MapView map_;
   const std::int64_t down_;
   const std::int64_t right_;
   const std::int64_t left_;
@@ -184,7 +184,7 @@ class Run {
 
 // `tile` describes the run's first tile, except for its taps.
 template <int blocks>
-[[gnu::flatten]] HYPS_AVX2 void multiply_run(const Run& run, Tile tile, const Map y) {
+[[gnu::flatten]] HYPS_AVX2 void multiply_run(const Run& run, Tile tile, const MapView y) {
   for (std::size_t i = 0; i < run.tiles(); ++i) {
     const std::int64_t pixels = run.pixels(i).size();
     tile.taps = run.taps(i);
@@ -240,10 +240,10 @@ std::vector<float> Convolution::packed(std::span<const float> weights, std::int6
   return result;
 }
 
-void Convolution::run(const Memory& memory, const Finish& finish, Pool& pool) const {
+void Convolution::run(const ConvMemory& memory, const Finish& finish, Pool& pool) const {
   // Consecutive runs stay on one thread, so that the processor can prefetch their pixels.
   constexpr std::int64_t kMostPieces = 32;
-  const std::int64_t count = form_.images * std::ssize(runs_) * std::ssize(groups_);
+  const std::int64_t count = form_.x.images * std::ssize(runs_) * std::ssize(groups_);
   const std::int64_t pieces = std::min(count, kMostPieces);
   pool.run(static_cast<int>(pieces), [&](int piece, int /*lane*/) {
     for (std::int64_t i = count * piece / pieces; i < count * (piece + 1) / pieces; ++i) {
@@ -255,9 +255,9 @@ void Convolution::run(const Memory& memory, const Finish& finish, Pool& pool) co
   });
 }
 
-void Convolution::compute(const Memory& memory, std::int64_t image, cnn::Range pixels,
+void Convolution::compute(const ConvMemory& memory, std::int64_t image, cnn::Range pixels,
                           cnn::Range blocks, const Finish& finish) const {
-  const Map& y = form_.y;
+  const MapView& y = form_.y;
   Run run(pixels);
   for (const cnn::Range& slice : slices_) {
     run.locate(form_, memory.x + image * form_.x.next_image, slice);

@@ -11,27 +11,17 @@
 #include "common/cnn/kernel.hpp"
 #include "common/cnn/operator.hpp"
 #include "common/engine/ending.hpp"
+#include "common/engine/map_view.hpp"
 #include "common/engine/pool.hpp"
 
 namespace hyps::engine::direct {
 
 inline constexpr std::int64_t kBlock = 8;  // Channels that are adjacent in memory.
 
-// A blocked or channels-last feature map. Distances are in floats.
-struct Map {
-  std::int64_t height = 0;
-  std::int64_t width = 0;
-  std::int64_t blocks = 0;
-  std::int64_t next_pixel = 0;
-  std::int64_t next_block = 0;
-  std::int64_t next_image = 0;
-};
-
 struct Form {
-  std::int64_t images = 0;
   cnn::Window window;
-  Map x;
-  Map y;
+  MapView x;
+  MapView y;
   std::optional<Ending> ending = {};
 };
 
@@ -45,12 +35,6 @@ struct Region {
 
 class Convolution {
  public:
-  struct Memory {
-    const float* x = nullptr;
-    const float* weights = nullptr;  // Packed.
-    const float* bias = nullptr;     // Padded to whole blocks.
-    float* y = nullptr;
-  };
   // Called for each region of the output while it is in the cache, possibly on several threads.
   // It may be empty.
   using Finish = std::function<void(const Region&)>;
@@ -67,10 +51,10 @@ class Convolution {
   [[nodiscard]] std::vector<float> packed(std::span<const float> weights,
                                           std::int64_t outputs) const;
 
-  void run(const Memory& memory, const Finish& finish, Pool& pool) const;
+  void run(const ConvMemory& memory, const Finish& finish, Pool& pool) const;
 
  private:
-  void compute(const Memory& memory, std::int64_t image, cnn::Range pixels, cnn::Range blocks,
+  void compute(const ConvMemory& memory, std::int64_t image, cnn::Range pixels, cnn::Range blocks,
                const Finish& finish) const;
 
   Form form_;

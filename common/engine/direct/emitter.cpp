@@ -6,6 +6,7 @@
 #include "common/engine/direct/convolution.hpp"
 #include "common/engine/executor/folded.hpp"
 #include "common/engine/executor/maps.hpp"
+#include "common/engine/executor/own_convolution.hpp"
 #include "common/engine/native/kernels.hpp"
 #include "common/engine/onednn/attributes.hpp"
 
@@ -27,77 +28,31 @@ struct Layer {
   std::span<const PostOp> post;
 };
 
-class DirectStep : public Step {
- public:
-  struct Memory {
-    Place x;
-    Place y;
-    BufferId bias = 0;
-    std::size_t weights = 0;  // The constant's number.
-  };
-  // A post-op: y = kernel(y) or kernel(y, operand). The operand has the layout of y.
-  struct Pass {
-    LoopKernel kernel;
-    Place operand;
-  };
-  DirectStep(direct::Convolution convolution, const Memory& memory, std::vector<Pass> passes)
-      : convolution_(std::move(convolution)), memory_(memory), passes_(std::move(passes)) {}
+// A post-op: y = kernel(y) or kernel(y, operand). The operand has the layout of y.
+struct Pass {
+  LoopKernel kernel;
+  Place operand;
 
-  void run(const Addresses& addresses, Pool& pool, Weights& weights) override {
-    const auto floats = [&](const Place& place) {
-      return reinterpret_cast<float*>(addresses[place.buffer] + place.offset);
-    };
-    const auto finish = [&](const direct::Region& region) {
-      float* y = floats(memory_.y) + region.offset;
-      for (const Pass& pass : passes_) {
-        pass.kernel.body({.rows = region.rows,
-                          .length = region.length,
-                          .data = {y, y, floats(pass.operand) + region.offset},
-                          .row_step = {region.next_row, region.next_row, region.next_row},
-                          .step = {1, 1, 1}});
-      }
-    };
-    const std::vector used{memory_.weights};
-    weights.before(used);
-    convolution_.run({.x = floats(memory_.x),
-                      .weights = reinterpret_cast<const float*>(weights.data(memory_.weights)),
-                      .bias = reinterpret_cast<const float*>(addresses[memory_.bias]),
-                      .y = floats(memory_.y)},
-                     passes_.empty() ? direct::Convolution::Finish() : finish, pool);
-    weights.after(used);
+  void run(float* result, const Addresses& addresses, const direct::Region& region) const {
+    float* y = result + region.offset;
+    kernel.body({.rows = region.rows,
+                 .length = region.length,
+                 .data = {y, y, address_of(operand, addresses) + region.offset},
+                 .row_step = {region.next_row, region.next_row, region.next_row},
+                 .step = {1, 1, 1}});
   }
-  [[nodiscard]] std::vector<std::size_t> streams() const override { return {memory_.weights}; }
-
- private:
-  const direct::Convolution convolution_;
-  const Memory memory_;
-  const std::vector<Pass> passes_;
 };
 
-std::optional<direct::Map> map_of(const Desc& desc) {
-  const cnn::Shape dims = dims_of(desc);
-  if (dims.size() != 4) return std::nullopt;
-  const std::int64_t blocks = (dims[1] + kBlock - 1) / kBlock;
-  if (channel_block(desc) == kBlock) {
-    const cnn::Shape strides = layout_of(desc).strides;
-    return direct::Map{dims[2], dims[3], blocks, kBlock, strides[1], strides[0]};
-  }
-  const auto pixels = pixels_of(desc);
-  if (!pixels || dims[1] % kBlock != 0) return std::nullopt;
-  return direct::Map{dims[2],        dims[3], blocks,
-                     pixels->stride, kBlock,  pixels->stride * dims[2] * dims[3]};
-}
-
 std::optional<direct::Form> form_of(const cnn::Window& window, const Desc& x, const Desc& y) {
-  const auto from = map_of(x);
-  const auto to = map_of(y);
+  const auto from = map_view(x, kBlock);
+  const auto to = map_view(y, kBlock);
   if (!direct::Convolution::is_possible() || !from || !to) return std::nullopt;
   const std::int64_t weights =
       from->blocks * kBlock * to->blocks * kBlock * window.kernel[0] * window.kernel[1];
   if (weights == 0 || weights > kMostWeights || to->height * to->width < kFewestPixels) {
     return std::nullopt;
   }
-  return direct::Form{dims_of(x)[0], window, *from, *to};
+  return direct::Form{window, *from, *to};
 }
 
 cnn::Window single_pixel() {
@@ -115,8 +70,8 @@ bool keeps_zero(const PostOp& op) {
 }
 
 void add_layer(Builder& builder, Layer layer, const Place& x, const Place& y) {
-  std::vector<BufferId> used{x.buffer, y.buffer};
-  std::vector<DirectStep::Pass> passes;
+  std::vector<Pass> passes;
+  std::vector<Place> addends;
   const Absorbed absorbed = absorbed_of({layer.post.begin(), layer.post.end()});
   if (absorbed.count == 1 && !absorbed.adds) {
     layer.form.ending = absorbed.ending;
@@ -125,18 +80,21 @@ void add_layer(Builder& builder, Layer layer, const Place& x, const Place& y) {
   for (const PostOp& op : layer.post) {
     const bool adds = op.kind == PostOp::Kind::add;
     passes.push_back({post_op_loop(op), adds ? builder.place_as(op.operand, y.desc) : y});
-    used.push_back(passes.back().operand.buffer);
+    if (adds) addends.push_back(passes.back().operand);
   }
-  direct::Convolution convolution(layer.form);
+  const direct::Convolution convolution(layer.form);
   const Desc packed = plain_desc({convolution.packed_floats()});
   const BufferId weights = builder.packed_of(
       [&] { return convolution.packed(layer.weights(), layer.outputs); }, packed, packed);
   layer.bias.resize(static_cast<std::size_t>(layer.form.y.blocks * kBlock));
-  const DirectStep::Memory memory{x, y, builder.constant(layer.bias),
-                                  builder.buffers[weights].constant};
-  used.insert(used.end(), {memory.bias, weights});
-  builder.add(std::make_unique<DirectStep>(std::move(convolution), memory, std::move(passes)), used,
-              "direct");
+  const auto run = [=](const ConvMemory& memory, const Addresses& addresses, Pool& pool) {
+    const auto finish = [&](const direct::Region& region) {
+      for (const Pass& pass : passes) pass.run(memory.y, addresses, region);
+    };
+    convolution.run(memory, passes.empty() ? direct::Convolution::Finish() : finish, pool);
+  };
+  const BufferId bias = builder.constant(layer.bias);
+  add_own_convolution(builder, {x, y, addends, weights, bias, run}, "direct");
 }
 
 }  // namespace

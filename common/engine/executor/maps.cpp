@@ -37,6 +37,27 @@ Desc with_pixel_stride(const cnn::Shape& shape, std::int64_t stride) {
 
 Desc channels_last(const cnn::Shape& shape) { return with_pixel_stride(shape, shape[1]); }
 
+std::optional<MapView> map_view(const Desc& desc, std::optional<std::int64_t> block) {
+  const cnn::Shape dims = dims_of(desc);
+  if (dims.size() != 4) return std::nullopt;
+  if (const auto pixels = pixels_of(desc)) {
+    if (block && dims[1] % *block != 0) return std::nullopt;
+    return channels_last_view(dims, pixels->stride, block.value_or(dims[1]));
+  }
+  const auto layout = layout_of(desc);
+  if (!layout.blocked || layout.blocks.size() != 1) return std::nullopt;
+  const auto [axis, size] = layout.blocks[0];
+  if (axis != 1 || size != block.value_or(size)) return std::nullopt;
+  const std::int64_t blocks = (dims[1] + size - 1) / size;
+  const cnn::Shape& strides = layout.strides;
+  return MapView{dims[0], dims[2], dims[3], size, blocks, strides[3], strides[1], strides[0]};
+}
+
+MapView channels_last_view(const cnn::Shape& shape, std::int64_t stride, std::int64_t block) {
+  const std::int64_t next_image = stride * shape[2] * shape[3];
+  return {shape[0], shape[2], shape[3], block, shape[1] / block, stride, block, next_image};
+}
+
 Place place_last(Builder& builder, const std::string& value) {
   const auto place = builder.place(value);
   if (pixels_of(place.desc)) return place;

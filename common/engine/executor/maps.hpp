@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/engine/executor/builder.hpp"
+#include "common/engine/map_view.hpp"
 
 namespace hyps::engine {
 
@@ -18,6 +19,12 @@ struct Pixels {
 // Empty if the channels are not innermost.
 std::optional<Pixels> pixels_of(const Desc& desc);
 Desc channels_last(const cnn::Shape& shape);
+
+// Empty unless the map has four axes and can be read in whole blocks of `block` channels. By
+// default, the block is that of a blocked map, or all channels of a channels-last one.
+std::optional<MapView> map_view(const Desc& desc, std::optional<std::int64_t> block = {});
+// REQUIRES: `block` divides the channels. `stride` is the distance between pixels.
+MapView channels_last_view(const cnn::Shape& shape, std::int64_t stride, std::int64_t block);
 
 // The value with its channels innermost; adds a copy if it is not there so.
 Place place_last(Builder& builder, const std::string& value);

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "common/engine/executor/folded.hpp"
+#include "common/engine/executor/maps.hpp"
+#include "common/engine/executor/own_convolution.hpp"
 #include "common/engine/executor/pieces.hpp"
 #include "common/engine/narrow.hpp"
 #include "common/engine/native/kernels.hpp"
@@ -12,12 +14,6 @@ namespace hyps::engine {
 namespace {
 
 constexpr std::int64_t kFewInputs = 4;  // an image's
-
-bool is_blocked(const Desc& map) {
-  const auto layout = layout_of(map);
-  const std::pair<std::int64_t, std::int64_t> block{1, NarrowConvolution::kBlock};
-  return layout.blocks.size() == 1 && layout.blocks[0] == block && is_dense(map);
-}
 
 bool is_narrow(const cnn::ConvKernel& kernel, const cnn::Shape& weights) {
   return NarrowConvolution::is_possible() && kernel.window.kernel.size() == 2 &&
@@ -63,28 +59,21 @@ struct Strip {
   }
 };
 
-// A blocked or channels-last result. `map` addresses the first block of the first image.
-struct Destination {
-  PixelMap map;
-  std::int64_t next_image = 0;
-  std::int64_t next_block = 0;
-  std::optional<Place> residual;  // in the same layout
-  bool is_blocked = false;
-};
+enum class NarrowOutput { blocked, channels_last, fp16 };
 
 void add_rows(Builder& builder, const Group& group, const cnn::Window& window, const Place& x,
-              const Destination& y) {
+              const std::vector<Place>& residual, const Place& y, const MapView& view,
+              NarrowOutput output) {
   const cnn::Shape shape = builder.shape(group.outputs().front());
   const Strip strip{window, dims_of(x.desc),
                     window.pads_begin[1] + dims_of(x.desc)[3] + window.pads_end[1]};
-  const bool by_tap = !y.is_blocked;
-  const bool converts = y.map.is_half();
-  const NarrowConvolution form{.reads = strip.reads(by_tap),
-                               .step = window.strides[1],
-                               .blocks = shape[1] / NarrowConvolution::kBlock,
-                               .pixel = converts ? shape[1] : y.map.stride,
-                               .next_block = y.next_block,
-                               .ending = absorbed_of(group.post).ending};
+  const bool by_tap = output != NarrowOutput::blocked;
+  const bool converts = output == NarrowOutput::fp16;
+  const NarrowConvolution form{
+      .reads = strip.reads(by_tap),
+      .step = window.strides[1],
+      .y = converts ? channels_last_view(shape, shape[1], view.block) : view,
+      .ending = absorbed_of(group.post).ending};
   const auto layout = plain_desc(builder.shape(group.head.inputs[1]));
   const auto packed = builder.packed_of(
       [&] {
@@ -98,60 +87,56 @@ void add_rows(Builder& builder, const Group& group, const cnn::Window& window, c
 
   const auto height = shape[2];
   const auto width = shape[3];
-  const auto run = [=](const Addresses& addresses, const cnn::Range& pixels) {
-    const auto floats = [&](const Place& place) {
-      return reinterpret_cast<float*>(addresses[place.buffer] + place.offset);
-    };
+  const auto compute = [=](const ConvMemory& memory, const Addresses& addresses,
+                           cnn::Range pixels) {
     std::vector<float> inputs(strip.floats());
     std::vector<float> results(converts ? static_cast<std::size_t>(width * shape[1]) : 0);
     for (auto pixel = pixels.begin; pixel < pixels.end;) {
       const auto column = pixel % width;
       const auto image = pixel / width / height;
-      const auto result = image * y.next_image + pixel % (height * width) * y.map.stride;
+      const auto result = image * view.next_image + pixel % (height * width) * view.next_pixel;
       const auto count = std::min(width - column, pixels.end - pixel);
-      std::byte* to = y.map.at(addresses, 0, result);
-      strip.fill(inputs.data(), floats(x) + image * strip.x[1] * strip.x[2] * strip.x[3],
+      strip.fill(inputs.data(), memory.x + image * strip.x[1] * strip.x[2] * strip.x[3],
                  pixel / width % height);
-      form.run({.x = inputs.data() + column * form.step,
-                .weights = reinterpret_cast<const float*>(addresses[packed]),
-                .bias = reinterpret_cast<const float*>(addresses[bias]),
-                .residual = y.residual ? floats(*y.residual) + result : nullptr,
-                .y = converts ? results.data() : reinterpret_cast<float*>(to)},
-               count);
+      ConvMemory row = memory;
+      row.x = inputs.data() + column * form.step;
+      row.y = converts ? results.data() : memory.y + result;
+      if (memory.residual != nullptr) row.residual += result;
+      form.run(row, count);
       if (converts) {
-        const Rows<Half> halves{reinterpret_cast<Half*>(to), y.map.stride};
+        const Rows<Half> halves{address_of<Half>(y, addresses) + result, view.next_pixel};
         convert(halves, {results.data(), shape[1]}, {count, shape[1]});
         require_finite(halves, {count, shape[1]});
       }
       pixel += count;
     }
   };
-  std::vector<BufferId> used{x.buffer, y.map.buffer, packed, bias};
-  if (y.residual) used.push_back(y.residual->buffer);
   const auto flops =
       2.0 * static_cast<double>(cnn::element_count(shape)) * static_cast<double>(form.reads.size());
-  builder.add(std::make_unique<LoopStep>(split(shape[0] * height * width, 1, flops), run), used,
-              "by rows");
+  const auto pieces = split(shape[0] * height * width, 1, flops);
+  const auto run = [=](const ConvMemory& memory, const Addresses& addresses, Pool& pool) {
+    pool.run(static_cast<int>(pieces.size()), [&](int piece, int /*lane*/) {
+      compute(memory, addresses, pieces[static_cast<std::size_t>(piece)]);
+    });
+  };
+  OwnConvolution step{x, y, residual, packed, bias, run};
+  step.streams_weights = false;
+  add_own_convolution(builder, std::move(step), "by rows");
 }
 
 }  // namespace
 
 bool emit_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& kernel, const Desc& x,
                  const Desc& y) {
-  if (!is_narrow(kernel, builder.shape(group.head.inputs[1])) || !is_plain(x) || !is_blocked(y))
-    return false;
+  if (!is_narrow(kernel, builder.shape(group.head.inputs[1])) || !is_plain(x)) return false;
+  const auto view = map_view(y, NarrowConvolution::kBlock);
+  if (!view || pixels_of(y) || !is_dense(y)) return false;
   const auto map = builder.place_as(group.head.inputs[0], x);
   const auto absorbed = absorbed_of(group.post);
-  std::optional<Place> residual;
-  if (absorbed.adds) residual = builder.place_as(group.post[0].operand, y);
+  std::vector<Place> residual;
+  if (absorbed.adds) residual = {builder.place_as(group.post[0].operand, y)};
   const auto to = builder.define(group.outputs().front(), y);
-  const auto strides = layout_of(y).strides;
-  add_rows(builder, group, kernel.window, map,
-           {{.buffer = to.buffer, .offset = to.offset, .stride = NarrowConvolution::kBlock},
-            strides[0],
-            strides[1],
-            residual,
-            true});
+  add_rows(builder, group, kernel.window, map, residual, to, *view, NarrowOutput::blocked);
   add_post_ops(builder, to, std::span(group.post).subspan(absorbed.count));
   return true;
 }
@@ -167,8 +152,10 @@ bool suits_narrow(Builder& builder, const Group& group, const cnn::ConvKernel& k
 std::span<const PostOp> add_narrow(Builder& builder, const Group& group,
                                    const cnn::ConvKernel& kernel, const PixelMap& y) {
   const Place x = builder.place_plain(group.head.inputs[0]);
-  add_rows(builder, group, kernel.window, x,
-           {y, y.pixels / dims_of(x.desc)[0] * y.stride, NarrowConvolution::kBlock, {}});
+  const cnn::Shape& shape = builder.shape(group.outputs().front());
+  add_rows(builder, group, kernel.window, x, {}, {y.buffer, {}, y.offset},
+           channels_last_view(shape, y.stride, NarrowConvolution::kBlock),
+           y.is_half() ? NarrowOutput::fp16 : NarrowOutput::channels_last);
   return std::span(group.post).subspan(absorbed_of(group.post).count);
 }
 

@@ -17,11 +17,11 @@ std::int64_t rounded_up(std::int64_t value, std::int64_t unit) {
   return pieces_of(value, unit) * unit;
 }
 
-std::int64_t tiles_of(const Map& y) {
+std::int64_t tiles_of(const MapView& y) {
   return pieces_of(y.height, kTile) * pieces_of(y.width, kTile);
 }
 
-std::int64_t offset_of(const Map& map, std::int64_t channel) {
+std::int64_t offset_of(const MapView& map, std::int64_t channel) {
   return channel / map.block * map.next_block + channel % map.block;
 }
 
@@ -112,21 +112,21 @@ struct Convolution::Piece {
   std::int64_t first_tile = 0;
   std::int64_t tiles = 0;
   std::int64_t first_output = 0;
-  Memory memory;  // of its image
+  ConvMemory memory;  // of its image
 };
 
-void Convolution::run(const Memory& memory, float* scratch, Pool& pool) const {
+void Convolution::run(const ConvMemory& memory, Pool& pool) const {
   const auto groups = pieces_of(tiles_, in_piece_);
   const auto of_image = groups * pieces_of(form_.outputs, kOutputs);
-  pool.run(static_cast<int>(form_.images * of_image), [&](int number, int lane) {
+  pool.run(static_cast<int>(form_.x.images * of_image), [&](int number, int lane) {
     const auto image = number / of_image;
     const auto first_tile = number % groups * in_piece_;
     Piece piece{first_tile, std::min(in_piece_, tiles_ - first_tile),
                 number % of_image / groups * kOutputs, memory};
-    piece.memory.x += image * form_.x.image;
-    piece.memory.y += image * form_.y.image;
-    if (memory.residual != nullptr) piece.memory.residual += image * form_.residual.image;
-    compute(piece, scratch + lane * own_floats());
+    piece.memory.x += image * form_.x.next_image;
+    piece.memory.y += image * form_.y.next_image;
+    if (memory.residual != nullptr) piece.memory.residual += image * form_.residual.next_image;
+    compute(piece, memory.scratch + lane * own_floats());
   });
 }
 
@@ -178,7 +178,7 @@ void Convolution::turn_window(const Piece& piece, std::int64_t tile, std::int64_
   const auto& map = form_.x;
   const auto top = tile / tiles_wide_ * kTile - form_.pad_above;
   const auto left = tile % tiles_wide_ * kTile - form_.pad_left;
-  const auto row = map.width * map.pixel;
+  const auto row = map.width * map.next_pixel;
   const bool inside =
       top >= 0 && left >= 0 && top + kWindow <= map.height && left + kWindow <= map.width;
   const auto last = std::min(channel + kDepth, form_.inputs);
@@ -186,14 +186,14 @@ void Convolution::turn_window(const Piece& piece, std::int64_t tile, std::int64_
     const auto channels = std::min(last - c, map.block - c % map.block);
     const float* from = piece.memory.x + offset_of(map, c);
     std::array<float, kPoints * kDepth> padded;  // NOLINT(*-member-init): filled where it is used
-    Patch<const float> window{from + top * row + left * map.pixel, row, map.pixel};
+    Patch<const float> window{from + top * row + left * map.next_pixel, row, map.next_pixel};
     if (!inside) {
       std::fill_n(padded.data(), kPoints * channels, 0.0F);
       for (auto y = std::max<std::int64_t>(0, -top); y < std::min(kWindow, map.height - top); ++y) {
         for (auto x = std::max<std::int64_t>(0, -left); x < std::min(kWindow, map.width - left);
              ++x) {
           // Of few bytes each: a call of memmove would take longer than they do.
-          const float* pixel = from + (top + y) * row + (left + x) * map.pixel;
+          const float* pixel = from + (top + y) * row + (left + x) * map.next_pixel;
           float* into = padded.data() + (y * kWindow + x) * channels;
           for (std::int64_t i = 0; i < channels; i += 4) store<4>(into + i, load<4>(pixel + i));
         }
@@ -210,10 +210,10 @@ void Convolution::write_tile(const Piece& piece, std::int64_t tile, std::int64_t
   const auto lanes = kernels().shape.lanes;
   const auto top = tile / tiles_wide_ * kTile;
   const auto left = tile % tiles_wide_ * kTile;
-  const auto patch_of = [&](auto* floats, const Map& map) {
-    const auto row = map.width * map.pixel;
+  const auto patch_of = [&](auto* floats, const MapView& map) {
+    const auto row = map.width * map.next_pixel;
     return Patch<std::remove_pointer_t<decltype(floats)>>{
-        floats + offset_of(map, output) + top * row + left * map.pixel, row, map.pixel};
+        floats + offset_of(map, output) + top * row + left * map.next_pixel, row, map.next_pixel};
   };
   const auto to = patch_of(piece.memory.y, form_.y);
   Patch<const float> added;

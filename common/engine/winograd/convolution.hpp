@@ -6,40 +6,21 @@
 #include <span>
 #include <vector>
 
+#include "common/engine/map_view.hpp"
 #include "common/engine/pool.hpp"
 #include "common/engine/winograd/kernels.hpp"
 
 namespace hyps::engine::winograd {
 
-// Floats from one of a map's values to another. Channels lie in blocks: all in one where they are
-// innermost, 8 or 16 in each as oneDNN likes them.
-struct Map {
-  std::int64_t height = 1;
-  std::int64_t width = 1;
-  std::int64_t pixel = 1;  // to the next in its row
-  std::int64_t image = 0;
-  std::int64_t block = 1;  // channels in one
-  std::int64_t next_block = 0;
-};
-
 struct Form {
-  std::int64_t images = 1;
   std::int64_t inputs = 1;
   std::int64_t outputs = 1;
   std::int64_t pad_above = 0;
   std::int64_t pad_left = 0;
-  Map x;
-  Map residual;  // where there is one
-  Map y;
+  MapView x;
+  MapView residual;  // where there is one
+  MapView y;
   Ending ending;
-};
-
-struct Memory {
-  const float* x = nullptr;
-  const float* weights = nullptr;   // packed
-  const float* bias = nullptr;      // padded(outputs) floats
-  const float* residual = nullptr;  // added to the results, if given
-  float* y = nullptr;
 };
 
 // A piece is some tiles for some outputs. It turns the windows and the weights that it needs
@@ -64,7 +45,7 @@ class Convolution {
   static std::int64_t padded(std::int64_t outputs);
   [[nodiscard]] std::size_t scratch_bytes(int lanes) const;
 
-  void run(const Memory& memory, float* scratch, Pool& pool) const;
+  void run(const ConvMemory& memory, Pool& pool) const;
 
  private:
   struct Piece;
