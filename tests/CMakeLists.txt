@@ -3,6 +3,11 @@
 find_package(GTest REQUIRED)
 include(GoogleTest)
 
+# The in-memory bus has threads, so it is built like the product: by the same compiler, and with its sanitizers.
+add_library(hyps_test_bus STATIC support/memory_bus.cpp support/memory_pulse.cpp)
+target_compile_options(hyps_test_bus PRIVATE ${instrumented})
+target_link_libraries(hyps_test_bus PUBLIC hyps_transport)
+
 # What is tested runs fast; the tests themselves should compile fast. clang takes half of g++'s time for them, where
 # it is Debian 12's: others warn of other things.
 set(compile_fast -O1)

@@ -1,4 +1,4 @@
-// Bus: publish and subscribe behind a port. Two implementations: MQTT 5 (Paho) and in-memory.
+// Bus: publish and subscribe behind a port. It is implemented with MQTT 5 (Paho).
 // Thread-safe; handlers are called on threads of the bus (README.md) and must only move the
 // message into a bounded queue.
 //
@@ -130,12 +130,6 @@ struct MqttOptions {
   std::shared_ptr<LeaderTracker> tracker{};
 };
 std::unique_ptr<Bus> make_mqtt_bus(MqttOptions options);
-
-// All buses of one MemoryBroker see each other. For tests and simulation.
-class MemoryBroker;
-std::shared_ptr<MemoryBroker> make_memory_broker();
-std::unique_ptr<Bus> make_memory_bus(std::shared_ptr<MemoryBroker> broker, std::string client_id,
-                                     std::string will_topic = {}, std::string will_payload = {});
 
 // As MQTT 5 defines it (section 4.7): + is one whole level, # the rest and only at the end.
 bool is_valid_filter(const std::string& filter);

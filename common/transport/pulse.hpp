@@ -1,6 +1,6 @@
 // Pulse: small messages that are worth something only now (heartbeats), at once or never, on a
-// connection and a thread of their own: neither feature maps nor a busy process hold them up. Two
-// implementations: MQTT 5 (libmosquitto; README.md says why not Paho) and in-memory. Thread-safe.
+// connection and a thread of their own: neither feature maps nor a busy process hold them up. It is
+// implemented with MQTT 5 (libmosquitto; README.md says why not Paho). Thread-safe.
 #pragma once
 
 #include <functional>
@@ -28,6 +28,5 @@ class Pulse {
 // Broker, credentials, client_id and report as for a bus, of which only the client_id must differ.
 // There is no will.
 std::unique_ptr<Pulse> make_mqtt_pulse(MqttOptions options);
-std::unique_ptr<Pulse> make_memory_pulse(std::shared_ptr<MemoryBroker> broker);
 
 }  // namespace hyps::bus

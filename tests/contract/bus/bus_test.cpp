@@ -9,6 +9,7 @@
 
 #include "tests/contract/bus/ear.hpp"
 #include "tests/support/certified.hpp"
+#include "tests/support/memory_bus.hpp"
 #include "tests/support/mosquitto.hpp"
 
 namespace hyps::bus {

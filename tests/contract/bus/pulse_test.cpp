@@ -10,6 +10,7 @@
 
 #include "common/base/port.hpp"
 #include "tests/support/certified.hpp"
+#include "tests/support/memory_bus.hpp"
 #include "tests/support/mosquitto.hpp"
 
 namespace hyps::bus {

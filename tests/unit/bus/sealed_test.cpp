@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <deque>
 
+#include "tests/support/memory_bus.hpp"
 #include "tests/unit/seal/ends.hpp"
 
 namespace hyps::bus {

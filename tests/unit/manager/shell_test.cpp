@@ -9,6 +9,7 @@
 #include "common/onnx/onnx.hpp"
 #include "common/partition/partition.hpp"
 #include "services/manager/options.hpp"
+#include "tests/support/memory_bus.hpp"
 #include "tests/unit/manager/world.hpp"
 #include "tests/unit/worker/fake_hub.hpp"
 #include "tests/unit/worker/small_graph.hpp"

@@ -9,6 +9,7 @@
 #include "common/base/bounded_queue.hpp"
 #include "common/base/random.hpp"
 #include "services/voter/options.hpp"
+#include "tests/support/memory_bus.hpp"
 #include "tests/unit/voter/world.hpp"
 #include "tests/unit/worker/fake_hub.hpp"
 

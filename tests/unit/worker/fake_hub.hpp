@@ -18,6 +18,7 @@
 #include "common/messaging/topics.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/transport/bus.hpp"
+#include "tests/support/memory_bus.hpp"
 
 namespace hyps::testing {
 

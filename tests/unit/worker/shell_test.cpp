@@ -13,6 +13,7 @@
 #include "common/partition/partition.hpp"
 #include "services/worker/memory_limit.hpp"
 #include "services/worker/options.hpp"
+#include "tests/support/memory_bus.hpp"
 #include "tests/unit/worker/fake_hub.hpp"
 #include "tests/unit/worker/small_graph.hpp"
 

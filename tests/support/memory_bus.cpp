@@ -1,5 +1,7 @@
 // The in-memory bus: what a broker does, without one. Each bus delivers on a thread of its own;
 // send() drains its source before it returns.
+#include "tests/support/memory_bus.hpp"
+
 #include <algorithm>
 #include <atomic>
 #include <map>
@@ -9,7 +11,6 @@
 #include <utility>
 
 #include "common/base/bounded_queue.hpp"
-#include "common/transport/bus.hpp"
 
 namespace hyps::bus {
 

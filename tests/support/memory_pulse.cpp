@@ -1,7 +1,7 @@
 #include <atomic>
 #include <utility>
 
-#include "common/transport/pulse.hpp"
+#include "tests/support/memory_bus.hpp"
 
 namespace hyps::bus {
 
