@@ -5,6 +5,10 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/units.hpp"
+#include "common/cnn/npy.hpp"
+#include "common/npz/npz.hpp"
+#include "common/protocol/codec.hpp"
 
 namespace hyps::group {
 
@@ -17,6 +21,60 @@ constexpr Milliseconds kLookOften{200};
 constexpr Milliseconds kWorkers{1000};
 constexpr Milliseconds kSilence{4000};  // of the hub, or about a job
 constexpr Milliseconds kSilentOutputs{15'000};
+
+constexpr const char* kPrefix = "part-";    // of the models that a group deploys
+constexpr Milliseconds kPatience{3000};     // for room below
+constexpr Milliseconds kPlanning{300'000};  // for a plan
+constexpr Milliseconds kUnwanted{60'000};   // until a model goes
+// With what a message and an archive add, one picture of what a hub takes.
+constexpr std::int64_t kMostInputBytes =
+    static_cast<std::int64_t>(protocol::kMaxFrameBytes) - 65536;
+
+constexpr int kMostAttempts = 4;  // at outputs that are not kept
+constexpr const char* kNoSuchModel = "no model is called";
+constexpr Milliseconds kRestoreTimeout{300'000};
+
+std::int64_t bytes_of(const std::vector<cnn::Value>& values) {
+  std::int64_t bytes = 0;
+  for (const cnn::Value& value : values) bytes += value.bytes();
+  return bytes;
+}
+
+const json* find_record(const json& records, const ModelName& name) {
+  const auto found = std::find_if(records.begin(), records.end(), [&](const json& record) {
+    return record.value("name", "") == name.text;
+  });
+  return found == records.end() ? nullptr : &*found;
+}
+
+Digest digest_of_inputs(const ModelName& model, const worker::Compute::Item& item) {
+  std::string text = model.text + " " + item.job.text;
+  for (const worker::NamedBlob& input : item.inputs) {
+    text += " " + digest_of(input.data.bytes()).hex();
+  }
+  return digest_of(text);
+}
+
+JobId name_of(const Digest& inputs, int attempt) {
+  return JobId(digest_of(inputs.hex() + std::to_string(attempt)).hex());
+}
+
+// As a user sends it.
+Result<Blob> input_of(const bundle::Manifest& manifest, const worker::Compute::Item& item) {
+  npz::Arrays arrays;
+  for (const cnn::Value& value : manifest.inputs) {
+    const auto given = std::find_if(item.inputs.begin(), item.inputs.end(),
+                                    [&](const auto& input) { return input.name == value.name; });
+    if (given == item.inputs.end() || std::cmp_not_equal(given->data.size(), value.bytes())) {
+      return Error{ErrorKind::invalid,
+                   "input '" + value.name + "' is missing or has the wrong size"};
+    }
+    arrays.emplace(value.name, cnn::Tensor{value.type, value.shape, given->data});
+  }
+  if (arrays.size() == 1) return Blob::of(cnn::to_npy(arrays.begin()->second));
+  HYPS_TRY(std::string archive, npz::to_npz(arrays));
+  return Blob::of(std::move(archive));
+}
 
 }  // namespace
 
@@ -113,6 +171,258 @@ void Core::on(const Tick&) {
 
 void Core::log(Log::Level level, std::string_view event, runtime::Fields fields) {
   effects_.emplace_back(Log{level, std::string(event), std::move(fields)});
+}
+
+void Core::on(const Load& event) {
+  const std::int64_t bytes = bytes_of(event.manifest.inputs);
+  if (bytes > kMostInputBytes) {
+    return tell(worker::LoadFailed{event.serial, "the partition needs input feature maps of " +
+                                                     format_bytes(bytes) +
+                                                     ", but a nested cluster accepts at most " +
+                                                     format_bytes(kMostInputBytes) + " at a time"});
+  }
+  Model& model = models_[event.model];
+  model.manifest = event.manifest;
+  model.loading.insert(event.serial);
+  model.asked_at = model.wanted_at = now_.steady;
+  model_of_[event.serial] = event.model;
+  models_asked_ = now_.steady;
+  query("models");
+}
+
+void Core::on(const worker::Unload& event) {
+  const auto name = model_of_.extract(event.serial);
+  if (name.empty()) return;
+  Model& model = models_[name.mapped()];
+  model.loading.erase(event.serial);
+  model.loaded.erase(event.serial);
+  if (!model.loading.empty() || !model.loaded.empty()) return;
+  std::erase_if(jobs_, [&](const auto& entry) {
+    const Job& job = entry.second;
+    if (job.model != name.mapped()) return false;
+    tell(worker::ComputeFailed{job.task, false,
+                               "the partition is no longer assigned to this cluster"});
+    return true;
+  });
+  remove(name.mapped());
+}
+
+void Core::on(const Left&) {
+  jobs_.clear();
+  model_of_.clear();
+  for (auto& [name, model] : models_) {
+    model.loading.clear();
+    model.loaded.clear();
+  }
+}
+
+void Core::on(const Uploaded& event) {
+  const auto model = models_.find(event.model);
+  if (model == models_.end()) return;
+  model->second.state = Model::State::uploaded;
+  model->second.files = event.files;
+  asked_[++last_request_] = {"deploy", event.model.text};
+  publish(protocol::Deploy{last_request_, event.model, event.files, {}});
+}
+
+void Core::on(const NotUploaded& event) {
+  const auto model = models_.find(event.model);
+  if (model == models_.end()) return;
+  model->second.state = Model::State::unknown;
+  load_failed(model->second, event.message);
+}
+
+void Core::load_failed(Model& model, const std::string& why) {
+  for (const worker::Serial serial : std::exchange(model.loading, {})) {
+    tell(worker::LoadFailed{serial, why});
+  }
+}
+
+void Core::on_models(const json& reply) {
+  const json records = reply.value("models", json::array());
+  for (const json& record : records) {
+    const std::string name = record.value("name", "");
+    if (!name.starts_with(kPrefix)) continue;
+    // One of a former life has a minute, too.
+    const auto [model, is_new] = models_.try_emplace(ModelName(name));
+    if (is_new) model->second.wanted_at = now_.steady;
+  }
+  std::vector<ModelName> unwanted;
+  for (auto& [name, model] : models_) {
+    if (!model.loading.empty() || !model.loaded.empty()) {
+      model.wanted_at = now_.steady;
+      look_after(name, model, find_record(records, name));
+    } else if (now_.steady - model.wanted_at >= kUnwanted) {
+      unwanted.push_back(name);
+    }
+  }
+  for (const ModelName& name : unwanted) remove(name);
+}
+
+// What is not removed now, for it has jobs, is found again in the hub's list.
+void Core::remove(const ModelName& name) {
+  models_.erase(name);
+  publish(protocol::Cancel{++last_request_, {}, name});
+  publish(protocol::Remove{++last_request_, name});
+}
+
+void Core::look_after(const ModelName& name, Model& model, const json* record) {
+  if (record == nullptr) {
+    if (model.state == Model::State::unknown) {
+      model.state = Model::State::uploading;
+      effects_.emplace_back(Upload{name});
+    } else if (model.state == Model::State::uploaded) {
+      on(Uploaded{name, model.files});  // the order, or the model, was lost
+    }
+    return;
+  }
+  const std::string state = record->value("state", "");
+  const std::string problem = record->value("problem", "");
+  const Milliseconds waited = now_.steady - model.asked_at;
+  if (state == "ready") {
+    for (const worker::Serial serial : std::exchange(model.loading, {})) {
+      model.loaded.insert(serial);
+      const auto bytes = static_cast<std::uint64_t>(model.manifest.memory_bytes);
+      worker::Loaded loaded{serial, bytes, static_cast<std::uint64_t>(waited.count()) * 1000};
+      // The workers below share their memory among all that they have: nothing has to go for
+      // others.
+      loaded.needs.weights = loaded.needs.streamable = bytes;
+      loaded.gains_from_batches = true;
+      tell(loaded);
+    }
+  } else if (state == "failed") {
+    load_failed(model, problem);
+    model.state = Model::State::unknown;
+    publish(protocol::Remove{++last_request_, name});
+  } else if (waited >= (problem == protocol::kWaitsForPlan ? kPlanning : kPatience)) {
+    load_failed(model, "its cluster " + problem);
+  }
+}
+
+void Core::on(const worker::Compute& event) {
+  const auto name = model_of_.find(event.serial);
+  for (const worker::Compute::Item& item : event.items) {
+    if (name == model_of_.end()) {
+      tell(worker::ComputeFailed{item.task, false, "the partition is not loaded"});
+      continue;
+    }
+    auto input = input_of(models_[name->second].manifest, item);
+    if (!input) {
+      tell(worker::ComputeFailed{item.task, true, input.error().message});
+      continue;
+    }
+    Job job;
+    job.task = item.task;
+    job.above = item.job;
+    job.model = name->second;
+    job.inputs = digest_of_inputs(job.model, item);
+    job.input = std::move(*input);
+    if (const auto tried = attempts_.find(job.inputs); tried != attempts_.end()) {
+      job.attempt = tried->second;
+    }
+    job.begun = now_.steady;
+    begin(std::move(job));
+  }
+}
+
+void Core::begin(Job job) {
+  const JobId id = name_of(job.inputs, job.attempt);
+  log(Log::Level::info, "given.below", {{"job", job.above.text}, {"as", id.text}});
+  submit(id, jobs_.insert_or_assign(id, std::move(job)).first->second);
+}
+
+void Core::begin_again(Jobs::iterator found) {
+  Job job = std::move(found->second);
+  jobs_.erase(found);
+  job.is_done = false;
+  job.outputs.clear();
+  attempts_[job.inputs] = ++job.attempt;
+  if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
+  if (job.attempt % kMostAttempts == 0) {
+    return tell(
+        worker::ComputeFailed{job.task, false, "the nested cluster's hub does not keep outputs"});
+  }
+  begin(std::move(job));
+}
+
+void Core::submit(const JobId& id, Job& job) {
+  job.heard = now_.steady;
+  effects_.emplace_back(Submit{id, job.model, job.input});
+}
+
+void Core::on(const Answered& event) {
+  const json answer = parse_json_or_discard(event.text.text());
+  if (answer.is_object()) on_job(JobId(answer.value("job", "")), answer);
+}
+
+void Core::on_job(const JobId& id, const json& answer) {
+  const auto found = jobs_.find(id);
+  if (found == jobs_.end() || found->second.is_done) return;
+  Job& job = found->second;
+  const std::string state = answer.value("state", "");
+  if (state == "done") {
+    job.is_done = true;
+    fetch(id, job);
+  } else if (state == "refused" && answer.value("error", "").starts_with(kNoSuchModel) &&
+             now_.steady - job.begun < kRestoreTimeout) {
+    // The model has been removed. The next list of models restores it, and the job is sent again.
+    query("models");
+  } else if (state == "failed" || state == "refused") {
+    fail(found, answer.value("error", ""));
+  }
+}
+
+void Core::fetch(const JobId& id, Job& job) {
+  job.heard = now_.steady;
+  for (const cnn::Value& output : models_[job.model].manifest.outputs) {
+    if (!job.outputs.contains(output.name)) fetch(id, output.name);
+  }
+}
+
+void Core::fetch(const JobId& id, const std::string& tensor) {
+  asked_[++last_request_] = {"output", id.text};
+  publish(protocol::OutputGet{last_request_, id, tensor});
+}
+
+void Core::on(const OutputLost& event) {
+  if (jobs_.contains(event.job)) fetch(event.job, event.tensor);
+}
+
+void Core::on(const OutputArrived& event) {
+  const auto found = jobs_.find(event.job);
+  if (found == jobs_.end()) return;
+  found->second.heard = now_.steady;
+  found->second.outputs.emplace(event.tensor, event.data);
+  finish_when_fetched(found);
+}
+
+void Core::finish_when_fetched(Jobs::iterator found) {
+  const Job& job = found->second;
+  worker::Computed computed;
+  computed.task = job.task;
+  for (const cnn::Value& output : models_[job.model].manifest.outputs) {
+    const auto data = job.outputs.find(output.name);
+    if (data == job.outputs.end()) return;
+    if (std::cmp_not_equal(data->second.size(), output.bytes())) {
+      return fail(found, "'" + output.name + "' was returned with the wrong size");
+    }
+    const Blob& bytes = data->second;
+    computed.outputs.push_back({{output.name, bytes.size(), digest_of(bytes.bytes())}, bytes});
+  }
+  computed.compute_us =
+      static_cast<std::uint64_t>(std::max<std::int64_t>((now_.steady - job.begun).count(), 1)) *
+      1000;
+  jobs_.erase(found);
+  tell(std::move(computed));
+}
+
+// The same inputs will be another job, should they come again.
+void Core::fail(Jobs::iterator found, const std::string& why) {
+  attempts_[found->second.inputs] = found->second.attempt + 1;
+  if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
+  const worker::TaskId task = found->second.task;
+  jobs_.erase(found);
+  tell(worker::ComputeFailed{task, false, "nested cluster: " + why});
 }
 
 }  // namespace hyps::group
