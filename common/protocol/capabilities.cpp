@@ -4,7 +4,8 @@ namespace hyps::protocol {
 
 Capabilities worker_capabilities() {
   return {{capability::kPicture, capability::kKeptResults, capability::kChaining,
-           capability::kPalettes, capability::kFusion, capability::kResidentOutputs}};
+           capability::kPalettes, capability::kFusion, capability::kResidentOutputs,
+           capability::kAssignments}};
 }
 
 Capabilities hub_capabilities() {

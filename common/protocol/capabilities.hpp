@@ -12,9 +12,10 @@ namespace capability {
 // Workers:
 inline constexpr const char* kPicture = "picture";           // Runs partitions that use @picture.
 inline constexpr const char* kKeptResults = "kept-results";  // Reuses its own outputs as inputs.
-inline constexpr const char* kChaining = "chaining";         // Accepts GoOn.
+inline constexpr const char* kChaining = "chaining";         // Accepts chained steps.
 inline constexpr const char* kFusion = "fusion";             // Runs several partitions as one task.
 inline constexpr const char* kResidentOutputs = "resident-outputs";  // See Run::shared.
+inline constexpr const char* kAssignments = "assignments";           // Accepts TaskAssignment.
 // Workers and hubs:
 inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
 // A worker has fp16 arithmetic. A hub keeps ModelOptions::fp16.

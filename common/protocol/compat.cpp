@@ -51,4 +51,30 @@ Hello upgraded(Hello hello) {
   return hello;
 }
 
+TaskAssignment upgraded(const Run& run) {
+  TaskAssignment::Step step{run.task, run.epoch, run.inputs, run.digests_only};
+  for (const std::string& tensor : run.shared) {
+    const bool is_input = std::ranges::count(run.inputs, tensor, &TensorRef::tensor) > 0;
+    (is_input ? step.shared : step.kept).push_back(tensor);
+  }
+  return {{std::move(step)}};
+}
+
+TaskAssignment upgraded(const GoOn& next) {
+  return {{{next.task, next.epoch, {}, next.digests_only, next.inputs}}};
+}
+
+std::vector<Message> downgraded(const TaskAssignment& assignment) {
+  std::vector<Message> messages;
+  for (const auto& step : std::span(assignment.steps).subspan(1)) {
+    if (!step.kept.empty()) break;
+    messages.emplace_back(GoOn{step.task, step.epoch, step.shared, step.digests_only});
+  }
+  const TaskAssignment::Step& first = assignment.steps.front();
+  Run run{first.task, first.epoch, first.inputs, first.digests_only, first.shared};
+  run.shared.insert(run.shared.end(), first.kept.begin(), first.kept.end());
+  messages.emplace_back(std::move(run));
+  return messages;
+}
+
 }  // namespace hyps::protocol

@@ -1,5 +1,5 @@
-// Translates the messages of releases 0.1.0 and 0.2.0. Services call these functions where messages
-// and records arrive, so that their cores know one protocol.
+// Translates the messages of earlier releases. Services call these functions where messages
+// and records arrive or leave, so that their cores know one protocol.
 #pragma once
 
 #include <string>
@@ -23,5 +23,12 @@ ModelOptions options_from_markers(const std::vector<FileRef>& files);
 DeployWithOptions upgraded(const Deploy& deploy);
 // Workers of 0.1.0 leave the instruction set out of their fingerprint.
 Hello upgraded(Hello hello);
+
+// Releases before 0.4.0 send one message for each step of an assignment.
+TaskAssignment upgraded(const Run& run);
+TaskAssignment upgraded(const GoOn& next);
+// GoOn cannot keep outputs, so this leaves out the chained steps from the first one that does. The
+// hub assigns them when their inputs are stored.
+std::vector<Message> downgraded(const TaskAssignment& assignment);
 
 }  // namespace hyps::protocol

@@ -163,6 +163,34 @@ struct Assign {
   }
 };
 
+// Consecutive tasks of a job for one worker (FORMAT.md, "Task assignments").
+struct TaskAssignment {
+  struct Step {
+    TaskKey task;
+    Epoch epoch = 0;
+    // They travel as Chunk streams of the task. A step that reads the outputs of earlier steps has
+    // none, because their digests are not known yet, and names its inputs in `shared`.
+    std::vector<TensorRef> inputs = {};
+    bool digests_only = false;  // No output returns until the step is assigned without this.
+    std::vector<std::string> shared = {};  // Inputs that the worker has, and that are not sent.
+    std::vector<std::string> kept = {};    // Outputs that do not return.
+
+    [[nodiscard]] bool is_chained() const { return inputs.empty() && !shared.empty(); }
+    bool operator==(const Step&) const = default;
+    template <typename A>
+    void serialize(A& a) {
+      a(task, epoch, inputs, digests_only, shared, kept);
+    }
+  };
+  std::vector<Step> steps;
+  bool operator==(const TaskAssignment&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(steps);
+  }
+};
+
+// Releases before 0.4.0 use Run and GoOn instead of TaskAssignment (compat.hpp).
 // Compute this. The inputs travel as Chunk streams of the same task.
 struct Run {
   TaskKey task;

@@ -18,6 +18,27 @@ constexpr Milliseconds kInputSilence{5000};
 constexpr int kMaxSendsUnassigned = 4;
 constexpr int kMaxResendDoublings = 3;
 
+std::string broken_of_task(const Task& task) {
+  const bool complete = task.has_run && task.inputs.size() == task.wanted.size();
+  if (task.state == TaskState::ready && !complete) return "a task is ready without its inputs";
+  if (task.state == TaskState::receiving && complete) return "a complete task is not ready";
+  if (task.state == TaskState::sending && task.outputs.empty()) return "a task sends nothing";
+  if (task.state != TaskState::sending && !task.streams.empty()) {
+    return "results are sent of a task that is not computed";
+  }
+  return {};
+}
+
+constexpr int kMaxOvertaken = 8;
+
+// Overlapping would keep a partition that gains from batches from ever forming one.
+bool may_overlap(const TaskKey& task, const Partition& partition) {
+  return protocol::stages_of(task.partition).size() > 1 && !partition.gains_from_batches;
+}
+
+// The decoded image and the raw outputs.
+std::uint64_t frame_bytes(const Needs& needs) { return needs.inputs + needs.outputs; }
+
 }  // namespace
 
 Core::Core(CoreConfig config)
@@ -152,29 +173,32 @@ void Core::drop_unassigned() {
   }
 }
 
-void Core::on_message(const protocol::Run& run) {
-  const Partition* partition = partitions_.find(key_of(run.task));
-  const Task* known = tasks_.find(run.task);
-  const Epoch old_epoch = known == nullptr ? run.epoch : known->epoch;
-  const Tasks::Outcome outcome = tasks_.on_run(run, now_.steady);
-  Task* task = tasks_.find(run.task);
+void Core::on_message(const protocol::TaskAssignment& assignment) {
+  for (const Step& step : assignment.steps)
+    step.is_chained() ? tasks_.chain(step) : start_step(step);
+}
+
+void Core::start_step(const Step& step) {
+  const Partition* partition = partitions_.find(key_of(step.task));
+  const Task* known = tasks_.find(step.task);
+  const Epoch old_epoch = known == nullptr ? step.epoch : known->epoch;
+  const Tasks::Outcome outcome = tasks_.on_step(step, now_.steady);
+  Task* task = tasks_.find(step.task);
   if (outcome == Tasks::Outcome::too_large) {
-    fail(run.task, run.epoch, false, "its inputs are larger than this worker's memory");
+    fail(step.task, step.epoch, false, "its inputs are larger than this worker's memory");
     return;
   }
   if (task == nullptr) return;
   if (partition != nullptr) task->assigned_once = true;
   if (partition != nullptr && partition->state == PartitionState::refused) {
-    fail(run.task, run.epoch, false, run.task.partition.text + " " + partition->problem);
+    fail(step.task, step.epoch, false, step.task.partition.text + " " + partition->problem);
     return;
   }
-  const bool unanswered = task->streams.empty() || run.epoch > old_epoch;
+  const bool unanswered = task->streams.empty() || step.epoch > old_epoch;
   if (outcome == Tasks::Outcome::known && task->state == TaskState::sending && unanswered) {
-    send_results(run.task, *task);
+    send_results(step.task, *task);
   }
 }
-
-void Core::on_message(const protocol::GoOn& next) { going_on_.add(next); }
 
 void Core::ask_for_shared() {
   if (!connected_) return;  // after Hello all inputs are sent again
@@ -257,17 +281,13 @@ void Core::on(const Computed& event) {
        {"partition", to_string(key_of(*key))},
        {"epoch", std::to_string(task.epoch)},
        {"ms", std::to_string(event.compute_us / 1000)}});
-  // What is made of small results at once leaves with them, in one packet.
-  if (!go_on(key->job)) send_results_of(key->job);
-}
-
-bool Core::go_on(const JobId& job) {
-  bool tells_together = false;
-  for (const protocol::Run& run : going_on_.take_ready(tasks_.all(), job)) {
-    on_message(run);
-    tells_together = tells_together || (!run.digests_only && tasks_.find(run.task) != nullptr);
+  // Small outputs wait for those of the steps that follow, so that all leave in one packet.
+  bool awaits_next = false;
+  for (const Step& step : tasks_.take_unblocked(key->job)) {
+    start_step(step);
+    awaits_next = awaits_next || (!step.digests_only && tasks_.find(step.task) != nullptr);
   }
-  return tells_together;
+  if (!awaits_next) send_results_of(key->job);
 }
 
 void Core::on(const ComputeFailed& event) {
@@ -291,7 +311,7 @@ void Core::send_results(const TaskKey& key, Task& task) {
   publish(std::move(done));
   if (task.digests_only) return;
   for (const Output& output : task.outputs) {
-    if (std::ranges::count(task.resident, output.ref.tensor) > 0) continue;
+    if (std::ranges::count(task.kept, output.ref.tensor) > 0) continue;
     const std::uint64_t stream = ++next_stream_;
     task.streams.insert(stream);
     effects_.emplace_back(SendTensor{stream, key, task.epoch, output.ref.tensor, output.data});
@@ -369,7 +389,6 @@ void Core::on(const Tick&) {
     log(Log::Level::warn, "task.expired",
         {{"job", key.job.text}, {"partition", to_string(key_of(key))}});
   }
-  going_on_.trim(tasks_.all());
   add(partitions_.retry(now_.steady));
   report_drops();
   if (connected_) resend_due();
@@ -407,6 +426,224 @@ void Core::add(Effects effects) {
 
 void Core::log(Log::Level level, std::string_view event, runtime::Fields fields) {
   effects_.emplace_back(Log{level, std::string(event), std::move(fields)});
+}
+
+std::string Core::broken_invariant() const {
+  std::size_t computing = 0;
+  for (const auto& [key, task] : tasks_.all()) {
+    if (std::string broken = broken_of_task(task); !broken.empty()) {
+      return key.job.text + " " + key.partition.text + ": " + broken;
+    }
+    computing += task.state == TaskState::computing ? 1 : 0;
+  }
+  if (tasks_.all().size() > config_.limits.tasks) return "there are more tasks than allowed";
+  if (tasks_.kept_bytes() > tasks_.free_bytes())
+    return "results are kept in memory that other tasks need";
+  const std::size_t loading = partitions_.loading();
+  if (loading > 1 || computing > config_.info.max_batch || (loading > 0 && computing > 0)) {
+    return "more than one load or batch is running";
+  }
+  if (loading + computing > outstanding_) return "the compute thread is busy but marked as idle";
+  if (partitions_.used_bytes() > config_.info.memory_bytes) {
+    return "more is loaded than the memory allows";
+  }
+  return {};
+}
+
+// ---- scheduling -------------------------------------------------------------------------------
+
+void Core::schedule() {
+  if (outstanding_ > 0) return start_second_frame();
+  Partition* partition = nullptr;
+  if (choose_task(partition) == nullptr) {
+    waiting_ = waited_ = false;
+    if (Partition* ahead = partitions_.preloadable()) start_loading(*ahead);
+    return;
+  }
+  if (partition->state != PartitionState::loaded) return start_loading(*partition);
+  const Batch batch = batch_of(*partition);
+  const Milliseconds time = patience(*partition, batch);
+  if (time.count() == 0) return start_computing(*partition, batch);
+  wait(time);
+}
+
+// Only the oldest task is considered, so that other work gets its turn when both frames are done.
+void Core::start_second_frame() {
+  if (!config_.overlaps_frames || outstanding_ != 1 || frames_.size() != 1) return;
+  TaskMap::value_type* oldest = nullptr;
+  for (auto& entry : tasks_.all()) {
+    if (entry.second.state != TaskState::ready) continue;
+    if (oldest == nullptr || entry.second.id < oldest->second.id) oldest = &entry;
+  }
+  if (oldest == nullptr) return;
+  auto& [key, task] = *oldest;
+  Partition* partition = partitions_.next_for(key);
+  if (partition != nullptr && partition->state == PartitionState::loaded &&
+      may_overlap(key, *partition) && frame_bytes(partition->needs) <= partitions_.spare_bytes()) {
+    start_computing(*partition, {{key, &task}});
+  }
+}
+
+// The oldest whose partition is loaded; the oldest of all once that was overtaken often enough, or
+// if nothing loaded has work.
+Task* Core::choose_task(Partition*& partition) {
+  Task* oldest = nullptr;
+  Task* oldest_loaded = nullptr;
+  Partition* of_oldest = nullptr;
+  Partition* of_loaded = nullptr;
+  for (auto& [key, task] : tasks_.all()) {
+    if (task.state != TaskState::ready) continue;
+    Partition* candidate = partitions_.next_for(key);
+    if (candidate == nullptr) continue;
+    if (oldest == nullptr || task.id < oldest->id) {
+      oldest = &task;
+      of_oldest = candidate;
+    }
+    if (candidate->state != PartitionState::loaded) continue;
+    if (oldest_loaded == nullptr || task.id < oldest_loaded->id) {
+      oldest_loaded = &task;
+      of_loaded = candidate;
+    }
+  }
+  if (oldest == nullptr || oldest_loaded == nullptr || oldest->overtaken >= kMaxOvertaken) {
+    partition = of_oldest;
+    return oldest;
+  }
+  if (oldest != oldest_loaded) ++oldest->overtaken;
+  partition = of_loaded;
+  return oldest_loaded;
+}
+
+// Further images need room beside what tasks hold: their results, and what they carry.
+std::size_t Core::most_in_batch(const Partition& partition) const {
+  if (!partition.gains_from_batches) return 1;
+  const std::uint64_t each = std::max<std::uint64_t>(partition.needs.further_image, 1);
+  const std::uint64_t further = tasks_.free_bytes() / each;
+  return std::clamp<std::uint64_t>(config_.info.max_batch, 1, further + 1);
+}
+
+// How long each is here, complete.
+std::vector<Milliseconds> Core::ages_of(const Batch& batch) const {
+  std::vector<Milliseconds> ages;
+  ages.reserve(batch.size());
+  for (const auto& [key, task] : batch) ages.push_back(now_.steady - task->progress);
+  return ages;
+}
+
+// The oldest ready tasks of the partition, as many as are computed in one go.
+Core::Batch Core::batch_of(const Partition& partition) {
+  Batch batch;
+  for (auto& [key, task] : tasks_.all()) {
+    const bool ready = task.state == TaskState::ready && partitions_.next_for(key) == &partition;
+    if (ready) batch.emplace_back(key, &task);
+  }
+  std::sort(batch.begin(), batch.end(),
+            [](const auto& a, const auto& b) { return a.second->id < b.second->id; });
+  // Fused and unfused tasks of a partition cannot share a batch.
+  const PartitionName name = batch.front().first.partition;
+  std::erase_if(batch, [&](const auto& entry) { return entry.first.partition != name; });
+  if (const std::size_t most = most_in_batch(partition); batch.size() > most) batch.resize(most);
+  batch.resize(partition.batching.size(ages_of(batch), config_.batch_latency));
+  return batch;
+}
+
+// For more of a batch; only while the thread has nothing else to do. 0: no longer.
+Milliseconds Core::patience(const Partition& partition, const Batch& batch) const {
+  if (waited_ || batch.size() >= most_in_batch(partition)) return Milliseconds(0);
+  const auto& all = tasks_.all();
+  const auto ready = std::count_if(all.begin(), all.end(), [](const auto& entry) {
+    return entry.second.state == TaskState::ready;
+  });
+  if (std::cmp_not_equal(ready, batch.size())) return Milliseconds(0);
+  return std::min(config_.batch_wait,
+                  partition.batching.patience(ages_of(batch), config_.batch_latency));
+}
+
+void Core::wait(Milliseconds time) {
+  if (waiting_) return;
+  waiting_ = true;
+  effects_.emplace_back(Wait{++wait_, time});
+}
+
+// The answer to a wait that was cut short means nothing any more.
+void Core::on(const Waited& event) {
+  if (waiting_ && event.wait == wait_) waited_ = true;
+}
+
+void Core::start_computing(Partition& partition, const Batch& batch) {
+  Compute compute{partition.serial, {}};
+  const TaskKey& first = batch.front().first;
+  if (const auto stages = protocol::stages_of(first.partition); stages.size() > 1) {
+    for (const PartitionName& stage : stages) {
+      compute.stages.push_back(partitions_.find({first.plan, stage})->serial);
+    }
+  }
+  std::size_t input_bytes = 0;
+  for (const auto& [key, task] : batch) {
+    Compute::Item item{task->id, {}, key.job};
+    for (const protocol::TensorRef& ref : task->wanted) {
+      item.inputs.push_back({ref.tensor, task->inputs.at(ref.tensor).data});
+    }
+    compute.items.push_back(std::move(item));
+    input_bytes += task->input_bytes();
+    task->state = TaskState::computing;
+    log(Log::Level::debug, "computing",
+        {{"job", key.job.text}, {"partition", to_string(key_of(key))}});
+  }
+  if (batch.size() > 1) {
+    log(Log::Level::debug, "computing.together",
+        {{"partition", to_string(partition.key())}, {"images", std::to_string(batch.size())}});
+  }
+  partitions_.touch(partition);
+  const Needs& needs = partition.needs;
+  if (may_overlap(first, partition)) {
+    compute.is_second = outstanding_ > 0;
+    compute.has_room_for_twin =
+        frame_bytes(needs) + needs.weights + needs.activations <= partitions_.spare_bytes();
+    frames_[compute.items.front().task] = input_bytes;
+    lend_to_frames();
+  } else {
+    tasks_.begin_computing(input_bytes,
+                           (batch.size() - 1) * static_cast<std::size_t>(needs.further_image));
+  }
+  outstanding_ += batch.size();
+  computing_ = partition.serial;
+  waiting_ = waited_ = false;
+  effects_.emplace_back(std::move(compute));
+}
+
+// The thread is done with one thing.
+void Core::answered(std::optional<TaskId> task) {
+  if (task && frames_.erase(*task) > 0) lend_to_frames();
+  if (--outstanding_ == 0) tasks_.end_computing();
+}
+
+void Core::lend_to_frames() {
+  std::size_t input_bytes = 0;
+  for (const auto& [task, bytes] : frames_) input_bytes += bytes;
+  tasks_.begin_computing(input_bytes, 0);
+}
+
+// The last answer of a batch tells how long it took.
+void Core::learn(const Computed& event) {
+  Partition* partition = partitions_.find(computing_);
+  if (outstanding_ > 0 || partition == nullptr) return;
+  partition->batching.note(event.together, event.compute_us * event.together);
+}
+
+bool Core::has_work(const Partition& partition) {
+  const auto& all = tasks_.all();
+  return std::any_of(all.begin(), all.end(), [&](const auto& entry) {
+    return entry.second.state == TaskState::ready && needs(entry.first, partition.key());
+  });
+}
+
+void Core::start_loading(Partition& partition) {
+  Effects effects =
+      partitions_.load(partition, [this](const Partition& other) { return has_work(other); });
+  ++outstanding_;
+  waiting_ = waited_ = false;
+  add(std::move(effects));
 }
 
 }  // namespace hyps::worker

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "common/base/time.hpp"
+#include "common/protocol/compat.hpp"
 #include "common/protocol/messages.hpp"
 #include "services/worker/events.hpp"
-#include "services/worker/going_on.hpp"
 #include "services/worker/partitions.hpp"
 #include "services/worker/tasks.hpp"
 
@@ -62,14 +62,16 @@ class Core {
   void on(const Tick& event);
 
   void on_message(const protocol::Assign& assign);
-  void on_message(const protocol::Run& run);
-  void on_message(const protocol::GoOn& next);
+  void on_message(const protocol::TaskAssignment& assignment);
+  void on_message(const protocol::Run& run) { on_message(protocol::upgraded(run)); }
+  void on_message(const protocol::GoOn& next) { on_message(protocol::upgraded(next)); }
   void on_message(const protocol::Forget& forget);
   void on_message(const protocol::SayHello&);
   void on_message(const protocol::ReadsPalettes&);
   template <typename Other>
   void on_message(const Other& other);
 
+  void start_step(const Step& step);
   void ask_for_shared();
   // Gives the compute thread its next work, if it is free.
   void schedule();
@@ -92,8 +94,6 @@ class Core {
   [[nodiscard]] protocol::Heartbeat heartbeat() const;
   void beat();
   void pulse();
-  // False: nothing of the job, or nothing that is to be told with what it comes from.
-  bool go_on(const JobId& job);
   void send_results(const protocol::TaskKey& key, Task& task);
   // All that nothing was said of yet.
   void send_results_of(const JobId& job);
@@ -113,7 +113,6 @@ class Core {
   protocol::Pace pace_;
   Tasks tasks_;
   Partitions partitions_;
-  GoingOn going_on_;
   bool connected_ = false;
   bool hub_reads_palettes_ = false;       // this one; the next one says so itself
   std::size_t outstanding_ = 0;           // answers of the compute thread: it loads or computes

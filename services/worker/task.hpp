@@ -13,6 +13,8 @@
 
 namespace hyps::worker {
 
+using Step = protocol::TaskAssignment::Step;
+
 enum class TaskState { receiving, ready, computing, sending };
 
 // A feature map and its digest, taken while it arrived.
@@ -28,15 +30,15 @@ struct Task {
   TaskId id = 0;  // rises with each accepted task
   Epoch epoch = 0;
   TaskState state = TaskState::receiving;
-  bool has_run = false;                     // its Run is here
-  bool digests_only = false;                // as its last Run says: the outputs are not wanted yet
-  std::vector<protocol::TensorRef> wanted;  // as the Run says
-  std::map<std::string, Input> inputs;      // verified once its Run is here
-  std::set<std::string> shared;             // come with another task of the job, as its Run says
-  std::vector<std::string> resident;  // Outputs that its last Run says to keep and not to send.
-  Milliseconds progress{0};           // the last time something came
-  bool assigned_once = false;         // its partition was here while the task was
-  int overtaken = 0;                  // by tasks whose partition was loaded
+  bool has_run = false;                     // its step is here
+  bool digests_only = false;                // as its last step says: the outputs are not wanted yet
+  std::vector<protocol::TensorRef> wanted;  // as the step says
+  std::map<std::string, Input> inputs;      // verified once its step is here
+  std::set<std::string> shared;             // come with another task of the job, as its step says
+  std::vector<std::string> kept;  // Outputs that its last step says to keep and not to send.
+  Milliseconds progress{0};       // the last time something came
+  bool assigned_once = false;     // its partition was here while the task was
+  int overtaken = 0;              // by tasks whose partition was loaded
   std::vector<Output> outputs;
   std::uint64_t compute_us = 0;
   std::uint64_t load_us = 0;
@@ -44,7 +46,7 @@ struct Task {
   Milliseconds sent{0};             // when the last of them was out
   int sends = 0;
 
-  // What its Run says of an input; nullptr: that there is none.
+  // What its step says of an input; nullptr: that there is none.
   [[nodiscard]] const protocol::TensorRef* wants(const std::string& tensor) const;
   // Receiving, and everything is here: it is ready from now on.
   bool becomes_ready();

@@ -19,6 +19,18 @@ std::uint64_t saturating_sum(const std::vector<TensorRef>& refs, std::uint64_t l
   return sum;
 }
 
+bool is_same_job(const TaskKey& a, const TaskKey& b) { return a.job == b.job && a.plan == b.plan; }
+
+const TensorRef* find_output(const TaskMap& tasks, const TaskKey& reader, const std::string& name) {
+  for (const auto& [key, task] : tasks) {
+    if (!is_same_job(key, reader)) continue;
+    for (const Output& output : task.outputs) {
+      if (output.ref.tensor == name) return &output.ref;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::vector<TaskKey> Tasks::keys() const {
@@ -66,51 +78,72 @@ Task* Tasks::open(const TaskKey& key, Epoch epoch, Milliseconds now) {
   return &tasks_.insert_or_assign(key, std::move(task)).first->second;
 }
 
-// ---- its Run ----------------------------------------------------------------------------------
+// ---- its step ---------------------------------------------------------------------------------
 
-Tasks::Outcome Tasks::on_run(const protocol::Run& run, Milliseconds now) {
-  if (saturating_sum(run.inputs, buffers_.most()) > buffers_.most()) {
+Tasks::Outcome Tasks::on_step(const Step& step, Milliseconds now) {
+  if (saturating_sum(step.inputs, buffers_.most()) > buffers_.most()) {
     ++counters_.refused;
     return Outcome::too_large;
   }
-  std::erase(expired_, run.task);
-  Task* task = find(run.task);
-  if (task != nullptr && run.epoch < task->epoch) {
+  std::erase(expired_, step.task);
+  Task* task = find(step.task);
+  if (task != nullptr && step.epoch < task->epoch) {
     ++counters_.stale;
     return Outcome::dropped;
   }
-  const bool same_inputs = task != nullptr && task->has_run && task->wanted == run.inputs;
+  const bool same_inputs = task != nullptr && task->has_run && task->wanted == step.inputs;
   if (same_inputs) {
     // What is here, computed or not, is what the new epoch wants too.
     ++counters_.repeated;
-    task->epoch = run.epoch;
-    task->digests_only = run.digests_only;
-    task->resident = run.shared;
+    task->epoch = step.epoch;
+    task->digests_only = step.digests_only;
+    task->kept = step.kept;
     if (task->state != TaskState::receiving) return Outcome::known;
-    task->shared.insert(run.shared.begin(), run.shared.end());
-    take_shared(tasks_, run.task, *task);
-    kept_.give(run.task, *task);
+    task->shared.insert(step.shared.begin(), step.shared.end());
+    take_shared(tasks_, step.task, *task);
+    kept_.give(step.task, *task);
     return task->becomes_ready() ? Outcome::ready : Outcome::known;
   }
-  const bool fits = task != nullptr && !task->has_run && task->epoch == run.epoch;
-  if (!fits) task = open(run.task, run.epoch, now);
-  return task == nullptr ? Outcome::dropped : take_run(*task, run, now);
+  const bool fits = task != nullptr && !task->has_run && task->epoch == step.epoch;
+  if (!fits) task = open(step.task, step.epoch, now);
+  return task == nullptr ? Outcome::dropped : take_step(*task, step, now);
 }
 
-Tasks::Outcome Tasks::take_run(Task& task, const protocol::Run& run, Milliseconds now) {
+Tasks::Outcome Tasks::take_step(Task& task, const Step& step, Milliseconds now) {
   task.has_run = true;
-  task.digests_only = run.digests_only;
-  task.resident = run.shared;
-  task.wanted = run.inputs;
+  task.digests_only = step.digests_only;
+  task.kept = step.kept;
+  task.wanted = step.inputs;
   task.progress = now;
   counters_.mismatched += std::erase_if(task.inputs, [&](const auto& input) {
     const TensorRef* ref = task.wants(input.first);
     return ref == nullptr || !input.second.is(*ref);
   });
-  task.shared = {run.shared.begin(), run.shared.end()};
-  take_shared(tasks_, run.task, task);
-  kept_.give(run.task, task);
+  task.shared = {step.shared.begin(), step.shared.end()};
+  take_shared(tasks_, step.task, task);
+  kept_.give(step.task, task);
   return task.becomes_ready() ? Outcome::ready : Outcome::waiting;
+}
+
+void Tasks::chain(const Step& step) {
+  std::erase_if(chained_, [&](const Step& known) { return known.task == step.task; });
+  if (chained_.size() < kMaxChained) chained_.push_back(step);
+}
+
+std::vector<Step> Tasks::take_unblocked(const JobId& job) {
+  std::vector<Step> ready;
+  std::erase_if(chained_, [&](const Step& step) {
+    if (step.task.job != job) return false;
+    std::vector<TensorRef> inputs;
+    for (const std::string& name : step.shared) {
+      const TensorRef* output = find_output(tasks_, step.task, name);
+      if (output == nullptr) return false;
+      inputs.push_back(*output);
+    }
+    ready.emplace_back(step).inputs = std::move(inputs);
+    return true;
+  });
+  return ready;
 }
 
 // ---- its inputs -------------------------------------------------------------------------------
@@ -135,7 +168,7 @@ bool Tasks::admit(const bus::TensorComing& input, Milliseconds now) {
   }
   const bool receiving = task == nullptr || task->state == TaskState::receiving;
   const bool newer = task == nullptr || input.epoch > task->epoch;
-  // Beyond receiving, the coming Run tells whether this is news.
+  // Beyond receiving, the coming step tells whether this is news.
   if (!receiving || (!newer && !takes(*task, input))) {
     ++counters_.repeated;
     return false;
@@ -196,6 +229,10 @@ std::vector<TaskKey> Tasks::expire(Milliseconds now,
     if (waits_for_hub) expired.push_back(key);
   }
   for (const TaskKey& key : expired) erase(key);
+  std::erase_if(chained_, [&](const Step& step) {
+    return std::ranges::none_of(tasks_,
+                                [&](const auto& one) { return is_same_job(one.first, step.task); });
+  });
   counters_.expired += expired.size();
   if (!expired.empty()) {
     expired_ = expired;

@@ -18,7 +18,7 @@ namespace hyps::worker {
 struct Counters {
   std::uint64_t malformed = 0;   // no message, or one a hub does not send
   std::uint64_t stale = 0;       // of an older epoch or another incarnation
-  std::uint64_t mismatched = 0;  // an input that is not what its Run says, or a broken stream
+  std::uint64_t mismatched = 0;  // an input that is not what its step says, or a broken stream
   std::uint64_t refused = 0;     // beyond a bound
   std::uint64_t expired = 0;     // dropped for want of progress
   std::uint64_t repeated = 0;    // known already
@@ -37,9 +37,14 @@ class Tasks {
  public:
   explicit Tasks(TaskLimits limits) : limits_(limits), buffers_(limits.bytes, limits.most()) {}
 
-  // known: the same Run again; ready: all inputs are here now; too_large: never to be accepted.
+  // known: the same step again; ready: all inputs are here now; too_large: never to be accepted.
   enum class Outcome { waiting, ready, known, dropped, too_large };
-  Outcome on_run(const protocol::Run& run, Milliseconds now);
+  Outcome on_step(const Step& step, Milliseconds now);
+  // Holds a step until earlier ones have produced its inputs. Beyond a limit, it is dropped, and
+  // the hub assigns it again when those inputs are stored.
+  void chain(const Step& step);
+  // Returns the job's chained steps whose inputs now exist, with their digests.
+  std::vector<Step> take_unblocked(const JobId& job);
   // Inputs. What is not wanted, or has no room, is dropped.
   void on_coming(const bus::TensorComing& input, Milliseconds now);
   void on_arrived(bus::Arrival arrival, Milliseconds now);
@@ -83,10 +88,11 @@ class Tasks {
  private:
   static constexpr Milliseconds kStall{5000};  // It doubles whenever it proves too short.
   static constexpr Milliseconds kMaxStall{40'000};
-  static constexpr std::size_t kMaxInputs = 1024;  // of a task whose Run is not here yet
+  static constexpr std::size_t kMaxChained = 1024;
+  static constexpr std::size_t kMaxInputs = 1024;  // of a task whose step is not here yet
 
   Task* open(const protocol::TaskKey& key, Epoch epoch, Milliseconds now);
-  Outcome take_run(Task& task, const protocol::Run& run, Milliseconds now);
+  Outcome take_step(Task& task, const Step& step, Milliseconds now);
   [[nodiscard]] static bool takes(const Task& task, const bus::TensorComing& input);
   // Whether it is wanted; then its task is open from now on.
   bool admit(const bus::TensorComing& input, Milliseconds now);
@@ -96,6 +102,7 @@ class Tasks {
   Arrivals arrivals_;
   KeptResults kept_;
   TaskMap tasks_;
+  std::vector<Step> chained_;
   TaskId last_id_ = 0;
   Milliseconds stall_ = kStall;
   Milliseconds last_expiry_{0};

@@ -100,7 +100,8 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     0xd1a58eca0673a1c1, 0x88cf4c75499c267a, 0x58dcb1c22994c9f5, 0x88bc035d9f2f19d4,
     0x76088fa0c5274a23,
     // 0.4.0
-    0x5f19100d923a0762, 0xeb56d1339218c6cf, 0x8d62d5336bb388fa, 0x1a66d6b9c18bc9cc};
+    0x5f19100d923a0762, 0xeb56d1339218c6cf, 0x8d62d5336bb388fa, 0x1a66d6b9c18bc9cc,
+    0x819cf3d04ad49c2d};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

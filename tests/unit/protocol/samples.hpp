@@ -100,6 +100,8 @@ inline std::vector<Message> samples() {
       FramePermit{"door", 0.5, 1.5},
       CameraReport{10, 2.5, 2, 1, WorkerId("w1")},
       RecordsChanged{},
+      TaskAssignment{
+          {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}}, {task, 8, {}, true, {"t"}}}},
   };
 }
 

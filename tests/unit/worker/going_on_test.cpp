@@ -27,6 +27,21 @@ TEST_F(WorkerGoingOn, SaysSoWithEachHello) {
   EXPECT_EQ(published<protocol::GoesOn>(world.send(Connected{})).size(), 1U);
 }
 
+TEST_F(WorkerGoingOn, AnAssignmentReturnsOnlyTheOutputsThatItDoesNotKeep) {
+  world.receive(protocol::TaskAssignment{
+      {{.task = task_key("v1"), .epoch = 1, .inputs = {ref("a", "input")}, .kept = {"y"}},
+       {.task = task_key("v2"), .epoch = 1, .shared = {"y"}}}});
+  const auto first = effects_of<Compute>(world.tensor("v1", "a", "input"));
+  const auto next = effects_of<Compute>(world.computed(first.at(0)));
+  EXPECT_EQ(next.at(0).items.at(0).inputs.at(0).data.text(), "result");
+  const Effects effects =
+      world.send(Computed{next[0].items[0].task, {{ref("z", "end"), blob("end")}}, 7});
+  EXPECT_EQ(published<TaskDone>(effects).size(), 2U);
+  const auto sent = effects_of<SendTensor>(effects);
+  ASSERT_EQ(sent.size(), 1U);
+  EXPECT_EQ(sent[0].tensor, "z");
+}
+
 TEST_F(WorkerGoingOn, SmallResultsLeaveTogether) {
   Effects effects = world.computed(begin());
   EXPECT_TRUE(published<TaskDone>(effects).empty());
