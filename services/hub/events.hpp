@@ -142,12 +142,13 @@ struct Send {
   protocol::Message message;
   bool may_wait = false;  // It travels with the peer's next message, or after a second.
 };
-// Reads the stored feature map, verifies its digest and streams it.
+// Streams an input of a task.
 struct SendCheckpoint {
   WorkerId to;
   protocol::TaskKey task;
   Epoch epoch = 0;
   protocol::TensorRef tensor;
+  std::optional<Blob> data = {};  // Without it, the driver reads the checkpoint and verifies it.
 };
 // Forwards the stream that is arriving, as what this worker needs for that task, chunk by chunk and
 // with a number of its own; answered by RelayEnded.
@@ -192,13 +193,9 @@ struct Publish {
   bool retained = false;
   std::string correlation = {};
   JobId answer_of = {};  // not empty: AnswerSent or AnswerNotSent follows
-  bool is_line = false;  // may be in one message with others of its topic (lines.hpp)
+  bool is_line = false;  // may be in one message with others of its topic (outgoing.hpp)
   std::vector<std::pair<std::string, std::string>> properties = {};
   bool may_wait = false;  // It leaves with the next message that may not, or after a short time.
-};
-// All records of this job stay in memory, until the job's own record is deleted.
-struct KeepInMemory {
-  JobId job;
 };
 struct Persist {
   std::uint64_t token = 0;
@@ -226,8 +223,8 @@ using Log = runtime::LogLine;
 
 // Copied, moved and destroyed in one object file: a variant of so many types is slow to compile.
 struct Effect : std::variant<Send, SendCheckpoint, StartRelay, StopRelay, SendValue,
-                             SendStoredValue, StopValues, SendPart, Publish, KeepInMemory, Persist,
-                             Sync, ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
+                             SendStoredValue, StopValues, SendPart, Publish, Persist, Sync,
+                             ReadRecord, WriteBackup, ShrinkPicture, ReclaimSpace, Log> {
   using variant::variant;
   Effect(const Effect& other);
   Effect(Effect&& other) noexcept;

@@ -43,7 +43,7 @@ class Filler {
 
  private:
   store::Batch job(int number) {
-    hub::Job job;
+    hub::JobRecord job;
     job.summary.id = JobId(fmt::format("{:016x}", random_.next()));
     job.summary.model = ModelName("other");
     job.summary.plan = PlanId("other@0badcafe");

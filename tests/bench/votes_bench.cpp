@@ -64,9 +64,9 @@ class Observer {
         votes.quorum_at = seen.at;
       }
     }
-    if (const auto* run = std::get_if<protocol::Run>(&message);
-        run != nullptr && !run->digests_only) {
-      auto& votes = votes_[run->task];
+    if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&message);
+        assignment != nullptr && !assignment->steps.front().digests_only) {
+      auto& votes = votes_[assignment->steps.front().task];
       if (votes.voters.size() < kQuorum || votes.is_decided) return;
       votes.is_decided = true;
       verdict_ms_.push_back(

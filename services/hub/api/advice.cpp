@@ -51,6 +51,13 @@ std::vector<std::string> advice_of(const State& s) {
         "camera models with `--durability none`, or keep the store on an SSD.",
         bytes / 1e9));
   }
+  if (!s.violations.empty()) {
+    advice.push_back(
+        fmt::format("The hub has restarted after an internal error with job {} ({}). Please report "
+                    "this with the "
+                    "hub's log.",
+                    s.violations.back().job.text, s.violations.back().what()));
+  }
   return advice;
 }
 

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -46,22 +46,23 @@ HistoryPage select_page(const State& s, const ModelName& model, std::uint64_t af
   return page;
 }
 
-void read_page(Io& io, const std::shared_ptr<HistoryPage>& page, const Replier& reply) {
+void read_page(const State& s, Io& io, const std::shared_ptr<HistoryPage>& page,
+               const Replier& reply) {
   if (page->unread.empty()) {
     return reply(
         dump({{"results", page->results}, {"sequence", page->sequence}, {"more", page->has_more}}));
   }
-  io.read(job_key(page->unread.front()), [&io, page, reply](const Result<Blob>& record) {
-    const Result<Job> job = decode_job(record);
-    auto result = job.ok() ? parse_json_or_discard(job->answer) : nlohmann::json();
-    if (result.is_object()) {
-      page->results.push_back(std::move(result));
-    } else {
-      io.log(Log::Level::error, "record.damaged", {{"record", job_key(page->unread.front())}});
-    }
-    page->unread.pop_front();
-    read_page(io, page, reply);
-  });
+  read_job(
+      s, io, JobId(page->unread.front()), [&s, &io, page, reply](const Result<JobRecord>& job) {
+        auto result = job.ok() ? parse_json_or_discard(job->answer) : nlohmann::json();
+        if (result.is_object()) {
+          page->results.push_back(std::move(result));
+        } else {
+          io.log(Log::Level::error, "record.damaged", {{"record", job_key(page->unread.front())}});
+        }
+        page->unread.pop_front();
+        read_page(s, io, page, reply);
+      });
 }
 
 }  // namespace
@@ -73,7 +74,7 @@ void read_history(const State& s, Io& io, const bus::HistoryRequest& request,
   }
   const auto after = parse_sequence(request.after);
   if (!after.ok()) return reply(after.error());
-  read_page(io, std::make_shared<HistoryPage>(select_page(s, request.model, *after)), reply);
+  read_page(s, io, std::make_shared<HistoryPage>(select_page(s, request.model, *after)), reply);
 }
 
 }  // namespace hyps::hub

@@ -11,6 +11,7 @@
 #include "common/protocol/file_parts.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/models/models.hpp"
+#include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -66,10 +67,9 @@ void HomeAssistant::restore_sensors() {
 }
 
 // Returns null if Home Assistant is not told of the job.
-json HomeAssistant::state_of(const JobSummary& job, const std::string& answer) const {
+json HomeAssistant::state_of(const JobSummary& job, const json& result) const {
   if (s_.config.home_assistant.empty() || !job.is_discoverable || is_internal(job)) return nullptr;
-  if (outcome_of(job) != JobState::done) return nullptr;
-  return home_assistant::state_of(parse_json(answer));
+  return home_assistant::state_of(result);
 }
 
 bool HomeAssistant::may_have(const Line& line) const {
@@ -87,25 +87,24 @@ HomeAssistant::Source& HomeAssistant::source_of(const Line& line) {
   return sources_.emplace(line, std::move(source)).first->second;
 }
 
-void HomeAssistant::on_answered(const Job& job) {
-  const Line line = line_of(job.summary);
-  const json state = state_of(job.summary, job.answer);
+void HomeAssistant::on_answered(const JobSummary& job, const json& result) {
+  const Line line = line_of(job);
+  const json state = state_of(job, result);
   if (state.is_null()) return;
   if (!may_have(line)) {
     return io_.log(Log::Level::warn, "home_assistant.full",
                    {{"model", line.first.text}, {"source", line.second}});
   }
   source_of(line);
-  if (job.summary.is_durable)
-    io_.put(last_answer_key(line.first, line.second), Blob::of(dump(state)));
+  if (job.is_durable) io_.put(last_answer_key(line.first, line.second), Blob::of(dump(state)));
 }
 
-void HomeAssistant::on_finished(const Finished& job) {
-  json state = state_of(job.summary, job.answer);
-  const auto found = sources_.find(line_of(job.summary));
+void HomeAssistant::on_finished(const JobSummary& job, const json& result) {
+  json state = state_of(job, result);
+  const auto found = sources_.find(line_of(job));
   if (state.is_null() || found == sources_.end()) return;
   auto& [line, source] = *found;
-  source.latest_job = job.summary.id;
+  source.latest_job = job.id;
   source.sensors.add_result(std::move(state), s_.now.steady);
   if (io_.is_connected()) update(line, source);
 }
@@ -184,13 +183,12 @@ void HomeAssistant::tell_next_picture() {
   const JobId job = pictures_due_.front().job;
   pictures_due_.pop_front();
   if (!s_.finished.has_feature_maps(job)) return;
-  io_.read(feature_map_key(job, partition::kImageTensor),
-           [this, line](const Result<Blob>& picture) {
-             if (!picture.ok()) return;
-             io_.shrink(*picture, kThumbnailPixels, [this, line](const Result<std::string>& jpeg) {
-               if (jpeg.ok() && sources_.contains(line)) publish_picture(line, *jpeg);
-             });
-           });
+  read_tensor(s_, io_, job, partition::kImageTensor, [this, line](const Result<Blob>& picture) {
+    if (!picture.ok()) return;
+    io_.shrink(*picture, kThumbnailPixels, [this, line](const Result<std::string>& jpeg) {
+      if (jpeg.ok() && sources_.contains(line)) publish_picture(line, *jpeg);
+    });
+  });
 }
 
 void HomeAssistant::check_watched_labels(const protocol::ModelRecord& model) {

@@ -20,8 +20,8 @@ class HomeAssistant {
 
   void restore(std::map<Line, std::string> last_answers);
   // Stores the source's new state in the same write as the job's outcome.
-  void on_answered(const Job& job);
-  void on_finished(const Finished& job);
+  void on_answered(const JobSummary& job, const nlohmann::json& result);
+  void on_finished(const JobSummary& job, const nlohmann::json& result);
   // Returns whether births() has changed.
   bool on_message(const std::string& topic, const Blob& payload);
   // Of all sources, to a broker or a Home Assistant that may have forgotten them.
@@ -50,7 +50,7 @@ class HomeAssistant {
     JobId job;
     bool is_alert = false;  // It has turned a sensor on.
   };
-  [[nodiscard]] nlohmann::json state_of(const JobSummary& job, const std::string& answer) const;
+  [[nodiscard]] nlohmann::json state_of(const JobSummary& job, const nlohmann::json& result) const;
   [[nodiscard]] bool may_have(const Line& line) const;
   Source& source_of(const Line& line);
   void restore_sensors();

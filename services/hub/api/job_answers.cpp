@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "services/hub/jobs/results.hpp"
 #include "services/hub/storage/job_json.hpp"
 
 namespace hyps::hub {
@@ -22,7 +23,7 @@ json jobs_json(const State& s, const Question& question) {
   const auto add_newest = [&](const std::map<std::uint64_t, Job>& jobs) {
     const std::size_t most = found.size() + limit;
     for (auto job = jobs.rbegin(); job != jobs.rend() && found.size() < most; ++job) {
-      const JobSummary& summary = job->second.summary;
+      const JobSummary& summary = job->second.summary();
       if (summary.is_promised && !is_internal(summary)) add(summary);
     }
   };
@@ -42,7 +43,7 @@ json jobs_json(const State& s, const Question& question) {
   return {{"jobs", list}};
 }
 
-json job_json(const Job& job, bool input_kept, const std::vector<std::string>& waits_for) {
+json job_json(const JobRecord& job, bool input_kept, const std::vector<std::string>& waits_for) {
   json out = to_json(job.summary);
   json timeline = json::array();
   for (const auto& event : job.timeline)

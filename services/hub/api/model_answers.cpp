@@ -38,11 +38,10 @@ std::string partition_state(const State& s, const PlanState& plan, const Partiti
 std::vector<int> count_running(const State& s, const PlanId& plan) {
   std::vector<int> counts(s.plans.at(plan).plan.partitions.size());
   for (const auto& [place, job] : s.jobs.active()) {
-    if (job.summary.plan != plan) continue;
-    for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-      const Task::State state = job.tasks[i].state();
-      if (state != Task::State::idle && state != Task::State::stored)
-        ++counts[job.is_fused ? 1 : i];
+    if (job.summary().plan != plan) continue;
+    for (const Task& task : job.tasks()) {
+      if (!task.is(Task::State::idle) && !task.is(Task::State::stored))
+        ++counts[job.is_fused() ? 1 : task.index()];
     }
   }
   return counts;

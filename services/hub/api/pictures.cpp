@@ -6,8 +6,8 @@
 
 #include "common/base/json.hpp"
 #include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/json_text.hpp"
-#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -82,14 +82,13 @@ void answer_of_picture(const State& s, Io& io, const Question& question, const R
     return reply(Error{ErrorKind::not_found,
                        "no image of job '" + question.name + "' is kept (keep_feature_maps)"});
   }
-  io.read(job_key(id), [&io, id, reply, pixels = question.pixels](const Result<Blob>& record) {
-    const Result<Job> job = decode_job(record);
+  read_job(s, io, id, [&s, &io, id, reply, pixels = question.pixels](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
     const json answer = parse_json_or_discard(job->answer);
-    io.read(feature_map_key(id, partition::kImageTensor),
-            [&io, reply, answer, pixels](const Result<Blob>& picture) {
-              make_small(io, reply, answer, picture, pixels);
-            });
+    read_tensor(s, io, id, partition::kImageTensor,
+                [&io, reply, answer, pixels](const Result<Blob>& picture) {
+                  make_small(io, reply, answer, picture, pixels);
+                });
   });
 }
 

@@ -11,7 +11,7 @@
 #include "services/hub/api/status.hpp"
 #include "services/hub/api/worker_answers.hpp"
 #include "services/hub/scheduler/objections.hpp"
-#include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -28,11 +28,10 @@ Error unknown(const Question& question) {
 void answer_of_job(const State& s, Io& io, const Question& question, const Replier& reply) {
   const JobId id(question.name);
   if (const Job* job = s.jobs.find(id)) {
-    return reply(dump(job_json(*job, true, hindrances(s, *job))));
+    return reply(dump(job_json(job->record(), true, hindrances(s, *job))));
   }
   if (!s.finished.contains(id)) return reply(unknown(question));
-  io.read(job_key(id), [&s, reply](const Result<Blob>& record) {
-    const Result<Job> job = decode_job(record);
+  read_job(s, io, id, [&s, reply](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
     reply(dump(job_json(*job, s.finished.has_feature_maps(job->summary.id), {})));
   });

@@ -7,10 +7,10 @@
 #include "common/messaging/topics.hpp"
 #include "services/hub/api/advice.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/jobs/admission.hpp"
+#include "services/hub/jobs/intake.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/json_text.hpp"
-#include "services/hub/verification/spot_checks.hpp"
+#include "services/hub/verification/spot_checker.hpp"
 
 namespace hyps::hub {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "services/hub/dispatch/rebalance.hpp"
-#include "services/hub/scheduler/fusion.hpp"
-#include "services/hub/scheduler/quick.hpp"
+#include "services/hub/dispatch/dispatcher.hpp"
+#include "services/hub/scheduler/assignment.hpp"
+#include "services/hub/scheduler/capacity.hpp"
 
 namespace hyps::hub {
 
@@ -18,18 +18,13 @@ bool may_have_more(const partition::Plan& plan, const partition::Partition& part
          partition.kind != partition::Kind::report;
 }
 
-bool waits(const State& s, const PlanState& plan, const TaskPlace& at) {
-  const Task& task = at.task();
-  const auto& partition = plan.plan.partitions[at.index];
-  if (!may_have_more(plan.plan, partition)) return false;
-  if (task.is(Task::State::idle)) {
-    return task.is_due(s.now.steady) && is_ready(plan, *at.job, at.index);
-  }
-  const Attempt* attempt = movable_attempt(s, at);
+bool waits(const State& s, const Task& task) {
+  if (!may_have_more(task.plan().plan, task.partition())) return false;
+  if (task.is(Task::State::idle)) return task.is_due(s.now.steady) && task.is_ready();
+  const Attempt* attempt = movable_attempt(s, task);
   if (attempt == nullptr) return false;
   const Worker& worker = s.workers.at(attempt->worker);
-  return !is_soon_done(s, plan, at.index, worker) &&
-         worker.credits.backlog_ms(s.now.steady, key_of(*at.job, partition)) > 0;
+  return !is_short(s, task, worker) && worker.credits.backlog_ms(s.now.steady, task.key()) > 0;
 }
 
 // Whether all that were asked for are there, and somebody else could help.
@@ -68,18 +63,16 @@ void note_crowd(State& s, const PlanState& plan, const partition::Partition& par
 
 void note_crowds(State& s) {
   if (!s.io.is_connected()) return;
-  for (auto& [place, job] : s.jobs.active()) {
-    const PlanState* plan = job.plan;
-    if (plan == nullptr || job.summary.state != JobState::running) continue;
-    for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-      if (s.config.help_after_ms == 0) break;
-      if (waits(s, *plan, {&job, i})) note_crowd(s, *plan, plan->plan.partitions[i]);
+  for (const auto& [place, job] : s.jobs.active()) {
+    if (!job.is(JobState::running) || s.config.help_after_ms == 0) continue;
+    for (const Task& task : job.tasks()) {
+      if (waits(s, task)) note_crowd(s, task.plan(), task.plan().plan.partitions[task.index()]);
     }
   }
   // Fused camera frames wait before they start, so they have no task yet.
   std::set<ModelName> with_frames;
   for (const auto& [line, frame] : s.jobs.newest()) {
-    if (!s.jobs.find(frame)->summary.keeps_outputs) with_frames.insert(line.first);
+    if (!s.jobs.find(frame)->summary().keeps_outputs) with_frames.insert(line.first);
   }
   for (const auto& [model, offers] : s.offers) {
     if (offers.offers() > 0) with_frames.insert(model);

@@ -52,10 +52,8 @@ void Aliases::reveal_in(std::string& text) {
 void Aliases::hide(protocol::Message& message) {
   if (auto* assign = std::get_if<protocol::Assign>(&message)) {
     for (auto& assigned : assign->partitions) assigned.plan.text = alias_of(assigned.plan.text);
-  } else if (auto* run = std::get_if<protocol::Run>(&message)) {
-    run->task = hidden(run->task);
-  } else if (auto* next = std::get_if<protocol::GoOn>(&message)) {
-    next->task = hidden(next->task);
+  } else if (auto* assignment = std::get_if<protocol::TaskAssignment>(&message)) {
+    for (auto& step : assignment->steps) step.task = hidden(step.task);
   } else if (auto* forget = std::get_if<protocol::Forget>(&message)) {
     forget->task = hidden(forget->task);
   }

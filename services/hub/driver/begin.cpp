@@ -3,12 +3,7 @@
 #include <algorithm>
 
 #include "services/hub/files/files.hpp"
-#include "services/hub/jobs/frame_order.hpp"
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/jobs/timeline.hpp"
 #include "services/hub/storage/keys.hpp"
-#include "services/hub/tasks/recovery.hpp"
-#include "services/hub/tasks/redo.hpp"
 
 namespace hyps::hub {
 
@@ -64,77 +59,81 @@ void begin_models(State& s, Restored& restored) {
   s.workers.restore(std::move(restored.reputations));
 }
 
-void begin_finished(State& s, Job job, const Restored& restored) {
+void begin_finished(State& s, JobRecord job, const Restored& restored) {
   const JobId id = job.summary.id;
-  Finished finished;
-  finished.since = s.now.steady - age_of(s, job.summary.finished_unix_ms);
-  const auto feature_maps = restored.feature_maps.find(id);
-  finished.has_feature_maps = feature_maps != restored.feature_maps.end();
-  if (finished.has_feature_maps) finished.feature_map_bytes = feature_maps->second;
+  const Milliseconds since = s.now.steady - age_of(s, job.summary.finished_unix_ms);
   const bool is_announced = !restored.unannounced.contains(id);
-  if (!is_announced) {
-    finished.askers = std::move(job.askers);
-    finished.answer = std::move(job.answer);
-  }
-  finished.summary = std::move(job.summary);
-  s.finished.add(std::move(finished), is_announced, s.now.steady);
+  if (is_announced) job.askers.clear();
+  const std::int64_t* bytes = lookup(restored.feature_maps, id);
+  s.finished.add({std::move(job), since, bytes != nullptr, bytes != nullptr ? *bytes : 0},
+                 is_announced, s.now.steady);
 }
 
-void forget_stored(State& s, Job& job) {
-  store::Batch batch;
-  std::erase_if(job.stored, [&](const auto& item) {
-    if (item.first == partition::kImageTensor) return false;
-    batch.deletes.push_back(feature_map_key(job.summary.id, item.first));
-    batch.deletes.push_back(feature_map_ref_key(job.summary.id, item.first));
-    return true;
-  });
-  s.io.persist(std::move(batch));
-}
-
-// The votes on what was forwarded before a verdict are lost: it is voted on again.
-void redo_unconfirmed(State& s, Job& job, const Restored& restored) {
-  const auto marks = restored.unconfirmed.find(job.summary.id);
-  const PlanState* plan = job.plan;
-  if (marks == restored.unconfirmed.end() || plan == nullptr) return;
-  for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-    if (!marks->second.contains(plan->plan.partitions[i].name)) continue;
-    redo_from(s, {&job, i},
-              "the result was forwarded, and the hub restarted before its replicas agreed",
-              TakeBack::moved);
-  }
-}
-
-void begin_unfinished(State& s, Job job, const Restored& restored) {
-  job.accepted_at = s.now.steady - age_of(s, job.summary.accepted_unix_ms);
-  job.next_event += kEventIdGap;
-  job.summary.state = JobState::waiting;
-  if (const PlanState* plan = s.plans.find(job.summary.plan)) {
-    job.summary.state = JobState::running;
-    bind_plan(job, *plan);
+void begin_unfinished(JobPath& path, JobRecord record, Restored& restored) {
+  const State& s = path.state;
+  const JobId id = record.summary.id;
+  // After a violation, the job gets one more try from its image. Then it fails and, if even that
+  // restarts the hub, it is left alone like a damaged record.
+  const std::int64_t violations = count_violations(s, id);
+  if (violations > kMaxViolations) return;
+  const PlanState* plan = violations == 0 ? s.plans.find(record.summary.plan) : nullptr;
+  const Milliseconds accepted_at = s.now.steady - age_of(s, record.summary.accepted_unix_ms);
+  record.next_event += kEventIdGap;
+  Job& job = path.store.restore(std::move(record), restored.checkpoints[id], accepted_at);
+  if (plan != nullptr) {
+    path.lifecycle.start(job, *plan);
   } else {
-    job.summary.plan = {};
-    if (job.stored.size() > 1) forget_stored(s, job);
+    std::set<std::string> checkpoints;
+    for (const auto& [name, tensor] : job.tensors()) checkpoints.insert(name);
+    checkpoints.erase(partition::kImageTensor);
+    std::vector<protocol::TaskKey> marked;
+    for (const PartitionName& name : restored.unconfirmed[id]) marked.push_back({id, {}, name});
+    path.store.discard(job, checkpoints, std::move(marked));
   }
-  Job& here = add_job(s, std::move(job));
-  if (!here.stored.contains(partition::kImageTensor)) {
-    fail_job(s, here, "the stored input is lost; send it again");
-  } else if (s.models.find(here.summary.model) == nullptr) {
-    fail_job(s, here, "the model is gone; deploy it and send the input again");
-  } else {
-    redo_unconfirmed(s, here, restored);
-    if (here.summary.state == JobState::waiting) enqueue(s, here);
+  if (violations == kMaxViolations) return path.lifecycle.fail(job, kViolationError);
+  if (!job.tensors().contains(partition::kImageTensor)) {
+    return path.lifecycle.fail(job, "the stored input is lost; send it again");
+  }
+  if (!s.models.contains(job.model())) {
+    return path.lifecycle.fail(job, "the model is gone; deploy it and send the input again");
+  }
+  if (plan == nullptr) return path.lifecycle.enqueue(job);
+  for (Task& task : job.tasks()) {
+    if (!job.is(JobState::running) || !restored.unconfirmed[id].contains(task.key().partition))
+      continue;
+    path.attempts.redo(task,
+                       "the result was forwarded, and the hub restarted before its replicas agreed",
+                       Cause::moved);
   }
 }
 
-void begin_jobs(State& s, Restored& restored) {
+// A newer result may have reached the disk while an older one did not.
+void supersede_overtaken_frames(JobPath& path) {
+  const FinishedJobs& finished = path.state.finished;
+  std::map<Line, const JobSummary*> newest;
+  for (const auto& [ended, id] : finished.kept(JobState::done).jobs) {
+    const JobSummary& job = finished.at(id).summary;
+    if (job.keeps_newest) newest[line_of(job)] = &job;
+  }
+  for (Job* job : path.state.jobs.all()) {
+    const JobSummary* result = newest[line_of(job->summary())];
+    if (job->is_frame() && result != nullptr && result->sequence > job->summary().sequence) {
+      path.lifecycle.fail(*job, "superseded by " + result->id.text, result->id);
+    }
+  }
+}
+
+void begin_jobs(JobPath& path, Restored& restored) {
+  State& s = path.state;
   // Subscribers use these numbers as cursors, so they must keep rising after a restored backup.
   s.jobs.skip_to(static_cast<std::uint64_t>(std::max<std::int64_t>(0, s.now.unix_ms)) * 1000 + 1);
   // This comes first, because restoring a job can end it, which takes a new number.
-  for (const Job& job : restored.jobs) {
+  for (const JobRecord& job : restored.jobs) {
     s.jobs.skip_to(std::max(job.summary.sequence, job.summary.ended) + 1);
   }
+  std::ranges::sort(restored.jobs, {}, [](const JobRecord& job) { return job.summary.sequence; });
   std::set<JobId> known;
-  for (Job& job : restored.jobs) {
+  for (JobRecord& job : restored.jobs) {
     if (job.summary.known_image) {
       s.io.erase({job_key(job.summary.id)});  // its feature maps are orphans below
       continue;
@@ -143,7 +142,7 @@ void begin_jobs(State& s, Restored& restored) {
     if (is_finished(job.summary.state)) {
       begin_finished(s, std::move(job), restored);
     } else {
-      begin_unfinished(s, std::move(job), restored);
+      begin_unfinished(path, std::move(job), restored);
     }
   }
   store::Batch orphans;
@@ -157,36 +156,36 @@ void begin_jobs(State& s, Restored& restored) {
 
 }  // namespace
 
-void begin(State& s, Restored restored) {
+void begin(JobPath& path, Restored restored) {
+  State& s = path.state;
+  s.violations = std::move(restored.violations);
   for (const auto& what : restored.damaged) {
     s.io.log(Log::Level::error, "record.damaged", {{"record", what}});
   }
   begin_models(s, restored);
-  begin_jobs(s, restored);
-  supersede_overtaken_frames(s);
+  begin_jobs(path, restored);
+  supersede_overtaken_frames(path);
   restore_files(s, restored);
-  s.retained_inputs = std::move(restored.retained_inputs);
+  path.intake.restore(std::move(restored.retained_inputs));
   s.workers.tick(s.now.steady);
   s.tally.started_unix_ms = s.now.unix_ms;
 }
 
-void tell_resumed(State& s) {
-  for (Job* unfinished : s.jobs.all()) {
-    Job& job = *unfinished;
-    if (job.summary.state == JobState::closing) continue;
-    const PlanState* plan = job.plan;
+void tell_resumed(JobPath& path) {
+  for (Job* job : path.state.jobs.all()) {
+    if (job->is(JobState::closing)) continue;
     std::string stored;
-    for (std::size_t i = 0; i < job.tasks.size() && plan != nullptr; ++i) {
-      if (!job.tasks[i].is(Task::State::stored)) continue;
-      stored += (stored.empty() ? "" : ", ") + plan->plan.partitions[i].name.text;
+    for (const Task& task : job->tasks()) {
+      if (task.is(Task::State::stored))
+        stored += (stored.empty() ? "" : ", ") + task.key().partition.text;
     }
     TimelineEvent resumed;
     resumed.event = "resumed";
     resumed.detail = stored.empty() ? "only the input is stored so far"
                                     : "stored, and not computed again: " + stored;
-    s.io.log(Log::Level::info, "job.resumed",
-             {{"job", job.summary.id.text}, {"detail", resumed.detail}});
-    note_and_tell(s, job, std::move(resumed));
+    path.state.io.log(Log::Level::info, "job.resumed",
+                      {{"job", job->id().text}, {"detail", resumed.detail}});
+    path.lifecycle.record(*job, std::move(resumed));
   }
 }
 

@@ -1,13 +1,12 @@
 // The core's state from what the store had.
 #pragma once
 
-#include "services/hub/state/state.hpp"
-#include "services/hub/storage/restore.hpp"
+#include "services/hub/driver/core.hpp"
 
 namespace hyps::hub {
 
-void begin(State& s, Restored restored);
+void begin(JobPath& path, Restored restored);
 // At the first connection: which jobs go on, and from where.
-void tell_resumed(State& s);
+void tell_resumed(JobPath& path);
 
 }  // namespace hyps::hub

@@ -9,37 +9,17 @@
 #include "services/hub/api/status.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/dispatch/crowds.hpp"
-#include "services/hub/dispatch/dispatch.hpp"
-#include "services/hub/dispatch/rebalance.hpp"
-#include "services/hub/dispatch/results.hpp"
-#include "services/hub/dispatch/starts.hpp"
 #include "services/hub/driver/begin.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/jobs/accept.hpp"
-#include "services/hub/jobs/cancel.hpp"
-#include "services/hub/jobs/dead_letters.hpp"
-#include "services/hub/jobs/frame_order.hpp"
-#include "services/hub/jobs/migration.hpp"
-#include "services/hub/jobs/outputs.hpp"
-#include "services/hub/jobs/publishing.hpp"
-#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/jobs/retention.hpp"
-#include "services/hub/jobs/timeline.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/plans.hpp"
 #include "services/hub/models/snapshots.hpp"
 #include "services/hub/models/successors.hpp"
-#include "services/hub/tasks/delivery.hpp"
-#include "services/hub/tasks/recovery.hpp"
-#include "services/hub/tasks/redo.hpp"
-#include "services/hub/tasks/relays.hpp"
-#include "services/hub/verification/ballots.hpp"
-#include "services/hub/verification/spot_checks.hpp"
 #include "services/hub/workers/drain.hpp"
 #include "services/hub/workers/telemetry.hpp"
-#include "services/hub/workers/workers.hpp"
 
 namespace hyps::hub {
 
@@ -61,11 +41,14 @@ void drop(State& s, const Peer& peer) {
 }
 
 struct FromWorker {
-  State& s;
+  JobPath& path;
   const Peer& peer;
+  State& s = path.state;
   WorkerId id{peer.id};
-  void operator()(const protocol::Hello& m) const { on_hello(s, id, protocol::upgraded(m)); }
-  void operator()(const protocol::Pace& m) const { on_pace(s, id, m); }
+  void operator()(const protocol::Hello& m) const {
+    path.membership.on_hello(id, protocol::upgraded(m));
+  }
+  void operator()(const protocol::Pace& m) const { path.membership.on_pace(id, m); }
   void operator()(const protocol::Condition& m) const {
     on_condition(s.workers, s.io, s.due, id, m);
   }
@@ -74,10 +57,10 @@ struct FromWorker {
   }
   void operator()(const protocol::GoesOn&) const {}  // These two only declare capabilities.
   void operator()(const protocol::Capabilities&) const {}
-  void operator()(const protocol::Heartbeat& m) const { on_heartbeat(s, id, m); }
-  void operator()(const protocol::TaskDone& m) const { on_task_done(s, id, m); }
-  void operator()(const protocol::TaskFailed& m) const { on_task_failed(s, id, m); }
-  void operator()(const protocol::Lacking& m) const { on_lacking(s, id, m); }
+  void operator()(const protocol::Heartbeat& m) const { path.membership.on_heartbeat(id, m); }
+  void operator()(const protocol::TaskDone& m) const { path.collector.on_task_done(id, m); }
+  void operator()(const protocol::TaskFailed& m) const { path.collector.on_task_failed(id, m); }
+  void operator()(const protocol::Lacking& m) const { path.delivery.on_lacking(id, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
   template <typename Other>
   void operator()(const Other&) const {
@@ -87,9 +70,10 @@ struct FromWorker {
 
 // Clients, and managers, who may do all that clients may.
 struct FromClient {
-  State& s;
+  JobPath& path;
   Api& api;
   const Peer& peer;
+  State& s = path.state;
   void operator()(const protocol::Deploy& m) const { (*this)(protocol::upgraded(m)); }
   void operator()(const protocol::DeployWithOptions& m) const {
     const auto options = protocol::decode_options(m.options);
@@ -101,20 +85,20 @@ struct FromClient {
               });
   }
   void operator()(const protocol::Remove& m) const {
-    on_remove(s, peer, m);
+    on_remove(s, path.spot_checker, path.outputs, peer, m);
     api.home_assistant.forget_last_answers();
   }
   void operator()(const protocol::Query& m) const {
     if (m.what == "records" && !m.name.empty()) api.records.watch(peer, s.now.steady);
     on_query(api, peer, m);
   }
-  void operator()(const protocol::Replay& m) const { on_replay(s, peer, m); }
-  void operator()(const protocol::Cancel& m) const { on_cancel(s, peer, m); }
+  void operator()(const protocol::Replay& m) const { path.intake.on_replay(peer, m); }
+  void operator()(const protocol::Cancel& m) const { path.intake.on_cancel(peer, m); }
   void operator()(const protocol::Drain& m) const { on_drain(s, peer, m); }
   void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s.io, peer, m); }
-  void operator()(const protocol::OutputGet& m) const { on_output_get(s, peer, m); }
+  void operator()(const protocol::OutputGet& m) const { path.outputs.on_output_get(peer, m); }
   void operator()(const protocol::PutRecord& m) const { api.records.put(peer, m); }
-  void operator()(const protocol::FrameOffer& m) const { on_offer(s, peer, m); }
+  void operator()(const protocol::FrameOffer& m) const { path.dispatcher.on_offer(peer, m); }
   void operator()(const protocol::CameraReport& m) const {
     s.frame_load.report(peer.id, m, s.now.steady);
   }
@@ -127,15 +111,15 @@ struct FromClient {
   }
   void operator()(const protocol::SetPlan& m) const {
     if (!is_manager()) return drop(s, peer);
-    on_set_plan(s, peer, m);
+    on_set_plan(s, path.migration, peer, m);
   }
   void operator()(const protocol::SetRoutes& m) const {
     if (!is_manager()) return drop(s, peer);
-    on_set_routes(s, peer, m);
+    on_set_routes(s, path.attempts, peer, m);
   }
   void operator()(const protocol::ModelFailed& m) const {
     if (!is_manager()) return drop(s, peer);
-    on_model_failed(s, peer, m);
+    on_model_failed(s, path.migration, peer, m);
   }
   template <typename Other>
   void operator()(const Other&) const {
@@ -145,10 +129,13 @@ struct FromClient {
 };
 
 struct FromVoter {
-  State& s;
+  JobPath& path;
   const Peer& peer;
-  void operator()(const protocol::VoterHello& m) const { on_voter_hello(s, peer, m.again); }
-  void operator()(const protocol::Verdict& m) const { on_verdict(s, m); }
+  State& s = path.state;
+  void operator()(const protocol::VoterHello& m) const {
+    path.voting.on_voter_hello(peer, m.again);
+  }
+  void operator()(const protocol::Verdict& m) const { path.voting.on_verdict(m); }
   template <typename Other>
   void operator()(const Other&) const {
     drop(s, peer);
@@ -161,45 +148,46 @@ struct FromVoter {
 struct Handle {
   Core& core;
   State& s = core.state_;
+  JobPath& path = core.path_;
   Api& api = core.api_;
 
   void operator()(const BusConnected&) const {
     s.io.set_connected(true);
     s.due.status = true;
     api.next_status = s.now.steady;
-    if (!std::exchange(core.has_connected_, true)) tell_resumed(s);
-    on_bus_connected_again(s);
+    if (!std::exchange(core.has_connected_, true)) tell_resumed(path);
+    path.membership.on_bus_connected_again();
     api.home_assistant.tell_last_answers();
     s.gateways.begin_listening(s.now.steady);
   }
   void operator()(const BusDisconnected&) const {
     s.io.set_connected(false);
-    forget_relays(s);  // it may be there again before the round ends
+    path.delivery.forget_relays();  // it may be there again before the round ends
   }
   void operator()(const FromPeer& e) const {
     if (e.peer.role == Role::worker) {
-      std::visit(FromWorker{s, e.peer}, e.message);
+      std::visit(FromWorker{path, e.peer}, e.message);
       s.workers.learn_capabilities(WorkerId(e.peer.id), e.message);
     } else if (e.peer.role == Role::voter) {
-      std::visit(FromVoter{s, e.peer}, e.message);
+      std::visit(FromVoter{path, e.peer}, e.message);
     } else {
-      std::visit(FromClient{s, api, e.peer}, e.message);
+      std::visit(FromClient{path, api, e.peer}, e.message);
     }
   }
-  void operator()(const Beat& e) const { on_beat(s, e); }
+  void operator()(const Beat& e) const { path.membership.on_beat(e); }
   void operator()(const TensorArrived& e) const {
     if (e.peer.role != Role::worker) return drop(s, e.peer);
     note_stream(s.workers, s.io, s.due, WorkerId(e.peer.id), e.arrival);
-    on_tensor(s, WorkerId(e.peer.id), e.arrival);
+    path.collector.on_tensor(WorkerId(e.peer.id), e.arrival);
   }
-  void operator()(const InputSent& e) const { on_input_sent(s, e); }
-  void operator()(const TensorComing& e) const { on_stream_began(s, e); }
-  void operator()(const RelayEnded& e) const { on_relay_ended(s, e); }
+  void operator()(const InputSent& e) const { path.delivery.on_input_sent(e); }
+  void operator()(const TensorComing& e) const { path.delivery.on_stream_began(e); }
+  void operator()(const RelayEnded& e) const { path.delivery.on_relay_ended(e); }
   void operator()(const TensorLost& e) const {
-    end_relays_of(s, e.tensor.task);
-    on_tensor_lost(s, e);
+    path.delivery.abort_relays_from(e.tensor.task);
+    path.attempts.on_tensor_lost(e);
   }
-  void operator()(const UserInput& e) const { on_user_input(s, e); }
+  void operator()(const UserInput& e) const { path.intake.on_user_input(e); }
   void operator()(const UserQuery& e) const {
     const Status answered = on_user_query(api, e);
     if (answered.ok()) return;
@@ -211,14 +199,15 @@ struct Handle {
     if (api.home_assistant.on_message(e.topic, e.payload)) api.records.notify_watchers();
   }
   void operator()(const PeerStatus& e) const {
-    if (e.peer.role == Role::worker) on_worker_status(s, WorkerId(e.peer.id), e.online);
+    if (e.peer.role == Role::worker)
+      path.membership.on_worker_status(WorkerId(e.peer.id), e.online);
     if (e.peer.role == Role::manager && !e.online) on_manager_offline(s, e.peer);
-    if (e.peer.role == Role::voter) on_voter_status(s, e.peer, e.online);
+    if (e.peer.role == Role::voter && !e.online) path.voting.on_voter_offline(e.peer);
   }
   void operator()(const Persisted& e) const { s.io.complete(e); }
   void operator()(const Synced& e) const { s.io.complete(e); }
   void operator()(const RecordRead& e) const { s.io.complete(e); }
-  void operator()(const InputNotSent& e) const { on_input_not_sent(s, e); }
+  void operator()(const InputNotSent& e) const { path.attempts.on_input_not_sent(e); }
   void operator()(const PartsRead& e) const {
     for (const auto& [peer, file, offset, data] : e.parts) {
       if (data.ok()) {
@@ -252,7 +241,7 @@ struct Handle {
   }
   void operator()(const Tick& e) const {
     s.lag = e.lag;
-    update_frame_load(s, e.has_backlog);
+    path.dispatcher.update_frame_load(e.has_backlog);
     core.tick();
   }
 };
@@ -262,7 +251,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   state_.now = now;
   api_.home_assistant.restore(std::move(restored.last_answers));
   api_.records.restore(std::move(restored.client_records));
-  begin(state_, std::move(restored));
+  begin(path_, std::move(restored));
 }
 
 std::vector<Effect> Core::step(const Event& event, Now now) {
@@ -277,17 +266,17 @@ std::vector<Effect> Core::step(const Event& event, Now now) {
 std::vector<Effect> Core::settle(Now now) {
   State& s = state_;
   s.now = now;
-  redo_all_of_liars(s);
-  release_held_results(s);
+  path_.attempts.redo_work_of_quarantined();
+  path_.lifecycle.release_held_results();
   deliver_notices();
+  if (std::exchange(s.due.prune, false)) prune(s, s.finished, path_.store);
+  path_.store.flush();  // A job's record must name its new plan before the old one is deleted.
   if (std::exchange(s.due.plans, false)) {
     collect_plans(s);
-    assign_all(s);  // before the tasks that need it
+    path_.membership.assign_all();  // before the tasks that need it
   }
-  drop_vain_relays(s);  // they take credits
-  if (std::exchange(s.due.schedule, false)) schedule(s);
-  save_timelines(s);
-  prune(s);
+  path_.delivery.abort_stale_relays();  // they take credits
+  if (std::exchange(s.due.schedule, false)) path_.dispatcher.schedule();
   s.io.end_round();
   if (s.disk.begin_reclaim(now.steady)) s.io.emit(ReclaimSpace{});
   send_snapshots(s);
@@ -299,17 +288,22 @@ std::vector<Effect> Core::settle(Now now) {
 void Core::tick() {
   constexpr Milliseconds kPrunePeriod{60'000};
   constexpr Milliseconds kHealthPeriod{500};
+  constexpr Milliseconds kCheckPeriod{1000};
   State& s = state_;
-  lose_silent_workers(s);
-  expire_tasks(s);
-  double_stragglers(s);
+  if (s.now.steady >= next_check_) {
+    next_check_ = s.now.steady + kCheckPeriod;
+    check_invariants(s);
+  }
+  path_.membership.lose_silent_workers();
+  path_.attempts.tick();
+  path_.dispatcher.speculate();
   note_crowds(s);
   update_demands(s);
-  expire_recomputations(s);
-  promote_successors(s);
-  migrate_jobs(s);
+  path_.outputs.tick();
+  promote_successors(s, path_.migration);
+  path_.migration.tick();
   s.io.tick();
-  announce(s);
+  path_.publisher.tick();
   api_.home_assistant.tick();
   expire_files(s);
   scrubber_.tick(s);
@@ -328,13 +322,15 @@ void Core::tick() {
 void Core::deliver_notices() {
   State& s = state_;
   for (; !s.notices.empty(); s.notices.pop_front()) {
-    const auto& [kind, id] = s.notices.front();
+    const auto& [kind, id, result] = s.notices.front();
     const JobSummary* job = s.find_summary(id);
     if (job == nullptr) continue;  // It has been refused or dropped since.
-    if (kind == Notice::Kind::accepted) maybe_spot_check(s, job->model);
-    if (kind == Notice::Kind::answered) api_.home_assistant.on_answered(*s.jobs.find(id));
-    if (kind == Notice::Kind::finished) api_.home_assistant.on_finished(s.finished.at(id));
-    if (kind == Notice::Kind::spot_check_ended) end_spot_check(s, id);
+    if (kind == Notice::Kind::accepted) path_.spot_checker.maybe_start(job->model);
+    if (kind == Notice::Kind::answered) api_.home_assistant.on_answered(*job, *result);
+    if (kind == Notice::Kind::finished && result) api_.home_assistant.on_finished(*job, *result);
+    if (kind != Notice::Kind::internal_job_ended) continue;
+    const Job& ended = *s.jobs.find(id);
+    job->known_image ? path_.spot_checker.on_ended(ended) : path_.outputs.end_recomputation(ended);
   }
 }
 

@@ -10,11 +10,36 @@
 #include <vector>
 
 #include "services/hub/api/api.hpp"
+#include "services/hub/dispatch/collector.hpp"
+#include "services/hub/dispatch/dispatcher.hpp"
 #include "services/hub/files/scrub.hpp"
+#include "services/hub/jobs/outputs.hpp"
 #include "services/hub/storage/restore.hpp"
+#include "services/hub/verification/spot_checker.hpp"
+#include "services/hub/workers/workers.hpp"
 
 namespace hyps::hub {
 
+// The rules for jobs, from the lowest layer to the highest.
+struct JobPath {
+  State& state;
+  JobStore store{state};
+  Publisher publisher{state, store};
+  Lifecycle lifecycle{state, store, publisher};
+  Intake intake{state, store, publisher, lifecycle};
+  Migration migration{state, store, lifecycle};
+  OutputServer outputs{state, lifecycle, intake};
+  Delivery delivery{state, migration};
+  Replicas replicas{state, lifecycle, delivery};
+  Attempts attempts{state, store, lifecycle, delivery, replicas};
+  Voting voting{state, store, lifecycle, delivery, replicas, attempts};
+  SpotChecker spot_checker{state, lifecycle, intake, voting};
+  Membership membership{state, delivery, attempts};
+  Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};
+  Collector collector{state, store, publisher, lifecycle, delivery, replicas, attempts, voting};
+};
+
+// The constructor, step() and settle() throw InvariantViolation. The core is then unusable.
 class Core {
  public:
   // `seed` makes job ids; it should differ at each start.
@@ -37,11 +62,13 @@ class Core {
   void deliver_notices();
 
   State state_;
+  JobPath path_{state_};
   Api api_{state_, state_.io, {state_, state_.io, [this] { state_.due.status = true; }}};
   Scrubber scrubber_;
   bool has_connected_ = false;
   Milliseconds next_prune_{0};
   Milliseconds next_health_{0};
+  Milliseconds next_check_{0};
 };
 
 }  // namespace hyps::hub

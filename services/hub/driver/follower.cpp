@@ -10,8 +10,7 @@
 #include "services/hub/api/metrics.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/driver/endpoint.hpp"
-#include "services/hub/jobs/answers.hpp"
-#include "services/hub/jobs/publishing.hpp"
+#include "services/hub/jobs/results.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -91,7 +90,7 @@ class Follower {
       if (is_valid_name(input->source)) job.source = input->source;
       const bool has_own_topic = is_answer_topic(config_, input->response_topic);
       publish({has_own_topic ? input->response_topic : bus::output_topic(job.model),
-               failed_answer(job, "refused", announced_.refusal()), false, input->correlation});
+               failure_text(job, "refused", announced_.refusal()), false, input->correlation});
     }
   }
 

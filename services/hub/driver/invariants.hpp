@@ -1,5 +1,4 @@
-// What is always true of the core's state between two events. Checked after each step in debug
-// builds and in tests.
+// What is always true of the core's state between two events (README.md, "Invariants").
 #pragma once
 
 #include <string>
@@ -8,7 +7,12 @@
 
 namespace hyps::hub {
 
-// The first that does not hold; empty: all do.
+// Checks the jobs that are running or closing, with their credits and ballots. Its cost does not
+// grow with the queues. It throws InvariantViolation.
+void check_invariants(const State& s);
+
+// Also checks the queues and the finished jobs, for tests and debug builds. It returns the first
+// violation, or an empty string.
 std::string broken_invariant(const State& s);
 
 }  // namespace hyps::hub

@@ -26,7 +26,6 @@
 #include "services/hub/driver/pulses.hpp"
 #include "services/hub/driver/relay_streams.hpp"
 #include "services/hub/storage/restore.hpp"
-#include "services/hub/storage/volatile_records.hpp"
 
 namespace hyps::hub {
 
@@ -100,7 +99,6 @@ class Rounds {
   const std::filesystem::path backup_folder_;
   Core core_;
   std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();  // taken with the next tick
-  std::shared_ptr<VolatileRecords> volatile_ = std::make_shared<VolatileRecords>();
   Aliases aliases_;
   Outgoing outgoing_;
   RelayStreams relays_;

@@ -2,11 +2,7 @@
 
 #include <algorithm>
 
-#include "services/hub/jobs/release.hpp"
-#include "services/hub/jobs/timeline.hpp"
 #include "services/hub/scheduler/objections.hpp"
-#include "services/hub/storage/job_json.hpp"
-#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -15,83 +11,97 @@ namespace {
 constexpr Milliseconds kGivenUp{30'000};  // a worker may come back in that time
 
 bool is_at_rest(const Job& job) {
-  return std::all_of(job.tasks.begin(), job.tasks.end(), [](const Task& task) {
+  return std::ranges::all_of(job.tasks(), [](const Task& task) {
     return task.is(Task::State::idle) || task.is(Task::State::stored);
   });
 }
 
-// Slices belong to the cut; all else are the same tensors in every plan of one network.
-bool is_of_any_plan(const std::string& tensor) { return tensor.find('#') == std::string::npos; }
+bool is_image(const Tensor& tensor) { return tensor.ref.tensor == partition::kImageTensor; }
 
-bool is_image(const std::string& tensor) { return tensor == partition::kImageTensor; }
+// Slices depend on the cut. Other tensors are the same in every plan of one network, unless one
+// plan sends them as uint8 and the other as fp32.
+bool fits_both(const Tensor& tensor, const PlanState& old_plan, const PlanState& new_plan) {
+  const cnn::Value* was = find_output(old_plan, tensor.ref.tensor);
+  const cnn::Value* is = find_output(new_plan, tensor.ref.tensor);
+  return tensor.ref.tensor.find('#') == std::string::npos &&
+         tensor.location != Tensor::Location::worker &&
+         (is == nullptr || was == nullptr || is->type == was->type);
+}
 
 bool can_run(const State& s, const PlanState& plan) {
   return std::ranges::all_of(
       plan.declared(), [&](const auto& partition) { return has_workers(s, plan, partition); });
 }
 
-// What the new plan has no use for is deleted.
-template <typename Keep>
-void migrate(State& s, Job& job, const PlanState& plan, const std::string& how, Keep keeps) {
-  std::vector<std::string> dropped;
-  std::erase_if(job.stored, [&](const auto& item) {
-    if (keeps(item.first)) return false;
-    dropped.push_back(item.first);
-    return true;
-  });
-  drop_tasks(s, job);  // verdicts whose result nobody has fetched
-  if (!dropped.empty()) delete_feature_maps(s, job.summary.id, std::move(dropped));
-  bind_plan(job, plan);
-  note_and_tell(s, job, {.event = "recovered", .detail = how + plan.id.text});
-  // The old plan's record goes later: should this write be lost, so is that.
-  s.io.put(job_key(job.summary.id), encode_job(job));
-  s.due.plans = s.due.schedule = true;
+}  // namespace
+
+void Migration::migrate(Job& job, const PlanState& plan,
+                        const std::function<bool(const Tensor&)>& keeps) {
+  std::set<std::string> dropped;
+  for (const auto& [name, tensor] : job.tensors()) {
+    if (!keeps(tensor)) dropped.insert(name);
+  }
+  lifecycle_.release_tasks(job);
+  store_.discard(job, dropped);
+  lifecycle_.start(job, plan);
+  due_.plans = true;
 }
 
-// Of plans that jobs began with and that are not their model's any more.
-void note_whether_they_can_run(State& s) {
-  for (const auto& [id, plan] : s.plans) {
-    const auto* model = s.models.find(plan.model);
+void Migration::tick() {
+  for (const auto& [id, plan] : plans_) {
+    const auto* model = s_.models.find(plan.model);
     const bool is_old = model != nullptr && model->plan != id;
-    s.plans.note_stalled(id, is_old && !can_run(s, plan), s.now.steady);
+    plans_.note_stalled(id, is_old && !can_run(s_, plan), s_.now.steady);
+  }
+  for (auto& [place, job] : jobs_.active()) {
+    const auto* model = s_.models.find(job.model());
+    if (!job.is(JobState::running) || model == nullptr || model->plan == job.plan()->id) continue;
+    if (!is_at_rest(job) || s_.ballots.has_unconfirmed(job.id())) continue;
+    const PlanState& current = *job.plan();
+    // Resident tensors cannot move, so the job stays on its plan while that can run.
+    const auto is_resident = [](const auto& one) {
+      return one.second.location == Tensor::Location::worker;
+    };
+    if (!current.stands_since && std::ranges::any_of(job.tensors(), is_resident)) continue;
+    const PlanState* next = plans_.find(model->plan);
+    if (next == nullptr || (model->state != "ready" && !can_run(s_, *next))) continue;
+    std::string how = "continues with plan ";
+    if (current.plan.model_digest == next->plan.model_digest) {
+      migrate(job, *next, [&](const Tensor& tensor) { return fits_both(tensor, current, *next); });
+    } else if (current.stands_since && s_.now.steady - *current.stands_since > kGivenUp) {
+      migrate(job, *next, is_image);
+      how = "the job's original model version has no workers left; restarts with plan ";
+    } else {
+      continue;
+    }
+    lifecycle_.record(job, {.event = "recovered", .detail = how + next->id.text});
   }
 }
 
-}  // namespace
+void Migration::requeue_untouched(const ModelName& model, const PlanId& plan) {
+  for (Job* job : jobs_.all()) {
+    if (!job->is(JobState::running) || job->model() != model || job->plan()->id == plan) continue;
+    if (job->tensors().size() > 1 || !job->is_idle()) continue;
+    lifecycle_.release_tasks(*job);
+    lifecycle_.enqueue(*job);
+  }
+}
 
-void migrate_jobs(State& s) {
-  note_whether_they_can_run(s);
-  for (auto& [sequence, job] : s.jobs.active()) {
-    if (job.summary.state != JobState::running || !is_at_rest(job)) continue;
-    if (s.ballots.has_unconfirmed(job.summary.id)) continue;
-    const auto* model = s.models.find(job.summary.model);
-    if (model == nullptr || model->plan == job.summary.plan) continue;
-    const PlanState* current = job.plan;
-    const PlanState* next = s.plans.find(model->plan);
-    if (current == nullptr || next == nullptr) continue;
-    if (model->state != "ready" && !can_run(s, *next)) continue;
-    if (current->plan.model_digest == next->plan.model_digest) {
-      migrate(s, job, *next, "continues with plan ", [&](const std::string& tensor) {
-        // One plan may send a feature map as uint8, and the other as fp32.
-        const cnn::Value* was = find_output(*current, tensor);
-        const cnn::Value* is = find_output(*next, tensor);
-        return is_of_any_plan(tensor) && (is == nullptr || was == nullptr || is->type == was->type);
-      });
-    } else if (current->stands_since && s.now.steady - *current->stands_since > kGivenUp) {
-      migrate(s, job, *next,
-              "the job's original model version has no workers left; restarts with plan ",
-              is_image);
+void Migration::fail_waiting(const ModelName& model, const std::string& why) {
+  for (Job* job : jobs_.all()) {
+    if (job->model() == model && job->is(JobState::waiting)) {
+      lifecycle_.fail(*job, "the model cannot be run: " + why);
     }
   }
 }
 
-void restart_job(State& s, Job& job) {
-  job.has_restarted = true;
-  ++job.summary.recoveries;
-  ++s.tally.models[job.summary.model].recovered;
-  release_kept_results(s, job);
-  migrate(s, job, *job.plan, "a band that only one worker held is lost; restarts with plan ",
-          is_image);
+void Migration::restart(Job& job) {
+  job.mark_restarted();
+  lifecycle_.release_kept_outputs(job);
+  migrate(job, *job.plan(), is_image);
+  lifecycle_.record_recovery(
+      job, {}, {},
+      "a feature map that only one worker held is lost; restarts with plan " + job.plan()->id.text);
 }
 
 }  // namespace hyps::hub

@@ -1,17 +1,37 @@
-// Jobs that began with an earlier plan of their model.
+// Migration: moves running jobs to another plan, or restarts them on their own.
 #pragma once
 
-#include "services/hub/state/state.hpp"
+#include "services/hub/jobs/lifecycle.hpp"
 
 namespace hyps::hub {
 
-// On tick. A job at rest goes on with its model's new plan when that can run: the feature maps
-// between layers that are stored stay. If the new plan is of another network (the model was
-// deployed with other files), it ends with the one it began with; only when that could not run for
-// a while does it begin anew, with its image.
-void migrate_jobs(State& s);
+class Migration : Rules {
+ public:
+  Migration(State& state, JobStore& store, Lifecycle& lifecycle)
+      : Rules(state),
+        jobs_(state.jobs),
+        plans_(state.plans),
+        store_(store),
+        lifecycle_(lifecycle) {}
 
-// Restarts a running job from its image, because a resident band is lost (scheduler/resident.hpp).
-void restart_job(State& s, Job& job);
+  // A job without a task in progress continues with its model's new plan once that can run, and
+  // keeps its checkpoints between layers. If the new plan has another network, the job finishes on
+  // the old one, and restarts only if that has had no workers for a while.
+  void tick();
+  // The model has a new plan. Its jobs that have done nothing on another plan wait again.
+  void requeue_untouched(const ModelName& model, const PlanId& plan);
+  // The model cannot be planned, so its waiting jobs fail.
+  void fail_waiting(const ModelName& model, const std::string& why);
+  // Restarts a running job from its image, because a resident tensor is lost.
+  void restart(Job& job);
+
+ private:
+  void migrate(Job& job, const PlanState& plan, const std::function<bool(const Tensor&)>& keeps);
+
+  JobTable& jobs_;
+  PlanTable& plans_;
+  JobStore& store_;
+  Lifecycle& lifecycle_;
+};
 
 }  // namespace hyps::hub

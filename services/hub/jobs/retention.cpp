@@ -2,8 +2,6 @@
 
 #include <iterator>
 
-#include "services/hub/storage/keys.hpp"
-
 namespace hyps::hub {
 
 namespace {
@@ -23,30 +21,30 @@ std::set<JobId> latest_of_each_source(const State& s) {
 }
 
 struct Pruned {
+  FinishedJobs& finished;
+  JobStore& store;
   std::set<JobId> spared;  // From the limits on counts, but not from those on age and size.
-  std::vector<JobId> records;
-  std::vector<JobId> feature_maps;
 };
 
-void drop_feature_maps_of(State& s, const Finished& job, Pruned& pruned) {
-  if (s.finished.drop_feature_maps(job.summary.id)) pruned.feature_maps.push_back(job.summary.id);
+void drop_feature_maps_of(const Finished& job, Pruned& pruned) {
+  if (pruned.finished.drop_feature_maps(job.summary.id)) pruned.store.delete_tensors(job.summary);
 }
 
-void forget_above(State& s, JobState outcome, std::int64_t most, Pruned& pruned) {
+void forget_above(const State& s, JobState outcome, std::int64_t most, Pruned& pruned) {
   const Kept& kept = s.finished.kept(outcome);
   auto at = kept.jobs.begin();
   for (auto left = std::ssize(kept.jobs); left > most; --left) {
     const JobId id = (at++)->second;
     if (s.finished.unannounced().contains(id)) continue;  // its answer is still needed
     if (pruned.spared.contains(id)) continue;
-    drop_feature_maps_of(s, s.finished.at(id), pruned);
-    s.finished.remove(id);
-    pruned.records.push_back(id);
+    drop_feature_maps_of(s.finished.at(id), pruned);
+    pruned.store.delete_record(s.finished.at(id).summary);
+    pruned.finished.remove(id);
   }
 }
 
 // Failed jobs have their input only, and a bound of their own.
-void drop_many_and_old(State& s, Pruned& pruned) {
+void drop_many_and_old(const State& s, Pruned& pruned) {
   const std::chrono::hours longest(s.config.keep_feature_maps_hours);
   const auto& kept = s.finished.kept(JobState::done).with_feature_maps;
   auto at = kept.begin();
@@ -55,27 +53,27 @@ void drop_many_and_old(State& s, Pruned& pruned) {
     const bool is_recent = s.now.steady - oldest.since <= longest;
     if (is_recent && left <= s.config.keep_feature_maps) return;
     if (is_recent && pruned.spared.contains(oldest.summary.id)) continue;
-    drop_feature_maps_of(s, oldest, pruned);
+    drop_feature_maps_of(oldest, pruned);
   }
 }
 
-void drop_above(State& s, std::int64_t most_bytes, Pruned& pruned) {
+void drop_above(const State& s, std::int64_t most_bytes, Pruned& pruned) {
   const auto& done = s.finished.kept(JobState::done).with_feature_maps;
   const auto& failed = s.finished.kept(JobState::failed).with_feature_maps;
   // One that has no room alone need not take the others along.
   for (const auto* kept : {&done, &failed}) {
     if (kept->empty()) continue;
     const Finished& newest = s.finished.at(kept->rbegin()->second);
-    if (newest.feature_map_bytes > most_bytes) drop_feature_maps_of(s, newest, pruned);
+    if (newest.feature_map_bytes > most_bytes) drop_feature_maps_of(newest, pruned);
   }
   while (s.finished.bytes() > most_bytes && !(done.empty() && failed.empty())) {
     const bool is_done = failed.empty() || (!done.empty() && *done.begin() < *failed.begin());
-    drop_feature_maps_of(s, s.finished.at((is_done ? done : failed).begin()->second), pruned);
+    drop_feature_maps_of(s.finished.at((is_done ? done : failed).begin()->second), pruned);
   }
 }
 
 // Finished jobs may use the memory that unfinished ones leave.
-void drop_volatile(State& s, Pruned& pruned) {
+void drop_volatile(const State& s, Pruned& pruned) {
   const std::int64_t limit =
       std::max<std::int64_t>(0, s.config.max_volatile_bytes - s.jobs.volatile_bytes());
   for (const JobState outcome : {JobState::failed, JobState::done}) {
@@ -83,12 +81,12 @@ void drop_volatile(State& s, Pruned& pruned) {
     auto at = kept.begin();
     while (s.finished.volatile_bytes() > limit && at != kept.end()) {
       const Finished& job = s.finished.at((at++)->second);
-      if (!job.summary.is_durable) drop_feature_maps_of(s, job, pruned);
+      if (!job.summary.is_durable) drop_feature_maps_of(job, pruned);
     }
   }
 }
 
-void drop_feature_maps(State& s, Pruned& pruned) {
+void drop_feature_maps(const State& s, Pruned& pruned) {
   drop_many_and_old(s, pruned);
   drop_volatile(s, pruned);
   if (!s.disk.has_room(0)) {
@@ -98,35 +96,14 @@ void drop_feature_maps(State& s, Pruned& pruned) {
   }
 }
 
-// When it is tried again, a job-id may have come again: what is stored under it now is needed.
-store::Batch batch_of(const State& s, const Pruned& pruned) {
-  store::Batch batch;
-  for (const JobId& id : pruned.records) {
-    if (s.find_summary(id) == nullptr) batch.deletes.push_back(job_key(id));
-  }
-  for (const JobId& id : pruned.feature_maps) {
-    if (s.finished.has_feature_maps(id) || s.jobs.contains(id)) continue;
-    batch.delete_prefixes.push_back(feature_maps_of(id));
-    batch.delete_prefixes.push_back(feature_map_refs_of(id));
-  }
-  return batch;
-}
-
 }  // namespace
 
-void prune(State& s) {
-  if (!s.due.prune) return;
-  s.due.prune = false;
-  Pruned pruned;
-  pruned.spared = latest_of_each_source(s);
+void prune(const State& s, FinishedJobs& finished, JobStore& store) {
+  Pruned pruned{finished, store, latest_of_each_source(s)};
   forget_above(s, JobState::done, s.config.keep_finished_jobs, pruned);
   forget_above(s, JobState::failed, s.config.keep_failed_jobs, pruned);
   forget_above(s, JobState::superseded, s.config.keep_finished_jobs, pruned);
   drop_feature_maps(s, pruned);
-  if (pruned.records.empty() && pruned.feature_maps.empty()) return;
-  // Again and again: on a full disk it is what makes room. Should it be lost in a crash, the next
-  // start prunes again.
-  s.io.persist_until_done([&s, pruned = std::move(pruned)] { return batch_of(s, pruned); }, [] {});
 }
 
 }  // namespace hyps::hub

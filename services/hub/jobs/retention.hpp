@@ -1,7 +1,7 @@
 // What is kept of finished jobs, and for how long.
 #pragma once
 
-#include "services/hub/state/state.hpp"
+#include "services/hub/storage/job_store.hpp"
 
 namespace hyps::hub {
 
@@ -10,6 +10,6 @@ namespace hyps::hub {
 // than keep_feature_maps_hours or beyond keep_feature_maps_percent of the disk; all of them when
 // the disk reserve is reached. Of a failed job only the input is there; it goes for want of disk
 // only.
-void prune(State& s);
+void prune(const State& s, FinishedJobs& finished, JobStore& store);
 
 }  // namespace hyps::hub

@@ -6,11 +6,9 @@
 
 #include "common/messaging/topics.hpp"
 #include "services/hub/files/files.hpp"
-#include "services/hub/jobs/recompute.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
-#include "services/hub/verification/spot_checks.hpp"
 
 namespace hyps::hub {
 
@@ -87,8 +85,7 @@ void update_demands(State& s) {
   if (s.config.help_after_ms == 0) return;
   std::map<ModelName, std::int64_t> closing;  // These wait for the disk, and not for a worker.
   for (const auto& [place, job] : s.jobs.active()) {
-    if (job.summary.state == JobState::closing && !is_internal(job.summary))
-      ++closing[job.summary.model];
+    if (job.is(JobState::closing) && !is_internal(job.summary())) ++closing[job.model()];
   }
   for (const auto& [name, model] : s.models) {
     const std::int64_t jobs = s.jobs.count(name).total() + s.offers[name].offers() - closing[name];
@@ -129,7 +126,8 @@ void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOp
   });
 }
 
-void on_remove(State& s, const Peer& peer, const protocol::Remove& remove) {
+void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const Peer& peer,
+               const protocol::Remove& remove) {
   if (s.models.find(remove.model) == nullptr) {
     return s.io.refuse(peer, remove.request,
                        {ErrorKind::not_found, "no model is called '" + remove.model.text + "'"});
@@ -139,8 +137,8 @@ void on_remove(State& s, const Peer& peer, const protocol::Remove& remove) {
                        {ErrorKind::overloaded, "the model has unfinished jobs; wait for them"});
   }
   // At once, so that no job is accepted for it in between.
-  drop_spot_checks(s, remove.model);
-  drop_recomputations(s, remove.model);
+  spot_checker.drop(remove.model);
+  outputs.drop_recomputations(remove.model);
   const auto files = s.models.remove(remove.model);
   s.jobs.remove_queue(remove.model);
   s.workers.forget_model(remove.model);

@@ -1,14 +1,16 @@
 // Models: deployed and removed by people.
 #pragma once
 
-#include "services/hub/state/state.hpp"
+#include "services/hub/jobs/outputs.hpp"
+#include "services/hub/verification/spot_checker.hpp"
 
 namespace hyps::hub {
 
 // Calls `done` once the model is written, or with the reason why it is refused.
 void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOptions& options,
                const Io::OnStatus& done);
-void on_remove(State& s, const Peer& peer, const protocol::Remove& remove);
+void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const Peer& peer,
+               const protocol::Remove& remove);
 
 // Called on every tick. Tells the managers when a stream starts or ends.
 void update_demands(State& s);

@@ -6,13 +6,10 @@
 #include <algorithm>
 
 #include "services/hub/files/files.hpp"
-#include "services/hub/jobs/jobs.hpp"
-#include "services/hub/jobs/release.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
-#include "services/hub/tasks/recovery.hpp"
 
 namespace hyps::hub {
 
@@ -56,24 +53,6 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
   return plan;
 }
 
-}  // namespace
-
-void unbind_untouched_jobs(State& s, const ModelName& model, const PlanId& plan) {
-  for (Job* unfinished : s.jobs.all()) {
-    Job& job = *unfinished;
-    const bool other = job.summary.state == JobState::running && job.summary.model == model &&
-                       job.summary.plan != plan;
-    if (!other || job.stored.size() > 1) continue;
-    const bool at_rest = std::all_of(job.tasks.begin(), job.tasks.end(),
-                                     [](const Task& task) { return task.is(Task::State::idle); });
-    if (!at_rest) continue;
-    drop_tasks(s, job);
-    enqueue(s, job);
-  }
-}
-
-namespace {
-
 // Another plan than it had has no workers yet.
 protocol::ModelRecord with_plan(protocol::ModelRecord model, const PlanId& plan) {
   if (std::exchange(model.plan, plan) == plan) return model;
@@ -88,20 +67,22 @@ bool is_better_plan(Place place, const protocol::ModelRecord& model, const PlanI
          model.state == "ready";
 }
 
-void on_plan_written(State& s, Place place, const std::shared_ptr<PlanState>& plan,
+void on_plan_written(State& s, Migration& migration, Place place,
+                     const std::shared_ptr<PlanState>& plan,
                      const std::vector<protocol::FileRef>& model_files, const Status& status) {
   const auto* model = s.models.find(place, plan->model);
   if (!status.ok() || model == nullptr || model->files != model_files) return;
   s.io.log(Log::Level::info, "plan.set", {{"model", plan->model.text}, {"plan", plan->id.text}});
   s.models.put(place, with_plan(*model, plan->id));
   s.plans.put(std::move(*plan));
-  if (place == Place::model) unbind_untouched_jobs(s, model->name, model->plan);
+  if (place == Place::model) migration.requeue_untouched(model->name, model->plan);
   s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
 }
 
 }  // namespace
 
-void on_set_plan(State& s, const Peer& manager, const protocol::SetPlan& set) {
+void on_set_plan(State& s, Migration& migration, const Peer& manager,
+                 const protocol::SetPlan& set) {
   auto plan = check_set_plan(s, set);
   if (!plan.ok()) return s.io.refuse(manager, 0, plan.error().about("plan of " + set.model.text));
   Place place = *place_planned(s, set.model, set.model_files, plan->id);
@@ -117,11 +98,11 @@ void on_set_plan(State& s, const Peer& manager, const protocol::SetPlan& set) {
   store::Batch batch = batch_of(place, with_plan(model, plan->id));
   batch.puts.emplace_back(plan_key(plan->id), encode_model(to_record(*plan)));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
-  s.io.persist(std::move(batch),
-               [&s, manager, place, shared, files = set.model_files](const Status& status) {
-                 if (!status.ok()) s.io.refuse(manager, 0, status.error());
-                 on_plan_written(s, place, shared, files, status);
-               });
+  s.io.persist(std::move(batch), [&s, &migration, manager, place, shared,
+                                  files = set.model_files](const Status& status) {
+    if (!status.ok()) s.io.refuse(manager, 0, status.error());
+    on_plan_written(s, migration, place, shared, files, status);
+  });
 }
 
 namespace {
@@ -198,7 +179,7 @@ void append(store::Batch& batch, store::Batch more) {
   std::move(more.deletes.begin(), more.deletes.end(), std::back_inserter(batch.deletes));
 }
 
-void on_routes_written(State& s, const protocol::SetRoutes& set,
+void on_routes_written(State& s, Attempts& attempts, const protocol::SetRoutes& set,
                        const std::map<Place, protocol::ModelRecord>& updated,
                        const Status& status) {
   const PlanState* plan = s.plans.find(set.plan);
@@ -208,13 +189,14 @@ void on_routes_written(State& s, const protocol::SetRoutes& set,
     const auto* model = s.models.find(place, plan->model);
     if (model != nullptr && model->plan == set.plan) s.models.put(place, now);
   }
-  take_moved_tasks(s, *plan);
+  attempts.revoke_moved(*plan);
   s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
 }
 
 }  // namespace
 
-void on_set_routes(State& s, const Peer& manager, const protocol::SetRoutes& set) {
+void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
+                   const protocol::SetRoutes& set) {
   const PlanState* plan = s.plans.find(set.plan);
   if (plan == nullptr) {
     return s.io.refuse(manager, 0, {ErrorKind::not_found, "no plan is called " + set.plan.text});
@@ -229,25 +211,14 @@ void on_set_routes(State& s, const Peer& manager, const protocol::SetRoutes& set
   batch.puts.emplace_back(plan_key(set.plan), encode_model(record));
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
-  s.io.persist(std::move(batch), [&s, manager, set, updated](const Status& status) {
+  s.io.persist(std::move(batch), [&s, &attempts, manager, set, updated](const Status& status) {
     if (!status.ok()) s.io.refuse(manager, 0, status.error());
-    on_routes_written(s, set, updated, status);
+    on_routes_written(s, attempts, set, updated, status);
   });
 }
 
-namespace {
-
-// Its jobs that wait have nothing left to wait for.
-void fail_waiting_jobs(State& s, const ModelName& model, const std::string& why) {
-  for (Job* job : s.jobs.all()) {
-    if (job->summary.model != model || job->summary.state != JobState::waiting) continue;
-    fail_job(s, *job, "the model cannot be run: " + why);
-  }
-}
-
-}  // namespace
-
-void on_model_failed(State& s, const Peer& manager, const protocol::ModelFailed& failed) {
+void on_model_failed(State& s, Migration& migration, const Peer& manager,
+                     const protocol::ModelFailed& failed) {
   const auto place = place_planned(s, failed.model, failed.model_files, {});
   if (!place) {
     return s.io.refuse(manager, 0, {ErrorKind::not_found, "no such model: " + failed.model.text});
@@ -261,7 +232,7 @@ void on_model_failed(State& s, const Peer& manager, const protocol::ModelFailed&
   const bool is_over = failed.permanent && place == Place::successor;
   if (is_over) updated.files.clear();
   s.io.persist(batch_of(*place, updated),
-               [&s, failed, place, is_over, updated](const Status& status) {
+               [&s, &migration, failed, place, is_over, updated](const Status& status) {
                  const auto* found = s.models.find(*place, failed.model);
                  if (!status.ok() || found == nullptr || found->files != failed.model_files) return;
                  s.models.put(*place, updated);
@@ -269,7 +240,7 @@ void on_model_failed(State& s, const Peer& manager, const protocol::ModelFailed&
                  s.io.log(Log::Level::warn, "model.problem",
                           {{"model", failed.model.text}, {"problem", failed.problem}});
                  if (is_over) return collect_files(s, failed.model_files);
-                 if (failed.permanent) fail_waiting_jobs(s, failed.model, failed.problem);
+                 if (failed.permanent) migration.fail_waiting(failed.model, failed.problem);
                });
 }
 

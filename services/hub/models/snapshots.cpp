@@ -67,7 +67,7 @@ bool is_needed(const State& s, const PlanState& plan) {
     if (model != nullptr && model->plan == plan.id) return true;
   }
   return std::ranges::any_of(s.jobs.active(),
-                             [&](const auto& item) { return item.second.summary.plan == plan.id; });
+                             [&](const auto& item) { return item.second.plan() == &plan; });
 }
 
 protocol::Paces paces_of(const State& s) {

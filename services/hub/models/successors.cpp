@@ -5,7 +5,6 @@
 
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
-#include "services/hub/models/plans.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
@@ -39,11 +38,11 @@ bool may_succeed(State& s, const protocol::ModelRecord& successor) {
 }
 
 // First in the store, then here.
-void succeed(State& s, protocol::ModelRecord next) {
+void succeed(State& s, Migration& migration, protocol::ModelRecord next) {
   next.state = "ready";
   store::Batch batch = batch_of(Place::model, next);
   batch.deletes.push_back(successor_key(next.name));
-  s.io.persist(std::move(batch), [&s, next](const Status& status) {
+  s.io.persist(std::move(batch), [&s, &migration, next](const Status& status) {
     if (!status.ok()) return;
     const protocol::ModelRecord before = s.models.at(next.name);
     s.models.put(Place::model, next);
@@ -51,7 +50,7 @@ void succeed(State& s, protocol::ModelRecord next) {
     s.io.log(Log::Level::info, "model.succeeded",
              {{"model", next.name.text}, {"plan", next.plan.text}, {"before", before.plan.text}});
     collect_files(s, before.files);
-    unbind_untouched_jobs(s, next.name, next.plan);
+    migration.requeue_untouched(next.name, next.plan);
     s.due.snapshot = s.due.status = s.due.plans = s.due.schedule = true;
   });
 }
@@ -98,12 +97,12 @@ bool fits_nowhere(const protocol::ModelRecord& model) {
   return !model.problem.empty() && model.problem != protocol::kWaitsForWorkers;
 }
 
-void promote_successors(State& s) {
+void promote_successors(State& s, Migration& migration) {
   std::vector<protocol::ModelRecord> ready;
   for (const auto& [name, successor] : s.models.successors()) {
     if (may_succeed(s, successor)) ready.push_back(successor);
   }
-  for (protocol::ModelRecord& next : ready) succeed(s, std::move(next));
+  for (protocol::ModelRecord& next : ready) succeed(s, migration, std::move(next));
 }
 
 }  // namespace hyps::hub

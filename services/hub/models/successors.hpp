@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "services/hub/state/state.hpp"
+#include "services/hub/jobs/migration.hpp"
 
 namespace hyps::hub {
 
@@ -23,6 +23,6 @@ const protocol::ModelRecord& last_deployed(const State& s, const protocol::Model
 bool fits_nowhere(const protocol::ModelRecord& model);
 
 // Those that are ready are the models from now on. On tick.
-void promote_successors(State& s);
+void promote_successors(State& s, Migration& migration);
 
 }  // namespace hyps::hub

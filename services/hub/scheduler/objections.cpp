@@ -4,9 +4,7 @@
 
 #include <algorithm>
 
-#include "services/hub/scheduler/fusion.hpp"
-#include "services/hub/scheduler/owed_votes.hpp"
-#include "services/hub/scheduler/room.hpp"
+#include "services/hub/scheduler/capacity.hpp"
 
 namespace hyps::hub {
 
@@ -44,12 +42,13 @@ namespace {
 
 // Whether the suspect could begin now, if this worker had nothing else.
 bool waits_for(const State& s, const protocol::TaskKey& key, const WorkerId& worker) {
-  const auto at = s.jobs.find_task(key);
-  if (!at || !at->is_running() || !is_ready(at->plan(), *at->job, at->index)) return false;
-  const As as = at->partition().replication.votes() ? As::replica : As::alone;
-  return route_to(at->plan(), key.partition, worker) != nullptr &&
-         objection_to_partition(s, at->plan(), at->partition(), worker, as) == Objection::none &&
-         has_workers(s, at->plan(), at->partition());
+  const Task* task = s.jobs.find_task(key);
+  if (task == nullptr || !task->is_ready()) return false;
+  const As as = task->is_replicated() ? As::replica : As::alone;
+  return task->route_to(worker) != nullptr &&
+         objection_to_partition(s, task->plan(), task->partition(), worker, as) ==
+             Objection::none &&
+         has_workers(s, task->plan(), task->partition());
 }
 
 // A suspect gets a worker for itself alone; a worker that one waits for is given nothing else.
@@ -75,19 +74,31 @@ Objection objection_to_partition(const State& s, const PlanState& plan,
   return Objection::none;
 }
 
-Objection objection_to_task(const State& s, const PlanState& plan, const Job& job,
-                            std::size_t index, const WorkerId& id, As as) {
-  const auto& partition = plan.plan.partitions[index];
-  const Objection to_any = objection_to_partition(s, plan, partition, id, as);
+Objection objection_to_task(const State& s, const Task& task, const WorkerId& id, As as) {
+  const Objection to_any = objection_to_partition(s, task.plan(), task.partition(), id, as);
   if (to_any != Objection::none) return to_any;
   const Worker& worker = *s.workers.find(id);
   const auto owed = static_cast<std::int64_t>(worker.late.size());
   if (as == As::replica && owed >= s.config.worker_credits) return Objection::owes_votes;
-  if (owed_votes_on_inputs(s, job.summary.id, plan, partition, id) == OwedVotes::needed) {
-    return Objection::would_see;
+  for (const protocol::TaskKey& vote : owed_votes(s, task, id)) {
+    if (s.ballots.is_undecided(vote)) return Objection::would_see;
   }
-  if (!may_be_given(s, worker, key_of(job, partition))) return Objection::suspect;
-  return has_credit(s, worker, job, index) ? Objection::none : Objection::busy;
+  if (!may_be_given(s, worker, task.key())) return Objection::suspect;
+  return has_credit(s, task, worker) ? Objection::none : Objection::busy;
+}
+
+std::vector<protocol::TaskKey> owed_votes(const State& s, const Task& task,
+                                          const WorkerId& worker) {
+  std::vector<protocol::TaskKey> owed;
+  if (s.ballots.empty()) return owed;
+  for (const auto& input : task.partition().inputs) {
+    const std::size_t* producer = lookup(task.plan().producer, input.name);
+    if (producer == nullptr) continue;
+    const protocol::TaskKey& key = task.job().task(*producer).key();
+    const Attempt* replica = s.ballots.find_replica(key, worker);
+    if (replica != nullptr && replica->is_awaited()) owed.push_back(key);
+  }
+  return owed;
 }
 
 bool has_workers(const State& s, const PlanState& plan, const partition::Partition& partition) {
@@ -99,21 +110,20 @@ bool has_workers(const State& s, const PlanState& plan, const partition::Partiti
 
 namespace {
 
-void add_hindrances(const State& s, const PlanState& plan, const Job& job, std::size_t index,
-                    std::vector<std::string>& found) {
-  const auto& partition = plan.plan.partitions[index];
+void add_hindrances(const State& s, const Task& task, std::vector<std::string>& found) {
+  const auto& partition = task.partition();
   const std::string& name = partition.name.text;
-  if (!job.tasks[index].is_due(s.now.steady)) {
+  if (!task.is_due(s.now.steady)) {
     found.push_back(fmt::format("{}: the task failed and will be retried soon", name));
   }
-  const auto& routes = plan.routes_of(partition.name);
+  const auto& routes = task.routes();
   if (routes.empty()) {
     found.push_back(fmt::format("{}: no worker is assigned", name));
     return;
   }
   const As as = partition.replication.votes() ? As::replica : As::alone;
   for (const protocol::Route& route : routes) {
-    const Objection objection = objection_to_task(s, plan, job, index, route.worker, as);
+    const Objection objection = objection_to_task(s, task, route.worker, as);
     found.push_back(fmt::format("{}: {} {}", name, route.worker.text, to_string(objection)));
   }
   if (as == As::replica) {
@@ -124,16 +134,14 @@ void add_hindrances(const State& s, const PlanState& plan, const Job& job, std::
 }  // namespace
 
 std::vector<std::string> hindrances(const State& s, const Job& job) {
-  const PlanState* plan = job.plan;
-  if (job.summary.state == JobState::waiting) {
-    const protocol::ModelRecord* model = s.models.find(job.summary.model);
+  if (job.is(JobState::waiting)) {
+    const protocol::ModelRecord* model = s.models.find(job.model());
     const bool has_plan = model != nullptr && s.plans.find(model->plan) != nullptr;
     return {has_plan ? "earlier jobs of the same model" : "a plan for its model"};
   }
   std::vector<std::string> found;
-  if (job.summary.state != JobState::running || plan == nullptr) return found;
-  for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-    if (is_ready(*plan, job, i)) add_hindrances(s, *plan, job, i, found);
+  for (const Task& task : job.tasks()) {
+    if (task.is_ready()) add_hindrances(s, task, found);
   }
   return found;
 }

@@ -38,8 +38,10 @@ enum class As : std::uint8_t { alone, replica };
 Objection objection_to_partition(const State& s, const PlanState& plan,
                                  const partition::Partition& partition, const WorkerId& worker,
                                  As as);
-Objection objection_to_task(const State& s, const PlanState& plan, const Job& job,
-                            std::size_t index, const WorkerId& worker, As as);
+Objection objection_to_task(const State& s, const Task& task, const WorkerId& worker, As as);
+
+// The votes that the worker owes on the task's inputs. It could copy an output that it has seen.
+std::vector<protocol::TaskKey> owed_votes(const State& s, const Task& task, const WorkerId& worker);
 // Whether a worker that is not in quarantine, or a quorum of them, is there for the partition.
 bool has_workers(const State& s, const PlanState& plan, const partition::Partition& partition);
 

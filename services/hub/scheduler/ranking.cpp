@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "services/hub/scheduler/estimates.hpp"
 #include "services/hub/scheduler/objections.hpp"
 
 namespace hyps::hub {
@@ -31,15 +30,14 @@ const std::vector<protocol::Route>& routes_of(const PlanState& plan, std::size_t
 }
 
 // The worker to which the image's source belongs, or else the one that the planner chose.
-const protocol::Route* preferred_route(const State& s, const PlanState& plan, const Job& job,
-                                       std::size_t index) {
-  const auto& routes = routes_of(plan, index);
+const protocol::Route* preferred_route(const State& s, const Task& task) {
+  const auto& routes = task.routes();
   const auto owner = std::ranges::find_if(routes, [&](const protocol::Route& route) {
     const auto* worker = s.workers.find(route.worker);
-    return worker != nullptr && worker->sources.contains(job.summary.source);
+    return worker != nullptr && worker->sources.contains(task.job().summary().source);
   });
   const bool follows_source =
-      owner != routes.end() && !partition::is_sibling(plan.plan.partitions[index].kind);
+      owner != routes.end() && !partition::is_sibling(task.partition().kind);
   return follows_source ? &*owner : routes.data();
 }
 
@@ -47,7 +45,8 @@ Candidate assess(const State& s, const PlanState& plan, std::size_t index,
                  const protocol::Route& route) {
   const Worker& worker = s.workers.at(route.worker);
   const PartitionName& name = plan.plan.partitions[index].name;
-  Candidate candidate{.route = &route, .compute_ms = compute_ms(s, plan, index, worker)};
+  Candidate candidate{.route = &route,
+                      .compute_ms = plan.costs.compute_ms(index, worker.device, s.now.steady)};
   if (const auto failed = failed_at(worker, {plan.id, name}, s.now.steady)) {
     candidate.health = Health::failed;
     candidate.failed_at = *failed;
@@ -135,7 +134,8 @@ bool is_free_in(const State& s, const PlanState& plan, const Worker& worker, dou
 bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
                const Candidate& candidate) {
   const Worker& worker = s.workers.at(candidate.route->worker);
-  const double transfer = transfer_ms(plan, frame, *plan.fused, worker);
+  const double transfer =
+      1000 * planning::transfer_s(worker.device, static_cast<double>(frame.image_bytes()));
   return is_free_in(s, plan, worker,
                     std::max(transfer, worker.credits.round_trip_ms()) + kPrefetchMs);
 }
@@ -143,10 +143,10 @@ bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
 // Includes the tasks whose inputs are being relayed to the worker.
 double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey& except) {
   double ms = worker.credits.backlog_ms(s.now.steady);
-  for (const protocol::TaskKey& task : s.relays.expected_tasks(worker.info.id, except)) {
+  for (const protocol::TaskKey& task : s.tensors.expected_tasks(worker.info.id, except)) {
     const auto* plan = s.plans.find(task.plan);
     if (plan != nullptr) {
-      ms += compute_ms(s, *plan, *index_of(*plan, task.partition), worker);
+      ms += plan->costs.compute_ms(*index_of(*plan, task.partition), worker.device, s.now.steady);
     }
   }
   return ms;
@@ -154,61 +154,98 @@ double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey&
 
 }  // namespace
 
-std::vector<Candidate> rank(const State& s, const PlanState& plan, const Job& job,
-                            std::size_t index) {
-  const protocol::Route* preferred = preferred_route(s, plan, job, index);
-  const protocol::TaskKey key = key_of(job, plan.plan.partitions[index]);
+double transfer_ms(const Task& task, const Worker& worker) {
+  const auto is_producer = [&](const std::string& tensor) {
+    const std::size_t* index = lookup(task.plan().producer, tensor);
+    if (index == nullptr) return false;
+    const Task& producer = task.job().task(*index);
+    return producer.maker() ? producer.maker()->worker == worker.info.id
+                            : producer.with(worker.info.id) != nullptr;
+  };
+  double bytes = 0;
+  for (const auto& input : task.partition().inputs) {
+    if (is_producer(input.name)) continue;
+    const Tensor* stored = lookup(task.job().tensors(), input.name);
+    bytes += stored != nullptr ? static_cast<double>(stored->ref.bytes)
+                               : static_cast<double>(input.bytes());
+  }
+  return 1000 * planning::transfer_s(worker.device, bytes);
+}
+
+bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double factor,
+                Milliseconds minimum) {
+  const Milliseconds elapsed = s.silence_since(attempt.given);
+  if (attempt.done || elapsed <= minimum) return false;
+  const auto turnaround =
+      attempt.turnaround_ms ? attempt.turnaround_ms
+                            : task.plan().costs.turnaround_ms(
+                                  task.index(), s.workers.at(attempt.worker).device, s.now.steady);
+  return turnaround &&
+         static_cast<double>(elapsed.count()) > factor * (attempt.queued_ms + *turnaround);
+}
+
+std::vector<Candidate> rank(const State& s, const Task& task) {
+  const protocol::Route* preferred = preferred_route(s, task);
   std::vector<Candidate> candidates;
-  for (const protocol::Route& route : routes_of(plan, index)) {
-    if (job.tasks[index].with(route.worker) != nullptr) continue;
-    const Objection objection = objection_to_task(s, plan, job, index, route.worker, As::alone);
+  for (const protocol::Route& route : task.routes()) {
+    if (task.with(route.worker) != nullptr) continue;
+    const Objection objection = objection_to_task(s, task, route.worker, As::alone);
     if (!passes_by_itself(objection)) continue;
     const Worker& worker = s.workers.at(route.worker);
-    const double backlog = backlog_ms(s, worker, key);
-    Candidate& candidate = candidates.emplace_back(assess(s, plan, index, route));
+    const double backlog = backlog_ms(s, worker, task.key());
+    Candidate& candidate = candidates.emplace_back(assess(s, task.plan(), task.index(), route));
     candidate.has_credit = objection == Objection::none;
     candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
-    candidate.finish_ms =
-        std::max(backlog, transfer_ms(plan, job, index, worker)) + candidate.compute_ms;
+    candidate.finish_ms = std::max(backlog, transfer_ms(task, worker)) + candidate.compute_ms;
     if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
   }
+  // Any other worker than the holder of a resident input would make the job restart.
+  const auto lacks_input = [&](const Candidate& c) {
+    return std::ranges::any_of(task.partition().inputs, [&](const cnn::Value& input) {
+      const Tensor* tensor = lookup(task.job().tensors(), input.name);
+      return tensor != nullptr && tensor->location == Tensor::Location::worker &&
+             !(tensor->holder && tensor->holder->worker == c.route->worker);
+    });
+  };
+  if (!task.job().is_durable() && !std::ranges::all_of(candidates, lacks_input))
+    std::erase_if(candidates, lacks_input);
   sort_best_first(candidates);
   return candidates;
 }
 
-const protocol::Route* choose_route(const State& s, const PlanState& plan, const Job& job,
-                                    std::size_t index) {
-  std::vector<Candidate> candidates = rank(s, plan, job, index);
+const protocol::Route* choose_route(const State& s, const Task& task) {
+  std::vector<Candidate> candidates = rank(s, task);
   if (candidates.empty()) return nullptr;
-  if (job.summary.keeps_newest && job.is_fused) {
-    const std::vector<Candidate> usable = camera_workers(s, plan);
+  const Job& job = task.job();
+  if (job.is_frame() && job.is_fused()) {
+    const std::vector<Candidate> usable = camera_workers(s, task.plan());
     std::erase_if(candidates, [&](const Candidate& c) {
       return std::ranges::count(usable, c.route, &Candidate::route) == 0 ||
-             !is_hungry(s, plan, job, c);
+             !is_hungry(s, task.plan(), job, c);
     });
   } else if (!candidates.front().has_credit) {
-    const std::size_t jobs_per_worker = s.jobs.waiting(plan.model).size() / candidates.size();
+    const std::size_t jobs_per_worker = s.jobs.waiting(job.model()).size() / candidates.size();
     keep_worthwhile(candidates, std::max(kMaxSlowdown, static_cast<double>(jobs_per_worker)));
   }
   const auto chosen = std::ranges::find_if(candidates, &Candidate::has_credit);
   return chosen == candidates.end() ? nullptr : chosen->route;
 }
 
-bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, std::size_t index,
-                         const WorkerId& worker) {
-  if (routes_of(plan, index).size() == 1) return true;
-  std::vector<Candidate> candidates = rank(s, plan, job, index);
+bool is_best_to_continue(const State& s, const Task& task, const Worker& worker) {
+  if (task.routes().size() == 1) return true;
+  std::vector<Candidate> candidates = rank(s, task);
   // No worker can start before the inputs exist.
-  const double inputs_ms = s.workers.at(worker).credits.backlog_ms(s.now.steady);
-  const protocol::Route* preferred = preferred_route(s, plan, job, index);
+  const double inputs_ms = worker.credits.backlog_ms(s.now.steady);
+  const protocol::Route* preferred = preferred_route(s, task);
   for (Candidate& c : candidates) {
     const double own_ms = c.compute_ms * (c.route == preferred ? kPreference : 1);
-    const double transfer = transfer_ms(plan, job, index, s.workers.at(c.route->worker));
-    c.finish_ms = c.route->worker == worker ? inputs_ms + own_ms
-                                            : std::max(c.finish_ms, inputs_ms + transfer + own_ms);
+    const double transfer = transfer_ms(task, s.workers.at(c.route->worker));
+    c.finish_ms = c.route->worker == worker.info.id
+                      ? inputs_ms + own_ms
+                      : std::max(c.finish_ms, inputs_ms + transfer + own_ms);
   }
   sort_best_first(candidates);
-  return !candidates.empty() && candidates.front().route->worker == worker;
+  return !candidates.empty() && candidates.front().route->worker == worker.info.id;
 }
 
 std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame) {

@@ -1,4 +1,4 @@
-// Decides which worker gets a task, by expected finish time (README.md, "Scheduling").
+// Decides which worker gets a task, by expected finish time (README.md, "Ranking").
 #pragma once
 
 #include <vector>
@@ -6,6 +6,15 @@
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
+
+inline double compute_ms(const State& s, const Task& task, const Worker& worker) {
+  return task.plan().costs.compute_ms(task.index(), worker.device, s.now.steady);
+}
+// The time to send the inputs that the worker has not computed itself.
+double transfer_ms(const Task& task, const Worker& worker);
+// Whether the attempt has run for `minimum`, and for `factor` times as long as expected.
+bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double factor,
+                Milliseconds minimum);
 
 struct Candidate {
   enum class Health : std::uint8_t { good, loading, straggling, failed };
@@ -20,16 +29,13 @@ struct Candidate {
 };
 
 // The workers that may run the task and do not have it yet, best first.
-std::vector<Candidate> rank(const State& s, const PlanState& plan, const Job& job,
-                            std::size_t index);
+std::vector<Candidate> rank(const State& s, const Task& task);
 
 // The worker that should get the task now, or nullptr if the task should wait.
-const protocol::Route* choose_route(const State& s, const PlanState& plan, const Job& job,
-                                    std::size_t index);
+const protocol::Route* choose_route(const State& s, const Task& task);
 
 // Whether the worker that is about to compute the task's inputs should compute the task too.
-bool is_best_to_continue(const State& s, const PlanState& plan, const Job& job, std::size_t index,
-                         const WorkerId& worker);
+bool is_best_to_continue(const State& s, const Task& task, const Worker& worker);
 
 // How many workers will need another camera frame by the time that `frame` could reach them.
 // REQUIRES: the plan has a fused task.

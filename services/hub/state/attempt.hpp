@@ -55,13 +55,12 @@ struct Attempt {
   Milliseconds given{0};
   double queued_ms = 0;                      // The expected wait behind the worker's other tasks.
   std::optional<double> turnaround_ms = {};  // As predicted when it was given.
-  bool as_suspect = false;                   // when it was given (suspects.hpp)
+  bool as_suspect = false;                   // when it was given
   Lease lease = {};
-  Digest made_of =
-      {};  // of the inputs that its latest Run names: another result is not of this task
-  // Some of its inputs are not sent: another task there has them (shared_inputs.hpp).
+  Digest made_of = {};  // of the inputs that were last assigned: another result is not of this task
+  // Some of its inputs are not sent: another task there has them.
   bool shares = false;
-  std::set<std::string> resident = {};          // Outputs that stay on the worker (resident.hpp).
+  std::set<std::string> kept = {};              // Outputs that do not return from the worker.
   std::optional<protocol::TaskDone> done = {};  // as the worker has said; a replica's vote
   std::optional<Milliseconds> told = {};        // when it has said so first
   std::optional<Milliseconds> sent = {};        // when the last large input had left
@@ -100,7 +99,7 @@ struct Attempt {
   [[nodiscard]] bool is_open() const { return failure.empty() && (!done || doubted); }
   [[nodiscard]] bool is_complete() const {
     return done && std::ranges::all_of(done->outputs, [&](const auto& output) {
-             return received.contains(output.tensor);
+             return received.contains(output.tensor) || kept.contains(output.tensor);
            });
   }
 };

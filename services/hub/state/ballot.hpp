@@ -1,4 +1,4 @@
-// Ballot: what the replicas of a partition say of one task (README.md, "A ballot").
+// Ballot: what the replicas of a partition say of one task (verification/README.md, "A ballot").
 #pragma once
 
 #include <cstdint>

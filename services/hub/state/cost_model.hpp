@@ -1,4 +1,4 @@
-// Predicts how long each partition of a plan takes on each worker (README.md, "Scheduling").
+// Predicts how long each partition of a plan takes on each worker (scheduler/README.md).
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// Whether a model receives single images or a stream (README.md, "Following the load").
+// Whether a model receives single images or a stream (models/README.md, "Following the load").
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// DiskSpace: whether the disk is full, and when to reclaim deleted data (README.md, "Retention").
+// DiskSpace: whether the disk is full, and when to reclaim deleted data (jobs/README.md,
+// "Retention").
 #pragma once
 
 #include <cstdint>

@@ -27,6 +27,7 @@ void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
     bytes_ += job.feature_map_bytes;
     if (!job.summary.is_durable) volatile_bytes_ += job.feature_map_bytes;
   }
+  if (job.summary.is_durable) job.timeline = std::vector<TimelineEvent>();
   if (!is_announced) unannounced_.insert(place.second);
   rows_.insert_or_assign(place.second, std::move(job));
 }
@@ -63,7 +64,7 @@ std::vector<JobId> FinishedJobs::take_announced() {
     Finished& job = rows_.at(id);
     if (job.under_way > 0) return false;
     job.askers.clear();
-    job.answer = {};
+    if (job.summary.is_durable) job.answer = {};
     announced.push_back(id);
     return true;
   });

@@ -13,14 +13,12 @@
 
 namespace hyps::hub {
 
-struct Finished {
-  JobSummary summary;
+// A durable job keeps its timeline only in the store, and its result and askers here only until the
+// broker has the result. A job without durability keeps its whole record here.
+struct Finished : JobRecord {
   Milliseconds since{0};
   bool has_feature_maps = true;  // of a failed job: its input
   std::int64_t feature_map_bytes = 0;
-  // Until the broker has the answer (FinishedJobs::unannounced):
-  std::vector<Asker> askers;
-  std::string answer;
   bool published = false;
   int under_way = 0;  // messages with it that the broker has not acknowledged
 };

@@ -52,6 +52,10 @@ class Io {
   // The store.
   void write(store::Batch batch, OnWrite then);
   void persist(store::Batch batch, OnStatus then = {});
+  // Calls back after this event, in order with the writes, without involving the disk.
+  void defer(std::function<void()> then) {
+    persist({}, [then = std::move(then)](const Status&) { then(); });
+  }
   void put(std::string key, Blob value) { persist({{{std::move(key), std::move(value)}}, {}, {}}); }
   void erase(std::vector<std::string> keys) { persist({{}, std::move(keys), {}}); }
   // Retries with backoff, and builds the batch again each time; nullopt means that it is no longer

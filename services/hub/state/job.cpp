@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "services/hub/state/invariant.hpp"
+
 namespace hyps::hub {
 
 const char* to_string(JobState state) {
@@ -31,44 +33,261 @@ JobState outcome_of(const JobSummary& job) {
   return job.error.empty() ? JobState::done : JobState::failed;
 }
 
-const partition::Partition& partition_of(const Job& job, std::size_t index) {
-  return job.tasks[index].reuses() ? job.plan->reusing.at(index) : job.plan->plan.partitions[index];
-}
+// ---- Job ----------------------------------------------------------------------------------------
 
-bool inputs_stored(const Job& job, const partition::Partition& partition) {
-  return std::all_of(partition.inputs.begin(), partition.inputs.end(),
-                     [&](const auto& input) { return job.stored.contains(input.name); });
-}
-
-std::vector<protocol::TensorRef> inputs_of(const Job& job, const partition::Partition& partition) {
-  std::vector<protocol::TensorRef> inputs;
-  for (const auto& input : partition.inputs) inputs.push_back(job.stored.at(input.name));
-  return inputs;
-}
-
-bool outputs_stored(const Job& job, const partition::Partition& partition) {
-  return std::all_of(partition.outputs.begin(), partition.outputs.end(),
-                     [&](const auto& output) { return job.stored.contains(output.name); });
-}
-
-protocol::TaskKey key_of(const Job& job, const partition::Partition& partition) {
-  return {job.summary.id, job.summary.plan, partition.name};
-}
-
-void bind_plan(Job& job, const PlanState& plan) {
-  job.plan = &plan;
-  job.summary.plan = plan.id;
-  job.summary.partitions = std::ssize(plan.declared());
-  job.is_fused = false;
-  job.summary.stored = 0;
-  job.tasks.assign(plan.plan.partitions.size(), {});
-  job.made_by.clear();
-  job.resident.clear();
-  for (std::size_t i = 0; i < job.tasks.size(); ++i) {
-    if (!outputs_stored(job, plan.plan.partitions[i])) continue;
-    job.tasks[i].mark_stored();
-    ++job.summary.stored;
+Job::Job(JobRecord record, const Tensors& tensors, Milliseconds accepted_at,
+         std::set<JobId>* unsaved)
+    : record_(std::move(record)),
+      tensors_(tensors),
+      accepted_at_(accepted_at),
+      unsaved_(unsaved),
+      place_(summary().sequence) {
+  record_.summary.state = summary().is_promised ? JobState::waiting : JobState::accepting;
+  record_.summary.plan = {};
+  if (const Tensor* image = lookup(tensors_, partition::kImageTensor)) {
+    image_bytes_ = static_cast<std::int64_t>(image->ref.bytes);
   }
+}
+
+bool Job::has_all(const std::vector<cnn::Value>& tensors) const {
+  return std::ranges::all_of(tensors, [&](const auto& one) { return tensors_.contains(one.name); });
+}
+
+bool Job::has_resident(const std::vector<cnn::Value>& tensors) const {
+  return !is_durable() && std::ranges::any_of(tensors, [&](const cnn::Value& value) {
+    const Tensor* tensor = lookup(tensors_, value.name);
+    return tensor != nullptr && tensor->location == Tensor::Location::worker;
+  });
+}
+
+std::span<Task> Job::tasks() {
+  if (plan_ == nullptr) return {};
+  return is_fused_ ? std::span(tasks_).last(1) : std::span(tasks_).first(plan_->declared().size());
+}
+
+bool Job::is_idle() const {
+  return std::ranges::all_of(tasks_, [](const Task& task) { return task.is(Task::State::idle); });
+}
+
+void Job::set_state(JobState state, std::initializer_list<JobState> from) {
+  require(std::ranges::count(from, summary().state) > 0, id(), "a job changes state out of order");
+  record_.summary.state = state;
+}
+
+void Job::become_waiting() {
+  require(is_idle(), id(), "a job returns to its queue while a task has begun");
+  set_state(JobState::waiting, {JobState::accepting, JobState::waiting, JobState::running});
+  plan_ = nullptr;
+  record_.summary.plan = {};
+  tasks_.clear();
+  is_fused_ = false;
+}
+
+void Job::become_running(const PlanState& plan) {
+  require(std::ranges::all_of(tasks_, [](const Task& task) { return task.attempts().empty(); }),
+          id(), "a job changes its plan while a worker has one of its tasks");
+  set_state(JobState::running, {JobState::waiting, JobState::running});
+  plan_ = &plan;
+  record_.summary.plan = plan.id;
+  record_.summary.partitions = std::ssize(plan.declared());
+  record_.summary.stored = 0;
+  is_fused_ = false;
+  hold_.reset();
+  tasks_.clear();
+  tasks_.reserve(plan.plan.partitions.size());
+  for (std::size_t i = 0; i < plan.plan.partitions.size(); ++i) tasks_.emplace_back(*this, i);
+}
+
+void Job::become_closing(std::string error, JobId superseded_by, std::uint64_t sequence, Now now) {
+  require(!error.empty() || is(JobState::running), id(), "a job succeeds without having run");
+  set_state(JobState::closing, {JobState::waiting, JobState::running});
+  record_.summary.error = std::move(error);
+  record_.summary.superseded_by = std::move(superseded_by);
+  record_.summary.ended = sequence;
+  record_.summary.finished_unix_ms = now.unix_ms;
+  record_.summary.latency_ms = age_ms(now.steady);
+  hold_.reset();
+}
+
+JobRecord Job::become_finished() {
+  require(!record_.answer.empty(), id(), "a job finishes without a result");
+  set_state(outcome_of(summary()), {JobState::closing});
+  return std::move(record_);
+}
+
+void Job::promise() {
+  require(!is(JobState::accepting), id(), "a job is promised before it is written");
+  record_.summary.is_promised = true;
+}
+
+void Job::add_asker(const Asker& asker) {
+  auto& askers = record_.askers;
+  if (askers.size() < kMaxAskers && std::ranges::count(askers, asker) == 0) askers.push_back(asker);
+}
+
+TimelineEvent Job::add_event(TimelineEvent event, Now now, std::size_t max_events) {
+  event.n = record_.next_event++;
+  event.unix_ms = now.unix_ms;
+  event.ms = age_ms(now.steady);
+  if (record_.timeline.size() >= max_events) record_.timeline.erase(record_.timeline.begin() + 1);
+  // The start of a task is written with its checkpoint.
+  if (unsaved_ != nullptr && event.event != "started") unsaved_->insert(id());
+  return record_.timeline.emplace_back(std::move(event));
+}
+
+void Job::set_pending(const TimelineEvent& event, bool is_pending) {
+  if (is_pending) pending_events_.insert(event.n);
+  if (!is_pending) pending_events_.erase(event.n);
+}
+
+void Job::set_fused(bool is_fused) {
+  require(is(JobState::running) && plan_->fused && is_idle(), id(),
+          "a job changes its form while a task has begun");
+  is_fused_ = is_fused;
+}
+
+void Job::set_answer(std::string answer, std::string best, std::shared_ptr<nlohmann::json> result,
+                     std::string deployment) {
+  require(is(JobState::closing) && record_.answer.empty(), id(), "a job gets a second result");
+  record_.answer = std::move(answer);
+  record_.summary.best = std::move(best);
+  record_.fused_deployment = std::move(deployment);
+  result_ = std::move(result);
+}
+
+void Job::check_invariants() const {
+  if (!is(JobState::closing)) {
+    require(tensors_.contains(partition::kImageTensor), id(), "a job has lost its image");
+    require(!tensors_.contains(partition::kAnswerTensor), id(),
+            "a job has a stored result, but no outcome");
+  }
+  for (const Task& task : tasks_) task.check_invariants();
+}
+
+// ---- Task ---------------------------------------------------------------------------------------
+
+Task::Task(Job& job, std::size_t index)
+    : job_(&job),
+      plan_(job.plan()),
+      index_(index),
+      key_{job.id(), plan_->id, plan_->plan.partitions[index].name} {
+  if (index != plan_->fused && has_outputs()) set_state(State::stored);
+}
+
+bool Task::is_ready() const {
+  return is(State::idle) && job_->is(JobState::running) &&
+         job_->is_fused() == (index_ == plan_->fused) && has_inputs();
+}
+
+bool Task::has_inputs() const { return job_->has_all(partition().inputs); }
+bool Task::has_outputs() const { return job_->has_all(partition().outputs); }
+
+std::vector<protocol::TensorRef> Task::inputs() const {
+  require(has_inputs(), "a task is sent without its inputs");
+  std::vector<protocol::TensorRef> refs;
+  for (const auto& input : partition().inputs) refs.push_back(job_->tensors().at(input.name).ref);
+  return refs;
+}
+
+std::vector<WorkerId> Task::workers() const {
+  std::vector<WorkerId> ids;
+  for (const Attempt& attempt : attempts()) ids.push_back(attempt.worker);
+  return ids;
+}
+
+const Attempt* Task::with(const WorkerId& worker) const {
+  const auto all = attempts();
+  const auto found = std::ranges::find(all, worker, &Attempt::worker);
+  return found == all.end() ? nullptr : &*found;
+}
+
+void Task::require(bool holds, const char* violation) const {
+  if (!holds) throw InvariantViolation(key_.job, key_.partition.text + ": " + violation);
+}
+
+void Task::set_state(State state) {
+  const std::int64_t partitions = index_ == plan_->fused ? job_->summary().partitions : 1;
+  if (is(State::stored)) job_->record_.summary.stored -= partitions;
+  state_ = state;
+  if (is(State::stored)) job_->record_.summary.stored += partitions;
+  check_invariants();
+}
+
+void Task::become_voting() {
+  require(is_ready() && is_replicated(), "a vote begins on a task that is not ready for one");
+  attempts_.clear();
+  set_state(State::voting);
+}
+
+Attempt& Task::become_dispatched(Attempt attempt) {
+  require(!is(State::storing) && !is(State::stored), "a task is dispatched after it was computed");
+  require(with(attempt.worker) == nullptr, "a worker gets a task that it has already");
+  if (!is(State::dispatched)) attempts_.clear();
+  attempts_.push_back(std::move(attempt));
+  set_state(State::dispatched);
+  return attempts_.back();
+}
+
+void Task::become_storing(Maker maker) {
+  Attempt* attempt = running_on(maker.worker);
+  require(attempt != nullptr && attempt->is_complete(), "outputs are stored that did not arrive");
+  attempt->received.clear();
+  maker_ = std::move(maker);
+  set_state(State::storing);
+}
+
+void Task::become_stored() {
+  require(is(State::storing), "a task is stored without having been written");
+  attempts_.clear();
+  set_state(State::stored);
+}
+
+void Task::requeue() {
+  require(!is(State::stored), "a stored task is requeued");
+  if (!attempts_.empty()) return;
+  reuses_ = false;
+  set_state(State::idle);
+}
+
+void Task::reset() {
+  attempts_.clear();
+  reuses_ = false;
+  not_before_ = {};
+  is_checked_.reset();
+  set_state(State::idle);
+}
+
+void Task::set_reuse(bool reuses) {
+  require(is(State::idle), "a task changes its inputs after it has begun");
+  reuses_ = reuses;
+}
+
+void Task::chain(Attempt attempt) {
+  require(is(State::idle), "a task is chained after it has begun");
+  attempts_ = {std::move(attempt)};
+}
+
+Attempt Task::unchain() {
+  require(chained() != nullptr, "a task has no chained attempt");
+  return std::move(std::exchange(attempts_, {}).front());
+}
+
+void Task::check_invariants() const {
+  const std::size_t count = attempts().size();
+  if (is(State::dispatched)) {
+    require(count == 1 || count == 2, "a task is not assigned to one or two workers");
+  } else {
+    require(count == (is(State::storing) ? 1 : 0), "a task has attempts that do not fit its state");
+    require(count == 0 || attempts_[0].received.empty(), "outputs are kept while they are stored");
+  }
+  if (job_->is_fused() != (index_ == plan_->fused)) {
+    return require(is(State::idle), "a job runs both fused and unfused");
+  }
+  if (is(State::dispatched) || is(State::voting)) {
+    require(has_inputs(), "a task runs although its inputs are not stored");
+  }
+  require(is(State::storing) || is(State::stored) == has_outputs() || partition().outputs.empty(),
+          "a task's state does not match its stored outputs");
 }
 
 }  // namespace hyps::hub

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <set>
 #include <string>
@@ -36,6 +37,10 @@ struct TimelineEvent {
   std::optional<std::int64_t> sent_at = {};
   std::optional<std::int64_t> computed_at = {};
 };
+
+inline bool is_outcome(const TimelineEvent& event) {
+  return event.event == "answered" || event.event == "failed" || event.event == "superseded";
+}
 
 // The pictures of one source for one model.
 using Line = std::pair<ModelName, std::string>;
@@ -83,10 +88,10 @@ struct JobSummary {
   std::optional<std::size_t> known_image;  // a spot check: nobody has asked for it
   std::string source;                      // whose picture it is; empty: nobody said
   bool keeps_newest = false;               // --keep newest
-  bool is_durable = true;                  // If false, its records exist only in memory.
+  bool is_durable = true;                  // If false, nothing of it is written.
   bool keeps_outputs = false;   // Its raw outputs must reach the hub, so it is not fused.
   bool is_discoverable = true;  // The hub announces its source to Home Assistant. Not stored.
-  JobId recomputes;             // The job whose outputs it computes again (recompute.hpp).
+  JobId recomputes;             // The job whose outputs it computes again (jobs/outputs.hpp).
   JobId superseded_by;
   std::string name;  // of the picture, for people; empty: nobody said
   std::string best;  // JSON: of its answer what a list of jobs tells
@@ -99,56 +104,117 @@ inline Line line_of(const JobSummary& job) { return {job.model, job.source}; }
 // Of one whose outcome is decided.
 JobState outcome_of(const JobSummary& job);
 
-struct HeldResult {  // See frame_order.hpp.
-  Milliseconds deadline{0};
-  std::function<void()> commit;
-};
-
-struct Job {
+// What the store holds of a job, beside its tensors.
+struct JobRecord {
   JobSummary summary;
-  std::vector<Asker> askers;
-  std::vector<TimelineEvent> timeline;
+  std::vector<Asker> askers = {};
+  std::vector<TimelineEvent> timeline = {};
   std::uint64_t next_event = 1;
-  std::set<std::uint64_t> pending_events;  // Published when the write that they report completes.
-  std::uint64_t place = 0;      // Orders waiting jobs by acceptance, and others by their start.
-  Milliseconds accepted_at{0};  // on this process's steady clock
-  std::map<std::string, protocol::TensorRef> stored;  // by tensor
-  std::set<std::string> resident;   // Stored tensors that only their worker holds (resident.hpp).
-  bool has_restarted = false;       // A resident tensor was lost, so all outputs go to the hub.
-  const PlanState* plan = nullptr;  // The plan that summary.plan names, once the job is bound.
-  std::vector<Task> tasks;          // as the plan's partitions
-  std::map<std::size_t, Maker> made_by;  // stored outputs, by partition
-  bool is_fused = false;                 // See fusion.hpp.
-  std::string fused_deployment;  // Identifies the model's files if the outputs were not kept.
-  std::optional<HeldResult> held_result;
-  std::set<std::string> intermediates;  // Feature maps that are deleted with the job's result.
-  bool remade = false;                  // a stored feature map was made once more
-  std::string answer;                   // JSON; when closing
+  std::string answer = {};            // The result as JSON, once the job is closing.
+  std::string fused_deployment = {};  // Identifies the model's files if the outputs were not kept.
 };
 
-// A running job goes by this plan from now on; partitions whose outputs are stored count as done.
-void bind_plan(Job& job, const PlanState& plan);
-// The partition as the job runs it: a tile's inputs include the overlaps that it reuses.
-const partition::Partition& partition_of(const Job& job, std::size_t index);
-bool inputs_stored(const Job& job, const partition::Partition& partition);
-// REQUIRES: they are stored.
-std::vector<protocol::TensorRef> inputs_of(const Job& job, const partition::Partition& partition);
-bool outputs_stored(const Job& job, const partition::Partition& partition);
-protocol::TaskKey key_of(const Job& job, const partition::Partition& partition);
+// An unfinished job.
+//
+//     accepting ──▶ waiting ◀──▶ running ──▶ closing ──▶ done, failed or superseded
+//                      └─────────────────────────┘
+//
+// Each transition checks its preconditions, and throws InvariantViolation. Those between the states
+// above are private, because JobTable must move the job between its queues with them.
+class Job {
+ public:
+  // A step towards publishing the result, which waits for older frames of the job's camera.
+  struct Hold {
+    Milliseconds deadline{0};
+    std::function<void()> resume;
+  };
 
-// A task with its job. REQUIRES: the job is bound to a plan.
-template <typename JobType>
-struct BasicTaskPlace {
-  JobType* job;
-  std::size_t index;
+  // The job is accepting, or waiting if it was accepted before. It adds its ID to `unsaved`
+  // whenever its record must be written. A job without durability gets nullptr there.
+  Job(JobRecord record, const Tensors& tensors, Milliseconds accepted_at, std::set<JobId>* unsaved);
+  Job(const Job&) = delete;
+  Job& operator=(const Job&) = delete;
 
-  [[nodiscard]] auto& task() const { return job->tasks[index]; }
-  [[nodiscard]] const PlanState& plan() const { return *job->plan; }
-  [[nodiscard]] const auto& partition() const { return partition_of(*job, index); }
-  [[nodiscard]] protocol::TaskKey key() const { return key_of(*job, partition()); }
-  [[nodiscard]] bool is_running() const { return job->summary.state == JobState::running; }
+  [[nodiscard]] const JobRecord& record() const { return record_; }
+  [[nodiscard]] const JobSummary& summary() const { return record_.summary; }
+  [[nodiscard]] const JobId& id() const { return summary().id; }
+  [[nodiscard]] const ModelName& model() const { return summary().model; }
+  [[nodiscard]] bool is(JobState state) const { return summary().state == state; }
+  [[nodiscard]] bool is_durable() const { return summary().is_durable; }
+  [[nodiscard]] bool is_frame() const { return summary().keeps_newest; }
+  [[nodiscard]] Milliseconds accepted_at() const { return accepted_at_; }
+  [[nodiscard]] std::int64_t age_ms(Milliseconds now) const {
+    return std::max<std::int64_t>(0, (now - accepted_at_).count());
+  }
+  [[nodiscard]] std::int64_t image_bytes() const { return image_bytes_; }
+  [[nodiscard]] const Tensors& tensors() const { return tensors_; }
+  [[nodiscard]] bool has_all(const std::vector<cnn::Value>& tensors) const;
+  [[nodiscard]] bool has_resident(const std::vector<cnn::Value>& tensors) const;
+
+  [[nodiscard]] const PlanState* plan() const { return plan_; }  // Null until the job runs.
+  // One task for each partition or, if the job is fused, one for all of them.
+  [[nodiscard]] std::span<const Task> tasks() const { return const_cast<Job*>(this)->tasks(); }
+  std::span<Task> tasks();
+  // These two also find the tasks of the other form, which are idle.
+  [[nodiscard]] const Task& task(std::size_t index) const { return tasks_[index]; }
+  Task& task(std::size_t index) { return tasks_[index]; }
+  [[nodiscard]] bool is_idle() const;  // No task has begun.
+  [[nodiscard]] bool is_fused() const { return is_fused_; }
+  [[nodiscard]] bool has_restarted() const { return has_restarted_; }
+  [[nodiscard]] bool has_recomputed() const { return has_recomputed_; }
+  [[nodiscard]] const std::optional<Hold>& hold() const { return hold_; }
+  // The result as it was parsed from the worker's output. It is null unless the job has succeeded.
+  [[nodiscard]] const std::shared_ptr<nlohmann::json>& result() const { return result_; }
+  [[nodiscard]] bool is_pending(const TimelineEvent& event) const {
+    return pending_events_.contains(event.n);
+  }
+
+  void promise();  // Its image and record are synced.
+  void add_asker(const Asker& asker);
+  // Numbers the event and adds it to the timeline, which keeps its first event and the latest ones.
+  TimelineEvent add_event(TimelineEvent event, Now now, std::size_t max_events);
+  // A pending event is published when the write that it reports completes.
+  void set_pending(const TimelineEvent& event, bool is_pending);
+  void count_recovery() { ++record_.summary.recoveries; }
+  void count_verdict() { ++record_.summary.votes; }
+  void set_fused(bool is_fused);
+  // A resident tensor was lost, so all outputs return from now on.
+  void mark_restarted() { has_restarted_ = true; }
+  void mark_recomputed() { has_recomputed_ = true; }
+  std::optional<Hold> set_hold(std::optional<Hold> hold) {
+    return std::exchange(hold_, std::move(hold));
+  }
+  void set_answer(std::string answer, std::string best = {},
+                  std::shared_ptr<nlohmann::json> result = {}, std::string deployment = {});
+
+  void check_invariants() const;
+
+ private:
+  friend class JobTable;
+  friend class Task;
+
+  void become_waiting();
+  // Partitions whose outputs are stored count as done. A running job can change its plan.
+  void become_running(const PlanState& plan);
+  // The job has succeeded if there is no error.
+  void become_closing(std::string error, JobId superseded_by, std::uint64_t sequence, Now now);
+  JobRecord become_finished();
+  void set_state(JobState state, std::initializer_list<JobState> from);
+
+  JobRecord record_;
+  const Tensors& tensors_;
+  const Milliseconds accepted_at_;  // On this process's steady clock.
+  std::set<JobId>* const unsaved_;
+  std::int64_t image_bytes_ = 0;
+  std::uint64_t place_;  // Orders waiting jobs by acceptance, and others by their start.
+  const PlanState* plan_ = nullptr;
+  std::vector<Task> tasks_;  // As the plan's partitions.
+  bool is_fused_ = false;
+  bool has_restarted_ = false;
+  bool has_recomputed_ = false;
+  std::set<std::uint64_t> pending_events_;
+  std::optional<Hold> hold_;
+  std::shared_ptr<nlohmann::json> result_;
 };
-using TaskPlace = BasicTaskPlace<Job>;
-using ConstTaskPlace = BasicTaskPlace<const Job>;
 
 }  // namespace hyps::hub

@@ -2,36 +2,20 @@
 
 #include <algorithm>
 
+#include "services/hub/state/invariant.hpp"
+
 namespace hyps::hub {
-
-namespace {
-
-std::int64_t volatile_bytes_of(const Job& job) {
-  if (job.summary.is_durable) return 0;
-  return static_cast<std::int64_t>(job.stored.at(partition::kImageTensor).bytes);
-}
-
-template <typename JobType>
-std::optional<BasicTaskPlace<JobType>> task_in(JobType* job, const protocol::TaskKey& key) {
-  if (job == nullptr || job->plan == nullptr || job->plan->id != key.plan) return std::nullopt;
-  const auto index = index_of(*job->plan, key.partition);
-  if (!index) return std::nullopt;
-  return BasicTaskPlace<JobType>{job, *index};
-}
-
-}  // namespace
 
 const Job* JobTable::find(const JobId& id) const {
   const auto at = index_.find(id);
   return at == index_.end() ? nullptr : at->second;
 }
 
-std::optional<ConstTaskPlace> JobTable::find_task(const protocol::TaskKey& key) const {
-  return task_in(find(key.job), key);
-}
-
-std::optional<TaskPlace> JobTable::find_task(const protocol::TaskKey& key) {
-  return task_in(find(key.job), key);
+const Task* JobTable::find_task(const protocol::TaskKey& key) const {
+  const Job* job = find(key.job);
+  if (job == nullptr || job->plan() == nullptr || job->plan()->id != key.plan) return nullptr;
+  const auto index = index_of(*job->plan(), key.partition);
+  return index ? &job->task(*index) : nullptr;
 }
 
 const JobTable::ByPlace& JobTable::waiting(const ModelName& model) const {
@@ -56,7 +40,7 @@ JobCounts JobTable::count(const ModelName& model) const {
   const Queue* queue = lookup(queues_, model);
   return {queue == nullptr ? 0 : std::ssize(queue->jobs) - queue->internal,
           std::ranges::count_if(active_, [&](const auto& entry) {
-            return entry.second.summary.model == model && !is_internal(entry.second.summary);
+            return entry.second.summary().model == model && !is_internal(entry.second.summary());
           })};
 }
 
@@ -64,30 +48,41 @@ std::int64_t JobTable::count(const Line& source) const {
   const Queue* queue = lookup(queues_, source.first);
   return (queue == nullptr ? 0 : queue->order.size_of(source.second)) +
          std::ranges::count_if(
-             active_, [&](const auto& entry) { return line_of(entry.second.summary) == source; });
+             active_, [&](const auto& entry) { return line_of(entry.second.summary()) == source; });
 }
 
-Job& JobTable::add(Job job) {
-  volatile_bytes_ += volatile_bytes_of(job);
-  job.place = job.summary.sequence;
+// Runs a transition, and moves the job if it enters or leaves its queue.
+template <typename Transition>
+void JobTable::move(Job& job, bool will_be_queued, Transition transition) {
+  if (is_queued(job.summary().state) == will_be_queued) return transition();
+  auto node = extract(job);
+  transition();
+  // Running jobs get workers in the order in which they started. In order of acceptance, another
+  // source's backlog would keep overtaking them.
+  job.place_ = will_be_queued ? job.summary().sequence : next_sequence();
+  insert(std::move(node));
+}
+
+Job& JobTable::add(JobRecord record, Milliseconds accepted_at) {
+  const JobId id = record.summary.id;
+  require(!contains(id), id, "a job is added twice");
+  std::set<JobId>* unsaved = record.summary.is_durable ? &unsaved_ : nullptr;
   ByPlace single;
-  Job& added = insert(single.extract(single.emplace(0, std::move(job)).first));
-  index_.emplace(added.summary.id, &added);
-  return added;
+  single.try_emplace(0, JobRecord(std::move(record)), tensors_.open(id), accepted_at, unsaved);
+  Job& job = insert(single.extract(0));
+  index_.emplace(id, &job);
+  if (!job.is_durable()) volatile_bytes_ += job.image_bytes();
+  return job;
 }
 
 Job* JobTable::enqueue(Job& job) {
-  set_state(job, JobState::waiting);
-  job.plan = nullptr;
-  job.summary.plan = {};
-  job.tasks.clear();
-  job.is_fused = false;
-  if (!job.summary.keeps_newest) return nullptr;
-  const auto [newest, is_alone] = newest_.try_emplace(line_of(job.summary), job.summary.id);
+  move(job, /*will_be_queued=*/true, [&] { job.become_waiting(); });
+  if (!job.summary().keeps_newest) return nullptr;
+  const auto [newest, is_alone] = newest_.try_emplace(line_of(job.summary()), job.summary().id);
   if (is_alone) return nullptr;
   Job* other = index_.at(newest->second);
-  if (job.summary.sequence < other->summary.sequence) return &job;
-  newest->second = job.summary.id;
+  if (job.summary().sequence < other->summary().sequence) return &job;
+  newest->second = job.summary().id;
   return other;
 }
 
@@ -101,60 +96,47 @@ Job* JobTable::next_waiting(const ModelName& model,
   Queue& queue = queues_[model];
   const auto place = queue.order.next([&](std::uint64_t at) {
     const Job& job = queue.jobs.at(at);
-    return job.summary.state == JobState::waiting && can_start(job);
+    return job.summary().state == JobState::waiting && can_start(job);
   });
   return place ? &queue.jobs.at(*place) : nullptr;
 }
 
 void JobTable::start(Job& job, const PlanState& plan) {
-  set_state(job, JobState::running);
-  bind_plan(job, plan);
+  move(job, /*will_be_queued=*/false, [&] { job.become_running(plan); });
 }
 
-void JobTable::close(Job& job) {
-  set_state(job, JobState::closing);
-  job.held_result.reset();
-  job.summary.ended = next_sequence();
+void JobTable::close(Job& job, std::string error, JobId superseded_by, Now now) {
+  move(job, /*will_be_queued=*/false, [&] {
+    job.become_closing(std::move(error), std::move(superseded_by), next_sequence(), now);
+  });
 }
 
-Job JobTable::remove(const JobId& id) {
-  Job job = std::move(extract(*index_.at(id)).mapped());
-  index_.erase(job.summary.id);
-  volatile_bytes_ -= volatile_bytes_of(job);
-  return job;
+JobRecord JobTable::finish(Job& job) { return extract_for_good(job).mapped().become_finished(); }
+
+JobTable::ByPlace::node_type JobTable::extract_for_good(const Job& job) {
+  index_.erase(job.id());
+  if (!job.is_durable()) volatile_bytes_ -= job.image_bytes();
+  return extract(job);
 }
 
 JobTable::ByPlace::node_type JobTable::extract(const Job& job) {
-  if (!is_queued(job.summary.state)) return active_.extract(job.place);
-  const auto newest = newest_.find(line_of(job.summary));
-  if (newest != newest_.end() && newest->second == job.summary.id) newest_.erase(newest);
-  Queue& queue = queues_.at(job.summary.model);
-  queue.order.remove(job.summary.source, job.place);
-  queue.internal -= is_internal(job.summary) ? 1 : 0;
-  return queue.jobs.extract(job.place);
+  if (!is_queued(job.summary().state)) return active_.extract(job.place_);
+  const auto newest = newest_.find(line_of(job.summary()));
+  if (newest != newest_.end() && newest->second == job.summary().id) newest_.erase(newest);
+  Queue& queue = queues_.at(job.summary().model);
+  queue.order.remove(job.summary().source, job.place_);
+  queue.internal -= is_internal(job.summary()) ? 1 : 0;
+  return queue.jobs.extract(job.place_);
 }
 
 Job& JobTable::insert(ByPlace::node_type node) {
   const Job& job = node.mapped();
-  node.key() = job.place;
-  if (!is_queued(job.summary.state)) return active_.insert(std::move(node)).position->second;
-  Queue& queue = queues_[job.summary.model];
-  queue.order.add(job.summary.source, job.place);
-  queue.internal += is_internal(job.summary) ? 1 : 0;
+  node.key() = job.place_;
+  if (!is_queued(job.summary().state)) return active_.insert(std::move(node)).position->second;
+  Queue& queue = queues_[job.summary().model];
+  queue.order.add(job.summary().source, job.place_);
+  queue.internal += is_internal(job.summary()) ? 1 : 0;
   return queue.jobs.insert(std::move(node)).position->second;
-}
-
-void JobTable::set_state(Job& job, JobState state) {
-  if (is_queued(job.summary.state) == is_queued(state)) {
-    job.summary.state = state;
-    return;
-  }
-  auto node = extract(job);
-  job.summary.state = state;
-  // Running jobs get workers in the order in which they started. In order of acceptance, another
-  // source's backlog would keep overtaking them.
-  job.place = is_queued(state) ? job.summary.sequence : next_sequence();
-  insert(std::move(node));
 }
 
 }  // namespace hyps::hub

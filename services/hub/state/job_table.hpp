@@ -1,4 +1,4 @@
-// JobTable: the unfinished jobs, their queues and their transitions (README.md, "Jobs").
+// JobTable: the unfinished jobs, their queues and their transitions (jobs/README.md).
 #pragma once
 
 #include <functional>
@@ -31,11 +31,15 @@ class JobTable {
     [[nodiscard]] auto end() const { return last; }
   };
 
+  explicit JobTable(TensorTable& tensors) : tensors_(tensors) {}
+
   [[nodiscard]] const Job* find(const JobId& id) const;
   Job* find(const JobId& id) { return const_cast<Job*>(std::as_const(*this).find(id)); }
   // Finds a task only if its job is bound to the plan that the key names.
-  [[nodiscard]] std::optional<ConstTaskPlace> find_task(const protocol::TaskKey& key) const;
-  std::optional<TaskPlace> find_task(const protocol::TaskKey& key);
+  [[nodiscard]] const Task* find_task(const protocol::TaskKey& key) const;
+  Task* find_task(const protocol::TaskKey& key) {
+    return const_cast<Task*>(std::as_const(*this).find_task(key));
+  }
   [[nodiscard]] bool contains(const JobId& id) const { return index_.contains(id); }
   [[nodiscard]] bool empty() const { return index_.empty(); }
   [[nodiscard]] std::size_t size() const { return index_.size(); }
@@ -58,25 +62,22 @@ class JobTable {
   std::uint64_t next_sequence() { return next_sequence_++; }
   void skip_to(std::uint64_t sequence) { next_sequence_ = std::max(next_sequence_, sequence); }
 
-  // The job's state must be accepting or waiting, or running if it is bound to a plan.
-  Job& add(Job job);
+  Job& add(JobRecord record, Milliseconds accepted_at);  // REQUIRES: its image is in the table.
   // Makes the job wait, without a plan. If its camera now has two waiting frames, this returns the
   // older one, which the caller must supersede.
   Job* enqueue(Job& job);
   // The model's next waiting job that can start, in round-robin order between sources.
   Job* next_waiting(const ModelName& model, const std::function<bool(const Job&)>& can_start);
   void start(Job& job, const PlanState& plan);
-  void close(Job& job);
-  Job remove(const JobId& id);
+  void close(Job& job, std::string error, JobId superseded_by, Now now);
+  // Both destroy the job.
+  JobRecord finish(Job& job);
+  void remove(Job& job) { extract_for_good(job); }
   void remove_queue(const ModelName& model) { queues_.erase(model); }  // REQUIRES: it is empty.
 
-  // Jobs whose records lack events that have been published.
-  void mark_unsaved(const JobId& id) { unsaved_.insert(id); }
+  // The durable jobs whose records have changed since they were written.
   std::set<JobId> take_unsaved() { return std::exchange(unsaved_, {}); }
-  // A removed job has a tombstone until its records are deleted or its ID is reused.
-  void add_tombstone(const JobId& id) { tombstones_.insert(id); }
-  void remove_tombstone(const JobId& id) { tombstones_.erase(id); }
-  [[nodiscard]] bool has_tombstone(const JobId& id) const { return tombstones_.contains(id); }
+  void mark_saved(const JobId& id) { unsaved_.erase(id); }
 
  private:
   struct Queue {
@@ -89,14 +90,16 @@ class JobTable {
   }
   ByPlace::node_type extract(const Job& job);
   Job& insert(ByPlace::node_type node);
-  void set_state(Job& job, JobState state);
+  ByPlace::node_type extract_for_good(const Job& job);
+  template <typename Transition>
+  void move(Job& job, bool will_be_queued, Transition transition);
 
+  TensorTable& tensors_;
   ByPlace active_;
   std::map<ModelName, Queue> queues_;
   std::map<JobId, Job*> index_;
   std::map<Line, JobId> newest_;
   std::set<JobId> unsaved_;
-  std::set<JobId> tombstones_;
   std::uint64_t next_sequence_ = 1;
   std::int64_t volatile_bytes_ = 0;
 };

@@ -1,4 +1,5 @@
-// The frames that gateways offer, and the order in which they may be sent (README.md, "Offers").
+// The frames that gateways offer, and the order in which they may be sent (dispatch/README.md,
+// "Offers").
 #pragma once
 
 #include <functional>

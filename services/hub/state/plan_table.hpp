@@ -43,7 +43,7 @@ struct PlanState {
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
   std::optional<std::size_t> fused;
   std::map<std::tuple<PartitionName, std::string, Way>, Traffic> traffic;
-  // An old plan's: since when a partition has no worker that is there (migration.hpp).
+  // An old plan's: since when a partition has no worker that is there (jobs/migration.hpp).
   std::optional<Milliseconds> stands_since;
   std::optional<Milliseconds> routed_since;  // a successor's: every partition has a worker
 

@@ -8,7 +8,7 @@
 
 namespace hyps::hub {
 
-struct Crowd {                        // tasks of a partition that wait (crowds.hpp)
+struct Crowd {                        // tasks of a partition that wait (dispatch/crowds.hpp)
   std::optional<Milliseconds> since;  // nullopt: it has just been answered with one more worker
   Milliseconds last{0};
   Milliseconds until{0};

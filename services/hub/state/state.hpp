@@ -9,18 +9,17 @@
 
 #include "common/base/random.hpp"
 #include "services/hub/config.hpp"
-#include "services/hub/state/allowance.hpp"
 #include "services/hub/state/ballot_box.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
 #include "services/hub/state/frame_load.hpp"
 #include "services/hub/state/gateway_table.hpp"
+#include "services/hub/state/invariant.hpp"
 #include "services/hub/state/io.hpp"
 #include "services/hub/state/job_table.hpp"
 #include "services/hub/state/model_catalog.hpp"
 #include "services/hub/state/offer_table.hpp"
 #include "services/hub/state/plan_table.hpp"
-#include "services/hub/state/relay_table.hpp"
 #include "services/hub/state/scale_out.hpp"
 #include "services/hub/state/suspect_table.hpp"
 #include "services/hub/state/tally.hpp"
@@ -34,23 +33,17 @@ struct Notice {
     accepted,
     answered,  // Its result is being written.
     finished,
-    spot_check_ended,
+    internal_job_ended,
   };
   Kind kind;
   JobId job;
+  std::shared_ptr<const nlohmann::json> result = {};  // Once the job has succeeded.
 };
 
 struct Managers {
   std::set<std::string> online;
   std::uint64_t snapshot_version = 0;
   Milliseconds next_snapshot{0};
-};
-
-struct Recomputation {  // See recompute.hpp.
-  JobId job;            // Empty while the image is being read.
-  Milliseconds last_used{0};
-  bool is_finished = false;
-  std::vector<std::function<void(const Result<const Job*>&)>> waiters;
 };
 
 struct State {
@@ -61,7 +54,7 @@ struct State {
 
   // Finds a finished or unfinished job.
   [[nodiscard]] const JobSummary* find_summary(const JobId& id) const {
-    if (const Job* job = jobs.find(id)) return &job->summary;
+    if (const Job* job = jobs.find(id)) return &job->summary();
     return finished.contains(id) ? &finished.at(id).summary : nullptr;
   }
 
@@ -80,14 +73,14 @@ struct State {
 
   DiskSpace disk{config.disk_reserve_bytes};
   Io io{now, due, disk};
-  JobTable jobs;
+  TensorTable tensors;
+  JobTable jobs{tensors};
   FinishedJobs finished;
   WorkerRegistry workers;
   ModelCatalog models;
   PlanTable plans;
   FileStore files;
   BallotBox ballots{random.next() >> 1U};
-  RelayTable relays;
   SuspectTable suspects;
   ScaleOut crowds;
   OfferTable offers;
@@ -95,12 +88,21 @@ struct State {
   GatewayTable gateways;
 
   // Each of these is changed only by the rules that its comment names.
-  Allowance allowance;                                 // jobs/accept
-  std::map<std::string, std::string> retained_inputs;  // jobs/retained_inputs
-  std::map<JobId, Recomputation> recomputations;       // jobs/recompute
-  SpotChecks spot_checks;                              // verification/spot_*
-  Managers managers;                                   // models/snapshots
-  bus::Announcement control;                           // driver/core
+  SpotChecks spot_checks;                      // verification/spot_checker
+  Managers managers;                           // models/snapshots
+  bus::Announcement control;                   // driver/core
+  std::vector<InvariantViolation> violations;  // driver/begin; they have restarted the hub.
+};
+
+// The base of the classes that hold the rules for jobs. They may read the whole state, emit effects
+// and count, but change only the owners that they have as members.
+class Rules {
+ protected:
+  explicit Rules(State& state) : s_(state), io_(state.io), due_(state.due), tally_(state.tally) {}
+  const State& s_;
+  Io& io_;
+  Due& due_;
+  Tally& tally_;
 };
 
 }  // namespace hyps::hub

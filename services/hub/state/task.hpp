@@ -1,15 +1,22 @@
-// Task: one partition of a running job. Its state changes only here (README.md, "Tasks").
+// Task: the part of a job between two checkpoints.
+//
+//     idle ──▶ dispatched ──▶ storing ──▶ stored       Any state can return to idle.
+//       └──▶ voting ──┘
+//
+// Each transition checks its preconditions, and throws InvariantViolation. They are in job.cpp.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "services/hub/state/attempt.hpp"
+#include "services/hub/state/plan_table.hpp"
+#include "services/hub/state/tensor_table.hpp"
 
 namespace hyps::hub {
+
+class Job;
 
 class Task {
  public:
@@ -21,28 +28,48 @@ class Task {
     stored,
   };
 
+  // The task is stored if its outputs are, and idle otherwise.
+  Task(Job& job, std::size_t index);
+
+  [[nodiscard]] const Job& job() const { return *job_; }
+  Job& job() { return *job_; }
+  [[nodiscard]] const PlanState& plan() const { return *plan_; }
+  [[nodiscard]] std::size_t index() const { return index_; }  // In the plan's partitions.
+  [[nodiscard]] const protocol::TaskKey& key() const { return key_; }
+  // The partition as the task runs it: a tile's inputs include the overlaps that it reuses.
+  [[nodiscard]] const partition::Partition& partition() const {
+    return reuses_ ? plan_->reusing.at(index_) : plan_->plan.partitions[index_];
+  }
+  [[nodiscard]] bool is_replicated() const { return partition().replication.votes(); }
+  [[nodiscard]] const std::vector<protocol::Route>& routes() const {
+    return plan_->routes_of(key_.partition);
+  }
+  [[nodiscard]] const protocol::Route* route_to(const WorkerId& worker) const {
+    return hub::route_to(*plan_, key_.partition, worker);
+  }
+
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] bool is(State state) const { return state_ == state; }
+  // Whether the running job needs this task, no worker has it, and its inputs are stored.
+  [[nodiscard]] bool is_ready() const;
+  [[nodiscard]] bool is_due(Milliseconds now) const { return not_before_ <= now; }
+  [[nodiscard]] bool has_inputs() const;
+  [[nodiscard]] bool has_outputs() const;
+  [[nodiscard]] std::vector<protocol::TensorRef> inputs() const;  // REQUIRES: has_inputs().
   [[nodiscard]] std::int64_t failures() const { return failures_; }
   [[nodiscard]] std::int64_t losses() const { return losses_; }  // Workers that vanished with it.
   // Whether a tile takes its neighbours' overlaps as inputs. All its attempts do the same.
   [[nodiscard]] bool reuses() const { return reuses_; }
-  [[nodiscard]] bool is_due(Milliseconds now) const { return not_before_ <= now; }
+  // The process whose outputs were taken last.
+  [[nodiscard]] const std::optional<Maker>& maker() const { return maker_; }
 
   // The attempts that were assigned to workers. A chained attempt is not among them.
   [[nodiscard]] std::span<const Attempt> attempts() const {
     return std::span(attempts_).first(is(State::idle) ? 0 : attempts_.size());
   }
   // The workers of those attempts, for a loop that may end them.
-  [[nodiscard]] std::vector<WorkerId> workers() const {
-    std::vector<WorkerId> ids;
-    for (const Attempt& attempt : attempts()) ids.push_back(attempt.worker);
-    return ids;
-  }
-  [[nodiscard]] const Attempt* with(const WorkerId& worker) const {
-    const auto at = std::ranges::find(attempts(), worker, &Attempt::worker);
-    return at == attempts().end() ? nullptr : &*at;
-  }
+  [[nodiscard]] std::vector<WorkerId> workers() const;
+  [[nodiscard]] const Attempt* with(const WorkerId& worker) const;
   Attempt* with(const WorkerId& worker) {
     return const_cast<Attempt*>(std::as_const(*this).with(worker));
   }
@@ -50,60 +77,55 @@ class Task {
   Attempt* running_on(const WorkerId& worker) {
     return is(State::dispatched) ? with(worker) : nullptr;
   }
-  // The attempt that a worker has started without an assignment (dispatch/ahead.hpp).
+  // The attempt of a later step of an assignment. It counts only once the task's inputs are stored.
   [[nodiscard]] const Attempt* chained() const {
     return is(State::idle) && !attempts_.empty() ? attempts_.data() : nullptr;
   }
   Attempt* chained() { return const_cast<Attempt*>(std::as_const(*this).chained()); }
 
-  void set_reuse(bool reuses) { reuses_ = reuses; }                  // REQUIRES: idle.
-  void chain(Attempt attempt) { attempts_ = {std::move(attempt)}; }  // REQUIRES: idle.
-  Attempt unchain() { return std::move(std::exchange(attempts_, {}).front()); }
-  void begin_vote() {
-    attempts_.clear();
-    state_ = State::voting;
-  }
-  Attempt& dispatch(Attempt attempt) {
-    if (!is(State::dispatched)) attempts_.clear();
-    state_ = State::dispatched;
-    return attempts_.emplace_back(std::move(attempt));
-  }
-  void begin_storing() { state_ = State::storing; }
-  void mark_stored() { state_ = State::stored; }
+  void become_voting();
+  Attempt& become_dispatched(Attempt attempt);
+  void become_storing(Maker maker);
+  void become_stored();
+  // The task becomes idle, unless another attempt is still running.
+  void requeue();
+  // Discards all progress, but keeps the counts of failures and losses.
+  void reset();
+
+  void set_reuse(bool reuses);
+  void chain(Attempt attempt);
+  Attempt unchain();
   void end_attempt(const WorkerId& worker) {  // REQUIRES: `worker` is not part of the attempt.
     std::erase_if(attempts_, [&](const Attempt& attempt) { return attempt.worker == worker; });
   }
   void end_attempts() { attempts_.clear(); }
-  // The task becomes idle, unless another attempt is still running.
-  void requeue() {
-    if (!attempts_.empty()) return;
-    state_ = State::idle;
-    reuses_ = false;
-  }
-  // Discards all progress, but keeps the counts of failures and losses.
-  void redo() {
-    attempts_.clear();
-    state_ = State::idle;
-    reuses_ = false;
-    not_before_ = {};
-    is_checked.reset();
-  }
-  void reset() { *this = Task(); }
-
   void count_failure() { ++failures_; }
   void count_loss() { ++losses_; }
   void postpone(Milliseconds until) { not_before_ = until; }
   void restart_timeouts(Milliseconds now) {
     for (Attempt& attempt : attempts_) attempt.given = attempt.done_at = now;
   }
+  // Whether the replicas check a trusted worker's result. `draw` decides that once.
+  template <typename Draw>
+  bool is_checked(Draw draw) {
+    return is_checked_ ? *is_checked_ : is_checked_.emplace(draw());
+  }
 
-  // Drawn once: of a trusted worker's results one in check_one_in is checked by its replicas.
-  std::optional<bool> is_checked;
+  void check_invariants() const;
 
  private:
+  void require(bool holds, const char* violation) const;
+  void set_state(State state);
+
+  Job* job_;
+  const PlanState* plan_;
+  std::size_t index_;
+  protocol::TaskKey key_;
   State state_ = State::idle;
   bool reuses_ = false;
   std::vector<Attempt> attempts_;
+  std::optional<Maker> maker_;
+  std::optional<bool> is_checked_;
   Milliseconds not_before_{0};
   std::int64_t failures_ = 0;
   std::int64_t losses_ = 0;

@@ -12,28 +12,6 @@ namespace hyps::hub {
 
 using nlohmann::json;
 
-std::string to_line(const JobSummary& job, const TimelineEvent& event) {
-  JsonText out;
-  out.open('{');
-  if (event.compute_ms) out.key("compute_ms").add(*event.compute_ms);
-  if (event.computed_at) out.key("computed_at_ms").add(*event.computed_at);
-  if (!event.detail.empty()) out.key("detail").add(event.detail);
-  if (!job.is_durable) out.key("durability").add("none");
-  out.key("event").add(event.event);
-  out.key("id").add(job.id.text + '/' + std::to_string(event.n));
-  out.key("job").add(job.id.text);
-  if (event.load_ms) out.key("load_ms").add(*event.load_ms);
-  out.key("model").add(job.model.text);
-  out.key("ms").add(event.ms);
-  out.key("n").add(event.n);
-  if (!event.partition.empty()) out.key("partition").add(event.partition);
-  if (event.sent_at) out.key("sent_at_ms").add(*event.sent_at);
-  out.key("unix_ms").add(event.unix_ms);
-  if (!event.worker.empty()) out.key("worker").add(event.worker);
-  out.close('}');
-  return out.take();
-}
-
 json to_json(const JobSummary& job) {
   json out = {{"job", job.id.text},
               {"model", job.model.text},
@@ -90,7 +68,7 @@ TimelineEvent timeline_event(const json& in) {
 }
 
 // A job that is being accepted or closed is written as what it is once the write has succeeded.
-const char* state_in_record(const Job& job) {
+const char* state_in_record(const JobRecord& job) {
   const bool is_closing = job.summary.state == JobState::closing;
   return to_string(is_closing ? outcome_of(job.summary) : job.summary.state);
 }
@@ -102,8 +80,8 @@ JobState state_from_record(const std::string& text) {
   return text == "done" ? JobState::done : JobState::failed;
 }
 
-Job job_from_json(const json& in) {
-  Job job;
+JobRecord job_from_json(const json& in) {
+  JobRecord job;
   JobSummary& summary = job.summary;
   summary.id = JobId(in.at("job").get<std::string>());
   summary.model = ModelName(in.at("model").get<std::string>());
@@ -145,7 +123,7 @@ Job job_from_json(const json& in) {
 }  // namespace
 
 // By the order of the names: see decode_job_at_start.
-Blob encode_job(const Job& job) {
+Blob encode_job(const JobRecord& job) {
   const JobSummary& summary = job.summary;
   JsonText out;
   out.open('{').key("accepted").add(summary.accepted_unix_ms);
@@ -176,7 +154,9 @@ Blob encode_job(const Job& job) {
   out.key("sequence").add(summary.sequence);
   if (!summary.source.empty()) out.key("source").add(summary.source);
   out.key("state").add(state_in_record(job));
-  out.key("stored").add(summary.stored);
+  // The record of a result is written together with the last checkpoint.
+  const bool has_result = summary.state == JobState::closing && summary.error.empty();
+  out.key("stored").add(has_result ? summary.partitions : summary.stored);
   if (!summary.superseded_by.empty()) out.key("superseded_by").add(summary.superseded_by.text);
   out.key("timeline").open('[');
   for (const auto& event : job.timeline) add_event(out, event);
@@ -188,7 +168,7 @@ Blob encode_job(const Job& job) {
 
 namespace {
 
-Result<Job> decode_parts(const Blob& record, const json::parser_callback_t& keep) {
+Result<JobRecord> decode_parts(const Blob& record, const json::parser_callback_t& keep) {
   try {
     return job_from_json(json::parse(record.text(), keep));
   } catch (const json::exception& error) {
@@ -218,11 +198,11 @@ class WithoutOldTimelines {
 
 }  // namespace
 
-Result<Job> decode_job(const Result<Blob>& record) {
-  return record.ok() ? decode_parts(*record, nullptr) : Result<Job>(record.error());
+Result<JobRecord> decode_job(const Result<Blob>& record) {
+  return record.ok() ? decode_parts(*record, nullptr) : Result<JobRecord>(record.error());
 }
 
-Result<Job> decode_job_at_start(const Blob& record) {
+Result<JobRecord> decode_job_at_start(const Blob& record) {
   return decode_parts(record, WithoutOldTimelines());
 }
 

@@ -1,4 +1,4 @@
-// The store's records but for jobs (job.hpp).
+// The store's records but for jobs (job_json.hpp).
 #pragma once
 
 #include <string>

@@ -118,11 +118,11 @@ Status read_files(const Store& store, Restored& out) {
   });
 }
 
-Status read_stored_tensors(const Store& store, Job& job, Restored& out) {
+Status read_stored_tensors(const Store& store, const JobRecord& job, Restored& out) {
   const std::string prefix = feature_map_refs_of(job.summary.id);
   return each_record(store, prefix, out, [&](const std::string& tensor, const Blob& r) -> Status {
     HYPS_TRY(auto ref, decode_ref(tensor, r));
-    job.stored.emplace(tensor, std::move(ref));
+    out.checkpoints[job.summary.id].push_back(std::move(ref));
     return {};
   });
 }
@@ -133,13 +133,13 @@ Status read_jobs(const Store& store, Restored& out) {
     return true;
   }));
   HYPS_CHECK(each_record(store, kJobs, out, [&](const std::string&, const Blob& r) -> Status {
-    HYPS_TRY(Job job, decode_job_at_start(r));
+    HYPS_TRY(JobRecord job, decode_job_at_start(r));
     const bool finished = is_finished(job.summary.state);
     if (finished && !out.unannounced.contains(job.summary.id)) job.answer.clear();
     out.jobs.push_back(std::move(job));
     return {};
   }));
-  for (Job& job : out.jobs) {
+  for (const JobRecord& job : out.jobs) {
     if (is_finished(job.summary.state)) continue;
     HYPS_CHECK(read_stored_tensors(store, job, out));
   }

@@ -10,6 +10,7 @@
 #include "common/store/store.hpp"
 #include "common/voting/reputation.hpp"
 #include "services/hub/state/file_store.hpp"
+#include "services/hub/state/invariant.hpp"
 #include "services/hub/state/model_catalog.hpp"
 
 namespace hyps::hub {
@@ -24,8 +25,8 @@ struct Restored {
   std::vector<protocol::ModelRecord> successors;
   std::vector<protocol::ModelRecord> plans;
   std::vector<protocol::WorkerInfo> workers;
-  // Unfinished ones with their stored tensors; of finished and announced ones the summary only.
-  std::vector<Job> jobs;
+  std::vector<JobRecord> jobs;  // Finished and announced ones have only their summary.
+  std::map<JobId, std::vector<protocol::TensorRef>> checkpoints;  // Of unfinished jobs.
   std::set<JobId> unannounced;
   std::map<JobId, std::int64_t> feature_maps;  // their bytes, of every job that has some
   std::map<Digest, File> files;
@@ -38,6 +39,7 @@ struct Restored {
   std::map<std::pair<ModelName, std::string>, std::string> last_answers;  // by source
   std::map<JobId, std::set<PartitionName>> unconfirmed;  // forwarded before the vote
   std::vector<std::string> damaged;  // keys whose records cannot be read; they are left alone
+  std::vector<InvariantViolation> violations;  // The latest of this process. They are not stored.
 };
 Result<Restored> read_records(const store::Store& store);
 

@@ -1,183 +1,179 @@
 #include "services/hub/tasks/replicas.hpp"
 
-// What ends a ballot, or a replica's part in it.
 #include <algorithm>
 
 #include "common/voting/compare.hpp"
-#include "services/hub/jobs/release.hpp"
-#include "services/hub/tasks/delivery.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
-constexpr Milliseconds kShowAgain{2000};    // to a voter that says nothing
-constexpr Milliseconds kVerdictLost{6000};  // or nothing more, although all have voted
-constexpr Milliseconds kLateVotes{60'000};  // that long it is worth knowing who lied
-constexpr Milliseconds kDoubts{15'000};  // once the result is stored: the voter has forgotten them
+constexpr Milliseconds kVoterTimeout{2000};    // For the reply to a ballot.
+constexpr Milliseconds kVerdictTimeout{6000};  // For a verdict, once all replicas have voted.
+constexpr Milliseconds kLateVoteTimeout{60'000};
+constexpr Milliseconds kDoubtTimeout{15'000};  // The voter has dropped the values by then.
 
-// Votes that have come or may still come, and count.
-int possible_votes(const State& s, const Ballot& ballot) {
-  return static_cast<int>(
-      std::count_if(ballot.copies.begin(), ballot.copies.end(), [&](const auto& entry) {
-        const Attempt& copy = entry.second;
-        return (copy.done || copy.failure.empty()) && !s.workers.is_quarantined(entry.first);
-      }));
+// The votes that count, whether they have arrived or still can.
+std::int64_t possible_votes(const State& s, const Ballot& ballot) {
+  return std::ranges::count_if(ballot.copies, [&](const auto& entry) {
+    const Attempt& replica = entry.second;
+    return (replica.done || replica.failure.empty()) && !s.workers.is_quarantined(replica.worker);
+  });
 }
 
-protocol::Ballot message_of(const State& s, const protocol::TaskKey& key, const Ballot& ballot) {
+bool lacks_only_verdict(const Ballot& ballot) {
+  return !ballot.decided && std::ranges::none_of(ballot.copies, [](const auto& entry) {
+    return entry.second.is_awaited();
+  });
+}
+
+}  // namespace
+
+bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey& key) {
+  const Task* task = s.jobs.find_task(key);
+  // The job may be closing already, while a full disk delays the write of its result.
+  if (task != nullptr && task->is(Task::State::storing) && task->with(worker) != nullptr)
+    return true;
+  if (const Attempt* replica = s.ballots.find_replica(key, worker)) {
+    const Ballot& ballot = s.ballots.at(key);
+    // A late vote may still lead to a comparison of values.
+    const bool is_over = ballot.stored && ballot.decided && ballot.answered == ballot.number;
+    return replica->is_open() || (replica->failure.empty() && !is_over);
+  }
+  if (task == nullptr || !task->job().is(JobState::running)) return false;
+  // A late heartbeat or output must not cause a second Forget, which would drop resident tensors.
+  if (task->is(Task::State::stored)) return task->job().has_resident(task->partition().outputs);
+  // After a restart of the hub, an idle task may go to the same worker, which has begun it.
+  return task->is(Task::State::idle) ? task->route_to(worker) != nullptr
+                                     : task->with(worker) != nullptr;
+}
+
+void Replicas::send_ballot(const protocol::TaskKey& key) {
+  Ballot* ballot = ballots_.find(key);
+  if (ballot == nullptr || ballots_.voters().empty()) return;  // It is sent when a voter registers.
+  ballot->shown = s_.now.steady;
   protocol::Ballot message;
   message.task = key;
-  message.number = ballot.number;
-  message.quorum = static_cast<std::uint32_t>(ballot.replication.quorum);
-  const voting::Tolerance tolerance = voting::tolerance_at(ballot.scale);
+  message.number = ballot->number;
+  message.quorum = static_cast<std::uint32_t>(ballot->replication.quorum);
+  const voting::Tolerance tolerance = voting::tolerance_at(ballot->scale);
   message.atol = tolerance.atol;
   message.rtol = tolerance.rtol;
-  for (const auto& [worker, copy] : ballot.copies) {
-    message.outstanding += copy.is_awaited() ? 1 : 0;
-    if (!copy.done) continue;
-    message.votes.push_back({worker, copy.epoch, copy.arithmetic, !s.workers.is_quarantined(worker),
-                             copy.done->outputs});
+  for (const auto& [worker, replica] : ballot->copies) {
+    message.outstanding += replica.is_awaited() ? 1 : 0;
+    if (!replica.done) continue;
+    const bool counts = !s_.workers.is_quarantined(worker);
+    message.votes.push_back(
+        {worker, replica.epoch, replica.arithmetic, counts, replica.done->outputs});
   }
-  return message;
+  io_.send(ballots_.voter(), std::move(message));
 }
 
-bool is_voting(const TaskPlace& at) { return at.task().is(Task::State::voting); }
-
-// Whose result is being written keeps it until that has succeeded.
-void tell_to_forget(State& s, const protocol::TaskKey& key, const WorkerId& worker) {
-  if (!is_awaited(s, worker, key)) s.io.send_worker(worker, protocol::Forget{key});
+void Replicas::resend(const protocol::TaskKey& key, const WorkerId& worker) {
+  Attempt* replica = ballots_.find_replica(key, worker);
+  const Task* task = jobs_.find_task(key);
+  if (task == nullptr || replica == nullptr || !replica->is_awaited()) return;
+  // A confirmed checkpoint is not computed again, not even to find a faulty worker.
+  const Ballot& ballot = ballots_.at(key);
+  if ((ballot.stored && ballot.decided) || !task->has_inputs()) return;
+  if (task->inputs() != ballot.inputs)
+    return dismiss(key, worker, "the task's inputs were recomputed");
+  delivery_.send(*task, *replica, Inputs::all, /*digests_only=*/true);
 }
 
-}  // namespace
-
-void send_ballot(State& s, const protocol::TaskKey& key) {
-  Ballot* ballot = s.ballots.find(key);
-  if (ballot == nullptr || s.ballots.voters().empty()) return;  // sent when a voter says hello
-  ballot->shown = s.now.steady;
-  s.io.send(s.ballots.voter(), message_of(s, key, *ballot));
+void Replicas::lose(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why,
+                    Cause cause) {
+  Attempt* replica = ballots_.find_replica(key, worker);
+  if (replica == nullptr || !replica->failure.empty()) return;
+  Ballot& ballot = *ballots_.find(key);
+  lifecycle_.release_replica(key, *replica);
+  replica->withdraw(why);
+  // With fewer votes outstanding, there may be a verdict now.
+  if (!replica->done) ballots_.note_change(ballot);
+  Task* task = jobs_.find_task(key);
+  if (task != nullptr && task->is(Task::State::voting) &&
+      possible_votes(s_, ballot) < ballot.replication.quorum) {
+    return abort_vote(*task, "too few of its replicas are left; the last one: " + why, cause);
+  }
+  if (!replica->done) send_ballot(key);
+  settle(key);
 }
 
-void end_vote(State& s, const TaskPlace& at, const std::string& why, TakeBack how) {
-  close_ballot(s, at.key());
-  at.task().end_attempts();
-  come_back(s, at, {}, why, how);
+// A replica whose outputs are being written keeps them until that has succeeded.
+void Replicas::dismiss(const protocol::TaskKey& key, const WorkerId& worker,
+                       const std::string& why) {
+  lose(key, worker, why);
+  if (!is_awaited(s_, worker, key)) io_.send_worker(worker, protocol::Forget{key});
 }
 
-void settle_ballot(State& s, const protocol::TaskKey& key) {
-  Ballot* ballot = s.ballots.find(key);
+template <typename Predicate>
+void Replicas::dismiss_if(const std::string& why, Predicate matches) {
+  std::vector<std::pair<protocol::TaskKey, WorkerId>> found;
+  for (const auto& [key, ballot] : ballots_) {
+    for (const auto& [worker, replica] : ballot.copies) {
+      if (matches(key, ballot, replica)) found.emplace_back(key, worker);
+    }
+  }
+  for (const auto& [key, worker] : found) dismiss(key, worker, why);
+}
+
+void Replicas::lose_moved(const PlanState& plan) {
+  dismiss_if("the partition was assigned to another worker",
+             [&](const protocol::TaskKey& key, const Ballot&, const Attempt& replica) {
+               return key.plan == plan.id &&
+                      route_to(plan, key.partition, replica.worker) == nullptr;
+             });
+}
+
+void Replicas::abort_vote(Task& task, const std::string& why, Cause cause) {
+  lifecycle_.close_ballot(task.key());
+  task.end_attempts();
+  lifecycle_.requeue(task, {}, why, cause);
+}
+
+void Replicas::settle(const protocol::TaskKey& key) {
+  Ballot* ballot = ballots_.find(key);
   if (ballot == nullptr || !ballot->decided) return;
-  const bool over = ballot->stored || !s.jobs.find_task(key);
-  if (!over) return;
-  for (auto& [worker, copy] : ballot->copies) {
-    if (copy.is_open()) continue;
-    const bool first_time = copy.failure.empty();
-    release_replica(s, key, worker, copy);
-    if (first_time) s.io.send_worker(worker, protocol::Forget{key});
-    copy.withdraw("settled");
+  if (!ballot->stored && jobs_.find_task(key) != nullptr) return;
+  bool is_open = false;
+  for (auto& [worker, replica] : ballot->copies) {
+    is_open = is_open || replica.is_open();
+    if (replica.is_open()) continue;
+    lifecycle_.release_replica(key, replica);
+    if (replica.failure.empty()) io_.send_worker(worker, protocol::Forget{key});
+    replica.withdraw("settled");
   }
-  const bool open = std::any_of(ballot->copies.begin(), ballot->copies.end(),
-                                [](const auto& copy) { return copy.second.is_open(); });
-  if (!open) erase_ballot(s, key);
+  if (!is_open) lifecycle_.erase_ballot(key);
 }
 
-void end_doubts(State& s, const protocol::TaskKey& key) {
-  Ballot* ballot = s.ballots.find(key);
+void Replicas::end_doubts(const protocol::TaskKey& key) {
+  Ballot* ballot = ballots_.find(key);
   if (ballot == nullptr) return;
-  for (auto& [worker, copy] : ballot->copies) copy.doubted = false;
-  settle_ballot(s, key);
+  for (auto& [worker, replica] : ballot->copies) replica.doubted = false;
+  settle(key);
 }
 
-void lose_copy(State& s, const protocol::TaskKey& key, const WorkerId& worker,
-               const std::string& why, TakeBack how) {
-  Attempt* copy = s.ballots.find_replica(key, worker);
-  if (copy == nullptr || !copy->failure.empty()) return;
-  Ballot& ballot = *s.ballots.find(key);
-  release_replica(s, key, worker, *copy);
-  copy->withdraw(why);
-  // Fewer are outstanding: perhaps there is a verdict now.
-  if (!copy->done) s.ballots.note_change(ballot);
-  const auto at = s.jobs.find_task(key);
-  if (at && is_voting(*at) && possible_votes(s, ballot) < ballot.replication.quorum) {
-    return end_vote(s, *at, "too few of its replicas are left; the last one: " + why, how);
-  }
-  if (!copy->done) send_ballot(s, key);
-  settle_ballot(s, key);
-}
-
-void lose_moved_copies(State& s, const PlanState& plan) {
-  std::vector<std::pair<protocol::TaskKey, WorkerId>> moved;
-  for (const auto& [key, ballot] : s.ballots) {
-    if (key.plan != plan.id) continue;
-    for (const auto& [worker, copy] : ballot.copies) {
-      if (route_to(plan, key.partition, worker) == nullptr) moved.emplace_back(key, worker);
+void Replicas::tick() {
+  for (const protocol::TaskKey& key : ballots_.keys()) {
+    const Ballot& ballot = ballots_.at(key);
+    if (ballot.decided && s_.now.steady - ballot.doubted > kDoubtTimeout &&
+        (ballot.stored || jobs_.find_task(key) == nullptr)) {
+      end_doubts(key);
     }
   }
-  for (const auto& [key, worker] : moved) {
-    lose_copy(s, key, worker, "the partition was assigned to another worker");
-    tell_to_forget(s, key, worker);
-  }
-}
-
-namespace {
-
-// All have voted, and there is no verdict.
-bool is_due(const Ballot& ballot) {
-  return !ballot.decided && std::none_of(ballot.copies.begin(), ballot.copies.end(),
-                                         [](const auto& copy) { return copy.second.is_awaited(); });
-}
-
-void expire_doubts(State& s) {
-  std::vector<protocol::TaskKey> settled;
-  for (const auto& [key, ballot] : s.ballots) {
-    if (!ballot.decided || s.now.steady - ballot.doubted <= kDoubts) continue;
-    if (!ballot.stored && s.jobs.find_task(key)) continue;
-    settled.push_back(key);
-  }
-  for (const auto& key : settled) end_doubts(s, key);
-}
-
-}  // namespace
-
-void expire_ballots(State& s) {
-  if (!s.io.is_connected()) return;
-  expire_doubts(s);
-  for (const auto& [key, ballot] : s.ballots) {
-    const bool unanswered = ballot.number != ballot.answered;
-    const Milliseconds since = s.silence_since(ballot.shown);
-    if (since > kShowAgain && (unanswered || (since > kVerdictLost && is_due(ballot)))) {
-      send_ballot(s, key);
+  for (const auto& [key, ballot] : ballots_) {
+    const Milliseconds silence = s_.silence_since(ballot.shown);
+    if ((silence > kVoterTimeout && ballot.number != ballot.answered) ||
+        (silence > kVerdictTimeout && lacks_only_verdict(ballot))) {
+      send_ballot(key);
     }
   }
-  std::vector<std::pair<protocol::TaskKey, WorkerId>> overdue;
-  for (const auto& [key, ballot] : s.ballots) {
-    const Milliseconds patience =
-        ballot.decided ? kLateVotes : Milliseconds(s.config.task_timeout_ms);
-    for (const auto& [worker, copy] : ballot.copies) {
-      const bool late = copy.is_awaited() && s.silence_since(copy.given) > patience;
-      if (late) overdue.emplace_back(key, worker);
-    }
-  }
-  for (const auto& [key, worker] : overdue) {
-    lose_copy(s, key, worker, "it did not vote in time");
-    tell_to_forget(s, key, worker);
-  }
-}
-
-void resend_copy(State& s, const protocol::TaskKey& key, const WorkerId& worker) {
-  Attempt* copy = s.ballots.find_replica(key, worker);
-  const auto at = s.jobs.find_task(key);
-  if (!at || copy == nullptr || !copy->is_awaited()) return;
-  // What is stored and confirmed is not computed again, not even to find out who lies.
-  const Ballot& ballot = *s.ballots.find(key);
-  if (ballot.stored && ballot.decided) return;
-  const auto& partition = at->partition();
-  if (!inputs_stored(*at->job, partition)) return;  // lost, and being made again
-  if (inputs_of(*at->job, partition) != ballot.inputs) {
-    lose_copy(s, key, worker, "the task's inputs were recomputed");
-    return tell_to_forget(s, key, worker);
-  }
-  send_request(s, *at, *copy, Inputs::all, /*digests_only=*/true);
+  dismiss_if("it did not vote in time",
+             [&](const protocol::TaskKey&, const Ballot& ballot, const Attempt& replica) {
+               const Milliseconds timeout =
+                   ballot.decided ? kLateVoteTimeout : Milliseconds(s_.config.task_timeout_ms);
+               return replica.is_awaited() && s_.silence_since(replica.given) > timeout;
+             });
 }
 
 }  // namespace hyps::hub

@@ -1,25 +1,47 @@
-// What ends a ballot, or a replica's part in it.
+// Replicas: ends a replica's part in a ballot, and ballots that cannot or need not go on
+// (verification/README.md).
 #pragma once
 
-#include "services/hub/tasks/recovery.hpp"
+#include "services/hub/tasks/delivery.hpp"
 
 namespace hyps::hub {
 
-// It will not vote (any more). The vote begins anew when too few are left.
-void lose_copy(State& s, const protocol::TaskKey& key, const WorkerId& worker,
-               const std::string& why, TakeBack how = TakeBack::lost);
-void lose_moved_copies(State& s, const PlanState& plan);
+// Whether this worker's outputs of the task are or will be wanted, so that it must not forget them.
+bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey& key);
 
-void expire_ballots(State& s);
-// This vote gives no result: the task is idle again.
-void end_vote(State& s, const TaskPlace& at, const std::string& why, TakeBack how);
-// Whoever has voted is done, once there is a verdict and the result is stored or not needed.
-void settle_ballot(State& s, const protocol::TaskKey& key);
-void end_doubts(State& s, const protocol::TaskKey& key);  // nothing can settle them any more
+class Replicas : Rules {
+ public:
+  Replicas(State& state, Lifecycle& lifecycle, Delivery& delivery)
+      : Rules(state),
+        jobs_(state.jobs),
+        ballots_(state.ballots),
+        lifecycle_(lifecycle),
+        delivery_(delivery) {}
 
-// Sends replicas what they have not answered (again).
-void resend_copy(State& s, const protocol::TaskKey& key, const WorkerId& worker);
+  void send_ballot(const protocol::TaskKey& key);
+  // Sends the task again if the replica has not voted.
+  void resend(const protocol::TaskKey& key, const WorkerId& worker);
+  // The replica will not vote, or vote again. If too few are left, the task is requeued.
+  void lose(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why,
+            Cause cause = Cause::lost);
+  void lose_moved(const PlanState& plan);
+  // The ballot gives no result, so the task is requeued.
+  void abort_vote(Task& task, const std::string& why, Cause cause);
+  // Releases the replicas that have voted, once there is a verdict and the outputs are stored or
+  // not needed.
+  void settle(const protocol::TaskKey& key);
+  void end_doubts(const protocol::TaskKey& key);
+  void tick();
 
-void send_ballot(State& s, const protocol::TaskKey& key);
+ private:
+  void dismiss(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why);
+  template <typename Predicate>
+  void dismiss_if(const std::string& why, Predicate matches);
+
+  JobTable& jobs_;
+  BallotBox& ballots_;
+  Lifecycle& lifecycle_;
+  Delivery& delivery_;
+};
 
 }  // namespace hyps::hub

@@ -15,7 +15,8 @@ void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms, Milliseconds now);
 
-// Omits a downlink rate that is close to another worker's uplink rate, which may be its limit.
+// Omits a downlink rate that is close to another worker's uplink rate, because that uplink may have
+// limited the measurement.
 protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker);
 protocol::Conditions conditions_of(const WorkerRegistry& workers);
 std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);

@@ -45,6 +45,14 @@ struct Describe {
     }
     return text;
   }
+  std::string operator()(const protocol::TaskAssignment& m) const {
+    std::string text = "TaskAssignment";
+    for (const auto& step : m.steps) {
+      text += " " + text_of(step.task, step.epoch) + (step.digests_only ? ", digests only" : "");
+      for (const std::string& output : step.kept) text += ", keeps " + output;
+    }
+    return text;
+  }
   std::string operator()(const protocol::Run& m) const {
     return "Run " + text_of(m.task, m.epoch) + (m.digests_only ? ", digests only" : "");
   }

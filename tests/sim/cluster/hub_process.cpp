@@ -187,7 +187,12 @@ hub::Rounds::Ports HubProcess::ports(Life& life) {
 void HubProcess::on_start() {
   auto restored = hub::read_records(world_.disk.now());
   if (!restored.ok()) return world_.violate("the store cannot be read");
-  life_ = std::make_shared<Life>(*this, std::move(restored).value());
+  try {
+    life_ = std::make_shared<Life>(*this, std::move(restored).value());
+  } catch (const hub::InvariantViolation& violation) {
+    return world_.violate("the hub cannot resume job " + violation.job.text + ": " +
+                          violation.what());
+  }
   ledger_.on_start(state());
   connect();
 }
@@ -261,6 +266,8 @@ void HubProcess::run(Work work) {
     work(life_->rounds);
   } catch (const Death&) {
     return crash();
+  } catch (const hub::InvariantViolation& violation) {
+    return report(violation);
   }
   // What comes meanwhile is of the same round.
   if (std::exchange(life_->round_is_open, true)) return;
@@ -273,7 +280,14 @@ void HubProcess::end_round() {
     life_->rounds.end();
   } catch (const Death&) {
     crash();
+  } catch (const hub::InvariantViolation& violation) {
+    report(violation);
   }
+}
+
+void HubProcess::report(const hub::InvariantViolation& violation) {
+  world_.violate("the hub restarts for job " + violation.job.text + ": " + violation.what());
+  crash();
 }
 
 void HubProcess::on_tick() {

@@ -39,6 +39,7 @@ class HubProcess final : public Process {
   template <typename Work>
   void run(Work work);
   void end_round();
+  void report(const hub::InvariantViolation& violation);
   void change_leader();
   void may_die();
 

@@ -79,18 +79,9 @@ void Ledger::on_start(const hub::State& state) {
 
 // ---- what comes in ------------------------------------------------------------------------------
 
-const hub::Task* Ledger::find_task(const hub::State& state, const protocol::TaskKey& key) {
-  const auto* found = state.jobs.find(key.job);
-  const auto* plan = state.plans.find(key.plan);
-  if (found == nullptr || plan == nullptr) return nullptr;
-  const hub::Job& job = *found;
-  const auto index = hub::index_of(*plan, key.partition);
-  const bool has = job.summary.plan == key.plan && index && *index < job.tasks.size();
-  return has ? &job.tasks[*index] : nullptr;
-}
-
 void Ledger::before(const hub::State& state, const hub::Event& event) {
   claim_.reset();
+  jobs_before_ = state.jobs.size();
   scrutineer.before(state, event);
   if (const auto* message = std::get_if<hub::FromPeer>(&event)) {
     if (const auto* done = std::get_if<protocol::TaskDone>(&message->message)) {
@@ -116,7 +107,7 @@ std::size_t Ledger::results_of(const hub::Task& task) {
 
 void Ledger::claim(const hub::State& state, const std::string& worker,
                    const protocol::TaskKey& task, Epoch epoch) {
-  const hub::Task* known = find_task(state, task);
+  const hub::Task* known = state.jobs.find_task(task);
   if (known == nullptr) return;
   const hub::Attempt* with = known->with(WorkerId(worker));
   const auto* ballot = state.ballots.find(task);
@@ -137,7 +128,7 @@ void Ledger::claim(const hub::State& state, const std::string& worker,
 // The fence: a result counts only from the worker the task was given to, in the epoch it was given.
 void Ledger::check_claim(const hub::State& state) {
   if (!claim_ || claim_->legitimate) return;
-  const hub::Task* task = find_task(state, claim_->task);
+  const hub::Task* task = state.jobs.find_task(claim_->task);
   const bool moved_on = task == nullptr || results_of(*task) > claim_->results ||
                         (task->state() != claim_->state && task->state() != TaskState::dispatched);
   if (!moved_on) return;
@@ -165,10 +156,9 @@ struct Ledger::Judge {
     ledger.scrutineer.on_send(state, e);
     if (e.to.role != bus::Role::worker) return;
     const WorkerId worker(e.to.id);
-    if (const auto* run = std::get_if<protocol::Run>(&e.message)) {
-      ledger.check_run(state, worker, *run);
-    } else if (const auto* next = std::get_if<protocol::GoOn>(&e.message)) {
-      ledger.check_zone(state, worker, next->task);
+    if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&e.message)) {
+      ledger.check_run(state, worker, assignment->steps.front());
+      for (const auto& step : assignment->steps) ledger.check_zone(state, worker, step.task);
     } else if (const auto* assign = std::get_if<protocol::Assign>(&e.message)) {
       ledger.check_assign(state, worker, *assign);
     } else if (const auto* forget = std::get_if<protocol::Forget>(&e.message)) {
@@ -205,6 +195,13 @@ bool Ledger::is_in_doubt(const std::string& job, const store::Batch& batch) {
   return marked || marked_now;
 }
 
+void Ledger::note_image(const std::string& id, const Blob& image) {
+  Job& job = jobs_[id];
+  if (job.accepted) world_.violate("job " + id + " is accepted a second time");
+  job.image = std::string(image.text());
+  job.written = ++written_;
+}
+
 // What is stored is what the whole network gives.
 void Ledger::check_write(const std::string& key, const Blob& value, const store::Batch& batch) {
   if (!key.starts_with(hub::kFeatureMaps)) return;
@@ -214,11 +211,9 @@ void Ledger::check_write(const std::string& key, const Blob& value, const store:
   const std::string tensor = key.substr(slash + 1);
   Job& job = jobs_[id];
   if (tensor == partition::kImageTensor) {
-    if (job.accepted) world_.violate("job " + id + " is accepted a second time");
-    job.image = std::string(value.text());
-    job.written = ++written_;
+    note_image(id, value);
   } else if (!is_right(job.image, tensor, value.text())) {
-    if (tensor != partition::kAnswerTensor && (is_volatile(id) || is_in_doubt(id, batch))) return;
+    if (tensor != partition::kAnswerTensor && is_in_doubt(id, batch)) return;
     world_.violate("a wrong feature map is stored: " + tensor + " of job " + id);
   }
 }
@@ -233,7 +228,8 @@ bool Ledger::is_intact(const JobId& job, const std::string& tensor) {
 }
 
 // What is stored is never computed again; and only the safe zone sees secrets.
-void Ledger::check_run(const hub::State& state, const WorkerId& worker, const protocol::Run& run) {
+void Ledger::check_run(const hub::State& state, const WorkerId& worker,
+                       const protocol::TaskAssignment::Step& run) {
   if (has_voted(state, run.task, worker)) return;  // it is asked to show what it has computed
   const auto* ballot = state.ballots.find(run.task);
   const partition::Partition* part = partition_of(run.task);
@@ -246,7 +242,6 @@ void Ledger::check_run(const hub::State& state, const WorkerId& worker, const pr
     world_.violate(part->name.text + " of job " + run.task.job.text +
                    " is stored, and given out again");
   }
-  check_zone(state, worker, run.task);
 }
 
 void Ledger::check_zone(const hub::State& state, const WorkerId& worker,
@@ -296,7 +291,7 @@ void Ledger::check_assign(const hub::State& state, const WorkerId& worker,
 // A worker is told to forget only what is on disk, or not its to do any more.
 void Ledger::check_forget(const hub::State& state, const WorkerId& worker,
                           const protocol::Forget& forget) {
-  const hub::Task* task = find_task(state, forget.task);
+  const hub::Task* task = state.jobs.find_task(forget.task);
   if (task == nullptr || task->state() != TaskState::storing) return;
   if (task->with(worker) == nullptr) return;
   if (is_volatile(forget.task.job.text)) return;
@@ -360,8 +355,7 @@ void Ledger::check_outcome(const std::string& id, const std::string& answer) {
     world_.violate("the result of " + id + " misstates its durability");
   }
   if (is_volatile(id)) return;
-  const auto record = world_.disk.synced().get(hub::job_key(JobId(id)));
-  const auto stored = record.ok() ? hub::decode_job(*record) : Result<hub::Job>(record.error());
+  const auto stored = hub::decode_job(world_.disk.synced().get(hub::job_key(JobId(id))));
   if (!stored.ok() || without_latency(stored->answer) != without_latency(answer)) {
     world_.violate("the answer of job " + id + " is told before it is synced");
   }
@@ -374,6 +368,11 @@ bool Ledger::is_superseded(const Job& job, const std::string& by) const {
 }
 
 void Ledger::after(const hub::State& state, const hub::Event& event, bool had_effects) {
+  // A job without durability writes nothing, so its image is taken from the event that adds it.
+  const auto* input = std::get_if<hub::UserInput>(&event);
+  if (input != nullptr && is_volatile(input->job_id) && state.jobs.size() > jobs_before_) {
+    note_image(input->job_id, input->payload);
+  }
   check_claim(state);
   scrutineer.after(state);
   // A tick without effects has changed nothing that could break one.

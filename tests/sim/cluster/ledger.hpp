@@ -57,16 +57,16 @@ class Ledger {
   };
   using AskerKey = std::pair<std::string, std::string>;  // topic, correlation
 
-  [[nodiscard]] static const hub::Task* find_task(const hub::State& state,
-                                                  const protocol::TaskKey& key);
   static std::size_t results_of(const hub::Task& task);
   void claim(const hub::State& state, const std::string& worker, const protocol::TaskKey& task,
              Epoch epoch);
   void check_claim(const hub::State& state);
   void note_ask(const hub::State& state, const hub::UserInput& input);
+  void note_image(const std::string& id, const Blob& image);
   void check_write(const std::string& key, const Blob& value, const store::Batch& batch);
   [[nodiscard]] bool is_in_doubt(const std::string& job, const store::Batch& batch);
-  void check_run(const hub::State& state, const WorkerId& worker, const protocol::Run& run);
+  void check_run(const hub::State& state, const WorkerId& worker,
+                 const protocol::TaskAssignment::Step& run);
   void check_zone(const hub::State& state, const WorkerId& worker, const protocol::TaskKey& task);
   void check_relay(const hub::State& state, const hub::StartRelay& relay);
   void check_assign(const hub::State& state, const WorkerId& worker,
@@ -84,6 +84,7 @@ class Ledger {
   World& world_;
   std::map<std::string, Job> jobs_;
   int written_ = 0;
+  std::size_t jobs_before_ = 0;               // The hub's unfinished jobs before the current event.
   std::map<std::string, int> newest_result_;  // Job::written, by camera.
   std::optional<Claim> claim_;
   // Of this life: feature maps that the hub wants deleted, whether the disk has done it or not.

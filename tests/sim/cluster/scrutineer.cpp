@@ -4,9 +4,8 @@
 #include <variant>
 
 #include "model.hpp"
-#include "services/hub/scheduler/estimates.hpp"
+#include "services/hub/scheduler/ranking.hpp"
 #include "services/hub/storage/keys.hpp"
-#include "services/hub/tasks/relays.hpp"
 
 namespace hyps::sim {
 
@@ -58,13 +57,13 @@ std::optional<std::map<std::string, Blob>> Scrutineer::inputs_of(
     const partition::Partition& part) const {
   const auto* job = state.jobs.find(task.job);
   if (job == nullptr) return std::nullopt;
-  const auto& stored = job->stored;
+  const auto& stored = job->tensors();
   std::map<std::string, Blob> inputs;
   for (const auto& input : part.inputs) {
     const auto ref = stored.find(input.name);
     const auto data = world_.disk.now().get(hub::feature_map_key(task.job, input.name));
     if (ref == stored.end() || !data.ok()) return std::nullopt;
-    if (digest_of(data->bytes()) != ref->second.digest) return std::nullopt;
+    if (digest_of(data->bytes()) != ref->second.ref.digest) return std::nullopt;
     inputs[input.name] = *data;
   }
   return inputs;
@@ -131,7 +130,7 @@ void Scrutineer::after(const hub::State& state) {
   // A vote in doubt is not checked any further once the outputs to compare it with are deleted.
   std::erase_if(will_be_named_, [&](const auto& lie) {
     const hub::Job* job = state.jobs.find(lie.second);
-    return job != nullptr && job->remade;
+    return job != nullptr && job->has_recomputed();
   });
 }
 
@@ -150,8 +149,9 @@ void Scrutineer::on_send(const hub::State& state, const hub::Send& send) {
   if (const auto* ballot = std::get_if<protocol::Ballot>(&send.message)) {
     check_ballot(state, send, *ballot);
   }
-  const auto* run = std::get_if<protocol::Run>(&send.message);
-  if (run == nullptr) return;
+  const auto* assignment = std::get_if<protocol::TaskAssignment>(&send.message);
+  if (assignment == nullptr) return;
+  const auto* run = &assignment->steps.front();
   const WorkerId worker(send.to.id);
   check_unseen(state, worker, *run);
   check_standby(state, worker, *run);
@@ -171,7 +171,7 @@ void Scrutineer::check_ballot(const hub::State& state, const hub::Send& send,
 
 // Who sees a result may repeat it.
 void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
-                              const protocol::Run& run) {
+                              const protocol::TaskAssignment::Step& run) {
   const partition::Plan* plan = find_plan(run.task.plan);
   const hub::Attempt* here = find_copy(state, run.task, worker);
   const bool seen_before =
@@ -192,7 +192,7 @@ void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
 // Who stands by is not asked for what the one before it, which has nothing to do, is late with
 // nothing and has not failed at it lately, is there for.
 void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
-                               const protocol::Run& run) {
+                               const protocol::TaskAssignment::Step& run) {
   const auto* part = find_partition(run.task);
   const auto* plan = state.plans.find(run.task.plan);
   if (part == nullptr || plan == nullptr) return;
@@ -205,18 +205,19 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
     const auto* known = state.workers.find(route.worker);
     const bool idle = known != nullptr && known->online && known->assigned &&
                       known->credits.empty() && !known->straggles_with &&
-                      state.relays.expected_tasks(route.worker, run.task).empty();
+                      state.tensors.expected_tasks(route.worker, run.task).empty();
     if (!idle || is_quarantined(state, route.worker)) continue;
     if (hub::failed_at(*known, {plan->id, part->name}, state.now.steady)) continue;
     if (part->safe_zone && !known->info.safe_zone) continue;
     // The ranking may prefer a standby that is faster, or to which the camera belongs.
-    const hub::Job& job = *state.jobs.find(run.task.job);
+    const hub::Task& task = *state.jobs.find_task(run.task);
     const hub::Worker& chosen = state.workers.at(worker);
-    const auto finish_ms = [&, index = *hub::index_of(*plan, part->name)](const auto& who) {
-      return hub::transfer_ms(*plan, job, index, who) + hub::compute_ms(state, *plan, index, who);
+    const auto finish_ms = [&](const auto& who) {
+      return hub::transfer_ms(task, who) + hub::compute_ms(state, task, who);
     };
     if (!hub::has_loaded(*known, plan->id, part->name) ||
-        chosen.sources.contains(job.summary.source) || finish_ms(chosen) < finish_ms(*known)) {
+        chosen.sources.contains(task.job().summary().source) ||
+        finish_ms(chosen) < finish_ms(*known)) {
       continue;
     }
     world_.violate(part->name.text + " is given to " + worker.text + ", while " +

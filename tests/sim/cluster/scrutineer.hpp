@@ -49,8 +49,10 @@ class Scrutineer {
       const hub::State& state, const protocol::TaskKey& task,
       const partition::Partition& part) const;
   void check_ballot(const hub::State& state, const hub::Send& send, const protocol::Ballot& ballot);
-  void check_unseen(const hub::State& state, const WorkerId& worker, const protocol::Run& run);
-  void check_standby(const hub::State& state, const WorkerId& worker, const protocol::Run& run);
+  void check_unseen(const hub::State& state, const WorkerId& worker,
+                    const protocol::TaskAssignment::Step& run);
+  void check_standby(const hub::State& state, const WorkerId& worker,
+                     const protocol::TaskAssignment::Step& run);
 
   World& world_;
   std::map<WorkerId, WorkerSetup> workers_;

@@ -67,6 +67,9 @@ void WorkerProcess::on_start() {
   worker::CoreConfig config;
   config.info.id = WorkerId(setup_.id);
   config.info.incarnation = world_.random.next();
+  // One process in four gets its tasks as release 0.3.0 does.
+  if (config.info.incarnation % 4 == 0)
+    std::erase(config.capabilities.names, protocol::capability::kAssignments);
   config.info.memory_bytes = setup_.memory_bytes;
   config.info.max_batch = static_cast<std::uint32_t>(world_.random.between(1, 4));
   config.batch_wait = Milliseconds(world_.random.below(2) == 0 ? 0 : 5);

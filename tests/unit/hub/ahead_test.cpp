@@ -1,6 +1,4 @@
 // What a worker does ahead: it makes all inputs of the next partition itself, and goes on.
-#include "services/hub/dispatch/ahead.hpp"
-
 #include <gtest/gtest.h>
 
 #include "world.hpp"

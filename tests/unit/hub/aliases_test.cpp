@@ -15,9 +15,9 @@ const protocol::TaskKey kTask{JobId("front-door-7"), PlanId("faces@0badcafe"),
 
 TEST(HubAliases, TellNeitherModelsNorJobsAndAreUnderstoodWhenTheyComeBack) {
   Aliases aliases("key");
-  protocol::Message run = protocol::Run{kTask, 3, {}};
+  protocol::Message run = protocol::TaskAssignment{{{kTask, 3}}};
   aliases.hide(run);
-  const auto told = std::get<protocol::Run>(run).task;
+  const auto told = std::get<protocol::TaskAssignment>(run).steps.at(0).task;
   EXPECT_THAT(told.job.text + told.plan.text, Not(HasSubstr("faces")));
   EXPECT_THAT(told.job.text + told.plan.text, Not(HasSubstr("door")));
   EXPECT_EQ(told.partition, kTask.partition);

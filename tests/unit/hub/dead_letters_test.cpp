@@ -23,7 +23,7 @@ class DeadLetters : public testing::Test {
   std::string holder(const std::string& job) {
     const auto* found = w_.state().jobs.find(JobId(job));
     if (found == nullptr) return {};
-    for (const Task& task : found->tasks) {
+    for (const Task& task : found->tasks()) {
       if (task.state() == Task::State::dispatched) return task.attempts().front().worker.text;
     }
     return {};

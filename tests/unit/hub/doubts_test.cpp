@@ -92,10 +92,10 @@ TEST_F(Doubts, TheAnswerDoesNotWaitForTheValuesThatTellWhoLies) {
   say(Outcome::values, {"w1", "w3"});
   w.run_dry();
   const Job& job = w.state().jobs.active().begin()->second;
-  EXPECT_TRUE(job.stored.contains("t")) << "the job goes on";
+  EXPECT_TRUE(job.tensors().contains("t")) << "the job goes on";
   ASSERT_EQ(w.values.size(), 2U);
   const auto own = std::find_if(w.values.begin(), w.values.end(), [&](const auto& value) {
-    return digest_of(value.data.bytes()) == job.stored.at("t").digest;
+    return digest_of(value.data.bytes()) == job.tensors().at("t").ref.digest;
   });
   EXPECT_NE(own, w.values.end()) << "what is stored is not asked for again";
   EXPECT_EQ(reputation("w3")["lies"], 0);
@@ -224,15 +224,15 @@ TEST_F(Doubts, AFirstResultThatIsInDoubtGivesWayToTheQuorums) {
   run_until_voted(1);
   w.run_dry();
   for (const char* late : {"w1", "w2"}) w.workers.at(late).mute = false;
-  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t")) << "forwarded";
-  const Digest doubtful = w.state().jobs.active().begin()->second.stored.at("t").digest;
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.tensors().contains("t")) << "forwarded";
+  const Digest doubtful = w.state().jobs.active().begin()->second.tensors().at("t").ref.digest;
   for (int i = 0; i < 100 && last_of_v01()->votes.size() < 3; ++i) pass(1);
   ASSERT_EQ(last_of_v01()->votes.size(), 3U);
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
-  const auto& stored = w.state().jobs.active().begin()->second.stored;
+  const auto& stored = w.state().jobs.active().begin()->second.tensors();
   ASSERT_TRUE(stored.contains("t"));
-  EXPECT_NE(stored.at("t").digest, doubtful);
+  EXPECT_NE(stored.at("t").ref.digest, doubtful);
   EXPECT_EQ(reputation("w3")["lies"], 0);
 }
 
@@ -272,7 +272,7 @@ TEST_F(Doubts, AVerdictOfAnEarlierRoundMeansNothing) {
   say(Outcome::agreed, {"w1", "w3"}, {"w2"});
   EXPECT_EQ(reputation("w2")["lies"], 0);
   w.run_dry();
-  EXPECT_FALSE(w.state().jobs.active().begin()->second.stored.contains("t"));
+  EXPECT_FALSE(w.state().jobs.active().begin()->second.tensors().contains("t"));
 }
 
 // Who has voted so far, and what they are asked to compute next.
@@ -283,7 +283,7 @@ TEST_F(Doubts, NobodyIsShownAResultBeforeItHasVotedOnIt) {
   run_until_voted(2);
   say(Outcome::agreed, {"w1", "w2"});
   w.run_dry();
-  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.tensors().contains("t"));
   const protocol::TaskKey next{JobId("job"), w.state().plans.begin()->first,
                                PartitionName("h02.0")};
   ASSERT_TRUE(w.state().ballots.contains(next));
@@ -297,7 +297,7 @@ TEST_F(Doubts, WhoIsNeededIsShownTheResultAndLosesItsVoteOnIt) {
   say(Outcome::agreed, {"w1", "w2"});
   w.kill_worker("w2");
   w.run_dry();
-  ASSERT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
+  ASSERT_TRUE(w.state().jobs.active().begin()->second.tensors().contains("t"));
   const protocol::TaskKey next{JobId("job"), w.state().plans.begin()->first,
                                PartitionName("h02.0")};
   ASSERT_TRUE(w.state().ballots.contains(next));

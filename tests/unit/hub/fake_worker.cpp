@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/partition/overlaps.hpp"
+#include "common/protocol/compat.hpp"
 
 namespace hyps::hub {
 
@@ -48,6 +49,7 @@ FakeWorker::FakeWorker(const partition::Plan* plan, const std::string& id, bool 
 
 std::vector<Event> FakeWorker::hello() const {
   std::vector<Event> events{FromPeer{peer(), protocol::Hello{info}}};
+  if (is_current) events.emplace_back(FromPeer{peer(), protocol::worker_capabilities()});
   if (goes_on) events.emplace_back(FromPeer{peer(), protocol::GoesOn{}});
   if (fuses)
     events.emplace_back(FromPeer{peer(), protocol::Capabilities{{protocol::capability::kFusion}}});
@@ -74,7 +76,12 @@ std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Mill
     }
   }
   if (std::holds_alternative<protocol::SayHello>(message)) return hello();
-  if (const auto* next = std::get_if<protocol::GoOn>(&message)) next_.push_back(*next);
+  if (const auto* next = std::get_if<protocol::GoOn>(&message))
+    next_.push_back(protocol::upgraded(*next).steps[0]);
+  if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&message)) {
+    next_.insert(next_.end(), assignment->steps.begin() + 1, assignment->steps.end());
+    return on_message(protocol::downgraded(*assignment).back(), now);
+  }
   const auto* run = std::get_if<protocol::Run>(&message);
   if (run == nullptr) return {};
   Held& held = held_[run->task];
@@ -87,7 +94,7 @@ std::vector<Event> FakeWorker::on_message(const protocol::Message& message, Mill
     return std::ranges::count(run->shared, input.tensor) > 0 &&
            input_of(run->task, held, input) == nullptr;
   };
-  if (keeps_bands && std::ranges::any_of(run->inputs, is_lacking))
+  if ((keeps_bands || is_current) && std::ranges::any_of(run->inputs, is_lacking))
     return {FromPeer{peer(), protocol::Lacking{run->task, run->epoch}}};
   return try_compute(run->task, held);
 }
@@ -191,18 +198,18 @@ std::vector<Event> FakeWorker::go_on(const JobId& job) {
     if (key.job != job) continue;
     for (const auto& output : held.outputs) made.emplace(output.first.tensor, output);
   }
-  const auto is_ready = [&](const protocol::GoOn& next) {
-    return next.task.job == job && std::all_of(next.inputs.begin(), next.inputs.end(),
+  const auto is_ready = [&](const auto& next) {
+    return next.task.job == job && std::all_of(next.shared.begin(), next.shared.end(),
                                                [&](auto& input) { return made.contains(input); });
   };
   const auto ready = std::find_if(next_.begin(), next_.end(), is_ready);
   if (ready == next_.end()) return {};
-  const protocol::GoOn next = *ready;
+  const auto next = *ready;
   next_.erase(ready);
   Held& held = held_[next.task];
   held.epoch = next.epoch;
-  held.run = protocol::Run{next.task, next.epoch, {}, next.digests_only};
-  for (const std::string& input : next.inputs) {
+  held.run = protocol::Run{next.task, next.epoch, {}, next.digests_only, next.kept};
+  for (const std::string& input : next.shared) {
     held.run->inputs.push_back(made.at(input).first);
     held.received[input] = made.at(input).second;
   }

@@ -41,6 +41,7 @@ class FakeWorker {
   bool mute = false;
   bool fuses = false;
   bool keeps_bands = false;
+  bool is_current = false;  // It has all capabilities of this release, instead of those above.
   Milliseconds input_timeout{5000};
   bool goes_on = false;             // takes GoOn
   std::uint64_t compute_us = 1500;  // that each task takes, as it says
@@ -67,7 +68,7 @@ class FakeWorker {
 
   const partition::Plan* plan_;
   std::map<TaskKey, Held> held_;
-  std::vector<protocol::GoOn> next_;
+  std::vector<protocol::TaskAssignment::Step> next_;
   struct Kept {
     TaskKey made_by;
     Blob data;

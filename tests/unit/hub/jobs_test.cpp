@@ -72,11 +72,11 @@ TEST_F(HubJobs, OlderJobsGoFirstAndOnlySoManyRun) {
   for (int i = 0; i < 10; ++i) w.infer("job" + std::to_string(i), "image" + std::to_string(i));
   int running = 0;
   for (const auto& [sequence, job] : w.state().jobs.active()) {
-    running += job.summary.state == JobState::running ? 1 : 0;
+    running += job.summary().state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 4);
   EXPECT_EQ(w.state().jobs.active().size(), 4U) << "nothing looks at those that wait";
-  EXPECT_EQ(w.state().jobs.active().begin()->second.summary.state, JobState::running);
+  EXPECT_EQ(w.state().jobs.active().begin()->second.summary().state, JobState::running);
   w.settle();
   std::vector<std::string> order;
   for (const auto& message : w.published) {
@@ -302,7 +302,7 @@ TEST_F(HubStream, AsManyJobsRunAsTheWorkersOfThePlanHaveCredits) {
   for (int i = 0; i < 20; ++i) w.infer("job" + std::to_string(i), "image" + std::to_string(i));
   int running = 0;
   for (const auto& [sequence, job] : w.state().jobs.active()) {
-    running += job.summary.state == JobState::running ? 1 : 0;
+    running += job.summary().state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 2 * 3 + 2);
   w.settle();
@@ -412,7 +412,7 @@ TEST_F(HubJobs, MemoryOfResultsIsGivenBackWhenStored) {
   w.infer("job1");
   while (w.deliver_next()) {
     for (const auto& [sequence, job] : w.state().jobs.active()) {
-      for (const auto& task : job.tasks) {
+      for (const auto& task : job.tasks()) {
         for (const auto& given : task.attempts()) {
           EXPECT_TRUE(task.state() == Task::State::dispatched || given.received.empty());
         }

@@ -1,8 +1,8 @@
 // Which of the things that a round publishes share a message.
-#include "services/hub/driver/lines.hpp"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "services/hub/driver/outgoing.hpp"
 
 namespace hyps::hub {
 namespace {

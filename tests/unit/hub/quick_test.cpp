@@ -22,7 +22,7 @@ class HubQuick : public testing::Test {
   std::int64_t running() const {
     std::int64_t count = 0;
     for (const auto& [sequence, job] : w.state().jobs.active()) {
-      count += job.summary.state == JobState::running ? 1 : 0;
+      count += job.summary().state == JobState::running ? 1 : 0;
     }
     return count;
   }
@@ -72,7 +72,7 @@ TEST(HubInFlight, IsBoundedByBytes) {
   for (int i = 0; i < 8; ++i) w.infer("job" + std::to_string(i));
   std::int64_t running = 0;
   for (const auto& [sequence, job] : w.state().jobs.active()) {
-    running += job.summary.state == JobState::running ? 1 : 0;
+    running += job.summary().state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 5);
   w.settle();
@@ -88,7 +88,7 @@ TEST(HubInFlight, IsBoundedByNumber) {
   for (int i = 0; i < 300; ++i) w.infer("job" + std::to_string(i));
   std::int64_t running = 0;
   for (const auto& [sequence, job] : w.state().jobs.active()) {
-    running += job.summary.state == JobState::running ? 1 : 0;
+    running += job.summary().state == JobState::running ? 1 : 0;
   }
   EXPECT_EQ(running, 256);
 }

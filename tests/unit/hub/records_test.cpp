@@ -4,11 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include "services/hub/storage/job_json.hpp"
+
 namespace hyps::hub {
 namespace {
 
-Job job_in(JobState state) {
-  Job job;
+JobRecord job_in(JobState state) {
+  JobRecord job;
   job.summary.id = JobId("j");
   job.summary.model = ModelName("m");
   job.summary.plan = PlanId("p");
@@ -30,7 +32,7 @@ Job job_in(JobState state) {
   return job;
 }
 
-void expect_same_but_timeline(const Job& a, const Job& b) {
+void expect_same_but_timeline(const JobRecord& a, const JobRecord& b) {
   EXPECT_EQ(a.summary.id, b.summary.id);
   EXPECT_EQ(a.summary.state, b.summary.state);
   EXPECT_EQ(a.summary.sequence, b.summary.sequence);
@@ -43,7 +45,7 @@ void expect_same_but_timeline(const Job& a, const Job& b) {
 
 TEST(JobRecord, IsReadWhole) {
   for (const JobState state : {JobState::waiting, JobState::running, JobState::done}) {
-    const Job job = job_in(state);
+    const JobRecord job = job_in(state);
     const auto read = decode_job(encode_job(job));
     ASSERT_TRUE(read.ok());
     expect_same_but_timeline(*read, job);
@@ -55,7 +57,7 @@ TEST(JobRecord, IsReadWhole) {
 
 TEST(JobRecord, IsReadAtStartWithoutTheTimelineOfAFinishedJob) {
   for (const JobState state : {JobState::done, JobState::failed}) {
-    const Job job = job_in(state);
+    const JobRecord job = job_in(state);
     const auto read = decode_job_at_start(encode_job(job));
     ASSERT_TRUE(read.ok());
     expect_same_but_timeline(*read, job);
@@ -65,7 +67,7 @@ TEST(JobRecord, IsReadAtStartWithoutTheTimelineOfAFinishedJob) {
 
 TEST(JobRecord, IsReadAtStartWithTheTimelineOfAnUnfinishedJob) {
   for (const JobState state : {JobState::waiting, JobState::running}) {
-    const Job job = job_in(state);
+    const JobRecord job = job_in(state);
     const auto read = decode_job_at_start(encode_job(job));
     ASSERT_TRUE(read.ok());
     expect_same_but_timeline(*read, job);

@@ -61,7 +61,7 @@ TEST(HubRecovery, WorkerThatDiesAtAnyPointAndReturnsIsMadeUpFor) {
 TEST(HubRecovery, TheTimelineKnowsOfAWorkerThatDiedAlsoWhenTheHubDiesNext) {
   auto w = ready_world();
   w->infer("job1");
-  const Task& first = w->state().jobs.find(JobId("job1"))->tasks.at(0);
+  const Task& first = w->state().jobs.find(JobId("job1"))->task(0);
   ASSERT_EQ(first.state(), Task::State::dispatched);
   const std::string victim = first.attempts().front().worker.text;
   w->kill_worker(victim);
@@ -215,7 +215,7 @@ TEST(HubRecovery, ABusThatIsFullFailsNoJob) {
     if (i % 3 == 0) w->beat();
   }
   ASSERT_EQ(w->state().jobs.size(), 1U);
-  EXPECT_GT(w->state().jobs.active().begin()->second.summary.recoveries, 60);
+  EXPECT_GT(w->state().jobs.active().begin()->second.summary().recoveries, 60);
   w->settle();
   EXPECT_EQ(w->answers("job1").at(0)["state"], "done");
 }

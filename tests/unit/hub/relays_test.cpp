@@ -1,6 +1,4 @@
 // Results that are forwarded while they arrive.
-#include "services/hub/tasks/relays.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -54,8 +52,8 @@ TEST_F(HubRelays, ResultsGoToAllWhoNeedThemNextAndAreNotSentAgain) {
     EXPECT_EQ(w->times_relayed(slice), 1U) << "the other one is being made";
     EXPECT_EQ(w->times_sent(slice), 0U);
   }
-  EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
+  EXPECT_TRUE(w->state().tensors.relays().empty());
+  EXPECT_EQ(w->state().tensors.relay_bytes(), 0U);
 }
 
 TEST_F(HubRelays, RunComesOnlyWhenTheResultIsStored) {
@@ -119,7 +117,7 @@ TEST_F(HubRelays, SenderThatIsGoneEndsItsRelays) {
   ASSERT_EQ(w->relays.size(), 2U);
   w->kill_worker(began.peer.id);
   EXPECT_TRUE(w->relays.empty());
-  EXPECT_TRUE(w->state().relays.empty());
+  EXPECT_TRUE(w->state().tensors.relays().empty());
   w->start_worker(began.peer.id);
   finish();
 }
@@ -157,11 +155,11 @@ TEST_F(HubRelays, NumberOfAStreamThatStandsForSomethingElseEndsItsRelay) {
   w->infer("job1");
   TensorComing began = run_until_sent("x");
   w->deliver_next();
-  ASSERT_EQ(w->state().relays.size(), 1U);
-  const std::uint64_t first = w->state().relays.begin()->first;
+  ASSERT_EQ(w->state().tensors.relays().size(), 1U);
+  const std::uint64_t first = w->state().tensors.relays().begin()->first;
   ++began.bytes;
   w->step(began);
-  EXPECT_FALSE(w->state().relays.contains(first));
+  EXPECT_FALSE(w->state().tensors.relays().contains(first));
   finish();
   EXPECT_EQ(w->times_sent("x"), 1U);
 }
@@ -171,9 +169,9 @@ TEST_F(HubRelays, LostStreamEndsItsRelay) {
   w->infer("job1");
   const TensorComing began = run_until_sent("x");
   w->deliver_next();
-  ASSERT_EQ(w->state().relays.size(), 1U);
+  ASSERT_EQ(w->state().tensors.relays().size(), 1U);
   w->step(TensorLost{began, {ErrorKind::corrupt, "a chunk is missing"}});
-  EXPECT_TRUE(w->state().relays.empty());
+  EXPECT_TRUE(w->state().tensors.relays().empty());
   finish();
 }
 
@@ -183,11 +181,11 @@ TEST_F(HubRelays, ConnectionThatComesBackAtOnceForgetsThem) {
   w->infer("job1");
   (void)run_until_sent("x");
   w->deliver_next();
-  ASSERT_GT(w->state().relays.held_bytes(), 0U);
+  ASSERT_GT(w->state().tensors.relay_bytes(), 0U);
   w->step_unsettled(BusDisconnected{});
   w->step_unsettled(BusConnected{});
-  EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
+  EXPECT_TRUE(w->state().tensors.relays().empty());
+  EXPECT_EQ(w->state().tensors.relay_bytes(), 0U);
   finish();
 }
 
@@ -215,10 +213,10 @@ TEST_F(HubRelays, ExpectedTaskTakesACreditOfItsWorker) {
   w->infer("job1");
   (void)run_until_sent("t");
   w->deliver_next();
-  for (const auto& [id, relay] : w->state().relays) {
+  for (const auto& [id, relay] : w->state().tensors.relays()) {
     const protocol::TaskKey other{JobId("another"), relay.task.plan, relay.task.partition};
-    EXPECT_EQ(w->state().relays.expected_tasks(relay.to, other).size(), 1U);
-    EXPECT_TRUE(w->state().relays.expected_tasks(relay.to, relay.task).empty());
+    EXPECT_EQ(w->state().tensors.expected_tasks(relay.to, other).size(), 1U);
+    EXPECT_TRUE(w->state().tensors.expected_tasks(relay.to, relay.task).empty());
     EXPECT_EQ(w->state().workers.at(relay.to).credits.size(), 0U);
   }
   finish();
@@ -234,7 +232,7 @@ TEST_F(HubRelays, WhatWasRelayedLongAgoIsSentWithItsRun) {
   ASSERT_EQ(w->times_relayed("x"), 1U);
   w->advance(1000);
   w->advance(1500);
-  EXPECT_TRUE(w->state().relays.empty());
+  EXPECT_TRUE(w->state().tensors.relays().empty());
   w->disk.full = false;
   finish();
   EXPECT_EQ(w->times_sent("x"), 1U);
@@ -246,8 +244,8 @@ TEST_F(HubRelays, RelayThatCannotBeginIsForgotten) {
   (void)run_until_sent("x");
   w->deliver_next();
   w->step(RelayEnded{w->relays_begun.at(0).id, false});
-  EXPECT_TRUE(w->state().relays.empty());
-  EXPECT_EQ(w->state().relays.held_bytes(), 0U);
+  EXPECT_TRUE(w->state().tensors.relays().empty());
+  EXPECT_EQ(w->state().tensors.relay_bytes(), 0U);
   w->relays.clear();
   finish();
   EXPECT_EQ(w->times_sent("x"), 1U);

@@ -1,6 +1,4 @@
 // Inputs that several tasks of a job take on one worker.
-#include "services/hub/scheduler/shared_inputs.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -77,7 +75,7 @@ TEST_F(HubSharing, NorIsItRelayed) {
   for (const char* tensor : {"x", "t", "u#0.2", "u#1.2", "y"}) {
     EXPECT_EQ(w->times_relayed(tensor) + w->times_sent(tensor), 0U) << tensor;
   }
-  EXPECT_TRUE(w->state().relays.empty());
+  EXPECT_TRUE(w->state().tensors.relays().empty());
 }
 
 TEST_F(HubSharing, WhoBeganAnewHasNothingOfItsFormerLife) {

@@ -288,9 +288,9 @@ TEST(HubSpotChecks, RottenFeatureMapsAccuseNobody) {
     w.infer("user0");
     for (int i = 0; i < point; ++i) w.deliver_next();
     for (const auto& [sequence, job] : w.state().jobs.active()) {
-      for (const auto& [tensor, ref] : job.stored) {
+      for (const auto& [tensor, ref] : job.tensors()) {
         if (tensor == partition::kImageTensor) continue;
-        w.disk.rot(feature_map_key(job.summary.id, tensor), Blob::copy_of("rotten"));
+        w.disk.rot(feature_map_key(job.summary().id, tensor), Blob::copy_of("rotten"));
       }
     }
     w.settle();

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "services/hub/dispatch/rebalance.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -38,7 +37,7 @@ class Stealing : public testing::Test {
   [[nodiscard]] std::string holder(const std::string& job, std::size_t index) const {
     const auto* found = w.state().jobs.find(JobId(job));
     if (found == nullptr) return {};
-    const auto& tasks = found->tasks;
+    const auto& tasks = found->tasks();
     return tasks.size() <= index || tasks[index].attempts().empty()
                ? ""
                : tasks[index].attempts().front().worker.text;
@@ -97,7 +96,7 @@ TEST_F(Stealing, WhereTilesHaveTheirWorkerInAdvanceOneJobRunsAtATime) {
   begin(1);
   for (const char* job : {"first", "second", "third"}) w.infer(job);
   const auto running = [](const auto& entry) {
-    return entry.second.summary.state == JobState::running;
+    return entry.second.summary().state == JobState::running;
   };
   do {
     EXPECT_LE(

@@ -110,13 +110,13 @@ void expect_all(const Records& records) {
   EXPECT_EQ(restored->files.at({1, 2}).record.bytes, 1234U);
 
   ASSERT_EQ(restored->jobs.size(), 1U);
-  const Job& job = restored->jobs.front();
+  const JobRecord& job = restored->jobs.front();
   EXPECT_EQ(job.summary.plan, PlanId("net@0badcafe"));
   EXPECT_EQ(job.summary.image, (Digest{5, 6}));
   EXPECT_EQ(job.askers, (std::vector<Asker>{{"me/answers", "c1"}}));
   ASSERT_EQ(job.timeline.size(), 1U);
   EXPECT_EQ(job.timeline.front().detail, "why");
-  EXPECT_EQ(job.stored.at("x"), (protocol::TensorRef{"x", 16, {5, 6}}));
+  EXPECT_EQ(restored->checkpoints.at(JobId("j1")).at(0), (protocol::TensorRef{"x", 16, {5, 6}}));
   EXPECT_EQ(restored->feature_maps.at(JobId("j1")), 16);
 }
 

@@ -1,7 +1,6 @@
 // Tasks that take much longer than expected are given to a second worker too.
 #include <gtest/gtest.h>
 
-#include "services/hub/dispatch/rebalance.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {

@@ -89,7 +89,7 @@ TEST_F(Voting, TheMemberWhoseOutputsAreAskedIsNotGivenTheTaskAgainByTheNextHeart
     for (const auto& [key, ballot] : w.state().ballots) {
       if (ballot.forwarded.empty() || ballot.stored) continue;
       for (const auto& [sequence, job] : w.state().jobs.active()) {
-        for (const Task& task : job.tasks) {
+        for (const Task& task : job.tasks()) {
           if (task.state() == Task::State::dispatched && task.with(ballot.forwarded) != nullptr) {
             return task.with(ballot.forwarded);
           }
@@ -453,7 +453,7 @@ TEST_F(Voting, TheFirstResultIsForwardedAtOnceAndRedoneWhenItProvesWrong) {
     w.advance(10);
   }
   ASSERT_FALSE(w.state().jobs.empty());
-  EXPECT_TRUE(w.state().jobs.active().begin()->second.stored.contains("y")) << "it did not wait";
+  EXPECT_TRUE(w.state().jobs.active().begin()->second.tensors().contains("y")) << "it did not wait";
   EXPECT_TRUE(w.answers("job").empty()) << "but nothing is answered before it is confirmed";
   for (auto& packet : held) w.deliver(std::move(packet));
   settle_with_manager();
@@ -478,7 +478,7 @@ TEST_F(Voting, WhatWasForwardedUnconfirmedIsVotedOnAgainAfterAHubIsKilled) {
     w.advance(10);
   }
   ASSERT_FALSE(w.state().jobs.empty());
-  EXPECT_TRUE(w.state().jobs.active().begin()->second.stored.contains("t"));
+  EXPECT_TRUE(w.state().jobs.active().begin()->second.tensors().contains("t"));
   w.crash_hub();
   w.voter_alive = true;
   w.start_hub();

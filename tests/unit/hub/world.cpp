@@ -10,8 +10,6 @@
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
-#include "services/hub/verification/reputations.hpp"
-
 namespace hyps::hub {
 
 using nlohmann::json;
@@ -140,7 +138,9 @@ Rounds::Ports World::ports() {
 // Only takes notes for the tests. The driver executes the effect.
 void World::before(const Effect& effect) {
   if (const auto* e = std::get_if<Send>(&effect)) {
-    if (const auto* run = std::get_if<protocol::Run>(&e->message)) check_run(*run);
+    if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&e->message)) {
+      check_run(assignment->steps.front());
+    }
   }
   if (const auto* e = std::get_if<SendCheckpoint>(&effect)) {
     checkpoints.push_back(*e);
@@ -223,7 +223,7 @@ bool World::is_stored(const JobId& job, const std::string& tensor) {
 }
 
 // Promise: what is stored is never computed again, unless it was forwarded before the vote.
-void World::check_run(const protocol::Run& run) {
+void World::check_run(const protocol::TaskAssignment::Step& run) {
   const auto* partition = plan.find(run.task.partition);
   if (partition == nullptr) return;
   if (disk.now().get(unconfirmed_key(run.task.job, run.task.partition)).ok()) return;
@@ -314,6 +314,7 @@ void World::start_hub() {
   inbox_ = std::make_unique<bus::Inbox>("", Rounds::arriving(config), [](const bus::News&) {});
   auto restored = read_records(disk.now());
   ASSERT_TRUE(restored.ok());
+  restored->violations = hub_violations;
   rounds_ = std::make_unique<Rounds>(config, std::move(restored).value(), seed_++, ports());
   step(BusConnected{});
   // Workers and managers see the hub's status and say who they are.

@@ -127,6 +127,7 @@ class World : bus::Outlet, Rounds::Witness {
   int reclaims = 0;                                                    // begun
   std::map<std::pair<std::string, std::string>, int> computed_before;  // by workers that died
   std::vector<std::string> violations;
+  std::vector<InvariantViolation> hub_violations;  // What a starting hub is told of earlier ones.
 
  private:
   Status publish(bus::Message message) override;
@@ -142,7 +143,7 @@ class World : bus::Outlet, Rounds::Witness {
   void assemble(const Event& event);
   void note_publication(const bus::Message& message);
   bool is_stored(const JobId& job, const std::string& tensor);
-  void check_run(const protocol::Run& run);
+  void check_run(const protocol::TaskAssignment::Step& run);
   void send_to_hub(const std::string& worker, std::vector<Event> events);
 
   std::unique_ptr<bus::Inbox> inbox_;

@@ -1,0 +1,306 @@
+#include "services/hub/dispatch/collector.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "common/base/json.hpp"
+#include "common/messaging/parcel.hpp"
+#include "services/hub/scheduler/objections.hpp"
+#include "services/hub/workers/telemetry.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+// The fence: a message counts only from the worker of an attempt, and in its epoch.
+Attempt* find_running(Task* task, const WorkerId& worker, Epoch epoch) {
+  Attempt* attempt = task == nullptr ? nullptr : task->running_on(worker);
+  return attempt != nullptr && attempt->epoch == epoch ? attempt : nullptr;
+}
+
+Attempt* find_chained(Task* task, const WorkerId& worker, Epoch epoch) {
+  Attempt* attempt =
+      task != nullptr && task->job().is(JobState::running) ? task->chained() : nullptr;
+  return attempt != nullptr && attempt->worker == worker && attempt->epoch == epoch ? attempt
+                                                                                    : nullptr;
+}
+
+bool has_chained_outputs(const Task& task) {
+  return task.chained() != nullptr && task.chained()->is_complete();
+}
+
+bool is_as_announced(const Attempt::Received& received, const protocol::TensorRef& ref) {
+  return received.data.size() == ref.bytes && received.digest == ref.digest;
+}
+
+bool are_the_outputs(const partition::Partition& partition,
+                     const std::vector<protocol::TensorRef>& refs) {
+  return refs.size() == partition.outputs.size() &&
+         std::ranges::all_of(partition.outputs, [&](const cnn::Value& output) {
+           return std::ranges::count(refs, output.name, &protocol::TensorRef::tensor) == 1;
+         });
+}
+
+// A fused task gives one event for each stage. Its times are attributed to the network.
+std::vector<TimelineEvent> stored_events(const Task& task) {
+  const Attempt& attempt = task.attempts().front();
+  const Milliseconds accepted_at = task.job().accepted_at();
+  const PartitionName main_stage = protocol::main_stage_of(task.key().partition);
+  std::vector<TimelineEvent> events;
+  for (const PartitionName& stage : protocol::stages_of(task.key().partition)) {
+    TimelineEvent event{.event = "stored", .partition = stage.text, .worker = attempt.worker.text};
+    if (attempt.sent) event.sent_at = (*attempt.sent - accepted_at).count();
+    if (attempt.told) event.computed_at = (*attempt.told - accepted_at).count();
+    event.compute_ms =
+        stage == main_stage ? static_cast<double>(attempt.done->compute_us) / 1000 : 0;
+    event.load_ms = stage == main_stage ? static_cast<double>(attempt.done->load_us) / 1000 : 0;
+    if (task.job().is_fused()) event.detail = "fused";
+    events.push_back(std::move(event));
+  }
+  return events;
+}
+
+}  // namespace
+
+Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
+                     Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting)
+    : Rules(state),
+      jobs_(state.jobs),
+      workers_(state.workers),
+      plans_(state.plans),
+      models_(state.models),
+      suspects_(state.suspects),
+      store_(store),
+      publisher_(publisher),
+      lifecycle_(lifecycle),
+      delivery_(delivery),
+      replicas_(replicas),
+      attempts_(attempts),
+      voting_(voting) {}
+
+void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
+  update_costs(worker, done);
+  Task* task = jobs_.find_task(done.task);
+  if (Attempt* chained = find_chained(task, worker, done.epoch)) {
+    chained->report(done, s_.now.steady);
+    return adopt_chained(task->job());
+  }
+  Attempt* attempt = find_running(task, worker, done.epoch);
+  if (attempt == nullptr)
+    return voting_.on_vote(worker, done) ? void() : drop_stale(worker, done.task);
+  if (done.made_of != attempt->made_of) {
+    // The worker renews its lease with an older assignment, so the current one may have been lost.
+    if (attempt->may_ask_again(s_.now.steady)) delivery_.send(*task, *attempt, Inputs::all);
+    return drop_stale(worker, done.task);
+  }
+  const Attempt* vote = s_.ballots.find_replica(done.task, worker);
+  if (vote != nullptr && vote->done && vote->done->outputs != done.outputs) {
+    return reject(*task, worker, "the outputs differ from those that the worker announced");
+  }
+  const bool is_first = attempt->report(done, s_.now.steady);
+  // A repeated report means that the request for the outputs may have been lost.
+  bool must_ask = !is_first && attempt->may_ask_again(s_.now.steady);
+  // An output that arrived before the report may stem from other inputs.
+  for (const protocol::TensorRef& ref : done.outputs) {
+    const Attempt::Received* early = lookup(attempt->received, ref.tensor);
+    if (!is_first || early == nullptr || is_as_announced(*early, ref)) continue;
+    attempt->received.erase(ref.tensor);
+    ++tally_.stale_results;
+    must_ask = true;
+  }
+  if (must_ask) delivery_.send(*task, *attempt, Inputs::none);
+  store_if_complete(*task, *attempt);
+}
+
+void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
+  Task* task = jobs_.find_task(arrival.task);
+  if (task != nullptr && !has_tensor(task->partition().outputs, arrival.tensor)) task = nullptr;
+  Attempt* chained = find_chained(task, worker, arrival.epoch);
+  if (chained != nullptr && arrival.data.size() <= bus::kSmallTensorBytes) {
+    chained->receive(arrival);
+    return adopt_chained(task->job());
+  }
+  delivery_.on_stream_ended(worker, arrival);
+  Attempt* attempt = find_running(task, worker, arrival.epoch);
+  if (attempt != nullptr) {
+    plans_.note_traffic(arrival.task, arrival.tensor, Way::result,
+                        {worker, arrival.data.size(), arrival.wire_bytes});
+    attempt->receive(arrival);
+    store_if_complete(*task, *attempt);
+  }
+  // This comes last, because the worker may just have been found faulty.
+  if (!voting_.on_output(worker, arrival) && attempt == nullptr) ++tally_.stale_results;
+}
+
+void Collector::on_task_failed(const WorkerId& worker, const protocol::TaskFailed& failed) {
+  const std::string why = failed.message.substr(0, 1000);
+  Task* task = jobs_.find_task(failed.task);
+  if (find_running(task, worker, failed.epoch) == nullptr) {
+    const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
+    const bool is_replica = replica != nullptr && replica->epoch == failed.epoch;
+    return is_replica ? replicas_.lose(failed.task, worker, why, Cause::failed)
+                      : drop_stale(worker, failed.task);
+  }
+  if (failed.permanent)
+    return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + why);
+  attempts_.fail(*task, worker, why);
+}
+
+void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done) {
+  constexpr double kNoticeableMs = 50;
+  const double ms = static_cast<double>(done.compute_us) / 1000;
+  if (!workers_.note_computed(id, done.task, ms, s_.now.steady)) return;
+  due_.schedule = true;
+  const PlanState* plan = plans_.find(done.task.plan);
+  const auto index = plan == nullptr ? std::nullopt : index_of(*plan, done.task.partition);
+  if (!index) return;
+  const planning::Device& device = workers_.at(id).device;
+  CostModel& costs = plans_.costs(plan->id);
+  const double sustained_ms = std::min(ms, costs.compute_ms(*index, device, s_.now.steady));
+  const Job* job = jobs_.find(done.task.job);
+  costs.add_compute(*index, device, ms, s_.now.steady, job != nullptr && job->is_frame());
+  // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
+  const double limit_ms =
+      static_cast<double>(s_.config.straggler_factor) * costs.healthy_ms(*index, device);
+  if (s_.config.help_after_ms > 0 && sustained_ms > limit_ms + kNoticeableMs)
+    attempts_.request_backup(done.task);
+}
+
+void Collector::drop_stale(const WorkerId& worker, const protocol::TaskKey& key) {
+  ++tally_.stale_results;
+  io_.log(Log::Level::info, "result.stale",
+          {{"worker", worker.text}, {"job", key.job.text}, {"partition", key.partition.text}});
+  if (workers_.contains(worker) && !is_awaited(s_, worker, key))
+    io_.send_worker(worker, protocol::Forget{key});
+}
+
+// The report contradicts the outputs or the plan, which proves the worker faulty if it was a vote.
+void Collector::reject(Task& task, const WorkerId& worker, const std::string& why) {
+  voting_.accuse(task.key(), worker, why);
+  attempts_.fail(task, worker, why);
+}
+
+// A chained attempt counts once its inputs are stored, if those are the ones that it has used.
+void Collector::adopt_chained(Job& job) {
+  if (s_.ballots.has_unconfirmed(job.id())) return;
+  for (Task& task : job.tasks()) {
+    if (!has_chained_outputs(task) || !task.is_ready()) continue;
+    Attempt chained = task.unchain();
+    const protocol::Route* route = task.route_to(chained.worker);
+    const protocol::TaskDone& done = *chained.done;
+    if (route == nullptr || route->epoch != chained.epoch ||
+        done.made_of != protocol::digest_of_inputs(task.inputs()) ||
+        objection_to_partition(s_, task.plan(), task.partition(), chained.worker, As::alone) !=
+            Objection::none) {
+      continue;
+    }
+    Attempt& attempt = task.become_dispatched(attempts_.begin(task, *route));
+    attempt.given -= Milliseconds(done.compute_us / 1000);
+    attempt.made_of = done.made_of;
+    attempt.kept = std::move(chained.kept);
+    attempt.received = std::move(chained.received);
+    on_task_done(chained.worker, done);
+  }
+}
+
+void Collector::store_if_complete(Task& task, const Attempt& attempt) {
+  if (!attempt.done) return;
+  if (!are_the_outputs(task.partition(), attempt.done->outputs)) {
+    return reject(task, WorkerId(attempt.worker),
+                  "the worker reported outputs that do not match the plan");
+  }
+  for (const protocol::TensorRef& ref : attempt.done->outputs) {
+    if (attempt.kept.contains(ref.tensor)) continue;
+    const Attempt::Received* received = lookup(attempt.received, ref.tensor);
+    if (received == nullptr) return;
+    if (is_as_announced(*received, ref)) continue;
+    return reject(task, WorkerId(attempt.worker),
+                  "output " + ref.tensor + " is not what was announced");
+  }
+  store_outputs(task, attempt);
+}
+
+void Collector::store_outputs(Task& task, const Attempt& attempt) {
+  const protocol::TaskKey& key = task.key();
+  const auto outputs = std::make_shared<Outputs>();
+  std::shared_ptr<nlohmann::json> result;
+  for (const protocol::TensorRef& ref : attempt.done->outputs) {
+    auto& data = outputs->emplace_back(ref, std::nullopt).second;
+    if (attempt.kept.contains(ref.tensor)) continue;
+    data = attempt.received.at(ref.tensor).data;
+    if (ref.tensor != partition::kAnswerTensor) continue;
+    result = std::make_shared<nlohmann::json>(parse_json_or_discard(data->text()));
+    if (!result->is_object()) {
+      return lifecycle_.fail(task.job(), key.partition.text + ": the result is not a JSON object");
+    }
+  }
+  const Worker& worker = workers_.at(attempt.worker);
+  const bool is_alone = !s_.ballots.contains(key);
+  if (is_alone) {
+    const auto elapsed_ms = static_cast<double>((s_.now.steady - attempt.given).count());
+    const double compute_ms = static_cast<double>(attempt.done->compute_us) / 1000;
+    plans_.costs(key.plan).add_overhead(task.index(), elapsed_ms - attempt.queued_ms - compute_ms);
+  }
+  workers_.note_success(worker.info.id, key);
+  lifecycle_.release_attempts(task, /*except=*/worker.info.id);
+  task.become_storing({worker.info.id, worker.info.incarnation, is_alone});
+  if (!result) return write(task, outputs, nullptr);
+  workers_.credits(worker.info.id).park(key);
+  suspects_.clear(key);
+  // Whatever resets or destroys the task also ends the hold.
+  lifecycle_.in_frame_order(task.job(),
+                            [this, &task, outputs, result] { write(task, outputs, result.get()); });
+}
+
+void Collector::write(Task& task, const std::shared_ptr<const Outputs>& outputs,
+                      nlohmann::json* result) {
+  Job& job = task.job();
+  std::vector<TimelineEvent> events = stored_events(task);
+  for (TimelineEvent& event : events) {
+    event = lifecycle_.note(job, event);
+    job.set_pending(event, true);
+  }
+  if (result != nullptr) lifecycle_.succeed(job, std::move(*result));
+  store_.write_outputs(
+      task, outputs, /*is_followed=*/std::ranges::any_of(job.tasks(), has_chained_outputs),
+      [this, events = std::move(events)](Task& written) { on_stored(written, events); });
+}
+
+void Collector::on_stored(Task& task, const std::vector<TimelineEvent>& events) {
+  Job& job = task.job();
+  const protocol::TaskKey& key = task.key();
+  const WorkerId id = task.maker()->worker;
+  const std::uint64_t compute_us = task.attempts().front().done->compute_us;
+  task.become_stored();
+  suspects_.clear(key);
+  plans_.count_run(key.plan, task.index());
+  tally_.models[job.model()].computed += std::ssize(events);
+  for (const cnn::Value& output : task.partition().outputs) {
+    if (!job.is_durable()) break;
+    const std::uint64_t bytes = job.tensors().at(output.name).ref.bytes;
+    ++tally_.checkpoints;
+    tally_.checkpoint_bytes += static_cast<std::int64_t>(bytes);
+    models_.demand(job.model()).add_checkpoint(bytes);
+  }
+  const Worker* worker = workers_.find(id);
+  if (worker != nullptr) {
+    workers_.note_stored(id, static_cast<std::int64_t>(compute_us));
+    note_run(workers_, due_, id, job.model(), task.partition(),
+             static_cast<double>(compute_us) / 1000, s_.now.steady);
+  }
+  // Until a verdict, the worker keeps its outputs as a replica.
+  if (!s_.ballots.is_undecided(key)) {
+    workers_.release_credit(id, key);
+    if (worker == nullptr || worker->straggles_with != key) io_.acknowledge(id, key);
+  }
+  voting_.on_stored(key);
+  for (const TimelineEvent& event : events) {
+    job.set_pending(event, false);
+    publisher_.publish_event(job.summary(), event);
+  }
+  due_.schedule = due_.status = true;
+  if (!has_tensor(task.partition().outputs, partition::kAnswerTensor)) return adopt_chained(job);
+  lifecycle_.in_frame_order(job, [this, id = job.id()] { lifecycle_.finish(id); });
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,66 @@
+// Intake: accepts or refuses images, and handles the requests of clients to replay or cancel jobs.
+#pragma once
+
+#include "services/hub/jobs/lifecycle.hpp"
+#include "services/hub/state/allowance.hpp"
+
+namespace hyps::hub {
+
+// Admission control (README.md, "Queues"). Each function returns a message for the user, or an
+// empty string if there is space.
+// Why a job from this source would be refused.
+std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
+                           bool is_durable);
+// Why the hub as a whole is overloaded: the disk is full, or every model's queue is.
+std::string overload_reason(const State& s);
+// Reports that the model's queue is full.
+std::string queue_problem(const State& s, const ModelName& model);
+
+// The number of violations that the job has caused in this process. It fails at kMaxViolations.
+std::int64_t count_violations(const State& s, const JobId& job);
+inline constexpr std::int64_t kMaxViolations = 2;
+inline constexpr const char* kViolationError =
+    "this job caused an internal error in the hub twice; please report the hub's log";
+
+class Intake : Rules {
+ public:
+  Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle);
+
+  void restore(std::map<std::string, std::string> retained) { retained_ = std::move(retained); }
+  void on_user_input(const UserInput& input);
+  void on_replay(const Peer& peer, const protocol::Replay& replay);
+  void on_cancel(const Peer& peer, const protocol::Cancel& cancel);
+  // Starts a spot check or a recomputation, ahead of all waiting jobs. If its image cannot be
+  // written, `on_failure` must forget it.
+  JobId add_internal_job(JobSummary summary, const Blob& image,
+                         std::function<void(const JobId&)> on_failure = {});
+
+ private:
+  JobId new_job_id();
+  void refuse(const JobSummary& job, const Asker& asker, const std::string& why);
+  void refuse(const UserInput& input, const std::string& why);
+  void refuse_unstored(const Job& job, const Error& error);
+  bool answer_repeated(const UserInput& input, const Digest& image);
+  void remember_retained(const UserInput& input, const Digest& image);
+  void accept(const UserInput& input, const Digest& image, const std::string& detail,
+              const Io::OnStatus& then);
+  void on_written(const JobId& id, const Status& status, const Io::OnStatus& then);
+  void on_synced(const JobId& id, const Status& status);
+  void accept_replay(const JobSummary& original, const JobId& id, const Result<Blob>& image,
+                     const Io::OnStatus& then);
+
+  JobTable& jobs_;
+  ModelCatalog& models_;
+  OfferTable& offers_;
+  FrameLoad& frame_load_;
+  Random& random_;
+  std::deque<Notice>& notices_;
+  JobStore& store_;
+  Publisher& publisher_;
+  Lifecycle& lifecycle_;
+  Allowance allowance_;
+  // The digest of each source's latest retained image, which a bridge repeats when it reconnects.
+  std::map<std::string, std::string> retained_;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,158 @@
+#include "services/hub/jobs/results.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "common/messaging/access.hpp"
+#include "common/messaging/topics.hpp"
+#include "services/hub/storage/json_text.hpp"
+
+namespace hyps::hub {
+
+using nlohmann::json;
+
+namespace {
+
+// What lists of jobs show of a result: one class, or a few detections.
+std::string best_of(const json& answer) {
+  json best;
+  for (const auto& [key, most] : {std::pair{"top", 1U}, std::pair{"detections", 3U}}) {
+    const auto entries = answer.find(key);
+    if (entries == answer.end() || !entries->is_array()) continue;
+    best[key] = *entries;
+    while (best[key].size() > most) best[key].erase(best[key].size() - 1);
+    for (json& entry : best[key]) {
+      if (!entry.is_object()) continue;
+      for (const char* large : {"mask", "keypoints"}) entry.erase(large);
+    }
+  }
+  return best.is_null() ? "" : dump(best);
+}
+
+json header_of(const JobSummary& job, const char* state) {
+  json header{{"job", job.id.text}, {"model", job.model.text}, {"state", state}};
+  if (!job.source.empty()) header["source"] = job.source;
+  if (!job.is_durable) header["durability"] = "none";
+  if (job.ended != 0) header["sequence"] = job.ended;
+  return header;
+}
+
+}  // namespace
+
+void set_result(const State& s, Job& job, json report) {
+  const JobSummary& summary = job.summary();
+  report.update(header_of(summary, "done"));
+  report["latency_ms"] = summary.latency_ms;
+  report["recoveries"] = summary.recoveries;
+  report["votes"] = summary.votes;
+  const auto result = std::make_shared<json>(std::move(report));
+  job.set_answer(dump(*result), best_of(*result), result,
+                 job.is_fused() ? deployment_of(s, summary.plan) : "");
+}
+
+std::string failure_text(const JobSummary& job, const char* state, const std::string& error) {
+  json result = header_of(job, state);
+  result["error"] = error;
+  if (!job.superseded_by.empty()) result["superseded_by"] = job.superseded_by.text;
+  return dump(result);
+}
+
+std::string to_line(const JobSummary& job, const TimelineEvent& event) {
+  JsonText out;
+  out.open('{');
+  if (event.compute_ms) out.key("compute_ms").add(*event.compute_ms);
+  if (event.computed_at) out.key("computed_at_ms").add(*event.computed_at);
+  if (!event.detail.empty()) out.key("detail").add(event.detail);
+  if (!job.is_durable) out.key("durability").add("none");
+  out.key("event").add(event.event);
+  out.key("id").add(job.id.text + '/' + std::to_string(event.n));
+  out.key("job").add(job.id.text);
+  if (event.load_ms) out.key("load_ms").add(*event.load_ms);
+  out.key("model").add(job.model.text);
+  out.key("ms").add(event.ms);
+  out.key("n").add(event.n);
+  if (!event.partition.empty()) out.key("partition").add(event.partition);
+  if (event.sent_at) out.key("sent_at_ms").add(*event.sent_at);
+  out.key("unix_ms").add(event.unix_ms);
+  if (!event.worker.empty()) out.key("worker").add(event.worker);
+  out.close('}');
+  return out.take();
+}
+
+std::string deployment_of(const State& s, const PlanId& plan) {
+  const auto* model = s.models.find(s.plans.at(plan).model);
+  if (model == nullptr || model->plan != plan) return plan.text;
+  std::string files;
+  for (const auto& file : model->files) files += file.digest.hex();
+  return digest_of(std::string_view(files)).hex();
+}
+
+bool is_answer_topic(const Config& config, const std::string& topic) {
+  constexpr std::size_t kMaxTopicBytes = 512;
+  if (topic.empty() || topic.size() > kMaxTopicBytes) return false;
+  if (topic.find_first_of(std::string("+#\0", 3)) != std::string::npos) return false;
+  if (topic.front() == '$') return false;
+  // The access list gives Home Assistant the default prefix, whatever the hub is configured with.
+  for (const std::string& prefix : {std::string("homeassistant"), config.home_assistant}) {
+    if (!prefix.empty() && (topic + "/").starts_with(prefix + "/")) return false;
+  }
+  return !bus::belongs_to_cluster(topic);
+}
+
+void Publisher::publish_event(const JobSummary& job, const TimelineEvent& event) {
+  if (is_internal(job) || !job.is_promised) return;
+  io_.publish_line(bus::events_topic(job.model), to_line(job, event), job.keeps_newest);
+}
+
+void Publisher::add(Finished job) {
+  const JobId id = job.summary.id;
+  const bool is_frame = job.summary.keeps_newest;
+  finished_.add(std::move(job), /*is_announced=*/false, s_.now.steady);
+  // An older frame may still be unpublished, after a restart or if the bus was full.
+  is_frame ? publish_pending() : publish_to_all(id);
+  due_.prune = true;
+}
+
+void Publisher::publish(const JobId& job, const ModelName& model, const std::string& result,
+                        const Asker& asker) {
+  std::string topic =
+      asker.response_topic.empty() ? bus::output_topic(model) : asker.response_topic;
+  finished_.begin_message(job);
+  Publish message{std::move(topic), result, false, asker.correlation, job};
+  const Finished* finished = finished_.find(job);
+  message.may_wait = finished != nullptr && finished->summary.state == JobState::superseded;
+  io_.emit(std::move(message));
+}
+
+void Publisher::publish_to_all(const JobId& id) {
+  finished_.mark_published(id);
+  const Finished& job = finished_.at(id);
+  Asker subscribers;
+  for (const Asker& asker : job.askers) {
+    if (asker.response_topic.empty()) subscribers = asker;
+  }
+  publish(id, job.summary.model, job.answer, subscribers);
+  for (const Asker& asker : job.askers) {
+    // A job that an earlier release accepted may name a topic that is reserved now.
+    if (is_answer_topic(s_.config, asker.response_topic))
+      publish(id, job.summary.model, job.answer, asker);
+  }
+}
+
+void Publisher::publish_pending() {
+  std::multimap<std::uint64_t, JobId> unpublished;  // Results must keep their order.
+  for (const JobId& id : finished_.unannounced()) {
+    const Finished& job = finished_.at(id);
+    if (!job.published) unpublished.emplace(job.summary.ended, id);
+  }
+  for (const auto& [sequence, id] : unpublished) publish_to_all(id);
+}
+
+void Publisher::tick() {
+  if (!io_.is_connected()) return;
+  publish_pending();
+  const std::vector<JobId> announced = finished_.take_announced();
+  store_.mark_announced(announced);
+  due_.prune = due_.prune || !announced.empty();
+}
+
+}  // namespace hyps::hub

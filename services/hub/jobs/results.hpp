@@ -1,0 +1,47 @@
+// What is published of a job: its events, and its result at least once (docs/API.md).
+#pragma once
+
+#include "services/hub/storage/job_store.hpp"
+
+namespace hyps::hub {
+
+// Completes the output of `report`, and makes it the result of a job that is closing.
+void set_result(const State& s, Job& job, nlohmann::json report);
+// The result of a job without outputs.
+std::string failure_text(const JobSummary& job, const char* state, const std::string& error);
+
+// An event as one line of JSON.
+std::string to_line(const JobSummary& job, const TimelineEvent& event);
+
+// Identifies the files of the deployment to which a plan belongs. A plan that is no longer current
+// is identified by itself.
+std::string deployment_of(const State& s, const PlanId& plan);
+
+// A result must not reach a topic that has another meaning: the inboxes of services, an input
+// topic, where it would become a job, or Home Assistant.
+bool is_answer_topic(const Config& config, const std::string& topic);
+
+class Publisher : Rules {
+ public:
+  Publisher(State& state, JobStore& store)
+      : Rules(state), finished_(state.finished), store_(store) {}
+
+  // Adds an event to a job's topic, unless the job is internal or not accepted yet.
+  void publish_event(const JobSummary& job, const TimelineEvent& event);
+  // Keeps the finished job, and publishes its result for every requester.
+  void add(Finished job);
+  // Publishes on the requester's response topic or, without one, on the model's output topic.
+  void publish(const JobId& job, const ModelName& model, const std::string& result,
+               const Asker& asker);
+  // Repeats what the bus has refused, and notes what the broker has acknowledged.
+  void tick();
+
+ private:
+  void publish_to_all(const JobId& id);
+  void publish_pending();
+
+  FinishedJobs& finished_;
+  JobStore& store_;
+};
+
+}  // namespace hyps::hub

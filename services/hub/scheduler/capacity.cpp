@@ -1,0 +1,151 @@
+#include "services/hub/scheduler/capacity.hpp"
+
+#include <algorithm>
+
+#include "common/cnn/sharing.hpp"
+#include "common/messaging/parcel.hpp"
+#include "services/hub/scheduler/assignment.hpp"
+#include "services/hub/scheduler/ranking.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+constexpr std::int64_t kMaxBatch = 64;
+constexpr double kMaxSmallTasks = 64;  // A worker keeps at most 256 tasks.
+constexpr std::int64_t kMaxRunningJobs = 256;
+// The inputs and outputs of several tasks may take a quarter of a worker's memory, because it
+// declines more. Tasks beyond worker_credits, for batches, may take an eighth.
+constexpr std::int64_t kHeldShare = 4;
+constexpr std::int64_t kBatchShare = 8;
+
+std::int64_t max_batch_of(const Worker& worker) {
+  return std::clamp<std::int64_t>(worker.info.max_batch, 1, kMaxBatch);
+}
+
+std::int64_t total_bytes(const std::vector<cnn::Value>& values) {
+  std::int64_t bytes = 0;
+  for (const cnn::Value& value : values) bytes += value.bytes();
+  return bytes;
+}
+
+std::int64_t bytes_of_task(const partition::Partition& partition) {
+  return total_bytes(partition.inputs) + total_bytes(partition.outputs);
+}
+
+// DeepThings' baselines, which have no queue of tiles, take one image after another.
+bool has_fixed_tiles(const partition::Plan& plan) {
+  return std::ranges::any_of(plan.partitions, [](const auto& part) {
+    return part.kind == partition::Kind::tile && !part.worker.empty();
+  });
+}
+
+bool shares_work(const PlanState& plan) {
+  return std::ranges::any_of(plan.routes, [&](const auto& entry) {
+    return entry.second.size() > 1 && !plan.plan.find(entry.first)->replication.votes();
+  });
+}
+
+}  // namespace
+
+std::int64_t batch_of(const Worker& worker, const partition::Partition& partition) {
+  const bool gains = cnn::is_worth_sharing(partition.cost.weight_bytes, partition.cost.flops);
+  return gains ? max_batch_of(worker) : 1;
+}
+
+std::int64_t max_credits(const State& s, const Worker& worker) {
+  return s.config.worker_credits * max_batch_of(worker);
+}
+
+bool is_short(const State& s, const Task& task, const Worker& worker) {
+  return task.plan().costs.is_measured(task.index()) &&
+         compute_ms(s, task, worker) * static_cast<double>(s.config.worker_credits) <
+             static_cast<double>(s.config.worker_ahead_ms);
+}
+
+std::size_t max_small_tasks(const State& s, const Task& task, const Worker& worker) {
+  if (!is_short(s, task, worker)) return 0;
+  // An input that is not stored yet is being relayed, so it takes several chunks.
+  const auto is_small_input = [&](const cnn::Value& input) {
+    const Tensor* tensor = lookup(task.job().tensors(), input.name);
+    return tensor != nullptr &&
+           (tensor->ref.bytes <= bus::kSmallTensorBytes || is_on_worker(s, task, *tensor, worker));
+  };
+  if (!std::ranges::all_of(task.partition().inputs, is_small_input) ||
+      !std::ranges::all_of(task.partition().outputs, is_small)) {
+    return 0;
+  }
+  const double ms = std::max(compute_ms(s, task, worker), 0.001);
+  return static_cast<std::size_t>(
+      std::min(static_cast<double>(s.config.worker_ahead_ms) / ms, kMaxSmallTasks));
+}
+
+bool has_credit(const State& s, const Task& task, const Worker& worker) {
+  const Credits& credits = worker.credits;
+  if (const auto limit = max_small_tasks(s, task, worker); limit > 0)
+    return credits.quick() < limit;
+  const auto expected = s.tensors.expected_tasks(worker.info.id, task.key());
+  const auto tasks = static_cast<std::int64_t>(credits.size() - credits.quick() - credits.parked() +
+                                               expected.size());
+  if (tasks == 0) return true;
+  // The largest batch counts, because a task that feeds it on the same worker must not wait.
+  std::int64_t batch = batch_of(worker, task.partition());
+  std::int64_t held = 0;
+  for (const auto* keys : {&credits.all(), &expected}) {
+    for (const protocol::TaskKey& key : *keys) {
+      const PlanState* plan = s.plans.find(key.plan);
+      const auto* partition = plan == nullptr ? nullptr : plan->plan.find(key.partition);
+      if (partition == nullptr) continue;
+      held += bytes_of_task(*partition);
+      batch = std::max(batch, batch_of(worker, *partition));
+    }
+  }
+  const auto memory = static_cast<std::int64_t>(worker.info.memory_bytes);
+  if (tasks < s.config.worker_credits) {
+    return held + bytes_of_task(task.partition()) <= memory / kHeldShare;
+  }
+  return held < memory / kBatchShare && tasks < s.config.worker_credits * batch;
+}
+
+// In a throughput plan, or where workers share a partition, each worker should compute one task
+// while the next arrives.
+std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
+  if (has_fixed_tiles(plan.plan)) return 1;
+  if (plan.plan.objective != partition::Objective::throughput && !shares_work(plan)) {
+    return s.config.jobs_in_flight;
+  }
+  std::map<WorkerId, std::int64_t> largest_batches;
+  for (const auto& [name, routes] : plan.routes) {
+    const auto* partition = plan.plan.find(name);
+    for (const auto& route : routes) {
+      const Worker* worker = s.workers.find(route.worker);
+      if (partition == nullptr || worker == nullptr) continue;
+      std::int64_t& batch = largest_batches[route.worker];
+      batch = std::max(batch, batch_of(*worker, *partition));
+    }
+  }
+  std::int64_t credits = 0;
+  for (const auto& [worker, batch] : largest_batches) credits += s.config.worker_credits * batch;
+  return std::max(s.config.jobs_in_flight, credits);
+}
+
+bool may_start(const State& s, const PlanState& plan, std::int64_t running, std::int64_t limit) {
+  if (running < limit) return true;
+  std::int64_t bytes = 0;
+  for (const auto& partition : plan.plan.partitions) bytes += total_bytes(partition.outputs);
+  return running < kMaxRunningJobs && (running + 1) * bytes <= s.config.bytes_in_flight;
+}
+
+std::int64_t max_running_frames(const PlanState& plan) {
+  if (plan.plan.objective != partition::Objective::throughput && !plan.fused) return 1;
+  std::set<WorkerId> workers;
+  std::set<WorkerId> with_copies;
+  for (const auto& [partition, routes] : plan.routes) {
+    for (const auto& route : routes) {
+      (&route == &routes.front() ? workers : with_copies).insert(route.worker);
+    }
+  }
+  return std::max<std::int64_t>(1, std::ssize(workers) + std::ssize(with_copies));
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,51 @@
+// SpotChecker: runs images with known results among the other jobs, and compares every checkpoint
+// with the reference (README.md, "Spot checks").
+#pragma once
+
+#include "services/hub/jobs/intake.hpp"
+#include "services/hub/verification/voting.hpp"
+
+namespace hyps::hub {
+
+// Describes the model's latest spot check if it was wrong, and is empty otherwise.
+std::string spot_check_problem(const State& s, const ModelName& model);
+
+class SpotChecker : Rules {
+ public:
+  // Reads the bytes [begin, end) of a stored file.
+  using ReadRange = std::function<void(const Digest& file, std::uint64_t begin, std::uint64_t end,
+                                       Io::OnRead then)>;
+
+  SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Voting& voting);
+
+  // A user's job was accepted. Now and then, a check follows it.
+  void maybe_start(const ModelName& model);
+  // The check's job has ended. It is audited, and then forgotten.
+  void on_ended(const Job& job);
+  // Ends the model's check without a conclusion.
+  void drop(const ModelName& model);
+
+ private:
+  struct Audit;
+  using AuditPtr = std::shared_ptr<Audit>;
+
+  void on_index_read(const AuditPtr& audit, const Result<Blob>& index);
+  void compare_next(const AuditPtr& audit);
+  void compare(const AuditPtr& audit, const std::string& tensor, const Result<Blob>& whole);
+  void judge(const Job& job, const Audit& audit);
+  bool contradicts_itself(const Task& task);
+  void accuse(const Task& task, const std::string& why, SpotCheckNote& note);
+  void give_up(const JobId& id, const std::string& why);
+  void conclude(const Job& job, SpotCheckNote note);
+  void forget(const JobId& id);
+
+  JobTable& jobs_;
+  SpotChecks& checks_;
+  Random& random_;
+  Lifecycle& lifecycle_;
+  Intake& intake_;
+  Voting& voting_;
+  const ReadRange read_range_;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,381 @@
+#include "services/hub/verification/voting.hpp"
+
+#include <algorithm>
+
+#include "common/voting/compare.hpp"
+#include "services/hub/scheduler/objections.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "services/hub/storage/records.hpp"
+
+namespace hyps::hub {
+
+namespace {
+
+using Outcome = protocol::Verdict::Outcome;
+using Mode = partition::Replication::Mode;
+
+// The replicas to ask now. There are none if they are too few, or if one has no credit yet. A
+// worker that owes a vote on an input is asked only if the others are too few or have disagreed.
+std::vector<protocol::Route> electorate(const State& s, const Task& task) {
+  std::vector<protocol::Route> asked;
+  std::vector<protocol::Route> reserve;
+  for (const protocol::Route& route : task.routes()) {
+    const Objection objection = objection_to_task(s, task, route.worker, As::replica);
+    const bool owes_vote = !owed_votes(s, task, route.worker).empty();
+    if (objection == Objection::none) {
+      (owes_vote ? reserve : asked).push_back(route);
+    } else if (passes_by_itself(objection) && !owes_vote) {
+      return {};
+    }
+  }
+  const auto has_quorum = [&] {
+    const auto counts = [&](const auto& route) { return !s.workers.is_quarantined(route.worker); };
+    return std::ranges::count_if(asked, counts) >= task.partition().replication.quorum;
+  };
+  if (!has_quorum() || task.failures() > 0)
+    asked.insert(asked.end(), reserve.begin(), reserve.end());
+  if (!has_quorum()) asked.clear();
+  return asked;
+}
+
+// Whether the replica has voted for the outputs that are or will be the checkpoint.
+bool is_taken(const Ballot& ballot, const Attempt& replica) {
+  const Attempt* taken = lookup(ballot.copies, ballot.forwarded);
+  return taken != nullptr && taken->done &&
+         std::ranges::is_permutation(replica.done->outputs, taken->done->outputs);
+}
+
+bool has_checkpoints(const State& s, const JobId& job) {
+  return s.jobs.contains(job) ||
+         (s.finished.has_feature_maps(job) && s.finished.at(job).summary.state == JobState::done);
+}
+
+}  // namespace
+
+Voting::Voting(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& delivery,
+               Replicas& replicas, Attempts& attempts)
+    : Rules(state),
+      jobs_(state.jobs),
+      workers_(state.workers),
+      ballots_(state.ballots),
+      random_(state.random),
+      store_(store),
+      lifecycle_(lifecycle),
+      delivery_(delivery),
+      replicas_(replicas),
+      attempts_(attempts) {}
+
+// ---- Votes --------------------------------------------------------------------------------------
+
+bool Voting::skips_vote(Task& task, const protocol::Route* route) {
+  const auto needed = static_cast<std::uint64_t>(s_.config.trust_after);
+  if (route == nullptr || ballots_.contains(task.key()) || needed == 0 ||
+      !workers_.reputation(route->worker).is_trusted(needed)) {
+    return false;
+  }
+  return !task.is_checked(
+      [&] { return random_.below(static_cast<std::uint64_t>(s_.config.check_one_in)) == 0; });
+}
+
+void Voting::open_or_continue(Task& task) {
+  if (Ballot* ballot = ballots_.find(task.key())) {
+    if (ballot->decided && ballot->inputs == task.inputs() && take_from_next_member(task, *ballot))
+      return;
+    lifecycle_.close_ballot(task.key());
+  }
+  open_ballot(task);
+}
+
+void Voting::open_ballot(Task& task) {
+  const auto asked = electorate(s_, task);
+  if (asked.empty()) return;
+  task.become_voting();
+  Ballot& ballot = ballots_.open(task.key());
+  ballot.replication = task.partition().replication;
+  ballot.outputs = task.partition().outputs.size();
+  ballot.inputs = task.inputs();
+  for (const protocol::Route& route : asked) {
+    Attempt& replica = ballot.copies[route.worker] = attempts_.begin(task, route);
+    delivery_.send(task, replica, Inputs::all, /*digests_only=*/true);
+  }
+}
+
+bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
+  Attempt* replica = ballots_.find_replica(done.task, worker);
+  if (replica == nullptr || replica->epoch != done.epoch) return false;
+  Ballot& ballot = *ballots_.find(done.task);
+  if (done.made_of != protocol::digest_of_inputs(ballot.inputs)) {  // It is from an earlier ballot.
+    if (replica->may_ask_again(s_.now.steady)) replicas_.resend(done.task, worker);
+    return false;
+  }
+  if (replica->done) {
+    if (replica->done->outputs != done.outputs)
+      accuse(done.task, worker, "it announced one result and later another");
+    return true;
+  }
+  if (!replica->failure.empty()) return false;
+  replica->report(done, s_.now.steady);
+  if (const Worker* known = workers_.find(worker)) replica->arithmetic = known->info.arithmetic;
+  // One extra output already proves a mismatch, so the rest are dropped.
+  replica->done->outputs.resize(std::min(done.outputs.size(), ballot.outputs + 1));
+  ballots_.note_change(ballot);
+  replicas_.send_ballot(done.task);
+  Task* task = jobs_.find_task(done.task);
+  if (ballot.replication.mode == Mode::first && task != nullptr && task->is(Task::State::voting) &&
+      !workers_.is_quarantined(worker)) {
+    take_outputs(*task, ballot, worker);
+  }
+  return true;
+}
+
+void Voting::take_outputs(Task& task, Ballot& ballot, const WorkerId& worker) {
+  ballot.forwarded = worker;
+  Attempt& attempt = task.become_dispatched(ballot.copies.at(worker));
+  attempt.given = attempt.done_at = s_.now.steady;
+  attempt.as_suspect = false;
+  attempt.lease.begin(s_.now.steady);
+  delivery_.send(task, attempt, Inputs::none);
+}
+
+// Returns false if no member of the quorum is left.
+bool Voting::take_from_next_member(Task& task, Ballot& ballot) {
+  while (!ballot.members.empty()) {
+    const WorkerId member = ballot.members.front();
+    ballot.members.erase(ballot.members.begin());
+    const Worker* worker = workers_.find(member);
+    if (worker == nullptr || !worker->online || !ballot.copies.at(member).failure.empty()) continue;
+    take_outputs(task, ballot, member);
+    return true;
+  }
+  return false;
+}
+
+void Voting::on_stored(const protocol::TaskKey& key) {
+  Ballot* ballot = ballots_.find(key);
+  if (ballot == nullptr) return;
+  ballot->stored = true;
+  ballot->doubted = s_.now.steady;
+  for (const auto& [worker, replica] : ballot->copies) {
+    if (replica.shown && !replica.doubted && is_taken(*ballot, replica))
+      send_stored_values(key, replica);
+  }
+  if (Attempt* taken = lookup(ballot->copies, ballot->forwarded))
+    lifecycle_.release_replica(key, *taken);
+  replicas_.settle(key);
+}
+
+// ---- Verdicts -----------------------------------------------------------------------------------
+
+void Voting::on_verdict(const protocol::Verdict& verdict) {
+  const auto outcome = static_cast<Outcome>(verdict.outcome);
+  Ballot* ballot = ballots_.find(verdict.task);
+  // Later votes do not change which values are needed.
+  if (ballot != nullptr && outcome == Outcome::values && verdict.number > ballot->opened &&
+      verdict.number <= ballot->number) {
+    request_values(*ballot, verdict);
+    ballot = ballots_.find(verdict.task);
+  }
+  if (ballot == nullptr || ballot->number != verdict.number) return;
+  const auto has_voted = [&](const WorkerId& id) {
+    const Attempt* replica = lookup(ballot->copies, id);
+    return replica != nullptr && replica->done;
+  };
+  if (!std::ranges::all_of(verdict.members, has_voted)) return;
+  ballot->answered = verdict.number;
+  if (outcome == Outcome::agreed && !verdict.members.empty()) on_agreed(*ballot, verdict);
+  if (outcome == Outcome::split) on_split(*ballot, verdict);
+}
+
+void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
+  const protocol::TaskKey& key = verdict.task;
+  const bool is_first = !ballot.decided;
+  if (judge(ballot, verdict) || is_first) record_verdict(verdict, is_first);
+  // A vote that neither agrees nor differs is compared by value while the job continues.
+  ballot.doubted = s_.now.steady;
+  for (auto& [id, replica] : ballot.copies) {
+    if (!workers_.contains(id)) continue;
+    replica.doubted = replica.done && replica.failure.empty() && !replica.judged;
+    if (replica.doubted || (is_first && replica.is_awaited())) defer_vote(key, replica);
+  }
+  if (!is_first) return replicas_.settle(key);
+  ballot.decided = due_.schedule = true;
+  ballot.members = verdict.members;
+  if (ballot.replication.mode == Mode::first) store_.confirm(key);
+  Task* task = jobs_.find_task(key);
+  if (task == nullptr) return replicas_.settle(key);
+  if (task->is(Task::State::voting)) {
+    if (!take_from_next_member(*task, ballot))
+      replicas_.abort_vote(*task, "all workers that agreed are gone", Cause::lost);
+  } else if (std::ranges::count(verdict.members, ballot.forwarded) == 0 &&
+             task->job().is(JobState::running)) {
+    attempts_.redo(*task,
+                   key.partition.text + " of " + ballot.forwarded.text +
+                       " was forwarded, but the quorum agreed on a different result",
+                   Cause::moved);
+  }
+  replicas_.settle(key);
+}
+
+void Voting::on_split(Ballot& ballot, const protocol::Verdict& verdict) {
+  Task* task = jobs_.find_task(verdict.task);
+  if (task == nullptr || ballot.decided) return;
+  judge(ballot,
+        verdict);  // A replica that has contradicted itself is faulty even without a quorum.
+  record_verdict(verdict, /*is_first=*/true);
+  const std::string why = "no quorum of its replicas agrees: " + verdict.reason;
+  if (task->is(Task::State::voting) || task->is(Task::State::dispatched)) {
+    return replicas_.abort_vote(*task, why, Cause::failed);
+  }
+  lifecycle_.close_ballot(verdict.task);
+  // Its first output has been used, and will never be confirmed.
+  if (task->job().is(JobState::running)) attempts_.redo(*task, why, Cause::failed);
+}
+
+// Each vote counts once towards its worker's reputation. Returns whether any was new.
+bool Voting::judge(Ballot& ballot, const protocol::Verdict& verdict) {
+  bool has_news = false;
+  const auto is_new = [&](const WorkerId& worker) {
+    Attempt* replica = lookup(ballot.copies, worker);
+    const bool found = replica != nullptr && replica->done && replica->judge();
+    has_news = has_news || found;
+    return found;
+  };
+  for (const WorkerId& worker : verdict.members) {
+    if (is_new(worker)) update_reputation(worker, /*agreed=*/true);
+  }
+  for (const WorkerId& worker : verdict.liars) {
+    if (is_new(worker)) count_fault(worker, verdict.task, verdict.reason);
+  }
+  return has_news;
+}
+
+void Voting::record_verdict(const protocol::Verdict& verdict, bool is_first) {
+  const bool is_split = static_cast<Outcome>(verdict.outcome) == Outcome::split;
+  if (is_first) ++(is_split ? tally_.split : tally_.agreed);
+  ballots_.add_verdict(
+      {s_.now.unix_ms, verdict.task, verdict.members, verdict.liars, verdict.reason});
+  io_.log(verdict.liars.empty() ? Log::Level::info : Log::Level::warn, "verdict",
+          {{"job", verdict.task.job.text},
+           {"partition", verdict.task.partition.text},
+           {"agree", names_of(verdict.members)},
+           {"differ", names_of(verdict.liars)},
+           {"why", verdict.reason}});
+  Task* task = jobs_.find_task(verdict.task);
+  if (task == nullptr) return;
+  if (is_first) task->job().count_verdict();
+  std::string detail = names_of(verdict.members) + " agree";
+  if (!verdict.liars.empty()) detail += "; " + names_of(verdict.liars) + " differs";
+  lifecycle_.record(task->job(),
+                    {.event = "vote", .partition = verdict.task.partition.text, .detail = detail});
+}
+
+// The vote can no longer change the outcome. It is still judged, but holds no credit.
+void Voting::defer_vote(const protocol::TaskKey& key, Attempt& replica) {
+  if (replica.release_credit()) workers_.release_credit(replica.worker, key);
+  workers_.set_vote_late(replica.worker, key, true);
+}
+
+// ---- Reputations --------------------------------------------------------------------------------
+
+void Voting::accuse(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why) {
+  Attempt* replica = ballots_.find_replica(key, worker);
+  if (replica == nullptr || !replica->failure.empty()) return;
+  replica->judge();
+  count_fault(worker, key, why);
+  replicas_.lose(key, worker, why);
+}
+
+void Voting::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
+                         const std::string& why) {
+  io_.log(Log::Level::error, "worker.lied",
+          {{"worker", worker.text},
+           {"job", task.job.text},
+           {"partition", task.partition.text},
+           {"why", why}});
+  update_reputation(worker, /*agreed=*/false);
+}
+
+void Voting::update_reputation(const WorkerId& worker, bool agreed) {
+  const bool has_changed = workers_.judge(worker, agreed);
+  const voting::Reputation& reputation = workers_.reputation(worker);
+  store::Batch batch;
+  batch.puts.emplace_back(reputation_key(worker), encode_reputation(reputation));
+  batch.sync = reputation.quarantined;  // A power cut must not end a quarantine.
+  io_.persist(std::move(batch));
+  if (!has_changed) return;
+  due_.snapshot = due_.status = due_.schedule = true;
+  io_.log(Log::Level::warn, reputation.quarantined ? "worker.quarantined" : "worker.rehabilitated",
+          {{"worker", worker.text}});
+}
+
+// ---- The voter ----------------------------------------------------------------------------------
+
+// Votes with different numerics fingerprints can be compared only by value.
+void Voting::request_values(Ballot& ballot, const protocol::Verdict& verdict) {
+  for (const WorkerId& worker : verdict.members) {
+    Attempt* replica = lookup(ballot.copies, worker);
+    if (replica == nullptr || !replica->done) continue;
+    replica->shown = true;
+    if (ballot.stored && is_taken(ballot, *replica)) {
+      if (!has_checkpoints(s_, verdict.task.job)) return replicas_.end_doubts(verdict.task);
+      send_stored_values(verdict.task, *replica);
+    } else if (replica->failure.empty() && (!ballot.decided || replica->doubted)) {
+      io_.send_worker(worker,
+                      protocol::TaskAssignment{{{verdict.task, replica->epoch, ballot.inputs}}});
+    }
+  }
+}
+
+void Voting::send_stored_values(const protocol::TaskKey& key, const Attempt& replica) {
+  if (ballots_.voters().empty()) return;
+  for (const protocol::TensorRef& output : replica.done->outputs) {
+    const Tensor* tensor = s_.tensors.find(key.job, output.tensor);
+    if (tensor != nullptr && tensor->location == Tensor::Location::memory &&
+        tensor->ref == output) {
+      io_.emit(SendValue{ballots_.voter(), {key, replica.epoch, output.tensor, tensor->data}});
+    } else {
+      io_.emit(SendStoredValue{ballots_.voter(), key, replica.epoch, output});
+    }
+  }
+}
+
+bool Voting::on_output(const WorkerId& worker, const bus::Arrival& arrival) {
+  const Attempt* replica = ballots_.find_replica(arrival.task, worker);
+  if (replica == nullptr || !replica->shown || replica->epoch != arrival.epoch) return false;
+  Ballot& ballot = *ballots_.find(arrival.task);
+  if ((ballot.decided && !replica->doubted) || ballots_.voters().empty()) return false;
+  if (const double scale = voting::scale_of(arrival.data); scale > ballot.scale) {
+    ballot.scale = scale;
+    ballots_.note_change(ballot);
+    replicas_.send_ballot(arrival.task);
+  }
+  io_.emit(SendValue{ballots_.voter(), arrival});
+  return true;
+}
+
+void Voting::send_open_ballots() {
+  for (const auto& [key, ballot] : ballots_) {
+    const auto has_voted = [](const auto& entry) { return entry.second.done.has_value(); };
+    if (std::ranges::any_of(ballot.copies, has_voted)) replicas_.send_ballot(key);
+  }
+}
+
+void Voting::on_voter_hello(const Peer& voter, bool again) {
+  constexpr std::size_t kMaxVoters = 16;
+  if (again && std::ranges::count(ballots_.voters(), voter.id) > 0) return;
+  ballots_.remove_voter(voter.id);
+  if (ballots_.voters().size() >= kMaxVoters) return;
+  ballots_.add_voter(voter.id);
+  due_.status = true;
+  send_open_ballots();
+}
+
+void Voting::on_voter_offline(const Peer& voter) {
+  if (ballots_.voters().empty()) return;
+  const bool was_deciding = ballots_.voters().back() == voter.id;
+  ballots_.remove_voter(voter.id);
+  due_.status = true;
+  if (was_deciding) send_open_ballots();
+}
+
+}  // namespace hyps::hub
