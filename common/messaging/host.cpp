@@ -22,10 +22,19 @@ void Host::run(Handlers handlers, const std::atomic<bool>& stopped) {
     inbox_.drop_silent(runtime::now().steady);
     handlers_.tick();
   };
-  loop_.run({[](const Work& work) { work(); }, handlers_.end_round, tick}, options_.tick, stopped);
-  loop_.stop();
-  publish_status(kOffline);
-  bus_->stop(options_.goodbye_ms);
+  const auto close = [this] {
+    loop_.stop();
+    publish_status(kOffline);
+    bus_->stop(options_.goodbye_ms);
+  };
+  try {
+    loop_.run({[](const Work& work) { work(); }, handlers_.end_round, tick}, options_.tick,
+              stopped);
+  } catch (...) {
+    close();
+    throw;
+  }
+  close();
 }
 
 void Host::connect() {

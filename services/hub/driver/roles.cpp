@@ -86,7 +86,7 @@ class Roles {
       if (membership || joins) seat_.reset();
       HYPS_CHECK(membership ? be_control_node(std::move(*membership))
                  : joins    ? join()
-                            : be_single());
+                            : restarting_on_violation([this] { return be_single(); }));
     }
     return {};
   }
@@ -100,18 +100,36 @@ class Roles {
 
   Result<std::unique_ptr<Shell>> make_shell(std::shared_ptr<store::Store> store) const {
     HYPS_TRY(auto links, service::make_links("hub", config_.id, config_.broker));
-    HYPS_TRY(auto shell,
-             Shell::make(config_, std::move(links.bus), std::move(links.pulse), std::move(store)));
+    HYPS_TRY(auto shell, Shell::make(config_, std::move(links.bus), std::move(links.pulse),
+                                     std::move(store), violations_));
     runtime::log_info("hub.started", {{"id", config_.id}, {"data_folder", config_.data_folder}});
     return shell;
+  }
+
+  // Nothing of the violating event has been written, so the next shell starts from a sound store.
+  Status restarting_on_violation(const std::function<Status()>& serve) {
+    constexpr std::size_t kMaxRemembered = 1024;
+    try {
+      return serve();
+    } catch (const InvariantViolation& violation) {
+      runtime::log_error("hub.invariant_violated",
+                         {{"job", violation.job.text}, {"what", violation.what()}});
+      if (violations_.size() >= kMaxRemembered) violations_.erase(violations_.begin());
+      violations_.push_back(violation);
+      std::this_thread::sleep_for(Milliseconds(1000));
+      return {};
+    }
   }
 
   Status be_single() {
     if (!seat_) seat_ = make_seat(config_);
     (void)control::discard_copies(*store_);  // The next start tries again.
+    // The next shell takes all that it reads as durable.
+    if (!violations_.empty()) (void)store_->sync();
     HYPS_TRY(auto shell, make_shell(store_));
     if (!seat_->wait(stopped_, is_displaced_)) return {};
     seat_.reset();
+    is_displaced_ = false;
     std::optional<control::Peer> joiner;
     const auto admit = [&](const control::Peer& peer) -> control::JoinReply {
       if (runtime::now().steady < next_conversion_) return conversion_error_;
@@ -182,8 +200,10 @@ class Roles {
         .tick = std::bind_front(&control::Node::tick, &node, /*is_serving=*/true),
         .join = [&](auto request) { return control::handle_join(options_, request, admit); },
         .cancel = [&] { store->end(); }};
-    const auto shell = make_shell(store);
-    const Status served = shell ? (*shell)->run(stopped_, control) : shell.error();
+    const Status served = restarting_on_violation([&]() -> Status {
+      HYPS_TRY(const auto shell, make_shell(store));
+      return shell->run(stopped_, control);
+    });
     if (served) return;
     runtime::log_error("control.not_serving", {{"why", served.error().message}});
     std::this_thread::sleep_for(Milliseconds(1000));
@@ -194,6 +214,7 @@ class Roles {
   const std::shared_ptr<store::Store> store_;
   std::unique_ptr<Seat> seat_;
   const std::atomic<bool>& stopped_;
+  std::vector<InvariantViolation> violations_;
   bool is_displaced_ = false;
   Error conversion_error_;
   Milliseconds next_conversion_{0};

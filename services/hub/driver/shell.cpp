@@ -48,8 +48,10 @@ Result<std::string> alias_key_in(store::Store& store) {
 
 Result<std::unique_ptr<Shell>> Shell::make(Config config, std::unique_ptr<bus::Bus> bus,
                                            std::unique_ptr<bus::Pulse> pulse,
-                                           std::shared_ptr<store::Store> store) {
+                                           std::shared_ptr<store::Store> store,
+                                           std::vector<InvariantViolation> violations) {
   HYPS_TRY(Restored restored, read_records(*store));
+  restored.violations = std::move(violations);
   HYPS_TRY(std::string alias_key, alias_key_in(*store));
   return std::unique_ptr<Shell>(new Shell(std::move(config), std::move(bus), std::move(pulse),
                                           std::move(store), std::move(restored),
@@ -127,9 +129,15 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   pulse_->start(bus::kAllBeats, [this](const std::string& topic, Blob frame) {
     rounds_.take_beat(topic, std::move(frame));
   });
-  host_.run(std::move(handlers), stopped);
+  std::exception_ptr violation;
+  try {
+    host_.run(std::move(handlers), stopped);
+  } catch (const InvariantViolation&) {
+    violation = std::current_exception();
+  }
   control_.cancel();
   pulse_.reset();
+  if (violation) std::rethrow_exception(violation);
   if (other_hub_.empty()) return {};
   return Error{ErrorKind::overloaded, "hub '" + other_hub_ + "' is already using this broker"};
 }

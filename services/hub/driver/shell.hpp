@@ -30,10 +30,11 @@ class Shell {
     std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
   };
 
-  // Errors: the store cannot be read.
+  // This and run() throw InvariantViolation. Errors: the store cannot be read.
   static Result<std::unique_ptr<Shell>> make(Config config, std::unique_ptr<bus::Bus> bus,
                                              std::unique_ptr<bus::Pulse> pulse,
-                                             std::shared_ptr<store::Store> store);
+                                             std::shared_ptr<store::Store> store,
+                                             std::vector<InvariantViolation> violations);
 
   // Until `stopped`; then says goodbye and closes the bus. Errors: overloaded (another hub was
   // there first).
