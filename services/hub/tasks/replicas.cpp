@@ -75,7 +75,8 @@ void Replicas::resend(const protocol::TaskKey& key, const WorkerId& worker) {
   if (task == nullptr || replica == nullptr || !replica->is_awaited()) return;
   // A confirmed checkpoint is not computed again, not even to find a faulty worker.
   const Ballot& ballot = ballots_.at(key);
-  if ((ballot.stored && ballot.decided) || !task->has_inputs()) return;
+  const bool is_written = ballot.stored || task->is(Task::State::storing);
+  if ((is_written && ballot.decided) || !task->has_inputs()) return;
   if (task->inputs() != ballot.inputs)
     return dismiss(key, worker, "the task's inputs were recomputed");
   delivery_.send(*task, *replica, Inputs::all, /*digests_only=*/true);

@@ -257,6 +257,18 @@ TEST_F(FaultyReplica, AFailedJobLeavesNoMarkerOfItsUnconfirmedOutput) {
   EXPECT_EQ(w.disk.keys(kUnconfirmed), 0U);
 }
 
+TEST_F(FaultyReplica, ASilentOneIsNotAskedAgainWhileTheAgreedOutputsWaitForTheDisk) {
+  const std::string silent = first_vote().peer.id == "w3" ? "w2" : "w3";
+  w.workers.at(silent).mute = true;
+  w.disk_buffers = true;
+  w.disk_syncs = false;
+  w.run_dry();
+  ASSERT_TRUE(w.state().jobs.find(JobId("job"))->task(1).is(Task::State::storing));
+  const std::size_t sent = w.times_sent("x");
+  for (const Event& event : w.workers.at(silent).hello()) w.step(event);
+  EXPECT_EQ(w.times_sent("x"), sent);
+}
+
 // Derives another message about the same task from a worker's report.
 Event distort(const Peer& peer, protocol::TaskDone done, Random& random) {
   if (random.below(3) == 0) ++done.epoch;
