@@ -158,9 +158,11 @@ struct Ledger::Judge {
     const WorkerId worker(e.to.id);
     if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&e.message)) {
       ledger.check_run(state, worker, assignment->steps.front());
+      ledger.check_expired_lease(state, worker, assignment->steps.front().task);
       for (const auto& step : assignment->steps) ledger.check_zone(state, worker, step.task);
     } else if (const auto* assign = std::get_if<protocol::Assign>(&e.message)) {
       ledger.check_assign(state, worker, *assign);
+      ledger.partitions_sent_[worker] = state.now.steady;
     } else if (const auto* forget = std::get_if<protocol::Forget>(&e.message)) {
       ledger.check_forget(state, worker, *forget);
     }
@@ -242,6 +244,19 @@ void Ledger::check_run(const hub::State& state, const WorkerId& worker,
     world_.violate(part->name.text + " of job " + run.task.job.text +
                    " is stored, and given out again");
   }
+}
+
+// A lease may expire because the worker never received its partitions. Few seeds lose that message
+// and nothing else, so this does not wait for a job to hang.
+void Ledger::check_expired_lease(const hub::State& state, const WorkerId& worker,
+                                 const protocol::TaskKey& key) {
+  const hub::Task* task = state.jobs.find_task(key);
+  const hub::Attempt* attempt = task == nullptr ? nullptr : task->with(worker);
+  if (attempt == nullptr || attempt->lease.lapses == 0 ||
+      attempt->lease.renewed != state.now.steady)
+    return;
+  if (partitions_sent_[worker] == state.now.steady) return;
+  world_.violate("a task is resent to " + worker.text + " without its partitions");
 }
 
 void Ledger::check_zone(const hub::State& state, const WorkerId& worker,

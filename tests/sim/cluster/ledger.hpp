@@ -67,6 +67,8 @@ class Ledger {
   [[nodiscard]] bool is_in_doubt(const std::string& job, const store::Batch& batch);
   void check_run(const hub::State& state, const WorkerId& worker,
                  const protocol::TaskAssignment::Step& run);
+  void check_expired_lease(const hub::State& state, const WorkerId& worker,
+                           const protocol::TaskKey& key);
   void check_zone(const hub::State& state, const WorkerId& worker, const protocol::TaskKey& task);
   void check_relay(const hub::State& state, const hub::StartRelay& relay);
   void check_assign(const hub::State& state, const WorkerId& worker,
@@ -84,6 +86,7 @@ class Ledger {
   World& world_;
   std::map<std::string, Job> jobs_;
   int written_ = 0;
+  std::map<WorkerId, Milliseconds> partitions_sent_;  // When each worker was last sent Assign.
   std::size_t jobs_before_ = 0;               // The hub's unfinished jobs before the current event.
   std::map<std::string, int> newest_result_;  // Job::written, by camera.
   std::optional<Claim> claim_;
