@@ -14,7 +14,7 @@ class KeptResults {
  public:
   void keep(const protocol::TaskKey& key, const std::vector<Output>& outputs, Milliseconds now);
   void drop(const protocol::TaskKey& key);
-  // Of what the task's step calls shared, what is here.
+  // Gives the task those of its shared inputs that this worker still holds.
   void give(const protocol::TaskKey& key, Task& task) const;
   // The oldest go until the others take no more than `most` bytes; and those of too long ago.
   void trim(std::size_t most, Milliseconds now);

@@ -55,8 +55,8 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
   return files;
 }
 
-// The model as it is computed. Whoever plans it, of whatever release, has the rounded weights
-// and the new size.
+// Writes the rewritten model, so that a planner of any release sees the rounded weights and the
+// new input size.
 Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path& scratch) {
   const char* weights = "weights.bin";
   if (model.file != scratch / "model.onnx") {

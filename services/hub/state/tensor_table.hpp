@@ -33,7 +33,7 @@ struct Relay {
   std::string tensor;
   std::uint64_t bytes = 0;
   WorkerId to;
-  std::uint64_t incarnation = 0;  // Of the receiver.
+  std::uint64_t incarnation = 0;  // Identifies the process of the receiving worker.
   protocol::TaskKey task;         // The task that will read it.
   Epoch epoch = 0;
   bool stays = false;  // The receiver is the sender, and keeps it, so nothing is sent.
