@@ -15,6 +15,8 @@ install(PROGRAMS broker floating-address DESTINATION /usr/lib/hyps)
 
 set(models ${PROJECT_SOURCE_DIR}/models)
 install(FILES ${models}/shapes.onnx ${models}/shapes.yaml ${models}/shapes.labels.txt
+              ${models}/traffic.onnx ${models}/traffic.yaml ${models}/traffic.labels.txt
+              ${models}/traffic.mp4 ${models}/traffic.events.json
         DESTINATION /usr/share/hyps/models)
 install(FILES ${models}/networks.txt ${models}/sources.txt ${models}/yolox-nano.yaml ${models}/yolox-nano.labels.txt
               ${models}/mobilenetv2.yaml ${models}/vgg16.yaml
