@@ -56,12 +56,14 @@ double overlap(const Candidate& a, const Candidate& b) {
 }
 
 // Of boxes of a class that overlap the best stays. REQUIRES: best first.
-std::vector<Candidate> suppressed(const std::vector<Candidate>& candidates, double iou) {
+std::vector<Candidate> suppressed(const std::vector<Candidate>& candidates, double iou,
+                                  double iou_across_classes) {
   std::vector<Candidate> kept;
   for (const Candidate& box : candidates) {
     if (kept.size() == kMostDetections) break;
     const bool is_hidden = std::any_of(kept.begin(), kept.end(), [&](const Candidate& better) {
-      return better.id == box.id && overlap(better, box) > iou;
+      if (better.id == box.id) return overlap(better, box) > iou;
+      return iou_across_classes < 1 && overlap(better, box) > iou_across_classes;
     });
     if (!is_hidden) kept.push_back(box);
   }
@@ -145,7 +147,8 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   if (found.size() > kMostCandidates) found.resize(kMostCandidates);
   const double iou = detector.layout == Layout::finished ? 1 : detector.iou;
   std::vector<Detection> detections;
-  found = detector.task == Task::obb ? suppress_oriented(found, iou) : suppressed(found, iou);
+  const auto suppress = detector.task == Task::obb ? suppress_oriented : suppressed;
+  found = suppress(found, iou, detector.iou_across_classes);
   for (const Candidate& box : found) {
     detections.push_back(detection_of(box, detector, tensors, placement));
     const Detection& last = detections.back();

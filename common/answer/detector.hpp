@@ -34,6 +34,7 @@ struct Detector {
   std::vector<std::string> columns = {};  // The order within a finished row; empty for the default.
   // Implausible outputs are errors. False for models that were deployed before release 0.3.0.
   bool validates = false;
+  float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
 };
 
 const char* to_string(Detector::Layout layout);

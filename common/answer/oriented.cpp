@@ -38,7 +38,8 @@ double probabilistic_iou(const Gaussian& a, const Gaussian& b) {
 
 }  // namespace
 
-std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou) {
+std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou,
+                                         double iou_across_classes) {
   std::vector<Gaussian> seen;
   std::vector<Candidate> kept;
   for (const Candidate& box : candidates) {
@@ -46,7 +47,8 @@ std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidate
     const Gaussian own = gaussian_of(box);
     bool is_hidden = false;
     for (std::size_t i = 0; i < seen.size() && !is_hidden; ++i) {
-      is_hidden = candidates[i].id == box.id && probabilistic_iou(seen[i], own) > iou;
+      const double limit = candidates[i].id == box.id ? iou : iou_across_classes;
+      is_hidden = limit < 1 && probabilistic_iou(seen[i], own) > limit;
     }
     seen.push_back(own);
     if (!is_hidden) kept.push_back(box);

@@ -106,6 +106,9 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
   if (const auto node = root["iou"]; node.IsDefined()) {
     HYPS_CHECK(read_share("iou", node, detector.iou));
   }
+  if (const auto node = root["iou_across_classes"]; node.IsDefined()) {
+    HYPS_CHECK(read_share("iou_across_classes", node, detector.iou_across_classes));
+  }
   if (const auto node = root["anchors"]; node.IsDefined()) {
     HYPS_CHECK(read_anchors(node, detector.anchors));
   }
@@ -202,6 +205,10 @@ bool is_known_to_0_2_0(const Reader& reader) {
          detector.columns.empty();
 }
 
+bool is_known_to_0_3_0(const Reader& reader) {
+  return !reader.detector || reader.detector->iou_across_classes == 1;
+}
+
 std::string to_yaml(const Reader& reader) {
   if (reader.detector) return to_yaml(*reader.detector);
   return reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "";
@@ -210,6 +217,9 @@ std::string to_yaml(const Reader& reader) {
 std::string to_yaml(const Detector& detector) {
   std::string text = fmt::format("detector: {}\nscore: {}\niou: {}\n", to_string(detector.layout),
                                  detector.score, detector.iou);
+  if (detector.iou_across_classes < 1) {
+    text += fmt::format("iou_across_classes: {}\n", detector.iou_across_classes);
+  }
   if (!detector.anchors.empty()) {
     std::vector<std::string> pairs;
     for (const Anchor& anchor : detector.anchors) {

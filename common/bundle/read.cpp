@@ -82,7 +82,10 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manif
   answer::Reader reader;
   HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
   reader.labels = answer::parse_labels(labels);
-  const char* name = std::filesystem::exists(dir / "task.yaml") ? "task.yaml" : "detector.yaml";
+  const char* name = "detector.yaml";
+  for (const char* newer : {"task.yaml", "reader.yaml"}) {
+    if (std::filesystem::exists(dir / newer)) name = newer;
+  }
   HYPS_TRY(const std::string yaml, read_text(dir / name));
   HYPS_TRY(answer::Said said,
            answer::parse_detector(yaml, partition::joined_bands(manifest.inputs)));

@@ -32,11 +32,14 @@ Status write_report(const cnn::Graph& graph, const Extras& extras,
   HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
   // `hyps partition` may write into the folder of an earlier model.
   std::error_code absent;
-  for (const char* name : {"task.yaml", "detector.yaml", "labels.txt"}) {
+  for (const char* name : {"reader.yaml", "task.yaml", "detector.yaml", "labels.txt"}) {
     std::filesystem::remove(dir / name, absent);
   }
-  if (!answer::is_known_to_0_2_0(reader)) {
-    // Workers of 0.2.0 ignore unknown keys in detector.yaml, but refuse an unknown layout.
+  // Earlier workers ignore unknown keys in detector.yaml, but refuse an unknown layout.
+  if (!answer::is_known_to_0_3_0(reader)) {
+    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.4.0 on this worker\n"));
+    HYPS_CHECK(write_file(dir / "reader.yaml", answer::to_yaml(reader)));
+  } else if (!answer::is_known_to_0_2_0(reader)) {
     HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.3.0 on this worker\n"));
     HYPS_CHECK(write_file(dir / "task.yaml", answer::to_yaml(reader)));
   } else if (reader.detector) {

@@ -69,6 +69,17 @@ TEST(Detector, ReadsColumnsWithoutObjectness) {
   expect_the_dog(*recognised, made({1, kCells, 7}, rows));
 }
 
+TEST(Detector, SuppressesAcrossClassesOnlyIfAsked) {
+  const Made outputs = made({1, 2, 6}, {32, 20, 48, 28, 0.72F, 1, 33, 20, 48, 28, 0.5F, 2});
+  const auto with = [&](const std::string& yaml) {
+    return parse_detector(yaml, outputs.values).value().detector.value_or(Detector());
+  };
+  EXPECT_EQ(
+      detect(with("detector: finished"), outputs.values, outputs.tensors, kLabels, kWhole)->size(),
+      2U);
+  expect_the_dog(with(to_yaml(with("detector: finished\niou_across_classes: 0.7"))), outputs);
+}
+
 // Cell (2, 1) of the grid of 4 x 4, stride 16.
 TEST(Detector, ReadsRowsOnAGrid) {
   std::vector<float> rows(kCells * 8, 0);
