@@ -1,0 +1,261 @@
+#include "common/tracking/scene.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/json.hpp"
+
+namespace hyps::tracking {
+namespace {
+
+using Json = nlohmann::json;
+
+// Boxes jitter, so an object must be this far from a border, relative to its size.
+constexpr double kZoneMargin = 0.25;
+constexpr double kLineMargin = 0.15;
+// After a longer gap, an object on the other side of a line may well be another one.
+constexpr double kMaxCrossingGapS = 5;
+constexpr std::size_t kMaxLabelBytes = 200;
+
+std::string name_of(const Json& found) {
+  const std::string label = found.value("label", "");
+  return label.empty() ? found.value("id", Json(0)).dump() : label.substr(0, kMaxLabelBytes);
+}
+
+Point in_pixels(const Point& fractions, const Point& image) {
+  return {fractions[0] * image[0], fractions[1] * image[1]};
+}
+
+// In pixels. It jitters less than the detections.
+Box estimate_of(const Track& track, const Point& image) {
+  const Box box = track.motion.box();
+  return {box.x1 * image[1], box.y1 * image[1], box.x2 * image[1], box.y2 * image[1]};
+}
+
+const char* direction_of(const Line& line, bool ends_on_the_right) {
+  const double across = line[1][0] - line[0][0];
+  const double down = line[1][1] - line[0][1];
+  if (std::abs(down) > std::abs(across)) return (down > 0) == ends_on_the_right ? "left" : "right";
+  return (across > 0) == ends_on_the_right ? "down" : "up";
+}
+
+}  // namespace
+
+Scene::Sighting Scene::sighting_of(const Json& found, const Json& result) {
+  Sighting sighting;
+  // A model can return NaN, which a result has as null.
+  if (const auto score = found.find("score"); score != found.end() && score->is_number()) {
+    score->get_to(sighting.score);
+  }
+  if (const auto box = found.find("box"); box != found.end()) {
+    // Rounding can leave a box without an area.
+    constexpr double kMinSide = 0.1;
+    const auto [x1, y1, x2, y2] = box->get<std::array<double, 4>>();
+    sighting.box = {x1, y1, std::max(x2, x1 + kMinSide), std::max(y2, y1 + kMinSide)};
+    sighting.image = {std::max(result.at("picture").at("width").get<double>(), 1.0),
+                      std::max(result.at("picture").at("height").get<double>(), 1.0)};
+  }
+  if (result.contains("time_s")) sighting.time_s = result["time_s"].get<double>();
+  if (result.contains("captured_unix_ms")) {
+    sighting.captured_unix_ms = result["captured_unix_ms"].get<std::int64_t>();
+  }
+  return sighting;
+}
+
+Json Scene::json_of(const Sighting& sighting) {
+  Json json{{"score", sighting.score}};
+  if (const auto& box = sighting.box) {
+    json["box"] = {box->x1, box->y1, box->x2, box->y2};
+    json["picture"] = {{"width", std::llround(sighting.image[0])},
+                       {"height", std::llround(sighting.image[1])}};
+  }
+  if (sighting.time_s) json["time_s"] = *sighting.time_s;
+  if (sighting.captured_unix_ms) json["captured_unix_ms"] = *sighting.captured_unix_ms;
+  return json;
+}
+
+// The tracker measures in image heights, so that a stream may change its resolution.
+Detection Scene::detection_of(const Sighting& sighting, std::string label) {
+  const Box box = sighting.box.value_or(Box{0, 0, 1, 1});
+  const double unit = sighting.image[1];
+  return {.box = {box.x1 / unit, box.y1 / unit, box.x2 / unit, box.y2 / unit},
+          .label = std::move(label),
+          .score = sighting.score,
+          .is_class = !sighting.box};
+}
+
+Scene::Events Scene::update(Json& result, double time_s) {
+  std::vector<Json*> found;
+  if (result.contains("detections")) {
+    for (Json& one : result["detections"]) found.push_back(&one);
+  } else if (result.contains("top") && !result["top"].empty()) {
+    found.push_back(&result["top"].at(0));
+  }
+  std::vector<Sighting> sightings;
+  std::vector<Detection> detections;
+  for (const Json* one : found) {
+    sightings.push_back(sighting_of(*one, result));
+    detections.push_back(detection_of(sightings.back(), name_of(*one)));
+    detections.back().is_weak = options_.is_weak && options_.is_weak(*one);
+  }
+  const std::vector<TrackId> ids = tracker_.update(detections, time_s);
+  if (tracker_.gap_s() > kMaxCrossingGapS) {
+    for (auto& [id, object] : objects_) object.sides.clear();
+  }
+  for (std::size_t i = ids.size(); i-- > 0;) {  // The best box of a track comes last.
+    if (ids[i] == 0) continue;
+    const Track& track = *std::ranges::lower_bound(tracker_.tracks(), ids[i], {}, &Track::id);
+    objects_[track.id].latest = sightings[i];
+    (*found[i])["track"] = track.id;
+    if (track.is_confirmed) (*found[i])["track_label"] = track.label;
+  }
+  return reconcile();
+}
+
+Scene::Events Scene::hold(const Json& result, double time_s) {
+  const Sighting frame = sighting_of(Json::object(), result);
+  tracker_.hold(time_s);
+  for (const Track& track : tracker_.tracks()) {
+    if (track.misses > 0) continue;
+    objects_[track.id].latest.time_s = frame.time_s;
+    objects_[track.id].latest.captured_unix_ms = frame.captured_unix_ms;
+  }
+  return reconcile();
+}
+
+Scene::Events Scene::finish() {
+  Events events;
+  for (const Track& track : tracker_.tracks()) {
+    if (track.misses > 0) move_to({}, track.id, objects_[track.id], events);
+  }
+  return events;
+}
+
+Scene::Events Scene::reconcile() {
+  Events events;
+  for (auto at = objects_.begin(); at != objects_.end();) {
+    const bool has_ended =
+        !std::ranges::binary_search(tracker_.tracks(), at->first, {}, &Track::id);
+    if (has_ended) move_to({}, at->first, at->second, events);
+    at = has_ended ? objects_.erase(at) : std::next(at);
+  }
+  for (const Track& track : tracker_.tracks()) {
+    Object& object = objects_[track.id];
+    if (track.is_confirmed) {
+      if (object.label != track.label) move_to({}, track.id, object, events);
+      object.label = track.label;
+      move_to(places_of(track, object), track.id, object, events);
+      const bool was_stationary = std::exchange(object.is_stationary, track.is_stationary());
+      if (object.is_stationary && !was_stationary && !object.places.empty()) has_changed_ = true;
+    }
+    cross_lines(track, object, events);
+  }
+  return events;
+}
+
+std::set<Scene::Place> Scene::places_of(const Track& track, const Object& object) const {
+  if (options_.zones.empty() || !object.latest.box) return {Place()};
+  const Point& image = object.latest.image;
+  const Box box = estimate_of(track, image);
+  const Point foot = foot_of(box, image[0], image[1]);
+  std::set<Place> places;
+  for (const auto& [name, polygon] : options_.zones) {
+    if (encloses(polygon, foot)) {
+      places.insert(name);
+    } else if (object.places.contains(name)) {
+      Polygon border = polygon;
+      for (Point& point : border) point = in_pixels(point, image);
+      const double distance = distance_to_border(border, in_pixels(foot, image));
+      if (distance < kZoneMargin * box.size()) places.insert(name);
+    }
+  }
+  return places;
+}
+
+void Scene::move_to(const std::set<Place>& places, TrackId id, Object& object, Events& events) {
+  const auto announce = [&](const char* kind, const auto& these, const auto& except) {
+    for (const Place& place : these) {
+      if (except.contains(place)) continue;
+      events.push_back(event_of(kind, id, object));
+      if (place) events.back()["zone"] = *place;
+    }
+  };
+  announce("leave", object.places, places);
+  announce("enter", places, object.places);
+  object.places = places;
+}
+
+// An unconfirmed track keeps its first side, so that an early crossing counts once it is confirmed.
+void Scene::cross_lines(const Track& track, Object& object, Events& events) {
+  if (options_.lines.empty() || !object.latest.box) return;
+  const Point& image = object.latest.image;
+  const Box box = estimate_of(track, image);
+  const Point foot = foot_of(box, image[0], image[1]);
+  for (const auto& [name, line] : options_.lines) {
+    const double distance = signed_distance({in_pixels(line[0], image), in_pixels(line[1], image)},
+                                            in_pixels(foot, image));
+    if (std::abs(distance) < kLineMargin * box.size()) continue;
+    Point& side = object.sides.try_emplace(name, foot).first->second;
+    if (!track.is_confirmed) continue;
+    const Line path{std::exchange(side, foot), foot};
+    if ((signed_distance(line, path[0]) > 0) == (distance > 0)) continue;
+    if (signed_distance(path, line[0]) * signed_distance(path, line[1]) > 0) continue;
+    events.push_back(event_of("cross", track.id, object));
+    events.back().update({{"line", name}, {"direction", direction_of(line, distance > 0)}});
+  }
+}
+
+Json Scene::event_of(const char* kind, TrackId id, const Object& object) {
+  has_changed_ = true;
+  Json event = json_of(object.latest);
+  event.update({{"event", kind},
+                {"id", options_.id_prefix + std::to_string(++events_)},
+                {"track", id},
+                {"label", object.label}});
+  return event;
+}
+
+Scene::Counts Scene::counts(const std::optional<std::string>& zone) const {
+  Counts counts;
+  for (const auto& [id, object] : objects_) {
+    if (zone ? object.places.contains(zone) : !object.places.empty()) ++counts[object.label];
+  }
+  return counts;
+}
+
+std::optional<std::string> Scene::take_snapshot() {
+  if (!std::exchange(has_changed_, false)) return std::nullopt;
+  Json objects = Json::array();
+  for (const auto& [id, object] : objects_) {
+    if (object.places.empty()) continue;
+    Json& json = objects.emplace_back(json_of(object.latest));
+    json.update({{"track", id}, {"label", object.label}, {"stationary", object.is_stationary}});
+    for (const Place& place : object.places) json["zones"].push_back(place ? Json(*place) : Json());
+  }
+  const Json snapshot{{"next_track", tracker_.next_id()}, {"objects", std::move(objects)}};
+  return snapshot.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+void Scene::restore(const std::string& snapshot) {
+  try {
+    const Json json = parse_json(snapshot);
+    Tracker tracker(options_.confirm, std::max(json.at("next_track").get<TrackId>(), TrackId{1}));
+    std::map<TrackId, Object> objects;
+    for (const Json& one : json.at("objects")) {
+      Object& object = objects[one.at("track").get<TrackId>()];
+      object = {sighting_of(one, one), one.at("label"), {}, {}, one.at("stationary")};
+      for (const Json& zone : one.at("zones")) {
+        object.places.insert(zone.is_null() ? Place() : Place(zone.get<std::string>()));
+      }
+    }
+    for (const auto& [id, object] : objects) {
+      tracker.restore(id, detection_of(object.latest, object.label), object.is_stationary);
+    }
+    tracker_ = std::move(tracker);
+    objects_ = std::move(objects);
+  } catch (const Json::exception&) {
+    return;  // Its objects are then announced again.
+  }
+}
+
+}  // namespace hyps::tracking
