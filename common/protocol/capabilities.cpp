@@ -11,7 +11,7 @@ Capabilities worker_capabilities() {
 Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
-           capability::kLevels, capability::kOffers, capability::kFp16}};
+           capability::kLevels, capability::kOffers, capability::kFp16, capability::kEvents}};
 }
 
 }  // namespace hyps::protocol

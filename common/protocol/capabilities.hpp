@@ -28,6 +28,7 @@ inline constexpr const char* kGateways = "gateways";  // Accepts SubmitWithOptio
 inline constexpr const char* kOverlaps = "overlaps";  // Accepts plans whose tiles reuse overlaps.
 inline constexpr const char* kLevels = "levels";  // Spot-checks and migrates uint8 feature maps.
 inline constexpr const char* kOffers = "offers";  // Accepts FrameOffer and CameraReport.
+inline constexpr const char* kEvents = "events";  // Accepts PutEvents.
 }  // namespace capability
 
 // A worker sends this after each Hello. The hub includes its own in HubReport and in its status.

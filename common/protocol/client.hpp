@@ -177,6 +177,31 @@ struct PutRecord {
   }
 };
 
+// Adds a camera's events to the history, and replaces its scene in the same write. Only for hubs
+// that have capability::kEvents. The hub replies when they are stored, and ignores an event whose
+// ID it already has.
+struct PutEvents {
+  struct Event {
+    std::string json;  // As in docs/API.md.
+    Blob jpeg = {};    // A thumbnail, if the hub stores them.
+    bool operator==(const Event&) const = default;
+    template <typename A>
+    void serialize(A& a) {
+      a(json, jpeg);
+    }
+  };
+  std::uint64_t request = 0;
+  std::string camera;
+  std::vector<Event> events;
+  std::string
+      scene;  // The objects in view, for the camera's next reader. The hub does not read it.
+  bool operator==(const PutEvents&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(request, camera, events, scene);
+  }
+};
+
 // A gateway has a new frame of a camera, and sends it when the hub replies with FramePermit. Only
 // for hubs that have capability::kOffers. Repeating an offer is harmless.
 struct FrameOffer {

@@ -57,6 +57,7 @@ spec:
           env:
             - {name: HYPS_ID, value: hub}
             - {name: HYPS_SHOW_PICTURES, value: "false"}
+            - {name: HYPS_STORE_EVENT_PICTURES, value: "false"}
             - {name: HYPS_METRICS_ADDRESS, value: 0.0.0.0} # http://POD:9184/metrics
           resources:
             requests: {cpu: 300m, memory: 128Mi}

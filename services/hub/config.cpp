@@ -161,6 +161,9 @@ void declare(runtime::Schema& schema, Config& config) {
   schema.boolean("show_pictures", &config.show_pictures,
                  "Show thumbnails of the latest images on the dashboard, in Home Assistant and to "
                  "every client that may use hyps/query");
+  schema.boolean("store_event_pictures", &config.store_event_pictures,
+                 "Store a thumbnail with each camera event, for every client that may use "
+                 "hyps/query. They take up to 200 MB, and turning this off deletes them");
   schema.text(
       "home_assistant", &config.home_assistant,
       "Home Assistant's discovery prefix, usually homeassistant. If empty, the integration is off");

@@ -32,6 +32,7 @@ struct Config {
   std::int64_t metrics_port = 9184;
 
   bool show_pictures = false;
+  bool store_event_pictures = false;
   std::string home_assistant;
   std::string home_assistant_labels;
   std::int64_t home_assistant_off_s = 30;

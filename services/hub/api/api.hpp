@@ -2,6 +2,7 @@
 #pragma once
 
 #include "services/hub/api/backup.hpp"
+#include "services/hub/api/camera_events.hpp"
 #include "services/hub/api/client_records.hpp"
 #include "services/hub/api/home_assistant.hpp"
 
@@ -13,6 +14,7 @@ struct Api {
   HomeAssistant home_assistant;
   Backups backups{io};
   ClientRecords records{io};
+  CameraEvents events{state, io, {}};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

@@ -29,12 +29,16 @@ void ClientRecords::notify_watchers() {
   }
 }
 
-std::set<std::string> ClientRecords::cameras() const {
+std::optional<std::string> ClientRecords::camera_in(const std::string& key) {
   constexpr std::string_view kPrefix = "camera/";
+  if (!key.starts_with(kPrefix) || !is_valid_name(key.substr(kPrefix.size()))) return std::nullopt;
+  return key.substr(kPrefix.size());
+}
+
+std::set<std::string> ClientRecords::cameras() const {
   std::set<std::string> names;
   for (const auto& [key, value] : records_) {
-    if (!key.starts_with(kPrefix)) continue;
-    if (std::string name = key.substr(kPrefix.size()); is_valid_name(name)) names.insert(name);
+    if (auto name = camera_in(key)) names.insert(std::move(*name));
   }
   return names;
 }

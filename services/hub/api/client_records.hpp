@@ -20,7 +20,8 @@ class ClientRecords {
   void watch(const Peer& peer, Milliseconds now);
   void notify_watchers();
   [[nodiscard]] const Records& all() const { return records_; }
-  // The names in the keys `camera/<name>`.
+  // The name in a key `camera/<name>`.
+  static std::optional<std::string> camera_in(const std::string& key);
   [[nodiscard]] std::set<std::string> cameras() const;
   [[nodiscard]] const Digest& digest() const { return digest_; }
 

@@ -43,10 +43,19 @@ Result<ParsedQuestion> parse_question(const Blob& text) {
   if (!query.is_object()) return not_understood("a query must be a JSON object");
   ParsedQuestion parsed;
   Question& question = parsed.question;
-  const std::map<std::string, std::string*> texts{
-      {"what", &question.what}, {"name", &question.name}, {"state", &question.state}};
+  const std::map<std::string, std::string*> texts{{"what", &question.what},
+                                                  {"name", &question.name},
+                                                  {"state", &question.state},
+                                                  {"label", &question.label}};
+  const std::map<std::string, std::size_t*> bounds{{"since_unix_ms", &question.since_unix_ms},
+                                                   {"until_unix_ms", &question.until_unix_ms},
+                                                   {"before", &question.before}};
   for (const auto& [key, value] : query.items()) {
     if (key == "most" || key == "pixels" || key == "piece_bytes") continue;
+    if (const auto bound = bounds.find(key); bound != bounds.end()) {
+      HYPS_CHECK(read_number(query, key.c_str(), 0, SIZE_MAX, bound->second));
+      continue;
+    }
     const auto known = texts.find(key);
     if (known == texts.end()) return not_understood("'" + key + "' is not a valid query key");
     if (!value.is_string()) return not_understood("'" + key + "' must be a string");

@@ -15,24 +15,6 @@ using nlohmann::json;
 
 namespace {
 
-// RFC 4648, section 4.
-std::string to_base64(std::string_view bytes) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::string_view group = bytes.substr(at, 3);
-    std::uint32_t bits = 0;
-    for (std::size_t i = 0; i < 3; ++i) {
-      bits = bits << 8U | (i < group.size() ? static_cast<std::uint8_t>(group[i]) : 0U);
-    }
-    for (std::size_t i = 0; i < 4; ++i) {
-      text += i <= group.size() ? kDigits[bits >> (18U - 6U * i) & 63U] : '=';
-    }
-  }
-  return text;
-}
-
 Status check_allowed(const State& s) {
   if (s.config.show_pictures) return {};
   return Error{ErrorKind::unsupported,
@@ -59,6 +41,24 @@ void make_small(Io& io, const Replier& reply, const json& answer, const Result<B
 }
 
 }  // namespace
+
+// RFC 4648, section 4.
+std::string to_base64(std::string_view bytes) {
+  constexpr std::string_view kDigits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  std::string text;
+  for (std::size_t at = 0; at < bytes.size(); at += 3) {
+    const std::string_view group = bytes.substr(at, 3);
+    std::uint32_t bits = 0;
+    for (std::size_t i = 0; i < 3; ++i) {
+      bits = bits << 8U | (i < group.size() ? static_cast<std::uint8_t>(group[i]) : 0U);
+    }
+    for (std::size_t i = 0; i < 4; ++i) {
+      text += i <= group.size() ? kDigits[bits >> (18U - 6U * i) & 63U] : '=';
+    }
+  }
+  return text;
+}
 
 void answer_of_pictures(const State& s, const Question& question, const Replier& reply) {
   if (const Status allowed = check_allowed(s); !allowed.ok()) return reply(allowed.error());

@@ -62,7 +62,8 @@ json records_json(const Api& api, const std::string& known_revision) {
   json reply{{"home_assistant", sensor_settings(api.state.config)},
              {"home_assistant_births", api.home_assistant.births()},
              {"capabilities", protocol::hub_capabilities().names},
-             {"machine", api.state.config.machine}};
+             {"machine", api.state.config.machine},
+             {"event_pictures", api.state.config.store_event_pictures}};
   const std::string revision = digest_of(api.records.digest().hex() + dump(reply)).hex();
   if (revision == known_revision) return {{"revision", revision}};
   reply["revision"] = revision;
@@ -80,6 +81,9 @@ void answer_question(const Api& api, const Question& question, const Replier& re
   if (question.what == "profile" || question.what == "samples") {
     return answer_of_profile(api.io, question, reply);
   }
+  if (question.what == "events") return reply(api.events.list(question));
+  if (question.what == "event_picture") return api.events.read_picture(question.name, reply);
+  if (question.what == "scene") return api.events.read_scene(question.name, reply);
   if (question.what == "pictures") return answer_of_pictures(s, question, reply);
   if (question.what == "picture") return answer_of_picture(s, api.io, question, reply);
   if (question.what == "worker") {
@@ -92,9 +96,10 @@ void answer_question(const Api& api, const Question& question, const Replier& re
     return reply(s.models.find(name) == nullptr ? Result<std::string>(unknown(question))
                                                 : dump(model_json(s, name)));
   }
-  reply(Error{ErrorKind::invalid,
-              "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
-              "status, or one worker, profile, model, job or picture by name"});
+  reply(Error{
+      ErrorKind::invalid,
+      "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
+      "events, status, or one worker, profile, model, job, picture or event_picture by name"});
 }
 
 void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {

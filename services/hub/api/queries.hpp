@@ -1,6 +1,7 @@
 // What people ask (API.md).
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -18,6 +19,11 @@ struct Question {
   std::string state = {};             // of jobs in a list; empty: any
   std::size_t most = kMaxJobsListed;  // of them
   std::size_t pixels = kThumbnailPixels;
+  // These filter camera events.
+  std::string label = {};
+  std::size_t since_unix_ms = 0;
+  std::size_t until_unix_ms = SIZE_MAX;
+  std::size_t before = SIZE_MAX;  // A sequence.
 };
 // Takes the JSON, or why there is none: at once, or when it has been read.
 using Replier = std::function<void(const Result<std::string>&)>;

@@ -97,7 +97,14 @@ struct FromClient {
   void operator()(const protocol::Drain& m) const { on_drain(s, peer, m); }
   void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s.io, peer, m); }
   void operator()(const protocol::OutputGet& m) const { path.outputs.on_output_get(peer, m); }
-  void operator()(const protocol::PutRecord& m) const { api.records.put(peer, m); }
+  void operator()(const protocol::PutRecord& m) const {
+    api.records.put(peer, m);
+    const auto camera = ClientRecords::camera_in(m.key);
+    if (camera && m.value.empty()) api.events.forget_scene(*camera);
+  }
+  void operator()(const protocol::PutEvents& m) const {
+    api.events.put(peer, m, api.records.cameras().contains(m.camera));
+  }
   void operator()(const protocol::FrameOffer& m) const { path.dispatcher.on_offer(peer, m); }
   void operator()(const protocol::CameraReport& m) const {
     s.frame_load.report(peer.id, m, s.now.steady);
@@ -251,6 +258,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   state_.now = now;
   api_.home_assistant.restore(std::move(restored.last_answers));
   api_.records.restore(std::move(restored.client_records));
+  api_.events.restore(std::move(restored.camera_events), restored.event_pictures);
   begin(path_, std::move(restored));
 }
 

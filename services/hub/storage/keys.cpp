@@ -43,9 +43,16 @@ std::string file_part_key(const Digest& file, std::uint64_t offset) {
   return fmt::format("{}{:016x}", file_parts_of(file), offset);
 }
 
+std::string camera_event_key(std::uint64_t sequence) {
+  return fmt::format("{}{:016x}", kCameraEvents, sequence);
+}
+std::string event_picture_key(std::uint64_t sequence) {
+  return fmt::format("{}{:016x}", kEventPictures, sequence);
+}
+
 control::Placement placement_of(std::string_view key) {
   using control::Placement;
-  if (key.starts_with(kFileParts)) return Placement::copied;
+  if (key.starts_with(kFileParts) || key.starts_with(kEventPictures)) return Placement::copied;
   if (key.starts_with(kUnconfirmed)) return Placement::local;
   if (!key.starts_with(kFeatureMaps) && !key.starts_with(kFeatureMapRefs)) return Placement::ledger;
   const std::string_view tensor = key.substr(key.find('/', 2) + 1);

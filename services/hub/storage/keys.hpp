@@ -32,6 +32,9 @@ inline constexpr const char* kProfiles = "y/";
 inline constexpr const char* kSamples = "z/";
 inline constexpr const char* kClientRecords = "o/";
 inline constexpr const char* kRetainedInputs = "i/";
+inline constexpr const char* kCameraEvents = "e/";
+inline constexpr const char* kEventPictures = "g/";
+inline constexpr const char* kScenes = "h/";
 inline constexpr const char* kFormat = "format";
 
 std::string model_key(const ModelName& model);
@@ -55,6 +58,8 @@ std::string totals_key(const ModelName& model);
 std::string reputation_key(const WorkerId& worker);
 std::string unconfirmed_key(const JobId& job, const PartitionName& partition);
 std::string last_answer_key(const ModelName& model, const std::string& source);
+std::string camera_event_key(std::uint64_t sequence);
+std::string event_picture_key(std::uint64_t sequence);
 
 // How control nodes replicate a key. A prefix counts as local if it may hold local keys.
 control::Placement placement_of(std::string_view key);

@@ -167,6 +167,11 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_jobs(store, out));
   HYPS_CHECK(read_texts(store, kClientRecords, out, out.client_records));
   HYPS_CHECK(read_texts(store, kRetainedInputs, out, out.retained_inputs));
+  HYPS_CHECK(read_texts(store, kCameraEvents, out, out.camera_events));
+  HYPS_CHECK(store.scan_keys(kEventPictures, [&](std::string_view key) {
+    out.event_pictures.emplace(key);
+    return true;
+  }));
   return out;
 }
 

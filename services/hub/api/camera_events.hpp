@@ -1,0 +1,56 @@
+// The history of camera events, their thumbnails, and each camera's scene (README.md).
+#pragma once
+
+#include <deque>
+#include <set>
+
+#include "common/protocol/client.hpp"
+#include "services/hub/api/queries.hpp"
+#include "services/hub/state/state.hpp"
+#include "services/hub/storage/restore.hpp"
+
+namespace hyps::hub {
+
+class CameraEvents {
+ public:
+  struct Limits {
+    std::size_t events = 10'000;
+    // This leaves a quarter of 200 MB for deleted values that the store has yet to compact.
+    std::int64_t picture_bytes = 150'000'000;
+  };
+
+  CameraEvents(const State& state, Io& io, Limits limits) : s_(state), io_(io), limits_(limits) {}
+
+  void restore(std::map<std::string, std::string> records, const std::set<std::string>& pictures);
+  void put(const Peer& peer, const protocol::PutEvents& put, bool is_defined);
+  void forget_scene(const std::string& camera);
+
+  // The queries `events`, `event_picture` and `scene`.
+  [[nodiscard]] std::string list(const Question& question) const;
+  void read_picture(const std::string& id, const Replier& reply) const;
+  void read_scene(const std::string& camera, const Replier& reply) const;
+
+ private:
+  struct Entry {
+    std::uint64_t sequence = 0;
+    std::string id;
+    std::string camera;
+    std::string label;
+    std::int64_t captured_unix_ms = 0;
+    std::int64_t picture_bytes = 0;  // 0 if it has no picture any more.
+    std::string record;
+  };
+  static std::optional<Entry> parse_entry(std::string record);
+  void add(Entry entry);
+  void trim();
+
+  const State& s_;
+  Io& io_;
+  const Limits limits_;
+  std::deque<Entry> entries_;  // By sequence.
+  std::set<std::string> ids_;
+  std::uint64_t last_sequence_ = 0;
+  std::int64_t picture_bytes_ = 0;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,134 @@
+// The history of camera events.
+#include <gmock/gmock.h>
+
+#include "common/base/json.hpp"
+#include "services/hub/storage/keys.hpp"
+#include "world.hpp"
+
+namespace hyps::hub {
+namespace {
+
+using nlohmann::json;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class EventHistory : public testing::Test {
+ protected:
+  static protocol::PutEvents::Event event(int id, const char* label = "person",
+                                          const char* camera = "door", const Blob& jpeg = {}) {
+    return {json{{"event", "enter"},
+                 {"id", std::to_string(id)},
+                 {"camera", camera},
+                 {"label", label},
+                 {"captured_unix_ms", 1000 * id}}
+                .dump(),
+            jpeg};
+  }
+  void put(std::vector<protocol::PutEvents::Event> events, const char* scene = "") {
+    w.request(protocol::PutEvents{1, "door", std::move(events), scene});
+  }
+  json ask(const json& query) {
+    w.step(UserQuery{Blob::of(query.dump()), "reply", ""});
+    return parse_json(
+        std::ranges::find(w.published.rbegin(), w.published.rend(), "reply", &Publish::topic)
+            ->payload);
+  }
+  std::vector<int> ids(json query = json::object()) {
+    query["what"] = "events";
+    const json reply = ask(query);
+    std::vector<int> found;
+    for (const json& one : reply.at("events")) found.push_back(std::stoi(one.value("id", "")));
+    return found;
+  }
+  json picture(int id) { return ask({{"what", "event_picture"}, {"name", std::to_string(id)}}); }
+  void restart(bool stores_pictures) {
+    w.config.store_event_pictures = stores_pictures;
+    w.crash_hub();
+    w.start_hub();
+  }
+
+  World w;
+};
+
+TEST_F(EventHistory, FiltersAndPagesNewestFirst) {
+  put({event(1), event(2, "Tabby, tabby cat"), event(3, "person", "yard"), event(4, "cat")});
+  EXPECT_THAT(ids(), ElementsAre(4, 3, 2, 1));
+  EXPECT_THAT(ids({{"name", "door"}, {"label", "PERSON"}}), ElementsAre(1));
+  EXPECT_THAT(ids({{"label", "tabby cat"}}), ElementsAre(2));
+  EXPECT_THAT(ids({{"label", "cat"}}), ElementsAre(4));
+  EXPECT_THAT(ids({{"since_unix_ms", 2000}, {"until_unix_ms", 4000}}), ElementsAre(3, 2));
+  const json page = ask({{"what", "events"}, {"most", 2}});
+  EXPECT_EQ(page["more"], true);
+  EXPECT_THAT(ids({{"before", page["events"][1]["sequence"]}}), ElementsAre(2, 1));
+  EXPECT_EQ(ask({{"what", "events"}, {"most", 4}})["more"], false);
+  EXPECT_EQ(ask({{"what", "events"}, {"since_unix_ms", "1h"}})["kind"], "invalid");
+}
+
+TEST_F(EventHistory, AnAcknowledgedEventSurvivesAPowerCutAndIsStoredOnce) {
+  put({event(1), event(1)});
+  ASSERT_TRUE(std::holds_alternative<protocol::Reply>(w.to_client.back()));
+  restart(false);
+  put({event(1), event(2)});
+  EXPECT_THAT(ids(), ElementsAre(2, 1));
+}
+
+TEST_F(EventHistory, RefusesAMalformedBatchAsAWhole) {
+  for (const char* text : {"", "[]", R"({"id": 1})"}) {
+    put({event(1), {text}});
+    EXPECT_TRUE(std::holds_alternative<protocol::Refused>(w.to_client.back()));
+  }
+  EXPECT_THAT(ids(), IsEmpty());
+}
+
+TEST_F(EventHistory, KeepsTheLatestTenThousand) {
+  std::vector<protocol::PutEvents::Event> events;
+  for (int id = 1; id <= 10'002; ++id) events.push_back(event(id));
+  put(std::move(events));
+  EXPECT_THAT(ids({{"until_unix_ms", 5000}}), ElementsAre(4, 3));
+  restart(false);
+  EXPECT_THAT(ids({{"until_unix_ms", 5000}}), ElementsAre(4, 3));
+}
+
+TEST_F(EventHistory, StoresPicturesOnlyWhileTheSettingIsOn) {
+  const Blob jpeg = Blob::copy_of("jpeg");
+  put({event(1, "person", "door", jpeg)});
+  EXPECT_EQ(picture(1)["kind"], "unsupported");
+  restart(true);
+  put({event(2, "person", "door", jpeg)});
+  restart(true);
+  EXPECT_EQ(picture(1)["kind"], "not found");
+  EXPECT_EQ(picture(2)["jpeg"], "anBlZw==");
+  EXPECT_EQ(ask({{"what", "events"}})["events"][0]["has_picture"], true);
+  restart(false);
+  put({event(3)});
+  restart(true);
+  EXPECT_EQ(picture(2)["kind"], "not found");
+}
+
+TEST_F(EventHistory, TheOldestPicturesGiveWayButTheirEventsStay) {
+  restart(true);
+  const Blob jpeg = Blob::of(std::string(250'000, 'j'));
+  for (int id = 1; id <= 601; ++id) put({event(id, "person", "door", jpeg)});
+  EXPECT_EQ(picture(1)["kind"], "not found");
+  EXPECT_TRUE(picture(2).contains("jpeg"));
+  EXPECT_THAT(ids({{"until_unix_ms", 2000}}), ElementsAre(1));
+}
+
+TEST_F(EventHistory, KeepsTheSceneOfADefinedCameraUntilItIsRemoved) {
+  put({}, "undefined");
+  EXPECT_EQ(w.query("scene", "door")["scene"], "");
+  w.request(protocol::PutRecord{1, "camera/door", "{}"});
+  put({}, "a parked car");
+  restart(false);
+  EXPECT_EQ(w.query("scene", "door")["scene"], "a parked car");
+  w.request(protocol::PutRecord{1, "camera/door", ""});
+  EXPECT_EQ(w.query("scene", "door")["scene"], "");
+}
+
+TEST(EventKeys, PicturesStayOutOfEtcd) {
+  EXPECT_EQ(placement_of(event_picture_key(1)), control::Placement::copied);
+  EXPECT_EQ(placement_of(camera_event_key(1)), control::Placement::ledger);
+}
+
+}  // namespace
+}  // namespace hyps::hub
