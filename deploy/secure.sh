@@ -62,7 +62,8 @@ case ${1:-} in
         for worker in 1 2 3 4; do hyps certs issue worker$worker >/dev/null; done' "${hosts[@]}"
     else
       # Release 0.2.0 had no gateway. This also corrects the ownership that it set.
-      authority '[ -e /etc/hyps/certs/gateway/gateway.crt ] || hyps certs issue gateway --as gateway >/dev/null'
+      authority '[ -e /etc/hyps/certs/gateway/gateway.crt ] || hyps certs issue gateway --as gateway >/dev/null
+        hyps certs upgrade >/dev/null'
     fi
     # Without compose.secure.yaml the broker does not start from here on, rather than take everybody.
     touch .env

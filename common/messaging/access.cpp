@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
 
 #include "common/messaging/topics.hpp"
 #include "common/transport/bus.hpp"
@@ -55,6 +56,7 @@ const std::vector<Right>& table() {
       {"hyps/gateway/+/beat", kNobody, {"gateway", "operator"}, "heartbeats of all gateways"},
       {"hyps/camera/+/state", {"gateway"}, {"operator", "guest"}, "a camera's health"},
       {"hyps/camera/+/result", {"gateway"}, {"operator", "guest"}, "a camera's filtered results"},
+      {"hyps/camera/+/events", {"gateway"}, {"operator", "guest"}, "a camera's events"},
       {"hyps/hub/+/status",
        kNobody,
        {"manager", "voter", "worker", "gateway", "home-assistant"},
@@ -132,6 +134,19 @@ std::string access_list(const std::vector<Holder>& holders) {
     }
   }
   return list;
+}
+
+// Whoever may use a camera's results may use its events in the same way.
+std::string upgraded_access_list(const std::string& list) {
+  if (list.find("hyps/camera/+/events") != std::string::npos) return list;
+  std::string upgraded;
+  std::istringstream lines(list);
+  for (std::string line; std::getline(lines, line);) {
+    upgraded += line + "\n";
+    const std::string added = with(line, " hyps/camera/+/result", " hyps/camera/+/events");
+    if (added != line) upgraded += added + "\n";
+  }
+  return upgraded;
 }
 
 bool belongs_to_cluster(const std::string& topic) {

@@ -34,6 +34,8 @@ struct Holder {
 std::vector<std::string> topics_for(const Right& right, const Holder& holder);
 // Mosquitto's acl_file. Whoever is not in it may do nothing.
 std::string access_list(const std::vector<Holder>& holders);
+// Adds the topics of later releases to an access list, and keeps everything else, including edits.
+std::string upgraded_access_list(const std::string& list);
 
 // Nobody may have answers sent there: others take them for the cluster's.
 bool belongs_to_cluster(const std::string& topic);

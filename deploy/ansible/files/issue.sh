@@ -33,6 +33,7 @@ if [[ ! -e $certs/ca.crt ]]; then
     sed -i 's/^listener 8080 .*/listener 8080 127.0.0.1/' $certs/mosquitto.conf
   fi
 fi
+certs upgrade | sed -n '/is upgraded/p'
 for host in $HOSTS; do
   grep -qF "\"$host\"" $certs/identities.json || certs issue broker "${names[@]}"
 done

@@ -109,6 +109,30 @@ Result<int> apply_policy(const CertsOptions& options) {
   return kOk;
 }
 
+Result<int> upgrade(const CertsOptions& options) {
+  const fs::path folder = options.folder;
+  std::vector<fs::path> lists{folder / "acl"};
+  if (folder == kCertificates) lists.push_back(folder.parent_path() / "acl");  // docs/password.md
+  std::error_code error;
+  std::erase_if(lists, [&](const fs::path& list) { return !fs::exists(list, error) && !error; });
+  if (lists.empty())
+    return Error{ErrorKind::not_found, options.folder + " has no access list; check --folder"};
+  bool has_changed = false;
+  for (const fs::path& list : lists) {
+    HYPS_TRY(const Blob old, read_file(list, certs::kMaxPolicyBytes));
+    const std::string text = bus::upgraded_access_list(std::string(old.text()));
+    fmt::print("{} {}\n", list.string(), text == old.text() ? "is up to date" : "is upgraded");
+    if (text == old.text()) continue;
+    const fs::perms permissions = fs::status(list, error).permissions();
+    HYPS_CHECK(write_file(list, text));
+    fs::permissions(list, permissions, error);
+    if (fs::exists(list.parent_path() / "ca.key", error)) HYPS_CHECK(certs::write_policy(folder));
+    has_changed = true;
+  }
+  if (has_changed) update_own_broker(options, "reload");
+  return kOk;
+}
+
 // "alice=user", "bob=user:shapes,vgg16".
 Result<bus::Holder> holder_of(const std::string& text) {
   const std::size_t equals = text.find('=');
@@ -208,6 +232,7 @@ void add_certs(Cli& cli) {
   add("apply", "Install the access list and revocation list of another control node", apply_policy)
       .option("file", &options->policy, "The file `policy` from that node's folder")
       .required();
+  add("upgrade", "Add the topics of this release to the broker's access list", upgrade);
   add("acl", "Print the broker's access list", acl)
       .option("holders", &options->holders,
               "Generate the list for these password users: NAME=ROLE or NAME=user:MODEL,MODEL");
