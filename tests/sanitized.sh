@@ -16,7 +16,7 @@ export HYPS_BIN ASAN_OPTIONS=log_path=$reports/report:verify_asan_link_order=0 \
   LSAN_OPTIONS=suppressions=$PWD/lsan.supp:print_suppressions=0
 
 status=0
-(cd gateway && /usr/bin/python3 -B -m unittest {http,camera,sensor,status,zmq}_test) &
+(cd gateway && /usr/bin/python3 -B -m unittest {http,camera,events,sensor,status,zmq}_test) &
 gateway=$!
 failover/run.py wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment \
   pause_leaders_broker fill_leaders_disk || status=$?

@@ -84,16 +84,27 @@ Status Client::connect() {
       });
     }
   };
-  mqtt.refused = [this](const std::string& topic) { update([&] { forbidden_.insert(topic); }); };
+  mqtt.refused = [this](const std::string& topic) {
+    update([&] {
+      forbidden_.insert(topic);
+      refused_.insert(topic);
+    });
+  };
   HYPS_TRY(bus_, options_.make_bus(mqtt, self_));
   bus_->subscribe(bus::inbox(self_));
   bus_->subscribe(answer_topic());
-  if (!options_.user.empty()) bus_->subscribe(reply_topic());
+  bus_->subscribe(reply_topic());
   if (!is_watched(options_.watched, "hyps/hub/any/status")) bus_->subscribe(kHubStatuses);
   for (const std::string& topic : options_.watched) bus_->subscribe(topic);
   bus_->start({
       .message = [this](bus::Message message) { receive(std::move(message)); },
-      .connected = [this] { update([this] { ++connections_; }); },
+      .connected =
+          [this] {
+            update([this] {
+              ++connections_;
+              refused_.clear();
+            });
+          },
       .disconnected = [this](const std::string&) { update([this] { online_hubs_.clear(); }); },
   });
   return {};
@@ -131,6 +142,18 @@ bool Client::wait(Lock& lock, Milliseconds timeout, const std::function<bool()>&
   const bool has_happened = changed_.wait_for(lock, timeout, until);
   --waiters_;
   return has_happened;
+}
+
+Status Client::publish(bus::Message message) {
+  Lock lock(mutex_);
+  refused_.erase(message.topic);
+  lock.unlock();
+  return bus_->publish(std::move(message));
+}
+
+bool Client::was_refused(const std::string& topic) const {
+  const Lock lock(mutex_);
+  return refused_.contains(topic);
 }
 
 Status Client::publish_unlocked(Lock& lock, bus::Message message) {
@@ -299,8 +322,11 @@ Result<nlohmann::json> Client::query(const std::string& what, const std::string&
   auto reply = request(protocol::Query{0, what, name}, timeout);
   if (options_.user.empty() || !is_forbidden(bus::outbox(self_))) return reply;
   // A guest may not send requests, but may use the public query topic.
+  return public_query({{"what", what}, {"name", printable(name)}}, timeout);
+}
+
+Result<nlohmann::json> Client::public_query(const nlohmann::json& question, Milliseconds timeout) {
   const std::uint64_t number = random_number();
-  const nlohmann::json question{{"what", what}, {"name", printable(name)}};
   return exchange({.topic = bus::kQueries,
                    .payload = Blob::of(question.dump()),
                    .response_topic = reply_topic(),

@@ -50,6 +50,9 @@ class Client {
 
   Result<nlohmann::json> query(const std::string& what, const std::string& name = {},
                                Milliseconds timeout = Milliseconds(10'000));
+  // Any query of docs/API.md, on the public topic.
+  Result<nlohmann::json> public_query(const nlohmann::json& question,
+                                      Milliseconds timeout = Milliseconds(10'000));
   // Ends all its unfinished jobs; returns how many there were.
   Result<std::int64_t> cancel_jobs_of(const ModelName& model);
   Status check_model(const std::string& name);  // not_found
@@ -86,7 +89,9 @@ class Client {
   // Fails if the broker has refused an image for this model.
   [[nodiscard]] Status check_access(const ModelName& model) const;
 
-  Status publish(bus::Message message) { return bus_->publish(std::move(message)); }
+  Status publish(bus::Message message);
+  // Whether the broker has refused the latest message on this topic since it connected.
+  [[nodiscard]] bool was_refused(const std::string& topic) const;
   // For answers to images: messages on answer_topic(), and on watched ones.
   [[nodiscard]] std::string answer_topic() const { return "hyps/c/" + self_.id + "/answer"; }
   std::optional<bus::Message> next_message(Milliseconds timeout);
@@ -147,6 +152,7 @@ class Client {
   std::string waiting_reason_;             // why there is no connection, as the bus says it
   std::string dropped_reason_;             // why the broker did not take what was last refused
   std::set<std::string> forbidden_;        // Topics on which the broker has refused a message.
+  std::set<std::string> refused_;          // Like forbidden_, but tick() does not clear it.
   std::optional<bool> hub_reads_submits_;  // unknown before the first one
   // A caller adds an entry to these three while it waits, so that late replies are dropped.
   std::map<std::uint64_t, std::optional<Result<std::string>>> replies_;

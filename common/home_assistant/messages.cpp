@@ -19,6 +19,21 @@ std::string text_of(const Json& json) {
 // Names of models and sources may have dots, which are not allowed in an ID.
 std::string id_of(const Device& device) { return "hyps_" + digest_of(device.key).hex(); }
 
+// `counts` is the state's object that holds the label's count.
+void add_counters(const std::string& name, const std::string& label, const std::string& counts,
+                  Json& all) {
+  const std::string count = counts + "[" + text_of(label) + "]";
+  all[digest_of("count " + count).hex()] = {{"platform", "sensor"},
+                                            {"name", name + " count"},
+                                            {"state_class", "measurement"},
+                                            {"value_template", "{{ " + count + " }}"}};
+  all[digest_of("occupancy " + count).hex()] = {
+      {"platform", "binary_sensor"},
+      {"name", name + " occupancy"},
+      {"device_class", "occupancy"},
+      {"value_template", "{{ 'ON' if " + count + " > 0 else 'OFF' }}"}};
+}
+
 Json components_of(const Settings& settings, const Device& device) {
   Json all;
   all["answer"] = {{"platform", "sensor"},
@@ -32,16 +47,24 @@ Json components_of(const Settings& settings, const Device& device) {
         {"value_template",
          "{{ 'ON' if " + text_of(label) +
              " | lower in value_json.labels | map('lower') | list else 'OFF' }}"}};
+    if (!device.counted_zones) continue;
+    add_counters(label, label, "value_json.counts", all);
+    for (const std::string& zone : *device.counted_zones) {
+      add_counters(fmt::format("{} {}", zone, label), label,
+                   "value_json.zones[" + text_of(zone) + "]", all);
+    }
   }
   for (Json& sensor : all) {
     if (settings.expire_s > 0) sensor["expire_after"] = settings.expire_s;
   }
-  if (settings.show_pictures) {
-    all["picture"] = {{"platform", "image"},
-                      {"name", "picture"},
-                      {"image_topic", topic_of(settings, device, "picture")},
-                      {"content_type", "image/jpeg"}};
-  }
+  const auto add_image = [&](const char* what, const char* name) {
+    all[what] = {{"platform", "image"},
+                 {"name", name},
+                 {"image_topic", topic_of(settings, device, what)},
+                 {"content_type", "image/jpeg"}};
+  };
+  if (settings.show_pictures) add_image("picture", "picture");
+  if (settings.show_pictures && device.counted_zones) add_image("event_picture", "latest event");
   for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
   return all;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -24,9 +25,11 @@ struct Device {
   std::string key;  // Any text that identifies it permanently.
   std::string name;
   std::string model;
+  // A camera of a gateway counts objects, in the whole image and in each of these zones.
+  std::optional<std::vector<std::string>> counted_zones = {};
 };
 
-// `what` is "config", "state", "picture" or "availability".
+// `what` is "config", "state", "picture", "event_picture" or "availability".
 std::string topic_of(const Settings& settings, const Device& device, const char* what);
 // Home Assistant reports its start here by default, whatever its discovery prefix is.
 inline constexpr const char* kDefaultBirthTopic = "homeassistant/status";

@@ -4,6 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/base/text.hpp"
+
 namespace hyps::home_assistant {
 namespace {
 
@@ -24,6 +26,30 @@ void Sensors::add_result(nlohmann::json state, Milliseconds at) {
   if (!is_camera_) last_seen_.clear();
   for (const nlohmann::json& label : state["labels"]) last_seen_[label] = at;
   state_ = std::make_shared<const nlohmann::json>(std::move(state));
+}
+
+void Sensors::add_label(const std::string& label, Milliseconds at) {
+  for (const std::string& name : names_in(label)) last_seen_[name] = at;
+}
+
+Counts Sensors::of_watched_labels(const Counts& counts) const {
+  Counts watched;
+  for (const std::string& name : names_in(settings_.labels)) {
+    int& sum = watched[name];
+    for (const auto& [label, count] : counts) {
+      if (names_in(lower_case(label)).contains(lower_case(name))) sum += count;
+    }
+  }
+  return watched;
+}
+
+void Sensors::set_counts(const Counts& total, const std::map<std::string, Counts>& by_zone) {
+  const auto set = [this](Counts& target, const Counts& counts) {
+    const Counts watched = of_watched_labels(counts);
+    if (std::exchange(target, watched) != watched) have_counts_changed_ = true;
+  };
+  set(counts_, total);
+  for (const auto& [zone, counts] : by_zone) set(zone_counts_[zone], counts);
 }
 
 Sensors::Effects Sensors::step(bool is_available, Milliseconds now) {
@@ -51,7 +77,9 @@ Sensors::Effects Sensors::step(bool is_available, Milliseconds now) {
 
 bool Sensors::has_changed() const {
   const auto label = [](const auto& seen) -> const std::string& { return seen.first; };
-  if (!told_state_ || !std::ranges::equal(last_seen_, told_labels_, {}, label)) return true;
+  if (!told_state_ || have_counts_changed_ ||
+      !std::ranges::equal(last_seen_, told_labels_, {}, label))
+    return true;
   return !is_camera_ && state_->at("answer") != told_state_->at("answer");
 }
 
@@ -66,6 +94,8 @@ void Sensors::tell_state(Effects& effects, Milliseconds now) {
   effects.turns_on = !std::ranges::includes(told_labels_, labels);
   nlohmann::json state = *state_;
   state["labels"] = labels;
+  if (device_.counted_zones) state.update({{"counts", counts_}, {"zones", zone_counts_}});
+  have_counts_changed_ = false;
   effects.state = {topic_of(settings_, device_, "state"),
                    state.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace),
                    !is_camera_};

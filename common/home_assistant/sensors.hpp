@@ -10,6 +10,8 @@
 
 namespace hyps::home_assistant {
 
+using Counts = std::map<std::string, int>;  // By label.
+
 class Sensors {
  public:
   enum class Source : std::uint8_t {
@@ -31,6 +33,10 @@ class Sensors {
 
   // REQUIRES: `state` is a result of state_of(), and not null.
   void add_result(nlohmann::json state, Milliseconds at);
+  // An earlier frame showed this label.
+  void add_label(const std::string& label, Milliseconds at);
+  // The objects that a camera has in view, in total and by zone.
+  void set_counts(const Counts& total, const std::map<std::string, Counts>& by_zone);
   // The broker or Home Assistant has restarted, so the next step repeats everything.
   void rediscover() { told_available_.reset(); }
   // Call it after each of the above, and at least once per second.
@@ -40,6 +46,7 @@ class Sensors {
   static std::vector<Message> removal(const Settings& settings, const Device& device);
 
  private:
+  [[nodiscard]] Counts of_watched_labels(const Counts& counts) const;
   [[nodiscard]] bool has_changed() const;
   [[nodiscard]] Milliseconds refresh_period() const;
   void tell_state(Effects& effects, Milliseconds now);
@@ -50,6 +57,9 @@ class Sensors {
 
   std::shared_ptr<const nlohmann::json> state_;    // Of the latest result.
   std::map<std::string, Milliseconds> last_seen_;  // The labels that are on.
+  Counts counts_;
+  std::map<std::string, Counts> zone_counts_;
+  bool have_counts_changed_ = false;
 
   std::optional<bool> told_available_;  // Empty until discovery has been published.
   std::shared_ptr<const nlohmann::json> told_state_;

@@ -15,9 +15,11 @@ namespace hyps::video {
 
 struct Frame {
   image::YuvImage image;
-  double time_s = 0;                  // From the start of the file or stream, by its timestamps.
-  std::int64_t key_frames = 0;        // How many there have been so far, selected or not.
-  std::int64_t captured_unix_ms = 0;  // The reader of a camera sets it.
+  double time_s = 0;            // From the start of the file or stream, by its timestamps.
+  std::int64_t key_frames = 0;  // How many there have been so far, selected or not.
+  // The reader of a camera sets these. The second is on the steady clock.
+  std::int64_t captured_unix_ms = 0;
+  double captured_s = 0;
 };
 
 class FrameParser {

@@ -33,6 +33,8 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
   try {
     const protocol::Capabilities hub{reply->value("capabilities", std::vector<std::string>())};
     records.hub_takes_offers = hub.has(protocol::capability::kOffers);
+    records.hub_keeps_events = hub.has(protocol::capability::kEvents);
+    records.hub_keeps_event_pictures = reply->value("event_pictures", false);
     reply->at("home_assistant").get_to(records.sensors);
     records.home_assistant_births = reply->value("home_assistant_births", std::uint64_t{0});
     for (const auto& [key, text] : reply->at("records").items()) {

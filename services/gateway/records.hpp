@@ -9,6 +9,7 @@
 namespace hyps::gateway {
 
 inline constexpr const char* kDefaultDetectorRecord = "default/detector";
+inline constexpr int kEventPictureSide = 480;  // The longest side of a thumbnail in the history.
 
 struct Records {
   std::map<std::string, Camera> cameras;
@@ -20,6 +21,8 @@ struct Records {
   std::string revision;
   std::string hub_machine;
   bool hub_takes_offers = false;
+  bool hub_keeps_events = false;
+  bool hub_keeps_event_pictures = false;
   std::uint64_t home_assistant_births = 0;  // On a custom topic.
 };
 

@@ -79,6 +79,7 @@ class Shell {
     health["api"] = options_.http_port != 0 || options_.zmq_port != 0;
     health["problem"] =
         port_problem_.empty() ? health_.problem(runtime::now().steady) : port_problem_;
+    if (health["problem"] == "") health["problem"] = fleet_.problem();
     if (options_.zmq_port != 0) health["zmq"] = health_.zmq_counts();
   }
 

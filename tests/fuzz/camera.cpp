@@ -13,7 +13,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   } catch (const gateway::Json::exception&) {
     return 0;
   }
-  if (!fuzz::succeeded(add_zone(camera, option))) (void)add_threshold(camera, option);
+  if (!fuzz::succeeded(tracking::add_zone(camera.zones, option)))
+    (void)add_threshold(camera, option);
   if (!fuzz::succeeded(check(camera))) return 0;
   const auto stored = parse_json(gateway::to_text(camera)).get<Camera>();
   fuzz::require(check(stored).ok(), "a valid camera is invalid once it is stored");

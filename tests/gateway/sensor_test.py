@@ -35,6 +35,12 @@ class Sensors(unittest.TestCase):
                 template = jinja2.Template(sensor["value_template"])
                 return template.render(value_json=json.loads(state))
 
+    def counters(self):
+        device, = self.devices()
+        state = json.loads(self.home.latest[device["state_topic"]])
+        return {one["name"]: jinja2.Template(one["value_template"]).render(value_json=state)
+                for one in device["components"].values() if "pERSON " in one["name"]}
+
     def becomes(self, state):
         eventually(lambda: self.person() == state)
 
@@ -68,8 +74,12 @@ class Sensors(unittest.TestCase):
 
     def test_camera_of_a_gateway(self):
         webcam = start_webcam(self.site)
-        self.site.hyps("camera", "add", "door", webcam.url + "/stream", "--display-name", "Haustür")
+        self.site.hyps("camera", "add", "door", webcam.url + "/stream", "--display-name", "Haustür",
+                       "--zone", "left=0,0,0.5,0,0.5,1,0,1", "--zone", "it's=0.5,0,1,0,1,1,0.5,1")
         self.becomes("ON")
+        self.assertEqual(self.counters(), {
+            "pERSON count": "1", "pERSON occupancy": "ON", "left pERSON count": "1",
+            "left pERSON occupancy": "ON", "it's pERSON count": "0", "it's pERSON occupancy": "OFF"})
         self.assertEqual([one["device"]["name"] for one in self.devices()], ["Haustür"])
         for webcam.image, state in (jpeg("black"), "OFF"), (None, "unavailable"), (jpeg(), "ON"):
             self.becomes(state)

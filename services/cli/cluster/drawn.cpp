@@ -74,14 +74,16 @@ Result<std::vector<drawing::Mark>> marks_of(const json& answer) {
 
 }  // namespace
 
-Result<std::string> drawn(const Blob& picture, const json& answer) {
+Result<std::string> drawn(const Blob& picture, const json& answer,
+                          const std::vector<drawing::Mark>& more) {
   HYPS_TRY(image::Image image, image::decode_upright(picture));
   // A model may have been given the picture as it is stored, and so its boxes.
   const json size = answer.value("picture", json::object());
   if (size.value("width", image.width) != image.width) {
     HYPS_TRY(image, image::decode(picture));
   }
-  HYPS_TRY(const auto marks, marks_of(answer));
+  HYPS_TRY(auto marks, marks_of(answer));
+  marks.insert(marks.end(), more.begin(), more.end());
   drawing::draw(image, marks);
   return image::to_jpeg(image);
 }

@@ -7,12 +7,14 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
+#include "common/drawing/drawing.hpp"
 
 namespace hyps::cli {
 
 // The picture as a JPEG with boxes and names, or with the best class in its corner. Errors: invalid
 // (no picture).
-Result<std::string> drawn(const Blob& picture, const nlohmann::json& answer);
+Result<std::string> drawn(const Blob& picture, const nlohmann::json& answer,
+                          const std::vector<drawing::Mark>& more = {});
 
 // A .jpg for each of these files, which may share a name, in this folder.
 std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,

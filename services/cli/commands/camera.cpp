@@ -1,4 +1,4 @@
-// hyps camera: adds, lists and removes cameras.
+// hyps camera: adds, edits, lists and removes cameras.
 #include "services/cli/commands/camera.hpp"
 
 #include <fmt/format.h>
@@ -9,8 +9,10 @@
 
 #include "common/base/printable.hpp"
 #include "common/runtime/process.hpp"
+#include "common/tracking/scene.hpp"
 #include "common/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/commands/region_options.hpp"
 #include "services/cli/output/table.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/records.hpp"
@@ -23,7 +25,7 @@ using CameraStates = std::map<std::string, nlohmann::json>;
 
 struct CameraOptions {
   gateway::Camera camera;
-  std::vector<std::string> zones;
+  RegionOptions regions;
   std::vector<std::string> thresholds;
   std::string motion;  // "on", "off", or empty for the default.
   bool no_wait = false;
@@ -45,6 +47,11 @@ void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
     state["warnings"].push_back(
         "--motion has no effect, because the camera's gateway is older than 0.4.0; upgrade it");
   }
+  if (!reported.contains("confirm")) {
+    state["warnings"].push_back(
+        "there are no tracks or events, because the camera's gateway is older than 0.4.0; upgrade "
+        "it");
+  }
 }
 
 // Gateways report every second.
@@ -60,6 +67,7 @@ CameraStates listen_to(Client& client, const Cameras& cameras) {
                          {"runs_on", ""},
                          {"warnings", nlohmann::json::array()},
                          {"motion", camera.motion},
+                         {"confirm", camera.confirm},
                          {"measured_fps", 0.0}});
     silent[gateway::camera_topic(name, "state")] = name;
   }
@@ -113,7 +121,7 @@ Result<gateway::Camera> camera_of(const CameraOptions& options) {
   HYPS_TRY(const video::Kind kind, video::kind_of(camera.url));
   camera.asks_for_mjpeg = kind == video::Kind::device;
   if (camera.display_name.empty()) camera.display_name = camera.name;
-  for (const std::string& zone : options.zones) HYPS_CHECK(add_zone(camera, zone));
+  HYPS_CHECK(options.regions.read(camera.zones, camera.lines));
   for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
   camera.revision = random_name();
   HYPS_CHECK(check(camera));
@@ -173,6 +181,28 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   return states[camera.name]["state"] == "online" ? kOk : kBadResult;
 }
 
+Result<int> edit_camera(const Cli& cli, const CameraOptions& options) {
+  const std::string& name = options.camera.name;
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(auto records, gateway::fetch_records(*client));
+  const auto found = records.cameras.find(name);
+  if (found == records.cameras.end()) {
+    return Error{ErrorKind::not_found, "no camera is called '" + name + "'"};
+  }
+  gateway::Camera& camera = found->second;
+  HYPS_CHECK(options.regions.read(camera.zones, camera.lines));
+  camera.revision = random_name();
+  HYPS_CHECK(check(camera));
+  HYPS_CHECK(client->request(
+      protocol::PutRecord{0, gateway::kCameraRecords + name, gateway::to_text(camera)}));
+  const auto counted = [](std::size_t count, const char* noun) {
+    return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+  };
+  fmt::print("{} has {} and {}\n", name, counted(camera.zones.size(), "zone"),
+             counted(camera.lines.size(), "line"));
+  return kOk;
+}
+
 Result<int> remove_camera(const Cli& cli, const std::string& name) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto records, gateway::fetch_records(*client));
@@ -218,10 +248,12 @@ void add_camera(Cli& cli) {
   adding
       .option("--size", &camera.max_side, "Scale frames down to at most this many pixels per side")
       .show_default();
+  options->regions.declare(adding);
+  camera.confirm = tracking::kDefaultConfirm;
   adding
-      .option("--zone", &options->zones,
-              "Report only objects inside this polygon: NAME=X,Y,X,Y,X,Y, from 0 to 1 (repeatable)")
-      .one_at_a_time();
+      .option("--confirm", &camera.confirm,
+              "Frames that must show an object before it causes an event or turns a sensor on")
+      .show_default();
   adding
       .option("--threshold", &options->thresholds,
               "Minimum score of a label: person=0.6 (repeatable)")
@@ -236,6 +268,12 @@ void add_camera(Cli& cli) {
       .show_default();
   adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
+
+  const Arguments editing =
+      verb.verb("edit", "Replace all zones and lines of a camera, and keep its other settings");
+  editing.option("name", &camera.name, "Name of the camera").required();
+  options->regions.declare(editing);
+  cli.when_given(editing, [&cli, options] { return edit_camera(cli, *options); });
 
   cli.when_given(verb.verb("list", "Show the cameras and their problems"),
                  [&cli] { return list_cameras(cli); });

@@ -6,6 +6,7 @@
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/event_history.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/commands/camera.hpp"
 #include "services/cli/output/lists.hpp"
@@ -21,6 +22,7 @@ struct GetOptions {
   std::string name;
   bool failed = false;
   bool draw = false;
+  EventFilter events;
 };
 
 // What is wrong with words that do not go together.
@@ -29,8 +31,13 @@ std::string problem_of(const GetOptions& options) {
     return "--failed applies only to jobs: hyps get jobs --failed";
   }
   const bool wants_output = options.what == "output";
-  if (options.draw && !wants_output)
-    return "--draw applies only to output: hyps get output JOB --draw";
+  const bool wants_events = options.what == "events";
+  if (options.draw && !wants_output && !wants_events)
+    return "--draw applies only to output and events: hyps get output JOB --draw";
+  if (options.events != EventFilter() && !wants_events) {
+    return "--camera, --label and --since apply only to events: hyps get events --camera door";
+  }
+  if (wants_events && !options.name.empty()) return "events have no --model; use --camera";
   if (wants_output != options.job.empty()) return "";
   return wants_output ? "a job ID is required: hyps get output JOB"
                       : "only `hyps get output JOB` takes a name; for details, use `hyps describe`";
@@ -40,6 +47,9 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
   if (options.what == "cameras") return list_cameras(cli);
   const bool wants_output = options.what == "output";
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  if (options.what == "events") {
+    return get_events(cli, *client, options.events, options.draw ? options.folder : "");
+  }
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
   if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
   const std::string what = options.failed ? "failed_jobs" : options.what;
@@ -57,16 +67,24 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
 void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();
   const Arguments verb = cli.add_verb(
-      "get", "List workers, models, cameras, jobs, partitions or votes; fetch a job's output",
+      "get",
+      "List workers, models, cameras, events, jobs, partitions or votes; fetch a job's output",
       true);
   verb.option("what", &options->what, "What to list or fetch")
       .required()
-      .one_of({"workers", "models", "cameras", "jobs", "partitions", "votes", "status", "output"});
+      .one_of({"workers", "models", "cameras", "events", "jobs", "partitions", "votes", "status",
+               "output"});
   verb.option("job", &options->job, "For `get output`: the ID of a finished job");
-  verb.option("--dir", &options->folder, "For `get output`: the folder for the NAME.npy files")
+  verb.option("--dir", &options->folder,
+              "The folder for the NAME.npy files of `get output`, and for --draw")
       .show_default();
   verb.flag("--draw", &options->draw,
-            "For `get output`: write the annotated image as JOB.jpg instead");
+            "For `get output`: write the annotated image as JOB.jpg instead. For `get events`: "
+            "also write their pictures as ID.jpg");
+  verb.option("--camera", &options->events.camera, "Only events of this camera");
+  verb.option("--label", &options->events.label, "Only events with this label");
+  verb.option("--since", &options->events.since,
+              "All events of this period, such as 30s, 10m, 1h or 7d [the latest 100]");
   verb.option("--model", &options->name, "Only jobs or partitions of this model");
   verb.flag("--failed", &options->failed,
             "Only failed jobs; their input is kept (hyps describe job, hyps replay)");

@@ -11,6 +11,8 @@
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/cluster/interview.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/cluster/video_events.hpp"
+#include "services/cli/commands/region_options.hpp"
 #include "services/cli/models/pictures.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -27,6 +29,9 @@ struct InferOptions {
   double fps = 0;
   int top = 0;       // one class, ten detections
   std::string draw;  // folder; empty: nothing is drawn
+  bool events = false;
+  RegionOptions regions;
+  int confirm = tracking::kDefaultConfirm;
 };
 
 void add_rows(Table& table, const std::string& image, const nlohmann::json& answer, int top) {
@@ -85,7 +90,13 @@ Status draw_all(const std::vector<std::string>& files, const nlohmann::json& ans
 
 Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto files, pictures_of(options.images));
-  if (!options.draw.empty()) HYPS_CHECK(check_outputs(drawn_names(files, options.draw), files));
+  VideoEvents events{files, options.fps, options.draw, {.confirm = options.confirm}};
+  HYPS_CHECK(options.regions.read(events.scene.zones, events.scene.lines));
+  if (options.events) {
+    HYPS_CHECK(events.check());
+  } else if (!options.draw.empty()) {
+    HYPS_CHECK(check_outputs(drawn_names(files, options.draw), files));
+  }
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
@@ -121,15 +132,20 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   }
   table.drop_if_empty("TIME");
   table.drop_if_empty("BOX");
-  fmt::print("{}", cli.json()
-                       ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
-                       : table.text());
+  if (options.events) {
+    HYPS_CHECK(events.print(cli, all));
+  } else {
+    fmt::print("{}", cli.json()
+                         ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
+                         : table.text());
+  }
   for (const std::string& video : frames.damaged()) {
     fmt::print(stderr,
                "{}: the video is damaged; some frames may be missing or have wrong results\n",
                printable(video));
   }
-  if (!options.draw.empty()) HYPS_CHECK(draw_all(files, all, options));
+  if (options.draw.empty()) return code;
+  HYPS_CHECK(options.events ? events.draw(all) : draw_all(files, all, options));
   return code;
 }
 
@@ -149,9 +165,22 @@ void add_infer(Cli& cli) {
               "How many classes, or detections, to print [1 class, 10 detections]")
       .between(1, 100);
   verb.option("--draw", &options->draw,
-              "Write annotated JPEG copies of the images into this folder");
+              "Write annotated JPEG copies of the images into this folder; with --events, videos "
+              "with the tracks");
   verb.option("--fps", &options->fps, "Frames to take from each second of a video [all]")
       .between(0.01, 1000.0);
+  verb.flag("--events", &options->events,
+            "Track the objects in videos, and print when they enter, leave and cross lines");
+  options->regions.declare(verb);
+  verb.option("--confirm", &options->confirm,
+              "Frames that must show an object before it causes an event")
+      .between(1, tracking::kMaxConfirm)
+      .show_default();
+  verb.check([options] {
+    const bool is_tuned =
+        !options->regions.empty() || options->confirm != tracking::kDefaultConfirm;
+    return is_tuned && !options->events ? "--zone, --line and --confirm need --events" : "";
+  });
   verb.option("--batch", &options->manner.batch,
               "Send images in batches of this size, and wait for each batch's results")
       .between(std::size_t{1}, Interview::kInFlight);

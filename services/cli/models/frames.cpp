@@ -11,8 +11,6 @@
 
 namespace hyps::cli {
 
-namespace {
-
 // The content decides. If it is unknown, the extension chooses who reports that.
 bool is_video(const std::filesystem::path& path) {
   static const std::set<std::string> extensions{".avi", ".flv", ".h264", ".h265", ".m4v", ".mkv",
@@ -28,8 +26,6 @@ bool is_video(const std::filesystem::path& path) {
   if (extension == ".npy" || extension == ".npz" || extension == ".pb") return false;
   return video::looks_like_video(head) || extensions.contains(extension);
 }
-
-}  // namespace
 
 std::optional<Frames::Frame> Frames::next() {
   while (file_ < paths_.size()) {

@@ -1,6 +1,7 @@
 // Reads a list of images and videos one frame at a time.
 #pragma once
 
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +11,8 @@
 #include "common/video/decoder.hpp"
 
 namespace hyps::cli {
+
+bool is_video(const std::filesystem::path& path);
 
 class Frames {
  public:

@@ -8,6 +8,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/home_assistant/messages.hpp"
+#include "common/tracking/scene.hpp"
 #include "common/video/address.hpp"
 
 namespace hyps::gateway {
@@ -23,40 +24,14 @@ double number_or_nan(const std::string& text) {
   return text.empty() || *end != '\0' ? std::nan("") : value;
 }
 
-// By the even-odd rule.
-bool encloses(const Polygon& polygon, const Point& point) {
-  bool is_inside = false;
-  Point a = polygon.back();
-  for (const Point& b : polygon) {
-    const bool spans = (a[1] > point[1]) != (b[1] > point[1]);
-    if (spans && point[0] < a[0] + (b[0] - a[0]) * (point[1] - a[1]) / (b[1] - a[1])) {
-      is_inside = !is_inside;
-    }
-    a = b;
-  }
-  return is_inside;
-}
-
-// An object stands at the centre of its box's lower edge.
 Json zones_of(const Camera& camera, const Json& found, const Json& picture) {
-  constexpr double kMargin = 1e-6;  // Keeps a clipped box inside a zone that reaches the border.
-  const auto fraction = [&](double pixels, const char* side) {
-    return std::clamp(pixels / picture.at(side).get<double>(), +kMargin, 1 - kMargin);
-  };
-  const auto box = found.at("box").get<std::array<double, 4>>();
-  const Point foot{fraction((box[0] + box[2]) / 2, "width"), fraction(box[3], "height")};
+  const auto [x1, y1, x2, y2] = found.at("box").get<std::array<double, 4>>();
+  const auto foot = tracking::foot_of({x1, y1, x2, y2}, picture.at("width"), picture.at("height"));
   Json names = Json::array();
   for (const auto& [name, polygon] : camera.zones) {
-    if (encloses(polygon, foot)) names.push_back(name);
+    if (tracking::encloses(polygon, foot)) names.push_back(name);
   }
   return names;
-}
-
-bool reaches_threshold(const Camera& camera, const Json& found) {
-  const auto names = home_assistant::names_in(lower_case(home_assistant::label_of(found)));
-  return std::ranges::none_of(camera.thresholds, [&](const auto& threshold) {
-    return names.contains(threshold.first) && found.at("score") < threshold.second;
-  });
 }
 
 }  // namespace
@@ -70,6 +45,8 @@ void to_json(Json& json, const Camera& camera) {
           {"revision", camera.revision}};
   if (camera.motion) json.update({{"motion", true}, {"sensitivity", camera.sensitivity}});
   if (camera.asks_for_mjpeg) json["mjpeg"] = true;
+  if (!camera.lines.empty()) json["lines"] = camera.lines;
+  if (camera.confirm != 1) json["confirm"] = camera.confirm;
 }
 
 void from_json(const Json& json, Camera& camera) {
@@ -79,6 +56,8 @@ void from_json(const Json& json, Camera& camera) {
   camera.motion = json.value("motion", camera.motion);
   camera.sensitivity = json.value("sensitivity", camera.sensitivity);
   camera.asks_for_mjpeg = json.value("mjpeg", false);
+  camera.lines = json.value("lines", camera.lines);
+  camera.confirm = json.value("confirm", camera.confirm);
 }
 
 Status check(const Camera& camera) {
@@ -99,32 +78,15 @@ Status check(const Camera& camera) {
     return invalid("--size must be from 32 to 4096");
   }
   if (!is_fraction(camera.sensitivity)) return invalid("--sensitivity must be from 0 to 1");
-  for (const auto& [name, polygon] : camera.zones) {
-    const auto is_in_frame = [](const Point& point) {
-      return std::ranges::all_of(point, is_fraction);
-    };
-    if (polygon.size() < 3 || !std::ranges::all_of(polygon, is_in_frame)) {
-      return invalid("the zone '" + name +
-                     "' needs at least three points, with coordinates from 0 to 1");
-    }
+  if (camera.confirm < 1 || camera.confirm > tracking::kMaxConfirm) {
+    return invalid("--confirm must be from 1 to " + std::to_string(tracking::kMaxConfirm));
   }
+  HYPS_CHECK(tracking::check(camera.zones, camera.lines));
   for (const auto& [label, score] : camera.thresholds) {
     if (!is_fraction(score)) return invalid("the threshold of '" + label + "' must be from 0 to 1");
   }
   if (to_text(public_json(camera)).size() <= kMaxPublicBytes) return {};
   return invalid("the camera's definition is too long; use fewer points, digits or thresholds");
-}
-
-Status add_zone(Camera& camera, const std::string& text) {
-  const auto parts = split(text, '=');
-  const auto numbers = split(parts.size() == 2 ? parts[1] : "", ',');
-  if (numbers.empty() || numbers.size() % 2 != 0 || camera.zones.contains(parts[0])) {
-    return invalid("--zone " + text + ": write NAME=X,Y,X,Y,X,Y, and use each name once");
-  }
-  for (std::size_t i = 0; i < numbers.size(); i += 2) {
-    camera.zones[parts[0]].push_back({number_or_nan(numbers[i]), number_or_nan(numbers[i + 1])});
-  }
-  return {};
 }
 
 Status add_threshold(Camera& camera, const std::string& text) {
@@ -145,6 +107,13 @@ Json public_json(const Camera& camera) {
 
 std::string camera_topic(const std::string& camera, const char* what) {
   return "hyps/camera/" + camera + "/" + what;
+}
+
+bool reaches_threshold(const Camera& camera, const Json& found) {
+  const auto names = home_assistant::names_in(lower_case(home_assistant::label_of(found)));
+  return std::ranges::none_of(camera.thresholds, [&](const auto& threshold) {
+    return names.contains(threshold.first) && found.at("score") < threshold.second;
+  });
 }
 
 Json filtered(const Camera& camera, Json result) {

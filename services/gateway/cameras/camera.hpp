@@ -1,20 +1,16 @@
 // A camera's definition, and the filter that it describes. Pure functions.
 #pragma once
 
-#include <array>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "common/base/result.hpp"
+#include "common/tracking/regions.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
 
 inline constexpr const char* kCameraRecords = "camera/";
-
-using Point = std::array<double, 2>;  // In fractions of the rotated frame's width and height.
-using Polygon = std::vector<Point>;
 
 struct Camera {
   std::string name;
@@ -25,7 +21,7 @@ struct Camera {
   double fps = 5;
   int rotation = 0;
   int max_side = 1280;
-  std::map<std::string, Polygon> zones;
+  tracking::Zones zones;                     // Of the rotated frame.
   std::map<std::string, double> thresholds;  // By label, in lower case.
   std::string revision;                      // Changes with every `hyps camera add`.
   bool motion = false;                       // Unchanged frames reuse the latest result.
@@ -33,22 +29,24 @@ struct Camera {
   // A device that was added before 0.4.0 keeps its format, because another one could change the
   // field of view, and with it the meaning of the zones.
   bool asks_for_mjpeg = false;
+  tracking::Lines lines = {};
+  int confirm = 1;  // So many frames must show an object. A camera from before 0.4.0 has 1.
   bool operator==(const Camera&) const = default;
 };
-// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg` only if it
-// is true.
+// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines` and
+// `confirm` only if they differ from the above.
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 
 Status check(const Camera& camera);
-Status add_zone(Camera& camera, const std::string& text);       // "yard=0,0.5,1,0.5,1,1"
 Status add_threshold(Camera& camera, const std::string& text);  // "person=0.6"
 
 // The definition with a redacted URL.
 Json public_json(const Camera& camera);
-// `what` is "state" or "result".
+// `what` is "state", "result" or "events".
 std::string camera_topic(const std::string& camera, const char* what);
 
+bool reaches_threshold(const Camera& camera, const Json& found);
 // Removes what is below its label's threshold or outside all zones, and adds `zones` to the
 // remaining detections. Throws Json::exception for a malformed result.
 Json filtered(const Camera& camera, Json result);

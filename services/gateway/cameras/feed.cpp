@@ -64,13 +64,14 @@ Patience patience_for(const video::Source& source, bool is_connected, bool had_f
 
 }  // namespace
 
-Feed::Feed(client::Client& client, const Options& options, Camera camera,
+Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
            const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers)
     : client_(client),
+      recorder_(recorder),
       camera_(std::move(camera)),
       timeout_(options.camera_timeout_ms + std::llround(1000 / camera_.fps)),
       hub_takes_offers_(hub_takes_offers),
-      monitor_(camera_, options.id, sensors),
+      monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
   if (camera_.gateway.empty() || camera_.gateway == options.id) {
@@ -86,9 +87,9 @@ void Feed::on_outcome(Json outcome) {
   const std::lock_guard lock(mutex_);
   const auto sent =
       sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
-  if (sent)
-    outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
-  step(Monitor::Outcome{std::move(outcome), sent ? sent->jpeg : Blob()});
+  if (!sent) return step(Monitor::Outcome{std::move(outcome)});
+  outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
+  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s});
 }
 
 void Feed::on_permit(const protocol::FramePermit& permit) {
@@ -128,13 +129,20 @@ Json Feed::health() {
 }
 
 void Feed::step(const Monitor::Event& event) {
-  for (bus::Message& message : monitor_.step(event, steady_now())) {
+  Monitor::Effects messages = monitor_.step(event, steady_now());
+  if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
+  for (bus::Message& message : messages) {
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
     if (client_.is_hub_online()) (void)client_.publish(std::move(message));
   }
 }
 
 void Feed::supervise(const std::stop_token& stop) {
+  {
+    const std::string scene = recorder_.scene_of(camera_.name, stop);
+    const std::lock_guard lock(mutex_);
+    monitor_.restore(scene);
+  }
   video::Source source = source_of(camera_);
   Milliseconds delay = kFirstRetry;
   std::string logged;
@@ -211,15 +219,19 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
 }
 
 void Feed::on_frame(video::Frame frame, double cpu_s, bool has_budget) {
-  frame.captured_unix_ms = runtime::now().unix_ms - budget_.backlog(steady_now()).count();
+  const Milliseconds backlog = budget_.backlog(steady_now());
+  frame.captured_unix_ms = runtime::now().unix_ms - backlog.count();
+  frame.captured_s = std::chrono::duration<double>(steady_now() - backlog).count();
   // A slow link drops frames instead of delaying them.
   const bool is_online = client_.is_hub_online();
   const auto hub = !is_online || client_.is_queued(last_job_) ? Sampler::Hub::unreachable
                    : hub_takes_offers_                        ? Sampler::Hub::with_offers
                                                               : Sampler::Hub::without_offers;
-  const Sampler::Effects effects = sampler_.on_frame(frame, hub, steady_now());
+  const Sampler::Effects effects =
+      sampler_.on_frame(frame, hub, steady_now(), monitor_.needs_frames());
   if (has_budget) budget_.on_frame(frame, effects.is_wanted && is_online, cpu_s, steady_now());
-  step(Monitor::Frame{frame.time_s, effects.reuse, frame.captured_unix_ms});
+  step(Monitor::Frame{frame.time_s, effects.reuse, frame.captured_unix_ms, frame.captured_s,
+                      effects.is_wanted});
   execute(effects);
 }
 

@@ -8,6 +8,7 @@
 #include "common/client/client.hpp"
 #include "common/video/decoder.hpp"
 #include "services/gateway/cameras/monitor.hpp"
+#include "services/gateway/cameras/recorder.hpp"
 #include "services/gateway/cameras/sampler.hpp"
 #include "services/gateway/options.hpp"
 
@@ -15,7 +16,7 @@ namespace hyps::gateway {
 
 class Feed {
  public:
-  Feed(client::Client& client, const Options& options, Camera camera,
+  Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
        const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers);
 
   [[nodiscard]] const Camera& camera() const { return camera_; }
@@ -43,6 +44,7 @@ class Feed {
   void step(const Monitor::Event& event);
 
   client::Client& client_;
+  Recorder& recorder_;
   const Camera camera_;
   const Milliseconds timeout_;
   const std::atomic<bool>& hub_takes_offers_;

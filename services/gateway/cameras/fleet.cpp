@@ -74,6 +74,15 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
   return sent_heartbeat_ = std::move(heartbeat);
 }
 
+std::string Fleet::problem() const {
+  const bool is_blocked = std::ranges::any_of(feeds_, [this](const auto& feed) {
+    return client_.was_refused(camera_topic(feed.first, "events"));
+  });
+  return is_blocked ? "the broker's access list blocks hyps/camera/+/events; run `sudo hyps certs "
+                      "upgrade` on the broker's machine, or deploy/secure.sh for containers"
+                    : "";
+}
+
 void Fleet::reconnected() {
   const std::lock_guard lock(mutex_);
   settled_at_ = runtime::now().steady + kSettlingTime;
@@ -83,6 +92,7 @@ void Fleet::reconnected() {
 
 void Fleet::update(const Records& records) {
   hub_takes_offers_ = records.hub_takes_offers;
+  recorder_.configure(records.hub_keeps_events, records.hub_keeps_event_pictures);
   reconcile(records);
   const std::string labels = records.sensors.prefix.empty() ? "" : records.sensors.labels;
   protocol::CameraReport report{.worker = WorkerId(options_.id)};
@@ -119,7 +129,8 @@ void Fleet::reconcile(const Records& records) {
   for (const auto& [name, camera] : records.cameras) {
     if (owners[name] != options_.id || feeds_.contains(name)) continue;
     runtime::log_info("camera.started", {{"camera", name}, {"url", video::redacted(camera.url)}});
-    feeds_.try_emplace(name, client_, options_, camera, records.sensors, hub_takes_offers_);
+    feeds_.try_emplace(name, client_, recorder_, options_, camera, records.sensors,
+                       hub_takes_offers_);
   }
   if (records.home_assistant_births != records_.home_assistant_births) {
     for (auto& [name, feed] : feeds_) feed.rediscover();
@@ -145,6 +156,9 @@ Monitor::Tick Fleet::check_model(const Camera& camera, const std::string& watche
   }
   if (!camera.zones.empty() && (*model)->layout.empty()) {
     tick.warnings.push_back("zones have no effect, because " + camera.model + " is not a detector");
+  }
+  if (!camera.lines.empty() && (*model)->layout.empty()) {
+    tick.warnings.push_back("lines have no effect, because " + camera.model + " is not a detector");
   }
   if ((*model)->letterboxes) tick.letterbox = (*model)->inputs.front().shape;
   return tick;

@@ -11,7 +11,7 @@ namespace hyps::gateway {
 class Fleet {
  public:
   Fleet(client::Client& client, Catalog& catalog, const Options& options)
-      : client_(client), catalog_(catalog), options_(options) {}
+      : client_(client), catalog_(catalog), options_(options), recorder_(client) {}
 
   // Takes results, permits and the gateways' heartbeats. It may run concurrently with the other
   // calls.
@@ -22,6 +22,8 @@ class Fleet {
   void update(const Records& records);
   // This gateway's heartbeat, if it is due, has changed, or a new gateway waits for it.
   [[nodiscard]] std::optional<Json> due_heartbeat(const Records& records);
+  // What keeps events from being published, or "".
+  [[nodiscard]] std::string problem() const;
 
  private:
   struct Heartbeat {
@@ -36,6 +38,7 @@ class Fleet {
   client::Client& client_;
   Catalog& catalog_;
   const Options& options_;
+  Recorder recorder_;
   std::atomic<bool> hub_takes_offers_ = false;
   Milliseconds report_at_{0};
   std::uint32_t saturated_ = 0;

@@ -11,7 +11,25 @@ constexpr Milliseconds kResultTimeout{30'000};
 constexpr Milliseconds kRateWindow{10'000};
 
 home_assistant::Device device_of(const Camera& camera) {
-  return {"@camera/" + camera.name, camera.display_name, camera.model};
+  home_assistant::Device device{"@camera/" + camera.name, camera.display_name, camera.model};
+  auto& zones = device.counted_zones.emplace();
+  for (const auto& [name, polygon] : camera.zones) zones.push_back(name);
+  return device;
+}
+
+// Keeps only the objects whose tracks are confirmed, under their voted labels.
+Json confirmed(Json result) {
+  const auto has_track = [](const Json& found) { return found.contains("track_label"); };
+  if (result.contains("top") && !result["top"].empty() && !has_track(result["top"][0])) {
+    result["top"].clear();
+  }
+  if (!result.contains("detections")) return result;
+  for (Json& found : std::exchange(result["detections"], Json::array())) {
+    if (!has_track(found)) continue;
+    found["label"] = found["track_label"];
+    result["detections"].push_back(std::move(found));
+  }
+  return result;
 }
 
 // Suggests a smaller input if at least a quarter of this one is padding.
@@ -57,10 +75,15 @@ double rounded(double fps) { return std::round(fps * 100) / 100; }
 
 }  // namespace
 
-Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors)
+Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors,
+                 std::string id_prefix)
     : camera_(std::move(camera)),
       gateway_(std::move(gateway)),
       settings_(std::move(sensors)),
+      scene_({camera_.zones, camera_.lines, camera_.confirm, std::move(id_prefix),
+              [definition = camera_](const Json& found) {
+                return !reaches_threshold(definition, found);
+              }}),
       sensors_(settings_, device_of(camera_), home_assistant::Sensors::Source::camera) {}
 
 Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
@@ -68,6 +91,12 @@ Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
   std::visit([this](const auto& one) { on(one); }, event);
   if (!settings_.prefix.empty()) update_sensors();
   return std::exchange(effects_, {});
+}
+
+std::optional<protocol::PutEvents> Monitor::take_history() {
+  auto scene = scene_.take_snapshot();
+  if (!scene) return std::nullopt;
+  return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), std::move(*scene)};
 }
 
 Monitor::Effects Monitor::removal(const Camera& camera, const home_assistant::Settings& sensors) {
@@ -83,12 +112,14 @@ void Monitor::on(const Frame& frame) {
   source_problem_.clear();
   frames_.add(now_);
   if (!waiting_since_) waiting_since_ = now_;
+  if (!frame.is_wanted) scene_.skip(frame.captured_s);
   if (!frame.reuses_result || result_.is_null() || !problem().empty()) return;
   result_["reused"] = true;
   result_["time_s"] = frame.time_s;
   result_["captured_unix_ms"] = frame.captured_unix_ms;
   reused_.add(now_);
   publish_result();
+  publish_events(scene_.hold(result_, frame.captured_s));
 }
 
 void Monitor::on(const SourceFailed& failure) {
@@ -99,18 +130,42 @@ void Monitor::on(const SourceFailed& failure) {
 void Monitor::on(const Outcome& outcome) {
   try {
     if (outcome.json.at("state") == "done") {
-      result_ = filtered(camera_, outcome.json);
-      if (!settings_.prefix.empty()) sensor_state_ = home_assistant::state_of(result_);
-      frame_ = outcome.jpeg;
-      job_problem_.clear();
-      waiting_since_.reset();
-      computed_.add(now_);
-      publish_result();
+      take_result(outcome.json, outcome);
     } else if (outcome.json.at("state") != "superseded") {
       job_problem_ = outcome.json.at("error").get<std::string>().substr(0, 300);
     }
   } catch (const Json::exception&) {
     job_problem_ = "a worker returned a malformed result";
+  }
+}
+
+void Monitor::take_result(Json result, const Outcome& outcome) {
+  // A frame that has been forgotten cannot be placed in time.
+  auto events =
+      outcome.captured_s ? scene_.update(result, *outcome.captured_s) : tracking::Scene::Events();
+  result_ = filtered(camera_, std::move(result));
+  if (!settings_.prefix.empty()) {
+    sensor_state_ = home_assistant::state_of(camera_.confirm > 1 ? confirmed(result_) : result_);
+  }
+  previous_frame_ = std::exchange(frame_, outcome.jpeg);
+  job_problem_.clear();
+  waiting_since_.reset();
+  computed_.add(now_);
+  publish_result();
+  publish_events(std::move(events));
+}
+
+void Monitor::publish_events(tracking::Scene::Events events) {
+  for (Json& event : events) {
+    event["camera"] = camera_.name;
+    const bool is_of_latest = event["captured_unix_ms"] == result_["captured_unix_ms"];
+    const Blob frame = event["event"] == "leave" ? Blob() : is_of_latest ? frame_ : previous_frame_;
+    unrecorded_.push_back({to_text(event), frame});
+    effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(unrecorded_.back().json)});
+    if (frame.empty()) continue;
+    event_frame_ = frame;
+    is_event_frame_new_ = true;
+    if (!is_of_latest) sensors_.add_label(event["label"], now_);
   }
 }
 
@@ -123,7 +178,10 @@ void Monitor::publish_result() {
   if (!sensor_state_.is_null()) sensors_.add_result(sensor_state_, now_);
 }
 
-void Monitor::on(const Rediscover& /*event*/) { sensors_.rediscover(); }
+void Monitor::on(const Rediscover& /*event*/) {
+  sensors_.rediscover();
+  is_event_frame_new_ = !event_frame_.empty();
+}
 
 void Monitor::on(const Tick& tick) {
   cluster_problem_ = tick.cluster_problem;
@@ -137,6 +195,7 @@ void Monitor::on(const Tick& tick) {
   if (const auto advice = padding_advice(result_, tick.letterbox)) state["advice"] = *advice;
   state["decoding"] = to_string(decoding_);
   state["motion"] = camera_.motion;
+  state["confirm"] = camera_.confirm;
   state["asked_fps"] = rounded(asked_fps());
   state["computed_fps"] = rounded(computed_.per_second(now_));
   state["reused_fps"] = rounded(reused_.per_second(now_));
@@ -183,8 +242,14 @@ double Monitor::measured_fps() const {
 }
 
 void Monitor::update_sensors() {
+  std::map<std::string, home_assistant::Counts> by_zone;
+  for (const auto& [name, polygon] : camera_.zones) by_zone[name] = scene_.counts(name);
+  sensors_.set_counts(scene_.counts(), by_zone);
   auto told = sensors_.step(problem().empty(), now_);
   for (auto& message : told.announcements) effects_.push_back(to_bus(std::move(message)));
+  if (std::exchange(is_event_frame_new_, false) && settings_.show_pictures) {
+    effects_.push_back({topic_of(settings_, device_of(camera_), "event_picture"), event_frame_});
+  }
   if (!told.state) return;
   if (settings_.show_pictures && !frame_.empty()) {
     effects_.push_back({topic_of(settings_, device_of(camera_), "picture"), frame_});

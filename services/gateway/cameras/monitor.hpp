@@ -1,5 +1,5 @@
-// Turns what happens to one camera into MQTT messages: its results, its state and its Home
-// Assistant sensors. A pure core.
+// Turns what happens to one camera into MQTT messages: its results, its events, its state and its
+// Home Assistant sensors. A pure core.
 #pragma once
 
 #include <deque>
@@ -9,6 +9,7 @@
 #include "common/base/rate_meter.hpp"
 #include "common/home_assistant/sensors.hpp"
 #include "common/protocol/client.hpp"
+#include "common/tracking/scene.hpp"
 #include "common/transport/bus.hpp"
 #include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
@@ -21,6 +22,8 @@ class Monitor {
     double time_s = 0;
     bool reuses_result = false;
     std::int64_t captured_unix_ms = 0;
+    double captured_s = 0;
+    bool is_wanted = false;  // It waits to be computed.
   };
   struct SourceFailed {
     std::string why;
@@ -28,6 +31,7 @@ class Monitor {
   struct Outcome {
     Json json;
     Blob jpeg = {};  // The analysed frame, if it is still known.
+    std::optional<double> captured_s = {};
   };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
@@ -39,8 +43,15 @@ class Monitor {
   using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
 
-  Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors);
+  // The IDs of events begin with `id_prefix`.
+  Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors,
+          std::string id_prefix = {});
+  // Continues the scene of the camera's previous reader. REQUIRES: no frame has been taken.
+  void restore(const std::string& scene) { scene_.restore(scene); }
   Effects step(const Event& event, Milliseconds now);
+  // What the steps since the last call have added to the history. Events have their whole frames.
+  std::optional<protocol::PutEvents> take_history();
+  [[nodiscard]] bool needs_frames() const { return scene_.needs_frames(); }
   void add_to(protocol::CameraReport& report) const;
   // The keys `state` and `problem` of the camera's state.
   [[nodiscard]] Json health() const;
@@ -54,7 +65,9 @@ class Monitor {
   void on(const Outcome& outcome);
   void on(const Rediscover& event);
   void on(const Tick& tick);
+  void take_result(Json result, const Outcome& outcome);
   void publish_result();
+  void publish_events(tracking::Scene::Events events);
   void update_sensors();
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
@@ -77,7 +90,12 @@ class Monitor {
   RateMeter reused_;
   Decoding decoding_ = Decoding::all_frames;
 
-  Blob frame_;  // The one that has the latest result.
+  tracking::Scene scene_;
+  std::vector<protocol::PutEvents::Event> unrecorded_;
+  Blob frame_;           // The one that has the latest result.
+  Blob previous_frame_;  // A track can be confirmed when it is no longer in view.
+  Blob event_frame_;     // That of the latest event with a picture.
+  bool is_event_frame_new_ = false;
   Json sensor_state_;
   home_assistant::Sensors sensors_;
 };

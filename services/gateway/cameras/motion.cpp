@@ -7,13 +7,17 @@
 namespace hyps::gateway {
 namespace {
 
+using tracking::Point;
+
 constexpr int kThumbnailRows = 100;
 constexpr int kMaxCellSide = 256;  // A column of a cell then sums to less than 2^16.
 
 // An object's box can end a little beyond the pixels that it changes.
 bool is_near_a_zone(const Camera& camera, const Point& point) {
   constexpr double kMargin = 0.05;
-  return camera.zones.empty() || std::ranges::any_of(camera.zones, [&](const auto& zone) {
+  // An object must be followed on both sides of a line.
+  return camera.zones.empty() || !camera.lines.empty() ||
+         std::ranges::any_of(camera.zones, [&](const auto& zone) {
            return std::ranges::all_of(std::array{0U, 1U}, [&](std::size_t axis) {
              const auto [low, high] =
                  std::ranges::minmax(zone.second, {}, [&](const Point& p) { return p[axis]; });

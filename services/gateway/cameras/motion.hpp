@@ -17,7 +17,7 @@ struct Thumbnail {
 };
 Thumbnail thumbnail_of(const image::YuvImage& frame);
 
-// Changes outside the camera's zones do not count.
+// Changes outside the camera's zones do not count, unless it has lines.
 bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after);
 
 }  // namespace hyps::gateway

@@ -13,12 +13,12 @@ constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 
 }  // namespace
 
-Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now) {
+Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed) {
   while (!pending_.empty() && now - pending_.front().at > kPendingLifetime) pending_.pop_front();
   const Milliseconds period = now - std::exchange(frame_at_, now);
   frame_ = std::move(frame);
   if (camera_.motion) thumbnail_ = thumbnail_of(frame_.image);
-  const bool is_new = shows_change();
+  const bool is_new = is_needed || shows_change();
   Effects effects{
       .is_wanted = is_new || now - submitted_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
@@ -83,7 +83,7 @@ std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   auto jpeg = image::to_jpeg(frame_.image);
   if (!jpeg) return std::nullopt;
   const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)), Blob::of(std::move(*jpeg)),
-                  frame_.time_s, frame_.captured_unix_ms};
+                  frame_.time_s, frame_.captured_unix_ms, frame_.captured_s};
   const bool is_refresh = !shows_change();
   pending_.push_back({sent, thumbnail_, is_refresh, now});
   submitted_at_ = now;

@@ -19,6 +19,7 @@ class Sampler {
     Blob jpeg;
     double time_s = 0;
     std::int64_t captured_unix_ms = 0;
+    double captured_s = 0;
   };
   struct Effects {
     bool is_wanted = false;                  // The frame should be computed.
@@ -31,7 +32,8 @@ class Sampler {
   Sampler(Camera camera, std::string job_prefix)
       : camera_(std::move(camera)), job_prefix_(std::move(job_prefix)) {}
 
-  Effects on_frame(video::Frame frame, Hub hub, Milliseconds now);
+  // `is_needed` asks for the frame even if it shows no change.
+  Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
   Effects on_permit(Milliseconds now);
   // Returns the job's frame, unless it has been forgotten.
   std::optional<Sent> on_outcome(const JobId& job, std::string_view state, Milliseconds now);

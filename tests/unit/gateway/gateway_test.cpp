@@ -26,7 +26,7 @@ Json person_at(double x, double y) {
 
 TEST(Camera, ZonesMayBeConcaveAndReachTheBorder) {
   Camera camera = door();
-  ASSERT_TRUE(add_zone(camera, "l=0,0,0.5,0,0.5,0.5,1,0.5,1,1,0,1"));
+  ASSERT_TRUE(tracking::add_zone(camera.zones, "l=0,0,0.5,0,0.5,0.5,1,0.5,1,1,0,1"));
   const auto count = [&](double x, double y) {
     return filtered(camera, person_at(x, y))["detections"].size();
   };
@@ -59,7 +59,7 @@ TEST(Camera, RefusesBadDefinitions) {
   for (const char* text : {"", "a", "a=0,0,1,1", "a=0,0,1,1,1", "a=0,0,640,0,0,480",
                            "a=0,0,1,x,1,1", "a=nan", "a=60"}) {
     Camera zoned = door();
-    EXPECT_FALSE(add_zone(zoned, text) && check(zoned)) << text;
+    EXPECT_FALSE(tracking::add_zone(zoned.zones, text) && check(zoned)) << text;
     Camera limited = door();
     EXPECT_FALSE(add_threshold(limited, text) && check(limited)) << text;
   }

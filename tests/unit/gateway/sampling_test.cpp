@@ -38,7 +38,7 @@ TEST(Motion, IgnoresNoiseAndFollowsTheSensitivityAndTheZones) {
   EXPECT_FALSE(moves(camera, scene(0, 6), scene(300, 6)));
   camera.sensitivity = 0.8;
   EXPECT_TRUE(moves(camera, scene(0, 6), scene(300, 6)));
-  ASSERT_TRUE(add_zone(camera, "right=0.5,0,1,0,1,1,0.5,1"));
+  ASSERT_TRUE(tracking::add_zone(camera.zones, "right=0.5,0,1,0,1,1,0.5,1"));
   EXPECT_FALSE(moves(camera, scene(0), scene(100)));
   EXPECT_TRUE(moves(camera, scene(0), scene(400)));
   EXPECT_TRUE(moves(camera, scene(0), {{1, 1, false, Blob::of(std::string(3, 'x'))}}));

@@ -1,0 +1,132 @@
+#include "services/cli/cluster/event_history.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/base/printable.hpp"
+#include "common/home_assistant/messages.hpp"
+#include "common/runtime/process.hpp"
+#include "services/cli/cluster/drawn.hpp"
+#include "services/cli/output/event_table.hpp"
+#include "services/gateway/catalog.hpp"
+#include "services/gateway/records.hpp"
+
+namespace hyps::cli {
+namespace {
+
+using Events = std::vector<nlohmann::json>;
+
+Result<std::int64_t> start_of_period(const std::string& text) {
+  static const std::map<std::string, double> seconds{
+      {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
+  char* unit = nullptr;
+  const double count = std::strtod(text.c_str(), &unit);
+  if (!(count > 0) || !seconds.contains(unit)) {
+    return invalid("--since " + printable(text) + ": write a period such as 30s, 10m, 1h or 7d");
+  }
+  const auto now_ms = static_cast<double>(runtime::now().unix_ms);
+  return std::llround(std::max(now_ms - count * seconds.at(unit) * 1000, 0.0));
+}
+
+Result<Events> fetch_events(Client& client, const EventFilter& filter) {
+  constexpr int kLatest = 100;
+  nlohmann::json query{
+      {"what", "events"}, {"name", printable(filter.camera)}, {"label", printable(filter.label)}};
+  if (filter.since.empty()) {
+    query["most"] = kLatest;
+  } else {
+    HYPS_TRY(query["since_unix_ms"], start_of_period(filter.since));
+  }
+  Events events;
+  for (bool has_more = true; has_more;) {
+    const auto page = client.public_query(query);
+    if (!page && page.error().message.starts_with("'label' is not a valid query key")) {
+      return Error{ErrorKind::unsupported,
+                   "camera events need hyps 0.4.0 on the hub; upgrade the hub"};
+    }
+    if (!page) return page.error();
+    for (const nlohmann::json& event : page->at("events")) {
+      events.push_back(event);
+      query["before"] = event.at("sequence");
+    }
+    has_more = page->at("more");
+    if (has_more && filter.since.empty()) {
+      fmt::print(stderr, "These are the latest {} events; use --since for more.\n", kLatest);
+      break;
+    }
+  }
+  std::ranges::reverse(events);
+  std::ranges::stable_sort(events, {}, [](const nlohmann::json& event) {
+    return event.value("captured_unix_ms", std::int64_t{0});
+  });
+  return events;
+}
+
+// An empty list may come from a misspelt name. Only an operator can read what is needed to tell.
+Status check_names(Client& client, const EventFilter& filter) {
+  const auto is_in_history = [&](const EventFilter& part) {
+    const auto page = client.public_query({{"what", "events"},
+                                           {"name", printable(part.camera)},
+                                           {"label", printable(part.label)},
+                                           {"most", 1}});
+    return !page || !page->at("events").empty();
+  };
+  const auto records = gateway::fetch_records(client);
+  if (!records) return {};
+  if (!filter.camera.empty() && !records->cameras.contains(filter.camera) &&
+      !is_in_history({filter.camera, "", ""})) {
+    return Error{ErrorKind::not_found, "no camera is called '" + printable(filter.camera) + "'"};
+  }
+  if (filter.label.empty() || is_in_history({"", filter.label, ""})) return {};
+  gateway::Catalog catalog(client);
+  for (const auto& [name, camera] : records->cameras) {
+    const auto model = catalog.available(camera.model, Milliseconds(0));
+    if (!model || home_assistant::missing_labels(filter.label, (*model)->labels).empty()) return {};
+  }
+  return Error{ErrorKind::not_found,
+               "no camera's model has the label '" + printable(filter.label) + "'"};
+}
+
+Status write_pictures(Client& client, const Events& events, const std::string& folder) {
+  std::size_t count = 0;
+  for (const nlohmann::json& event : events) {
+    if (!event.value("has_picture", false)) continue;
+    const std::string id = event.at("id");
+    const auto reply = client.public_query({{"what", "event_picture"}, {"name", id}});
+    if (!reply && reply.error().kind == ErrorKind::not_found) continue;  // It has just expired.
+    if (!reply) return reply.error();
+    nlohmann::json result = nlohmann::json::object();
+    if (event.contains("box")) {
+      // The box refers to the whole frame, of which the picture is a smaller copy.
+      const double side = std::max(event.at("picture").value("width", 1.0),
+                                   event.at("picture").value("height", 1.0));
+      nlohmann::json found{{"label", event.at("label")}, {"score", event.at("score")}};
+      for (const double corner : event["box"]) {
+        found["box"].push_back(corner * std::min(gateway::kEventPictureSide / side, 1.0));
+      }
+      result["detections"].push_back(found);
+    }
+    HYPS_CHECK(write_drawn(Blob::of(reply->at("jpeg").get<std::string>()), result,
+                           drawn_names({id + ".jpg"}, folder)[0]));
+    ++count;
+  }
+  fmt::print(stderr, "{} pictures are written{}\n", count,
+             count == 0 ? "; the hub stores them only with store_event_pictures" : "");
+  return {};
+}
+
+}  // namespace
+
+Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
+                       const std::string& folder) {
+  HYPS_TRY(const Events events, fetch_events(client, filter));
+  if (events.empty()) HYPS_CHECK(check_names(client, filter));
+  fmt::print("{}",
+             cli.json() ? nlohmann::json{{"events", events}}.dump(2) + "\n" : event_table(events));
+  if (!folder.empty()) HYPS_CHECK(write_pictures(client, events, folder));
+  return kOk;
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,19 @@
+// hyps get events: reads the hub's history of camera events.
+#pragma once
+
+#include "services/cli/cluster/client_connection.hpp"
+
+namespace hyps::cli {
+
+struct EventFilter {
+  std::string camera;
+  std::string label;
+  std::string since;  // Such as "1h".
+  bool operator==(const EventFilter&) const = default;
+};
+
+// Prints the events, oldest first, and writes their pictures unless `folder` is empty.
+Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
+                       const std::string& folder);
+
+}  // namespace hyps::cli

@@ -1,0 +1,35 @@
+// Sends the cameras' events to the hub's history, and repeats them until the hub has stored them.
+// Thread-safe.
+#pragma once
+
+#include <condition_variable>
+#include <thread>
+
+#include "common/client/client.hpp"
+
+namespace hyps::gateway {
+
+class Recorder {
+ public:
+  explicit Recorder(client::Client& client);
+
+  // The events' images are whole frames, of which this makes thumbnails.
+  void add(protocol::PutEvents batch);
+  // The camera's latest scene, or "". It waits for the hub, until `stop` is requested.
+  std::string scene_of(const std::string& camera, const std::stop_token& stop);
+  // Whether the hub has a history, and whether that has pictures.
+  void configure(bool has_history, bool has_pictures);
+
+ private:
+  void run(const std::stop_token& stop);
+
+  client::Client& client_;
+  std::atomic<bool> has_history_ = false;
+  std::atomic<bool> has_pictures_ = false;
+  std::mutex mutex_;  // Guards queue_.
+  std::condition_variable_any changed_;
+  std::deque<protocol::PutEvents> queue_;  // The first is being sent.
+  std::jthread thread_;
+};
+
+}  // namespace hyps::gateway

@@ -1,0 +1,127 @@
+"""Camera events: live, in the history and from files."""
+import json
+import signal
+import subprocess
+import sys
+import unittest
+
+from PIL import Image
+
+from crossings import CLIP, KNOWN, judge, watch_street
+from installation import ROOT, Installation, eventually, jpeg
+from sources import start_webcam
+
+sys.path.insert(0, str(ROOT / "deploy/clients/python"))
+import hyps  # noqa: E402
+
+
+class Events(unittest.TestCase):
+    def setUp(self):
+        self.site = self.enterContext(Installation())
+
+    def history(self, *words):
+        return self.site.json("get", "events", *words)["events"]
+
+    def test_a_video_file(self):
+        site = self.site.start()
+        site.hyps("deploy", ROOT / "models/traffic.onnx")
+        infer = "infer", "--model", "traffic", CLIP, "--fps", "2", "--events"
+        lines = site.hyps(*infer, "--line", "gate=0.5,0,0.5,1", "--draw", "out", "-o", "json")
+        tracks = {}
+        for event in map(json.loads, lines.splitlines()):
+            self.assertNotIn(event["event"], tracks.setdefault(event["track"], {}))
+            tracks[event["track"]][event["event"]] = event
+        self.assertEqual(len(tracks), len(KNOWN["objects"]))
+        for known, track in zip(KNOWN["objects"], tracks.values()):
+            self.assertEqual({event["label"] for event in track.values()}, {known["label"]})
+            self.assertAlmostEqual(track["enter"]["time_s"], known["enter_s"] + 1.5, delta=1)
+            if not known["cross"]:
+                self.assertEqual(list(track), ["enter"])
+                continue
+            self.assertAlmostEqual(track["leave"]["time_s"], known["leave_s"] - 0.5, delta=1)
+            self.assertAlmostEqual(track["cross"]["time_s"], known["cross"]["time_s"], delta=1)
+            self.assertEqual(track["cross"]["direction"], known["cross"]["direction"])
+        self.assertEqual([path.name for path in (site.home / "out").iterdir()], ["traffic.mp4"])
+        seconds = subprocess.check_output(["ffprobe", "-v", "error", "-show_entries",
+                                           "format=duration", "-of", "csv=p=0",
+                                           site.home / "out/traffic.mp4"])
+        self.assertAlmostEqual(float(seconds), KNOWN["seconds"], delta=1)
+
+        (site.home / "in.jpg").write_bytes(jpeg())
+        self.assertIn("in.jpg is not one", site.hyps("infer", "in.jpg", "--events", code=4))
+        self.assertIn("'gate'", site.hyps(*infer, "--line", "gate=0.5,0,0.5,0", code=4))
+        self.assertIn("'yard'", site.hyps(*infer, "--zone", "yard=0,0,1,1", code=4))
+
+    def test_crossings_are_counted_once_despite_failures(self):
+        start, gaps, events = watch_street(self.site.start(), 1)
+        self.assertEqual(judge(start, gaps, events, 1)[1], [])
+        self.assertIn("cross", [event["event"] for event in events])
+        parked = events[0]
+        self.assertEqual([event for event in events if event["track"] == parked["track"]], [parked])
+        ids = {event["id"] for event in self.history()}
+        missing = [event for event in events if event["id"] not in ids]
+        self.assertLessEqual(len({event["captured_unix_ms"] for event in missing}), 1,
+                             "only a batch that the killed gateway was sending can be lost")
+
+    def test_the_history_and_the_scene_survive_restarts(self):
+        site = self.site.start(hub={"store_event_pictures": "true"})
+        webcam = start_webcam(site)
+        webcam.image = jpeg(size=(960, 960))
+        results = site.subscribe("hyps/camera/door/result")
+        site.hyps("camera", "add", "door", webcam.url + "/stream", "--threshold", "sofa=0.9")
+        entered, = eventually(self.history)
+        self.assertEqual((entered["event"], entered["label"]), ("enter", "Person"))
+        for name in "hub", "gateway":
+            site.kill(name)
+        for name in "hub", "gateway":
+            site.restart(name)
+        results.until(detections="track_label")
+        self.assertIn("1 zone and 0 lines", site.hyps("camera", "edit", "door", "--zone",
+                                                      "left=0,0,0.5,0,0.5,1,0,1"))
+        eventually(lambda: len(self.history()) == 3)
+        self.assertEqual([(one["event"], one["track"], one.get("zone")) for one in self.history()],
+                         [("enter", 1, None), ("leave", 1, None), ("enter", 1, "left")])
+
+        table = site.hyps("get", "events", "--camera", "door", "--label", "person", "--since", "1h",
+                          "--draw", "--dir", "out")
+        self.assertRegex(table, r"\d\d:\d\d:\d\d +door +enter +Person +1 +0.75 +left")
+        with Image.open(site.home / f"out/{entered['id']}.jpg") as picture:
+            self.assertEqual(picture.size, (480, 480))
+        self.assertEqual(self.history("--label", "sofa"), [])
+        self.assertIn("'persno'", site.hyps("get", "events", "--label", "persno", code=3))
+        self.assertIn("'dor'", site.hyps("get", "events", "--camera", "dor", code=3))
+        self.assertIn("1h", site.hyps("get", "events", "--since", "yesterday", code=4))
+        with hyps.Cluster(f"127.0.0.1:{site.port}") as cluster:
+            self.assertEqual(cluster.events("door", "person", since_s=3600), self.history())
+            self.assertEqual(cluster.events(label="sofa"), [])
+            self.assertTrue(cluster.event_picture(entered["id"]).startswith(b"\xff\xd8"))
+
+    def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
+        site = self.site
+        current = site.hyps("certs", "acl", "admin=hub", "gateway=gateway", "guest=guest")
+        earlier = "".join(line for line in current.splitlines(True) if "camera/+/events" not in line)
+        (site.home / "acl").write_text(earlier)
+        (site.home / "passwords").touch(0o600)
+        for user in "admin", "gateway", "guest":
+            subprocess.run(["mosquitto_passwd", "-b", site.home / "passwords", user, "pw"])
+        site.environment.update(HYPS_BROKER_USERNAME="admin", HYPS_BROKER_PASSWORD="pw")
+        site.broker("broker", site.port,
+                    "allow_anonymous false\nacl_file acl\npassword_file passwords\n")
+        site.service("hub", metrics_port=0)
+        site.service("manager")
+        site.service("worker", zone="safe", memory="64M", threads=1)
+        site.service("gateway", http_port=0, broker_username="gateway")
+        site.hyps("deploy", ROOT / "models/shapes.onnx")
+        webcam = start_webcam(site)
+        webcam.image = (ROOT / "models/images/star.jpg").read_bytes()
+        site.hyps("camera", "add", "door", webcam.url + "/stream")
+        eventually(lambda: "blocks hyps/camera/+/events" in site.json("get", "status")["problem"])
+        self.assertRegex(site.hyps("get", "events", HYPS_BROKER_USERNAME="guest"), "enter +star")
+
+        self.assertIn("is upgraded", site.hyps("certs", "upgrade", "--folder", "."))
+        self.assertIn("is up to date", site.hyps("certs", "upgrade", "--folder", "."))
+        self.assertEqual((site.home / "acl").read_text(), current)
+        site.processes["broker"].send_signal(signal.SIGHUP)
+        eventually(lambda: "Reloading" in site.log("broker"))
+        webcam.image = jpeg()
+        eventually(lambda: site.json("get", "status")["problem"] == "")

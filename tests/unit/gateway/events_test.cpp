@@ -1,0 +1,88 @@
+// What a camera's events mean for its sensors, its history and its choice of frames.
+#include <gmock/gmock.h>
+
+#include "services/gateway/cameras/monitor.hpp"
+#include "services/gateway/cameras/sampler.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+class CameraEvents : public testing::Test {
+ protected:
+  static Camera yard() {
+    Camera camera;
+    camera.name = "yard";
+    camera.zones = {{"left", {{0, 0}, {0.5, 0}, {0.5, 1}, {0, 1}}}};
+    camera.confirm = 3;
+    return camera;
+  }
+  // The frame's content is its time.
+  void show(int ms, const char* label) {
+    Json result{{"state", "done"},
+                {"detections", Json::array()},
+                {"picture", {{"width", 100}, {"height", 100}}},
+                {"captured_unix_ms", ms}};
+    if (label != nullptr)
+      result["detections"].push_back({{"label", label}, {"score", 0.9}, {"box", {10, 10, 30, 50}}});
+    const Monitor::Outcome outcome{result, Blob::of(std::to_string(ms)), ms / 1000.0};
+    for (const bus::Message& message : monitor_.step(outcome, Milliseconds(ms))) {
+      if (message.topic == "hyps/camera/yard/state") continue;
+      latest_[message.topic.substr(message.topic.rfind('/') + 1)] = message.payload.text();
+    }
+  }
+  Json sensors() { return parse_json(latest_["state"]); }
+
+  Monitor monitor_{yard(), "pi", {"ha", "Person,dog", "hub", 30, 0, true}, "a-"};
+  std::map<std::string, std::string> latest_;  // By the last level of the topic.
+};
+
+TEST_F(CameraEvents, OnlyAConfirmedObjectTurnsASensorOnAndIsCounted) {
+  show(0, "dog");
+  show(200, "person");
+  show(400, "person");
+  EXPECT_EQ(sensors()["labels"], Json::array());
+  EXPECT_EQ(parse_json(latest_["result"])["detections"][0]["label"], "person");
+  EXPECT_FALSE(monitor_.take_history());
+  show(600, "person");
+  show(800, "dog");
+  EXPECT_EQ(sensors()["labels"], Json::array({"person"}));
+  EXPECT_EQ(sensors()["counts"], Json({{"Person", 1}, {"dog", 0}}));
+  EXPECT_EQ(sensors()["zones"]["left"], sensors()["counts"]);
+  EXPECT_EQ(latest_["event_picture"], "600");
+  const Json event = parse_json(latest_["events"]);
+  EXPECT_EQ(event["id"], "a-1");
+  EXPECT_EQ(event["camera"], "yard");
+  const auto history = monitor_.take_history().value_or(protocol::PutEvents());
+  ASSERT_EQ(history.events.size(), 1);
+  EXPECT_EQ(history.events[0].json, latest_["events"]);
+  for (int ms = 1000; ms <= 3000; ms += 500) show(ms, nullptr);
+  EXPECT_EQ(sensors()["counts"]["Person"], 0);
+  EXPECT_EQ(sensors()["labels"], Json::array({"person"})) << "it turns off later";
+}
+
+TEST_F(CameraEvents, AnObjectThatASlowCameraSawOnceHasItsOwnPicture) {
+  show(0, "person");
+  show(3000, nullptr);
+  EXPECT_EQ(latest_["event_picture"], "0");
+  EXPECT_EQ(sensors()["labels"], Json::array({"person"}));
+}
+
+TEST_F(CameraEvents, AnUnconfirmedTrackGetsFramesThatShowNoChange) {
+  Camera camera = yard();
+  camera.motion = true;
+  Sampler sampler(camera, "job");
+  const video::Frame frame{{16, 16, false, Blob::of(std::string(16 * 16 * 3 / 2, 'x'))}};
+  int computed = 0;
+  for (int ms = 0; ms < 5000; ms += 200) {
+    sampler.on_frame(frame, Sampler::Hub::with_offers, Milliseconds(ms), monitor_.needs_frames());
+    if (const auto sent = sampler.on_permit(Milliseconds(ms)).submit) {
+      sampler.on_outcome(sent->job, "done", Milliseconds(ms));
+      show(ms, "person");
+      ++computed;
+    }
+  }
+  EXPECT_EQ(computed, 3);
+}
+
+}  // namespace
+}  // namespace hyps::gateway
