@@ -329,9 +329,10 @@ bool is_lowered(const std::string& domain, const std::string& op, int opset) {
 
 Result<cnn::Graph> lower(SourceGraph source, Rounding rounding) {
   const auto needs_lowering = [](const cnn::Node& node) {
-    // LSTM may omit outputs, which the builder names.
+    // Recurrent layers may omit outputs, which the builder names.
+    const bool is_recurrent = node.op == "LSTM" || node.op == "GRU" || node.op == "RNN";
     return lowered_operators().contains(node.op) ||
-           (node.op == "LSTM" && std::ranges::count(node.outputs, "") > 0);
+           (is_recurrent && std::ranges::count(node.outputs, "") > 0);
   };
   if (source.int8_weights.empty() && std::ranges::none_of(source.graph.nodes, needs_lowering)) {
     return std::move(source.graph);

@@ -119,10 +119,12 @@ Status read_subgraph(::onnx::GraphProto& proto, int opset, ExternalFiles& files,
   return read_nodes(proto, files, source);
 }
 
-// Some exporters spell out the default activations of an LSTM.
-bool lists_default_activations(const ::onnx::AttributeProto& attribute) {
+// Some exporters spell out the default activations of a recurrent layer.
+bool lists_default_activations(const std::string& op, const ::onnx::AttributeProto& attribute) {
+  if (op != "LSTM" && op != "GRU" && op != "RNN") return false;
   for (int i = 0; i < attribute.strings_size(); ++i) {
-    if (attribute.strings(i) != (i % 3 == 0 ? "Sigmoid" : "Tanh")) return false;
+    const bool is_gate = op != "RNN" && i % (op == "LSTM" ? 3 : 2) == 0;
+    if (attribute.strings(i) != (is_gate ? "Sigmoid" : "Tanh")) return false;
   }
   return attribute.name() == "activations" && attribute.type() == ::onnx::AttributeProto::STRINGS;
 }
@@ -130,7 +132,7 @@ bool lists_default_activations(const ::onnx::AttributeProto& attribute) {
 Status read_attributes(::onnx::NodeProto& proto, ExternalFiles& files, cnn::Node& node,
                        SourceGraph& source) {
   for (auto& attribute : *proto.mutable_attribute()) {
-    if (node.op == "LSTM" && lists_default_activations(attribute)) continue;
+    if (lists_default_activations(node.op, attribute)) continue;
     if (attribute.has_g() && (node.op == "If" || node.op == "Loop")) {
       constexpr std::size_t kMaxSubgraphs = 4096;
       if (source.subgraphs.size() == kMaxSubgraphs) {

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
 
 #include "common/base/file.hpp"
@@ -41,6 +42,16 @@ ModelProto read_model(const fs::path& folder) {
   ModelProto model;
   std::ifstream stream(folder / "model.onnx", std::ios::binary);
   model.ParseFromIstream(&stream);
+  // ONNX has only float64 cases for these two operators, so they run in float32.
+  auto& graph = *model.mutable_graph();
+  const std::string op = graph.node_size() == 1 ? graph.node(0).op_type() : "";
+  if (op != "CumSum" && op != "Einsum") return model;
+  for (auto* values : {graph.mutable_input(), graph.mutable_output()}) {
+    for (auto& value : *values) {
+      auto& type = *value.mutable_type()->mutable_tensor_type();
+      if (type.elem_type() == TensorProto::DOUBLE) type.set_elem_type(TensorProto::FLOAT);
+    }
+  }
   return model;
 }
 
@@ -102,6 +113,13 @@ bool is_empty_map(const ::onnx::ValueInfoProto& input) {
 
 cnn::Tensor read_tensor(const fs::path& path) {
   const auto file = map_file(path);
+  if (TensorProto proto; file && proto.ParseFromString(std::string(file->text())) &&
+                         proto.data_type() == TensorProto::DOUBLE) {
+    std::vector<double> values(proto.raw_data().size() / sizeof(double));
+    std::memcpy(values.data(), proto.raw_data().data(), values.size() * sizeof(double));
+    return cnn::Tensor::floats({proto.dims().begin(), proto.dims().end()},
+                               {values.begin(), values.end()});
+  }
   const auto tensor = file ? onnx::parse_tensor(file.value()) : file.error();
   return tensor ? tensor.value() : cnn::Tensor{};
 }

@@ -83,6 +83,32 @@ TEST(Exports, BidirectionalLstmIsAForwardAndAReversedPass) {
   EXPECT_EQ(compute(both, {1, -2, 3}), (Floats{f[0], b[2], f[1], b[1], f[2], b[0]}));
 }
 
+TEST(Exports, GruResetsBeforeOrAfterItsLinearStep) {
+  // Both gates are a half. The candidate is tanh(x + h / 2 + 1) or tanh(x + (h + 1) / 2).
+  for (const int last : {0, 1}) {
+    const auto graph = checked(load_text(R"((float[2,1,1] x) => (float y)
+      <float[1,3,1] w = {0, 0, 1}, float[1,6] b = {0, 0, 0, 0, 0, 1}> {
+      _, y = GRU<activations = ["Sigmoid", "Tanh"], linear_before_reset = )" +
+                                         std::to_string(last) + ">(x, w, w, b) }"));
+    float h = 0;
+    for (const float x : {0.5F, -2.0F}) h = (h + std::tanh(x + h / 2 + (last == 1 ? 0.5F : 1))) / 2;
+    EXPECT_THAT(compute(graph, {0.5F, -2}), is_near({h}));
+  }
+}
+
+TEST(Exports, EinsumBroadcastsAndRefusesBadEquations) {
+  const auto text = [](const std::string& equation) {
+    return "(float[2,2] x) => (float y) <float[1,2] w = {1, 10}> { y = Einsum<equation = \"" +
+           equation + "\">(x, w) }";
+  };
+  EXPECT_THAT(compute(checked(load_text(text("...i,...i"))), {1, 2, 3, 4}), is_near({21, 43}));
+  EXPECT_THAT(compute(checked(load_text(text("ba,cb"))), {1, 2, 3, 4}), is_near({31, 42}));
+  for (const char* bad :
+       {"", "ij", "i,ij", "ij,ii", "ij,ij->k", "ij,ij->ii", "i1,ij", "......,ij"}) {
+    EXPECT_THAT(refusal_of(text(bad)), HasSubstr("Einsum")) << bad;
+  }
+}
+
 TEST(Exports, ControlFlowThatCannotBeFlattenedIsRefused) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"y = Loop(_, _, x) <body = g (i, c, v) => (c, v) {}>", "without long loops"},

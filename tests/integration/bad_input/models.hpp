@@ -99,7 +99,7 @@ inline std::vector<BadModel> bad_models() {
       {"truncated-weights", SmallModel{.external = true}.text(), std::string(100, 'w'),
        "weights.bin"},
       {"missing-weights", SmallModel{.external = true}.text(), "", "weights.bin"},
-      {"unsupported", SmallModel{.op = "Einsum"}.text(), "", "Einsum"},
+      {"unsupported", SmallModel{.op = "Det"}.text(), "", "Det"},
       {"shape", SmallModel{.input = {1, 5, 8, 8}}.text(), "", "c_node"},
   };
 }

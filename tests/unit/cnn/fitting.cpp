@@ -495,9 +495,20 @@ std::map<std::string, Fit> all_fits() {
   for (const char* op : {"Sum", "Mean"}) fits[op] = broadcast_operand;
   for (const char* op : {"And", "Or", "Xor"}) fits[op] = logic(2);
   fits["Not"] = logic(1);
-  fits["LSTM"] = [](Random& random, Case& test) {
+  for (const auto& [op, rows] : {std::pair{"LSTM", 8}, {"GRU", 6}, {"RNN", 2}}) {
+    fits[op] = [rows = rows](Random& random, Case& test) {
+      test.inputs = {random_tensor(random, {random.between(1, 4), 2, 3}),
+                     random_tensor(random, {1, rows, 3}), random_tensor(random, {1, rows, 2})};
+    };
+  }
+  fits["CumSum"] = [](Random& random, Case& test) {
+    test.inputs = {random_tensor(random, {2, random.between(1, 4), 3}),
+                   Tensor::integers({}, {random.between(-3, 2)})};
+  };
+  fits["Einsum"] = [](Random& random, Case& test) {
+    test.attributes["equation"] = std::string(random.below(2) == 0 ? "...ij,jk" : "bij,jk->kb");
     test.inputs = {random_tensor(random, {random.between(1, 4), 2, 3}),
-                   random_tensor(random, {1, 8, 3}), random_tensor(random, {1, 8, 2})};
+                   random_tensor(random, {3, 2})};
   };
   fits["Mod"] = fit_mod;
   for (const char* op : {"ReduceMean", "ReduceMax", "ReduceMin", "ReduceProd", "ReduceL1",

@@ -83,12 +83,12 @@ TEST(InferShapes, FillsValuesAndOutputs) {
 }
 
 TEST(InferShapes, NamesAnUnknownOperatorAndAllKnownOnes) {
-  Graph graph = graph_with({{"Einsum", "l", {"x"}, {"y"}, {}}});
+  Graph graph = graph_with({{"Det", "l", {"x"}, {"y"}, {}}});
   const Status status = infer_shapes(graph);
   ASSERT_FALSE(status.ok());
   EXPECT_EQ(status.error().kind, ErrorKind::unsupported);
   EXPECT_THAT(status.error().message,
-              HasSubstr("Einsum 'l': operator is not supported; supported are Abs, "));
+              HasSubstr("Det 'l': operator is not supported; supported are Abs, "));
   EXPECT_THAT(status.error().message, HasSubstr(", Transpose"));
 }
 
