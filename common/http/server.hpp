@@ -22,6 +22,11 @@ struct Request {
   // size as it grows. If it refuses, the body is missing and the handler's reply is sent.
   using MayHold = std::function<bool(std::size_t bytes)>;
   std::function<std::optional<Blob>(const MayHold& may_hold)> read_body;
+  // An alternative for a body with a Content-Length, to which `max_body_bytes` does not apply. It
+  // passes the next `bytes` to `sink`, and stops if that returns false. Each megabyte must arrive
+  // within the timeout. The connection closes after the reply.
+  using Sink = std::function<bool(std::string_view part)>;
+  std::function<bool(std::size_t bytes, const Sink& sink)> stream_body;
 
   [[nodiscard]] std::string header(const std::string& name) const {
     const auto found = headers.find(name);

@@ -5,6 +5,7 @@
 #include <array>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <limits>
 #include <utility>
 
 #include "common/base/text.hpp"
@@ -15,6 +16,7 @@ namespace {
 namespace beast = boost::beast::http;
 
 constexpr std::uint32_t kMaxHeadBytes = 16U << 10U;
+constexpr std::size_t kStreamStepBytes = 1U << 20U;
 constexpr Milliseconds kTunnelIdle{120'000};
 
 // One request and its reply.
@@ -23,7 +25,7 @@ class Exchange {
   Exchange(Socket& socket, std::string& unparsed, const Options& options)
       : socket_(socket), unparsed_(unparsed), options_(options) {
     parser_.header_limit(kMaxHeadBytes);
-    parser_.body_limit(options.max_body_bytes);
+    parser_.body_limit(std::numeric_limits<std::uint64_t>::max());  // Until read_body.
   }
 
   // Returns whether the connection can take another request.
@@ -40,6 +42,10 @@ class Exchange {
   bool fail(int status, const std::string& why) {
     failure_ = options_.error(status, why);
     return false;
+  }
+
+  bool fail_as_too_large() {
+    return fail(413, fmt::format("the body exceeds {} bytes", options_.max_body_bytes));
   }
 
   bool receive() {
@@ -60,12 +66,25 @@ class Exchange {
       if ((error || unparsed_.empty()) && !receive()) return false;
       unparsed_.erase(
           0, parser_.put(boost::asio::const_buffer(unparsed_.data(), unparsed_.size()), error));
-      if (error == beast::error::body_limit) {
-        return fail(413, fmt::format("the body exceeds {} bytes", options_.max_body_bytes));
-      }
+      if (error == beast::error::body_limit) return fail_as_too_large();
       if (error && error != beast::error::need_more) {
         return fail(400, "the request is malformed: " + error.message());
       }
+    }
+    return true;
+  }
+
+  bool stream(std::size_t bytes, const Request::Sink& sink) {
+    for (std::size_t done = 0, timed = 0; done < bytes;) {
+      if (done >= timed) {
+        socket_.expire_after(options_.timeout);
+        timed = done + kStreamStepBytes;
+      }
+      if (unparsed_.empty() && !receive()) return false;
+      const std::string_view part = std::string_view(unparsed_).substr(0, bytes - done);
+      if (!sink(part)) return false;
+      done += part.size();
+      unparsed_.erase(0, part.size());
     }
     return true;
   }
@@ -82,7 +101,9 @@ class Exchange {
       const auto fits = [&] {
         return may_hold(parser_.content_length().value_or(parser_.get().body().size()));
       };
-      if (!fits()) return std::nullopt;
+      if (parser_.content_length().value_or(0) > options_.max_body_bytes) fail_as_too_large();
+      if (failure_ || !fits()) return std::nullopt;
+      parser_.body_limit(options_.max_body_bytes);
       socket_.expire_after(options_.timeout);
       if (parser_.get().count(beast::field::expect) > 0) {
         socket_.write("HTTP/1.1 100 Continue\r\n\r\n");
@@ -93,6 +114,7 @@ class Exchange {
       }
       return Blob::of(std::move(parser_.get().body()));
     };
+    made.stream_body = std::bind_front(&Exchange::stream, this);
     return made;
   }
 
