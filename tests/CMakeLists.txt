@@ -90,7 +90,7 @@ if(HYPS_TESTS)
   set_tests_properties(python PROPERTIES LABELS integration SKIP_RETURN_CODE 77 TIMEOUT 600)
   add_test(NAME tasks COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(tasks PROPERTIES LABELS integration TIMEOUT 600)
-  foreach(part http camera events overload path sensor status zmq)
+  foreach(part http camera dashboard events overload path sensor status zmq)
     add_test(NAME gateway_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/gateway)
     set_tests_properties(gateway_${part} PROPERTIES LABELS integration COST 400 TIMEOUT 900

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 
@@ -21,6 +22,11 @@ bool is_ipv4_network(const std::string& text) {
   return error == std::errc() && *end == '\0' && bits <= 32;
 }
 
+bool is_origin(const std::string& text) {
+  return (text.starts_with("http://") || text.starts_with("https://")) &&
+         std::ranges::count(text, '/') == 2;
+}
+
 }  // namespace
 
 void declare(runtime::Schema& schema, Options& options) {
@@ -36,6 +42,9 @@ void declare(runtime::Schema& schema, Options& options) {
               "Private key for http_certificate. The default for NAME.crt is NAME.key");
   schema.integer("websocket_port", &options.websocket_port, 1, 65535,
                  "The broker's WebSocket port, to which the dashboard's connections are relayed");
+  schema.list("dashboard_origins", &options.dashboard_origins,
+              "Addresses of the dashboard that use a public domain or a proxy, such as "
+              "https://hyps.example.org. IP addresses and local names need no entry");
   schema.integer("zmq_port", &options.zmq_port, 0, 65535,
                  "Port for Frigate's ZeroMQ detector. 0 disables it");
   schema.list("zmq_allow", &options.zmq_allow,
@@ -58,6 +67,8 @@ void declare(runtime::Schema& schema, Options& options) {
   schema.bytes(
       "max_request_bytes", &options.max_request_bytes, 1024, 15LL << 20,
       "Maximum size of a request's body. All concurrent bodies may total three times as much");
+  schema.bytes("max_model_bytes", &options.max_model_bytes, 0, 2LL << 30,
+               "Maximum total size of a model's files that are uploaded through the dashboard");
   schema.integer("camera_timeout_ms", &options.camera_timeout_ms, 1000, 3'600'000,
                  "A camera is reconnected when its next frame is overdue by this many ms");
   service::declare(schema, options.log);
@@ -81,6 +92,11 @@ Status complete(Options& options) {
     if (is_ipv4_network(network)) continue;
     return invalid("zmq_allow: '" + network +
                    "' is not an IPv4 address or a network such as 192.168.1.0/24");
+  }
+  for (const std::string& origin : split(options.dashboard_origins, ',')) {
+    if (is_origin(origin)) continue;
+    return invalid("dashboard_origins: write '" + origin +
+                   "' as http://HOST:PORT or https://HOST, without a path");
   }
   if (options.http_key.empty() && !options.http_certificate.empty()) {
     options.http_key = std::filesystem::path(options.http_certificate).replace_extension(".key");

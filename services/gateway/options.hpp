@@ -13,6 +13,7 @@ struct Options {
   std::string http_certificate;
   std::string http_key;
   std::int64_t websocket_port = 8080;
+  std::string dashboard_origins;  // Separated by commas.
   std::int64_t zmq_port = 0;
   std::string zmq_allow;  // Separated by commas.
   std::int64_t zmq_timeout_ms = 200;
@@ -22,6 +23,7 @@ struct Options {
   std::int64_t max_connections = 64;
   std::int64_t max_requests = 16;
   std::int64_t max_request_bytes = 15LL << 20;
+  std::int64_t max_model_bytes = 256LL << 20;
   std::int64_t camera_timeout_ms = 10'000;
   runtime::LogConfig log;
   runtime::BrokerConfig broker;

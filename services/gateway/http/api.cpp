@@ -5,6 +5,7 @@
 #include "common/base/text.hpp"
 #include "common/runtime/process.hpp"
 #include "services/gateway/http/dashboard.hpp"
+#include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -71,7 +72,16 @@ void Api::set_records(const Result<Records>& records) {
 http::Reply Api::handle(const http::Request& request) {
   if (auto page = serve_dashboard(
           request, {options_.broker.host, static_cast<int>(options_.websocket_port)})) {
-    return std::move(*page);
+    // Without a password, nothing else keeps another site's page from the broker.
+    if (!page->tunnel || options_.requires_key()) return std::move(*page);
+    const Status trusted =
+        check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins);
+    return trusted ? std::move(*page) : error_reply(403, trusted.error().message);
+  }
+  if (request.method == "POST" && request.path.starts_with(kActionPath)) {
+    const auto reply = actions_.perform(request);
+    return reply ? json_reply(*reply)
+                 : error_reply(http_status_of(reply.error()), reply.error().message);
   }
   if (request.path == "/v2/health/live") return json_reply({{"live", true}});
   try {

@@ -5,6 +5,7 @@
 #include "common/http/server.hpp"
 #include "services/gateway/api_health.hpp"
 #include "services/gateway/catalog.hpp"
+#include "services/gateway/http/actions.hpp"
 #include "services/gateway/http/kserve.hpp"
 #include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/options.hpp"
@@ -55,6 +56,7 @@ class Api {
   Catalog& catalog_;
   const Options& options_;
   ApiHealth& health_;
+  Actions actions_{options_};
   RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
   std::mutex readiness_mutex_;  // Guards the next two.
   Status readiness_;

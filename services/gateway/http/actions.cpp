@@ -1,0 +1,209 @@
+#include "services/gateway/http/actions.hpp"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <fstream>
+
+#include "common/base/units.hpp"
+#include "common/runtime/log.hpp"
+#include "common/runtime/process.hpp"
+#include "common/transport/announcement.hpp"
+#include "services/gateway/http/origin.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kMaxFieldsBytes = 16U << 10U;
+constexpr std::size_t kMaxFiles = 8;
+constexpr std::uintmax_t kReservedDiskBytes = 256U << 20U;
+constexpr Milliseconds kUploadTimeout{600'000};
+constexpr Milliseconds kDeployTimeout{600'000};
+
+Result<Json> json_object(std::string_view text, const std::string& what) {
+  Json json = parse_json_or_discard(text);
+  // A NUL would cut an argument short.
+  if (json.is_object() && text.find("\\u0000") == std::string_view::npos) return json;
+  return invalid(what + " must be a JSON object");
+}
+
+// The command gets the broker's address and the user's credentials, and never the gateway's.
+Result<std::vector<std::string>> environment_for(const http::Request& request,
+                                                 const runtime::BrokerConfig& broker) {
+  HYPS_TRY(const Json login, json_object(request.header("hyps-login"), "the header Hyps-Login"));
+  HYPS_TRY(const auto others,
+           bus::parse_addresses(broker.fallbacks, static_cast<int>(broker.port)));
+  std::string brokers = fmt::format("{}:{}", broker.host, broker.port);
+  for (const auto& other : others) brokers += fmt::format(",{}:{}", other.host, other.port);
+  return std::vector{"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + text_in(login, "name"),
+                     "HYPS_BROKER_PASSWORD=" + text_in(login, "password")};
+}
+
+// Listing the keys changes nothing, but needs the permission to send commands.
+Status check_operator(const std::vector<std::string>& environment) {
+  const auto listed = run_hyps({.arguments = {"key", "list"}, .environment = environment});
+  if (listed) return {};
+  if (listed.error().kind != ErrorKind::invalid) return listed.error();
+  return Error{ErrorKind::unsupported,
+               "this user may not change the cluster; log in as an operator"};
+}
+
+// A field's value follows `--option=` or `--`, so it cannot become another option.
+Result<HypsCommand> command_for(const std::string& action, const Json& fields) {
+  HypsCommand command;
+  auto& words = command.arguments;
+  const auto add_option = [&](const std::string& option) {
+    const Json values = fields.value(option, Json::array());
+    for (const Json& value : values) {  // A single value is its own range.
+      const auto text = value.get<std::string>();
+      if (!text.empty()) words.push_back(fmt::format("--{}={}", option, text));
+    }
+  };
+  if (action == "add-camera") {
+    words = {"camera", "add", "--no-wait"};
+    for (const char* option : {"model", "fps", "display-name", "on"}) add_option(option);
+    command.input = text_in(fields, "address");  // It may hold a password.
+  } else if (action == "edit-camera") {
+    words = {"camera", "edit"};
+    for (const char* option : {"zone", "line"}) add_option(option);
+  } else if (action == "remove-camera") {
+    words = {"camera", "remove"};
+  } else if (action == "drain") {
+    words = {"drain"};
+  } else if (action == "undrain") {
+    words = {"drain", "--undo"};
+  } else {
+    return Error{ErrorKind::not_found, "there is no action '" + action + "'"};
+  }
+  words.insert(words.end(), {"--", fields.at("name").get<std::string>()});
+  if (action == "add-camera") words.emplace_back("-");
+  return command;
+}
+
+Result<std::string> run_action(const std::string& action, const http::Request& request,
+                               std::vector<std::string> environment) {
+  const auto body = request.read_body([](std::size_t bytes) { return bytes <= kMaxFieldsBytes; });
+  if (!body) return invalid("the request exceeds " + format_bytes(kMaxFieldsBytes));
+  HYPS_TRY(const Json fields, json_object(body->text(), "the body"));
+  HYPS_TRY(HypsCommand command, command_for(action, fields));
+  command.environment = std::move(environment);
+  return run_hyps(std::move(command));
+}
+
+using FileSizes = std::map<std::string, std::size_t>;
+
+// Returns the total size.
+Result<std::size_t> check_upload(const FileSizes& files, std::int64_t max_bytes) {
+  std::size_t total = 0;
+  for (const auto& [name, bytes] : files) {
+    if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos) {
+      return invalid("'" + name + "' is not a plain file name; rename the file");
+    }
+    if (bytes > static_cast<std::size_t>(max_bytes) - total) {
+      return invalid(fmt::format(
+          "the files exceed {}; use `hyps deploy`, or raise the gateway's max_model_bytes",
+          format_bytes(max_bytes)));
+    }
+    total += bytes;
+  }
+  return total;
+}
+
+// The name is fixed, so that the next upload removes what a crash has left. /tmp comes last,
+// because it may be in memory.
+fs::path upload_folder(const Options& options) {
+  const auto name = fmt::format("hyps-upload-{}-{}-{}", ::getuid(), options.id, options.http_port);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment.
+  const auto variable = [](const char* key) -> const char* { return std::getenv(key); };
+  for (const char* parent : {variable("TMPDIR"), "/var/tmp", variable("XDG_CACHE_HOME")}) {
+    if (parent != nullptr && ::access(parent, W_OK) == 0) return fs::absolute(parent) / name;
+  }
+  return fs::path("/tmp") / name;
+}
+
+Status receive_files(const http::Request& request, const FileSizes& files, std::size_t total,
+                     const fs::path& folder) {
+  std::error_code ignored;
+  if (::mkdir(folder.c_str(), S_IRWXU) != 0 ||
+      fs::space(folder, ignored).available < total + kReservedDiskBytes) {
+    return Error{ErrorKind::io,
+                 fmt::format("the gateway cannot store the files in {}; free some space, set its "
+                             "TMPDIR to a writable folder, or use `hyps deploy`",
+                             folder.parent_path().string())};
+  }
+  const Milliseconds deadline = runtime::now().steady + kUploadTimeout;
+  for (const auto& [name, bytes] : files) {
+    std::ofstream file(folder / name, std::ios::binary);
+    const bool has_arrived = request.stream_body(bytes, [&](std::string_view part) {
+      return file.write(part.data(), std::ssize(part)) && runtime::now().steady < deadline;
+    });
+    if (!file.flush()) return Error{ErrorKind::io, "the gateway cannot write " + name};
+    if (!has_arrived) return invalid("the upload is too slow; use `hyps deploy`");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Json> Actions::perform(const http::Request& request) try {
+  HYPS_CHECK(
+      check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins));
+  if (!options_.broker.certificate.empty() || !options_.broker.authority.empty()) {
+    return Error{ErrorKind::unsupported,
+                 "this cluster accepts changes only with an operator's certificate, which the "
+                 "dashboard does not have; use the command line"};
+  }
+  HYPS_TRY(const auto environment, environment_for(request, options_.broker));
+  RequestBudget::Share share(budget_);
+  if (!share.hold_request(0)) {
+    return Error{ErrorKind::overloaded, "too many actions are in progress; try again later"};
+  }
+  HYPS_CHECK(check_operator(environment));
+  const std::string action = request.path.substr(kActionPath.size());
+  if (action == "check") return Json{{"max_model_bytes", options_.max_model_bytes}};
+  HYPS_TRY(const std::string output, action == "deploy" ? deploy(request, environment)
+                                                        : run_action(action, request, environment));
+  const std::string user = text_in(parse_json(request.header("hyps-login")), "name");
+  runtime::log_info("dashboard.action", {{"action", action}, {"user", user}});
+  return Json{{"output", output}};
+} catch (const Json::exception&) {
+  return invalid("a field is missing or has the wrong type; reload the dashboard");
+}
+
+// The body is the files, one after the other, in the byte order of their names.
+Result<std::string> Actions::deploy(const http::Request& request,
+                                    std::vector<std::string> environment) {
+  HYPS_TRY(const Json upload, json_object(request.header("hyps-upload"), "the header Hyps-Upload"));
+  const auto files = upload.at("files").get<FileSizes>();
+  const std::string model = text_in(upload, "model");
+  if (!files.contains(model) || files.size() > kMaxFiles) {
+    return invalid(fmt::format("send the model, with at most {} files in all", kMaxFiles));
+  }
+  HYPS_TRY(const std::size_t total, check_upload(files, options_.max_model_bytes));
+  if (request.header("content-length") != std::to_string(total)) {
+    return invalid("Content-Length must be the total size of the files");
+  }
+  const std::unique_lock lock(deployment_mutex_, std::try_to_lock);
+  if (!lock) {
+    return Error{ErrorKind::overloaded, "another model is being deployed; try again afterwards"};
+  }
+
+  const fs::path folder = upload_folder(options_);
+  environment.push_back("TMPDIR=" + folder.string());
+  std::error_code ignored;
+  fs::remove_all(folder, ignored);
+  const Status received = receive_files(request, files, total, folder);
+  auto output = received ? run_hyps({.arguments = {"deploy", "--", model},
+                                     .environment = std::move(environment),
+                                     .folder = folder,
+                                     .timeout = kDeployTimeout})
+                         : received.error();
+  fs::remove_all(folder, ignored);
+  return output;
+}
+
+}  // namespace hyps::gateway

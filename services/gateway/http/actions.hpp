@@ -1,0 +1,33 @@
+// Performs the dashboard's actions by running `hyps` as the user who is logged in. Thread-safe.
+#pragma once
+
+#include <mutex>
+
+#include "common/http/server.hpp"
+#include "services/gateway/http/command.hpp"
+#include "services/gateway/http/request_budget.hpp"
+#include "services/gateway/json.hpp"
+#include "services/gateway/options.hpp"
+
+namespace hyps::gateway {
+
+inline constexpr std::string_view kActionPath = "/dashboard/";
+
+class Actions {
+ public:
+  explicit Actions(const Options& options) : options_(options) {}
+
+  // Serves a POST below kActionPath.
+  Result<Json> perform(const http::Request& request);
+
+ private:
+  static constexpr int kMaxConcurrent = 4;
+
+  Result<std::string> deploy(const http::Request& request, std::vector<std::string> environment);
+
+  const Options& options_;
+  RequestBudget budget_{kMaxConcurrent, 0};
+  std::mutex deployment_mutex_;  // Allows one deployment at a time.
+};
+
+}  // namespace hyps::gateway

@@ -1,0 +1,37 @@
+#include "services/gateway/http/origin.hpp"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+
+#include "common/base/text.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+// The owner of a public domain can point it at the gateway (DNS rebinding). Nobody owns these.
+bool is_private_host(const std::string& host) {
+  const std::string name = host.substr(0, host.find(':'));
+  in_addr ignored{};
+  return ::inet_pton(AF_INET, name.c_str(), &ignored) == 1 || name.find('.') == std::string::npos ||
+         std::ranges::any_of(std::array{".local", ".localhost", ".home.arpa", ".internal", ".lan"},
+                             [&](const char* suffix) { return name.ends_with(suffix); });
+}
+
+}  // namespace
+
+Status check_origin(const std::string& origin, const std::string& host,
+                    const std::string& trusted) {
+  if (origin.empty()) return {};  // Browsers send one with every POST and every WebSocket.
+  if ((origin == "http://" + host || origin == "https://" + host) && is_private_host(host)) {
+    return {};
+  }
+  if (std::ranges::count(split(lower_case(trusted), ','), origin) > 0) return {};
+  return Error{ErrorKind::unsupported,
+               "the gateway does not trust pages from " + origin +
+                   "; open the dashboard by its IP address or .local name, or add this address to "
+                   "the gateway's setting dashboard_origins"};
+}
+
+}  // namespace hyps::gateway

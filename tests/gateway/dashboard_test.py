@@ -1,0 +1,137 @@
+"""The routes through which the dashboard changes the cluster. tests/page has the browser tests."""
+import json
+import os
+import signal
+import socket
+import ssl
+import subprocess
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from installation import Installation, children_of, eventually, is_running
+from sources import start_webcam
+
+
+class Dashboard(unittest.TestCase):
+    def setUp(self):
+        self.site = self.enterContext(Installation())
+        self.scratch = self.site.home / "scratch"
+        self.scratch.mkdir()
+        self.site.environment["TMPDIR"] = str(self.scratch)
+        self.login = {}
+
+    def act(self, action, body=b"", headers=None):
+        body = json.dumps(body).encode() if isinstance(body, dict) else body
+        headers = {"Hyps-Login": json.dumps(self.login)} | (headers or {})
+        status, reply = self.site.call("/dashboard/" + action, body, headers)
+        return status, reply.get("output") or reply.get("error", "")
+
+    def deploy(self, files, model="new.onnx"):
+        upload = {"model": model, "files": {name: len(data) for name, data in files.items()}}
+        body = b"".join(files[name] for name in sorted(files))
+        return self.act("deploy", body, {"Hyps-Upload": json.dumps(upload)})
+
+    def begin_upload(self):
+        raw = socket.create_connection(("127.0.0.1", self.site.http_port), 60)
+        raw.sendall(b'POST /dashboard/deploy HTTP/1.1\r\nHyps-Login: {}\r\nContent-Length: 9\r\n'
+                    b'Hyps-Upload: {"model": "a.onnx", "files": {"a.onnx": 9}}\r\n\r\nhalf')
+        eventually(lambda: list(self.scratch.glob("*/a.onnx")))
+        return self.enterContext(raw)
+
+    def expect(self, status, text, reply):
+        self.assertEqual(reply[0], status, reply)
+        self.assertIn(text, reply[1])
+
+    def test_only_the_dashboards_own_origin_is_trusted(self):
+        self.site.start(dashboard_origins="https://Hyps.example.org")
+        for host in "10.0.0.2:32168", "hub.local:32168", "hub", "localhost:1", "pi.home.arpa":
+            self.expect(200, "", self.act("check", b"", {"Host": host, "Origin": "http://" + host}))
+        self.expect(200, "", self.act("check", b"", {"Origin": "https://hyps.example.org"}))
+        for origin, host in [("null", "hub"), ("http://hub:8080", "hub:32168"),
+                             ("http://hub.local.example", "hub.local.example"),
+                             ("http://10.0.0.2.example", "10.0.0.2.example"),
+                             ("http://hyps.example.org", "hub")]:
+            headers = {"Host": host, "Origin": origin}
+            self.expect(403, "dashboard_origins", self.act("drain", {"name": "w1"}, headers))
+            self.assertEqual(self.site.call("/", None, headers | {"Upgrade": "websocket"})[0], 403)
+        self.expect(400, "Hyps-Login", self.act("drain", {"name": "w1"}, {"Hyps-Login": ""}))
+        self.assertFalse(self.site.json("get", "workers")["workers"][0]["draining"])
+
+    def test_fields_stay_values_and_the_cameras_password_stays_private(self):
+        site = self.site.start()
+        self.expect(404, "no action", self.act("remove", {"name": "det"}))
+        self.expect(404, "'--help'", self.act("remove-camera", {"name": "--help"}))
+        self.expect(404, "'list'", self.act("remove-camera", {"name": "list"}))
+        for body in {}, {"name": 1}, {"name": "w1\0"}, b"[", {"name": "x" * 20000}:
+            self.expect(400, "", self.act("drain", body))
+
+        address = start_webcam(site).url.replace("://", "://me:hunter2@")
+        camera = {"name": "door", "address": address, "display-name": "--on=$(x) y", "fps": ""}
+        self.expect(200, "door is added", self.act("add-camera", camera))
+        self.expect(400, "'dot'", self.act("edit-camera", {"name": "door", "line": "dot=0,0,0,0"}))
+        self.expect(200, "", self.act("edit-camera", {"name": "door", "line": ["gate=0,0,1,1"]}))
+        [stored] = site.json("camera", "list")
+        self.assertEqual((stored["display_name"], stored["lines"]),
+                         ("--on=$(x) y", {"gate": [[0, 0], [1, 1]]}))
+        self.assertNotIn("hunter2", site.log("gateway"))
+
+    def test_uploads_are_bounded_and_leave_nothing_behind(self):
+        site = self.site.start(max_model_bytes="4M", max_request_bytes="1M", client_timeout_ms=2000)
+        files = {"new.onnx": (site.home / "det.onnx").read_bytes(), "new.labels.txt": b"a\nb\nc\n"}
+        self.expect(200, "new is ready", self.deploy(files | {"extra": bytes(3 << 20)}))
+        self.expect(400, "max_model_bytes", self.deploy(files | {"extra": bytes(4 << 20)}))
+        self.expect(400, "new.labels.txt", self.deploy(files | {"new.labels.txt": b"a\n"}))
+        self.expect(400, "send the model", self.deploy(files, model="yolox-nano"))
+        for name in "../up", "/up", "..", "":
+            self.expect(400, "plain file name", self.deploy(files | {name: b"x"}))
+
+        stalled = self.begin_upload()
+        self.expect(429, "another model", self.deploy(files))
+        self.assertIn(b" 408 ", stalled.recv(100))
+        self.assertEqual(list(self.scratch.iterdir()), [])
+
+        self.begin_upload()
+        site.restart("gateway")
+        eventually(lambda: self.deploy(files)[0] == 200)
+        self.assertEqual(list(self.scratch.iterdir()), [])
+
+    def test_actions_are_limited_and_end_with_the_gateway(self):
+        site = self.site.start()
+        gateway = site.processes["gateway"]
+        os.kill(site.processes["hub"].pid, signal.SIGSTOP)
+        with ThreadPoolExecutor(4) as pool:
+            for _ in range(4):
+                pool.submit(self.act, "check")
+            eventually(lambda: len(children_of(gateway.pid)) == 4)
+            commands = children_of(gateway.pid)
+            self.expect(429, "too many actions", self.act("check"))
+            gateway.terminate()
+            self.assertEqual(gateway.wait(30), 0)
+        self.assertFalse(any(map(is_running, commands)))
+
+    def test_the_gateways_own_password_is_never_used(self):
+        site = self.site
+        passwords = site.home / "passwords"
+        passwords.write_text("all:secret\n")
+        subprocess.run(["mosquitto_passwd", "-U", passwords], check=True)
+        site.environment.update(HYPS_BROKER_USERNAME="all", HYPS_BROKER_PASSWORD="secret")
+        site.start("allow_anonymous false\npassword_file passwords")
+        with ThreadPoolExecutor(2) as pool:
+            logins = {"Hyps-Login": "{}"}, {"Hyps-Login": '{"name": "all", "password": "hunter2"}'}
+            replies = [pool.submit(self.act, "drain", {"name": "w1"}, one) for one in logins]
+            for pid in eventually(lambda: children_of(site.processes["gateway"].pid)):
+                self.assertNotIn("hunter2", Path(f"/proc/{pid}/cmdline").read_text())
+            for reply in replies:
+                self.expect(503, "refuses this user name or password", reply.result())
+        self.login = {"name": "all", "password": "secret"}
+        self.expect(200, "w1 holds nothing", self.act("drain", {"name": "w1"}))
+        self.assertRegex(site.log("gateway"), "dashboard.action.*drain.*all")
+
+    def test_a_cluster_with_certificates_allows_no_action(self):
+        site = self.site
+        site.hyps("certs", "init", "--folder", "certs")
+        site.tls = ssl.create_default_context(cafile=site.home / "certs/ca.crt")
+        site.service("gateway", http_port=site.http_port,
+                     http_certificate="certs/broker/broker.crt")
+        self.expect(403, "operator's certificate", eventually(lambda: self.act("check")))
