@@ -60,6 +60,8 @@ export interface Finding {
   centre?: [number, number];
   size?: [number, number];
   radians?: number;
+  track?: number;
+  track_label?: string;
 }
 
 export interface Job {
@@ -189,6 +191,25 @@ export interface Camera {
   computed_fps?: number;
   reused_fps?: number;
   age_ms?: number;
+  revision?: string;
   zones: Record<string, Point[]>;
+  lines?: Record<string, Point[]>;
   thresholds: Record<string, number>;
+}
+
+export interface CameraEvent {
+  event: 'enter' | 'leave' | 'cross';
+  id: string;
+  sequence: number;
+  camera: string;
+  track: number;
+  label: string;
+  score: number;
+  box: [number, number, number, number];
+  picture: {width: number; height: number};
+  captured_unix_ms: number;
+  zone?: string;
+  line?: string;
+  direction?: string;
+  has_picture: boolean;
 }

@@ -1,20 +1,20 @@
 // Shows a card for each camera, with its latest image, health, frame rate and age.
-import type {Picture} from './api';
 import {filtered} from './filter';
 import {Framed, outcome} from './jobs';
-import type {State} from './main';
+import type {Actions, State} from './main';
 import {ratesOf, type Source} from './sources';
 import {duration} from './words';
 
 const HEALTH = {online: 'Live', starting: 'Starting', failed: 'Failed', idle: 'Idle', silent: 'Not reporting'};
 
-function Card({source: {name, model, health, fps, ageMs, camera}, picture}: {source: Source; picture?: Picture}) {
-  const answer = picture && camera ? filtered(picture, camera) : picture;
+function Card({source: {key, name, model, health, fps, ageMs, camera}, state, actions}: {source: Source; state: State; actions: Actions}) {
+  const picture = state.pictures.get(key);
+  const answer = picture && camera ? state.tracks.of(picture) ?? filtered(picture, camera) : picture;
   const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === 'online' && 'rate unknown';
   const age = ageMs === undefined ? 'no frames yet' : `last frame ${ageMs < 1000 ? '< 1 s' : duration(ageMs)} ago`;
   return (
     <li class={`camera ${health}`}>
-      {picture && <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={answer} zones={camera?.zones} alt={`the latest image from ${name}`} />}
+      {picture && <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={answer} camera={camera} alt={`the latest image from ${name}`} />}
       <div>
         <h3>{name} <span class="badge">{HEALTH[health]}</span></h3>
         {answer && <p class="found">{outcome({...answer, state: 'done', error: ''})}</p>}
@@ -23,16 +23,22 @@ function Card({source: {name, model, health, fps, ageMs, camera}, picture}: {sou
         {health === 'failed' && <p class="bad">{camera?.problem}</p>}
         {health === 'silent' && <p class="warning">The camera was removed, or its gateway is unreachable.</p>}
         {camera?.warnings.map(warning => <p class="warning" key={warning}>{warning}</p>)}
+        {camera && (
+          <p class="buttons hint">
+            <button class="link" aria-label={`Zones and lines of ${name}`} onClick={() => actions.showForm({kind: 'edit-camera', camera})}>Zones and lines</button>
+            <button class="link" aria-label={`Remove ${name}`} onClick={() => actions.showForm({kind: 'remove-camera', camera})}>Remove</button>
+          </p>
+        )}
       </div>
     </li>
   );
 }
 
-export function Cameras({sources, state}: {sources: Source[]; state: State}) {
-  if (sources.length === 0) return <p class="dim">Add a camera with <code>hyps camera add NAME URL</code>.</p>;
+export function Cameras({sources, state, actions}: {sources: Source[]; state: State; actions: Actions}) {
+  if (sources.length === 0) return <p class="dim">There are no cameras yet. Add one here, or with <code>hyps camera add NAME URL</code>.</p>;
   return (
     <>
-      <ul class="cameras">{sources.map(source => <Card key={source.key} source={source} picture={state.pictures.get(source.key)} />)}</ul>
+      <ul class="cameras">{sources.map(source => <Card key={source.key} source={source} state={state} actions={actions} />)}</ul>
       {state.picturesAllowed === false && <p class="hint dim">Images are off. To show them, start the hub with <code>HYPS_SHOW_PICTURES=true</code>.</p>}
     </>
   );

@@ -1,7 +1,7 @@
 // The hub, over MQTT on websockets: asks it, and hears who comes and goes.
 import type {IClientOptions, IPublishPacket, MqttClient} from 'mqtt';
 
-import type {Camera} from './api';
+import type {Answer, Camera} from './api';
 import {Brokers} from './leader';
 
 declare const mqtt: typeof import('mqtt');  // mqtt.js, a script of its own
@@ -12,6 +12,7 @@ const MOST_PACKET_BYTES = 4096;
 const PIECE_BYTES = 3500;
 const PATIENCE_MS = 5000;
 const CONTROL_TOPIC = 'hyps/hub/control';
+const RESULTS_TOPIC = 'hyps/camera/+/result';
 
 interface Asked {
   pieces: Uint8Array[];
@@ -26,6 +27,7 @@ export interface Listener {
   refused(): void;  // user name or password
   status(service: string, id: string, online: boolean): void;
   camera(camera: Camera): void;
+  result(result: Answer): void;  // of a camera
   changed(): void;  // something in the cluster
 }
 
@@ -39,6 +41,7 @@ export class Hub {
   private readonly refusals = new Map<string, (why: string) => void>();
   private readonly own: string;  // below it replies and answers come
   private requests = 0;
+  private followsResults = false;
 
   constructor(url: string, private readonly listener: Listener, user?: {name: string; password: string}) {
     // A broker's access list may give each user what is below his name.
@@ -48,6 +51,7 @@ export class Hub {
       protocolVersion: 5,
       clientId: `hyps-page-${randomName()}`,
       reconnectPeriod: 500,
+      resubscribe: false,
       connectTimeout: 5000,
       keepalive: 10,
       properties: {maximumPacketSize: MOST_PACKET_BYTES},
@@ -84,6 +88,14 @@ export class Hub {
     // What a user may not read stays silent; the rest works.
     const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status', 'hyps/camera/+/state', CONTROL_TOPIC];
     this.client.subscribe(topics, {qos: 1}, () => this.listener.connected());
+    this.followsResults = false;
+  }
+
+  followResults(wanted: boolean) {
+    if (wanted === this.followsResults) return;
+    this.followsResults = wanted;
+    if (wanted) this.client.subscribe(RESULTS_TOPIC, {qos: 0}, () => {});
+    else this.client.unsubscribe(RESULTS_TOPIC);
   }
 
   private hear(topic: string, payload: Uint8Array, packet: IPublishPacket) {
@@ -100,6 +112,7 @@ export class Hub {
       return isElsewhere ? this.move() : this.listener.changed();
     }
     if (topic.endsWith('/state')) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
+    if (topic.endsWith('/result')) return this.listener.result(JSON.parse(new TextDecoder().decode(payload)));
     const [, service, id] = topic.split('/');
     if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === 'online');
     this.listener.changed();
@@ -117,11 +130,11 @@ export class Hub {
     const decoder = new TextDecoder();
     const text = asked.pieces.map(bytes => decoder.decode(bytes, {stream: true})).join('') + decoder.decode();
     const reply = JSON.parse(text);
-    if (reply.error && reply.kind) return asked.reject(new Error(reply.error));
+    if (reply.error && reply.kind) return asked.reject(new Error(reply.error, {cause: reply.kind}));
     asked.resolve(reply);
   }
 
-  ask<Reply>(what: string, more: {name?: string; state?: string; most?: number; pixels?: number} = {}): Promise<Reply> {
+  ask<Reply>(what: string, more: Record<string, string | number | undefined> = {}): Promise<Reply> {
     const about = String(++this.requests);
     return new Promise<Reply>((resolve, reject) => {
       const end = (reason: string) => {

@@ -1,4 +1,6 @@
 // Jobs: what is stored of them, what they were answered, and when what was computed.
+import {useRef} from 'preact/hooks';
+
 import type {Answer, Camera, Job, WholeJob} from './api';
 import type {Actions, State} from './main';
 import {Overlay} from './overlay';
@@ -13,21 +15,29 @@ export function outcome(job: Pick<Job, 'state' | 'error' | 'top' | 'detections'>
 
 const MOST_SHOWN = 14;
 
-export const Jobs = ({state, actions}: {state: State; actions: Actions}) => (
-  <ul class="jobs">
-    {state.cluster?.jobs.slice(0, MOST_SHOWN).map(job => (
-      <li key={job.job} class={job.state}>
-        <button onClick={() => actions.open(job.job)} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
-          {job.name || job.source || job.job}
-        </button>
-        <progress value={job.stored} max={Math.max(1, job.partitions)}
-                  aria-label={`${job.stored} of ${plural(job.partitions, 'partition')} stored`} />
-        <span class="outcome">{outcome(job)}</span>
-        <span class="number">{job.state === 'done' ? duration(job.latency_ms) : ''}</span>
-      </li>
-    ))}
-  </ul>
-);
+// New jobs would push the focused one out, so the list stands still while the keyboard is in it.
+export function Jobs({state, actions}: {state: State; actions: Actions}) {
+  const list = useRef<HTMLUListElement>(null);
+  const shown = useRef<Job[]>([]);
+  const latest = state.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
+  const isHeld = state.job || list.current?.querySelector(':focus-visible');
+  shown.current = isHeld ? shown.current.map(old => latest.find(({job}) => job === old.job) ?? old) : latest;
+  return (
+    <ul class="jobs" ref={list}>
+      {shown.current.map(job => (
+        <li key={job.job} class={job.state}>
+          <button onClick={() => actions.open(job.job)} title={`Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`}>
+            {job.name || job.source || job.job}
+          </button>
+          <progress value={job.stored} max={Math.max(1, job.partitions)}
+                    aria-label={`${job.stored} of ${plural(job.partitions, 'partition')} stored`} />
+          <span class="outcome">{outcome(job)}</span>
+          <span class="number">{job.state === 'done' ? duration(job.latency_ms) : ''}</span>
+        </li>
+      ))}
+    </ul>
+  );
+}
 
 interface Span {
   partition: string;
@@ -73,11 +83,11 @@ export function Timeline({job}: {job: WholeJob}) {
 }
 
 // A picture with its boxes; the network's pixels are the answer's, whatever the size on the screen.
-export function Framed({src, answer, alt, zones}: {src: string; answer?: Answer | null; alt: string; zones?: Camera['zones']}) {
+export function Framed({src, answer, alt, camera}: {src: string; answer?: Answer | null; alt: string; camera?: Camera}) {
   return (
     <span class="framed">
       <img src={src} alt={alt} onError={event => { event.currentTarget.hidden = true; }} onLoad={event => { event.currentTarget.hidden = false; }} />
-      {answer && <Overlay answer={answer} zones={zones} />}
+      {answer && <Overlay answer={answer} camera={camera} />}
     </span>
   );
 }

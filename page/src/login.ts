@@ -5,6 +5,9 @@ interface User {
 }
 
 const KEY = 'hyps-user';
+let current: User | undefined;
+
+export const currentUser = () => current;
 
 export function savedUser(): User | undefined {
   try {
@@ -15,6 +18,7 @@ export function savedUser(): User | undefined {
 }
 
 export function saveUser(user?: User) {
+  current = user;
   try {
     if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
     else sessionStorage.removeItem(KEY);

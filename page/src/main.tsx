@@ -1,18 +1,25 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Copy, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
+import type {Camera, Copy, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
+import type {EventFilter, EventPage} from './events';
 import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
+import type {Form} from './forms';
+import {checkAccess} from './gateway';
 import {earlierEvents} from './history';
 import {Hub} from './hub';
 import {savedUser, saveUser} from './login';
 import {Page} from './page';
 import {keyOf, latestPerSource, type Report} from './sources';
+import {MAX_FOLLOWED_FPS, Tracks} from './tracks';
+import {sentence} from './words';
 
 const LOOK_MS = 500;
 const LOOK_AT_REST_MS = 5000;  // while nobody sees the page
 const PICTURES_MS = 1000;
 const HOUR_MS = 5000;
+const EVENTS_MS = 2000;
+const EVENTS_PER_PAGE = 12;
 const RECENT_JOBS = 100;
 const THUMBNAILS_PER_POLL = 2;
 const THUMBNAIL_PIXELS = 640;
@@ -43,6 +50,13 @@ export interface State {
   recent: Job[];
   sent?: Sent;
   job?: WholeJob;  // that somebody looks at
+  form?: Form;
+  tracks: Tracks;
+  removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
+  hasCameraEvents?: boolean;
+  eventFilter: EventFilter;
+  eventPage: EventPage;
+  eventPictures: Map<string, string>;  // The JPEGs of eventPage, by event ID.
 }
 
 const state: State = {
@@ -58,6 +72,11 @@ const state: State = {
   reports: new Map(),
   latest: [],
   recent: [],
+  tracks: new Tracks(),
+  removed: new Map(),
+  eventFilter: {pages: []},
+  eventPage: {events: [], more: false},
+  eventPictures: new Map(),
 };
 const services = new Map<string, boolean>();  // whether it is online, by its status topic
 let hub: Hub;
@@ -133,6 +152,8 @@ async function lookAtPictures() {
     return;
   }
   noteSources(reply.pictures);
+  const cameraFps = [...state.reports.values()].reduce((sum, {camera}) => sum + camera.measured_fps, 0);
+  hub.followResults(!document.hidden && cameraFps <= MAX_FOLLOWED_FPS);
   // The map is in order of refresh, so that the cameras take turns.
   const order = [...state.pictures.keys()];
   const outdated = latestPerSource(reply.pictures).filter(job => state.pictures.get(keyOf(job))?.job !== job.job)
@@ -153,13 +174,34 @@ async function lookAtPictures() {
   change({picturesAllowed: true});
 }
 
+async function lookAtEvents() {
+  const filter = state.eventFilter;
+  const {pages, ...conditions} = filter;
+  const page = await hub.ask<EventPage>('events', {...conditions, before: pages.at(-1), most: EVENTS_PER_PAGE}).catch((error: Error): EventPage => {
+    if (error.cause === undefined) return state.eventPage;  // The header reports a silent hub.
+    const advice = error.cause === 'invalid' ? ' If the hub runs an earlier release, upgrade it.' : '';
+    return {events: [], more: false, problem: `The hub cannot list events: ${error.message}.${advice}`};
+  });
+  if (filter !== state.eventFilter) return;
+  const eventPictures = new Map([...state.eventPictures].filter(([id]) => page.events.some(event => event.id === id)));
+  change({eventPage: page, eventPictures, hasCameraEvents: state.hasCameraEvents || state.reports.size > 0 || page.events.length > 0});
+  for (const {id, has_picture} of page.events) {
+    if (document.hidden || filter !== state.eventFilter) break;
+    if (!has_picture || eventPictures.has(id)) continue;
+    const picture = await hub.ask<{jpeg: string}>('event_picture', {name: id}).catch(() => undefined);
+    if (picture) change({eventPictures: eventPictures.set(id, picture.jpeg)});
+  }
+}
+
 async function lookAtJobs() {
   const {sent, job} = state;
   if (sent && !sent.refused && !isOver(sent.whole)) {
     const whole = await hub.ask<WholeJob>('job', {name: sent.job}).catch(() => undefined);
     if (state.sent === sent) change({sent: Object.assign(sent, {whole})});
   }
-  if (job && !isOver(job)) change({job: await hub.ask<WholeJob>('job', {name: job.job})});
+  if (!job || isOver(job)) return;
+  const current = await hub.ask<WholeJob>('job', {name: job.job});
+  if (state.job === job) change({job: current});  // Otherwise its panel was closed meanwhile.
 }
 
 const isOver = (job?: WholeJob) => job !== undefined && ['done', 'failed', 'superseded'].includes(job.state);
@@ -187,6 +229,12 @@ function repeat(look: () => Promise<void>, pause: () => number): () => void {
 
 const whileSeen = (ms: number) => () => (document.hidden ? Math.max(ms, LOOK_AT_REST_MS) : ms);
 
+// A browser does not tell why a WebSocket was refused, but the gateway does.
+let explanation: Promise<unknown> | undefined;
+function explainRefusal() {
+  explanation ??= checkAccess().catch(({message}: Error) => message.includes('dashboard_origins') && change({problem: sentence(message)}));
+}
+
 function connect(user?: {name: string; password: string}) {
   if (!user) change({connection: 'connecting'});  // else the form stays until the broker has said yes
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}`;
@@ -196,12 +244,22 @@ function connect(user?: {name: string; password: string}) {
       change({connection: 'connected'});
       looks.forEach(look => look());
     },
-    disconnected: () => ['connected', 'lost'].includes(state.connection) && change({connection: 'lost'}),
+    disconnected: () => {
+      if (state.connection === 'connecting') explainRefusal();
+      else if (state.connection !== 'password') change({connection: 'lost'});
+    },
     refused: () => {
       saveUser();
       change({connection: 'password', problem: user ? 'The broker refuses this name or password.' : ''});
     },
+    result: result => {
+      const shown = [...state.pictures.values()];
+      state.tracks.add(result, shown);
+      if (shown.some(({job}) => job === result.job)) change({});
+    },
     camera: camera => {
+      if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
+      state.removed.delete(camera.name);
       const hadFailed = state.reports.get(camera.name)?.camera.state === 'failed';
       const name = camera.display_name || camera.name;
       state.reports.set(camera.name, {camera, at: performance.now()});
@@ -227,6 +285,9 @@ export interface Actions {
   show(model: string): void;
   send(model: string, file: File): void;
   open(job?: string): void;
+  showForm(form?: Form): void;
+  forget(camera: Camera): void;
+  filterEvents(filter: EventFilter): void;
 }
 
 const actions: Actions = {
@@ -247,6 +308,15 @@ const actions: Actions = {
     looks[1]?.();
   },
   open: async name => change({job: name ? await hub.ask<WholeJob>('job', {name}).catch(() => undefined) : undefined}),
+  showForm: form => change({form}),
+  forget: ({name, revision}) => {
+    state.removed.set(name, revision);
+    state.reports.delete(name);
+  },
+  filterEvents: eventFilter => {
+    change({eventFilter});
+    looks[2]?.();
+  },
 };
 
 const looks: (() => void)[] = [];
@@ -255,6 +325,7 @@ connect(savedUser());
 looks.push(
   repeat(lookAtCluster, whileSeen(LOOK_MS)),
   repeat(lookAtJobs, whileSeen(LOOK_MS)),
+  repeat(lookAtEvents, whileSeen(EVENTS_MS)),
   repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
   repeat(lookAtVotes, whileSeen(PICTURES_MS)),
   repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),

@@ -1,12 +1,12 @@
 // Draws a result over its image, in the image's own pixels.
-import type {Answer, Camera, Finding, Mask} from './api';
+import type {Answer, Camera, Finding, Mask, Point} from './api';
 import {nameOf} from './words';
 
 const MAX_SHOWN = 20;
 // The limbs between COCO's 17 body keypoints.
 const LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
 
-const colourOf = (id: number) => `hsl(${(50 + id * 137) % 360} 100% 65%)`;
+const colourOf = ({id, track}: Finding) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
 
 // The mask as rectangles, each one row high.
 function stripesOf({box: [x1, y1, x2, y2], width, height, runs}: Mask) {
@@ -58,25 +58,25 @@ function labelsOf(findings: Finding[], width: number, height: number, size: numb
   return labels;
 }
 
-export function Overlay({answer, zones = {}}: {answer: Answer; zones?: Camera['zones']}) {
+export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
   if (!answer.picture) return null;
   const {width, height} = answer.picture;
   const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
   const size = width / 24;
+  const inPixels = (points: Point[]) => points.map(([x, y]) => `${x * width},${y * height}`).join(' ');
   return (
     <svg viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
-      {Object.entries(zones).map(([name, points]) => (
-        <polygon key={name} points={points.map(([x, y]) => `${x * width},${y * height}`).join(' ')}><title>{name}</title></polygon>
-      ))}
+      {Object.entries(camera?.zones ?? {}).map(([name, points]) => <polygon class="zone" points={inPixels(points)}><title>{name}</title></polygon>)}
+      {Object.entries(camera?.lines ?? {}).map(([name, points]) => <polyline class="line" points={inPixels(points)}><title>{name}</title></polyline>)}
       {findings.map((found, i) => (
-        <g key={i} style={{color: colourOf(found.id)}}>
+        <g key={i} style={{color: colourOf(found)}}>
           {found.mask && <path d={stripesOf(found.mask).map(({x, y, w, h}) => `M${x} ${y}h${w}v${h}h${-w}z`).join('')} />}
           <Outline found={found} />
           <Keypoints found={found} radius={size / 6} />
         </g>
       ))}
       {labelsOf(findings, width, height, size).map(({x, y, found}) => (
-        <text x={x} y={y - size / 5} font-size={size} style={{color: colourOf(found.id)}}>{nameOf(found)}</text>
+        <text x={x} y={y - size / 5} font-size={size} style={{color: colourOf(found)}}>{nameOf(found)}</text>
       ))}
     </svg>
   );

@@ -2,10 +2,13 @@ import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 
 import {Cameras} from './cameras';
+import {CameraEvents} from './events';
+import {FormPanel} from './forms';
 import {Hour} from './hour';
 import {Framed, Jobs, outcome, Timeline} from './jobs';
 import {savedUser} from './login';
 import type {Actions, State} from './main';
+import {Panel} from './panel';
 import {Plan} from './plan';
 import {plainSource, ratesOf, sourcesOf} from './sources';
 import {list, plural, time} from './words';
@@ -20,14 +23,15 @@ interface SectionProps {
   title: string;
   wide?: boolean;
   extra?: ComponentChildren;
+  button?: {text: string; onClick(): void};
   children: ComponentChildren;
 }
 
-function Section({title, wide, extra, children}: SectionProps) {
+function Section({title, wide, extra, button, children}: SectionProps) {
   const id = title.toLowerCase().replace(/ /g, '-');
   return (
     <section aria-labelledby={id} class={wide ? 'wide' : ''}>
-      <header><h2 id={id}>{title}</h2>{extra}</header>
+      <header><h2 id={id}>{title}</h2>{extra}{button && <button class="button" onClick={button.onClick}>{button.text}</button>}</header>
       {children}
     </section>
   );
@@ -111,7 +115,7 @@ function Drop({state, actions, model}: Props & {model: string}) {
 }
 
 const Feed = ({state}: {state: State}) => (
-  <div class="feed" role="log" tabIndex={0} aria-labelledby="events">
+  <div class="feed" role="log" tabIndex={0} aria-labelledby="cluster-events">
     {state.feed.length === 0 && <p class="dim">No recent events.</p>}
     {state.feed.map(({at, text, bad, undated}, i) => (
       <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : time(at)}</time> {text}</p>
@@ -139,7 +143,7 @@ export function Page({state, actions}: Props) {
   const models = cluster.models.map(({name}) => name);
   const model = models.find(name => name === state.shown) ?? models[0];
   const now = performance.now();
-  const plain = state.latest.filter(latest => models.includes(latest.model))
+  const plain = state.latest.filter(latest => models.includes(latest.model) && !state.removed.has(latest.source ?? ''))
     .map(latest => plainSource(latest, state.recent, cluster.status.unix_ms + now - state.at));
   const written = cluster.status.disk_written_bytes_per_day;
   const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day</span>;
@@ -151,26 +155,23 @@ export function Page({state, actions}: Props) {
   return (
     <main>
       <Head state={state} actions={actions} />
-      <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}>
-        <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} />
+      <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}
+               button={{text: 'Add camera', onClick: () => actions.showForm({kind: 'add-camera'})}}>
+        <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} actions={actions} />
       </Section>
-      <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}>
+      {state.hasCameraEvents && <Section title="Camera events" wide><CameraEvents state={state} actions={actions} /></Section>}
+      <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}
+               button={{text: 'Deploy model', onClick: () => actions.showForm({kind: 'deploy'})}}>
         {model ? <Plan state={state} model={model} /> : <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
       </Section>
-      <Section title="Workers" wide><Workers state={state} /></Section>
-      <Section title="Events"><Feed state={state} /></Section>
-      <Section title="Jobs">
-        <Jobs state={state} actions={actions} />
-        {job && (
-          <div class="job">
-            <h3>{job.name || job.job} <button onClick={() => actions.open()}>Close</button></h3>
-            <Timeline job={job} />
-          </div>
-        )}
-      </Section>
+      <Section title="Workers" wide><Workers state={state} actions={actions} /></Section>
+      <Section title="Cluster events"><Feed state={state} /></Section>
+      <Section title="Jobs"><Jobs state={state} actions={actions} /></Section>
       {model && <Section title="Try an image"><Drop state={state} actions={actions} model={model} /></Section>}
       <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
+      {job && <Panel title={job.name || job.job} onClose={() => actions.open()}><div class="job"><Timeline job={job} /></div></Panel>}
+      {state.form && <FormPanel form={state.form} state={state} actions={actions} />}
     </main>
   );
 }

@@ -1,5 +1,5 @@
 // Numbers and names, as people read them.
-import type {Finding} from './api';
+import type {CameraEvent, Finding} from './api';
 
 export function bytes(count: number): string {
   for (const [size, unit] of [[2 ** 30, 'GB'], [2 ** 20, 'MB'], [2 ** 10, 'KB']] as const) {
@@ -20,6 +20,19 @@ export const list = (words: string[]) =>
 
 export const time = (at: Date) => at.toLocaleTimeString('en-GB');  // 20:11:11
 
-export const nameOf = ({label, id}: Finding) => label || `class ${id}`;
+export const nameOf = ({label, id, track, track_label}: Finding) => `${track_label || label || `class ${id}`}${track === undefined ? '' : ` #${track}`}`;
 
-export const finding = (found: Finding) => `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %`;
+export const finding = (found: Finding) =>
+  found.track === undefined ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
+
+export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day: 'numeric', month: 'short'})} ${time(at)}`;
+
+export function eventText({event, label, track, zone, line, direction}: CameraEvent): string {
+  const what = event === 'cross' ? `crossed ${line}, going ${direction}` : `${event === 'enter' ? 'entered' : 'left'} ${zone ?? ''}`;
+  return `${label} #${track} ${what}`.trim();
+}
+
+export const sentence = (clause: string) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+
+export const shellWords = (words: string[]) =>
+  words.map(word => (/^[\w=,.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');

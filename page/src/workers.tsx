@@ -1,6 +1,6 @@
 // Who is there, with memory, load and link.
 import type {Worker} from './api';
-import type {State} from './main';
+import type {Actions, State} from './main';
 import {bytes} from './words';
 
 // Of its cores, since the last look; a worker counts a partition when it is done.
@@ -18,11 +18,12 @@ const Bar = ({part, name, text}: {part: number; name: string; text: string}) => 
   </div>
 );
 
-function Card({worker, state}: {worker: Worker; state: State}) {
+function Card({worker, state, actions}: {worker: Worker; state: State; actions: Actions}) {
   const {id, online, draining, zone, problem, reputation} = worker;
   const isOnline = online && !state.gone.has(id);
   const load = loadOf(worker, state);
   const what = !isOnline ? 'offline' : reputation.quarantined ? 'quarantined' : draining ? 'draining' : worker.tasks ? 'busy' : 'ready';
+  const verb = draining ? 'Resume' : 'Drain';
   return (
     <li class={`worker ${what}`} data-worker={id}>
       <h3>{id} <span class="what">{what}</span></h3>
@@ -35,12 +36,13 @@ function Card({worker, state}: {worker: Worker; state: State}) {
         {reputation.lies > 0 && `, incorrect results: ${reputation.lies}`}
       </p>
       {problem && <p class="bad">{problem}</p>}
+      <button class="link" aria-label={`${verb} ${id}`} onClick={() => actions.showForm({kind: draining ? 'undrain' : 'drain', worker: id})}>{verb}</button>
     </li>
   );
 }
 
-export const Workers = ({state}: {state: State}) => (
+export const Workers = ({state, actions}: {state: State; actions: Actions}) => (
   <ul class={`workers ${(state.cluster?.workers.length ?? 0) > 12 ? 'many' : ''}`}>
-    {state.cluster?.workers.map(worker => <Card key={worker.id} worker={worker} state={state} />)}
+    {state.cluster?.workers.map(worker => <Card key={worker.id} worker={worker} state={state} actions={actions} />)}
   </ul>
 );

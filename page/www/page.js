@@ -53,21 +53,21 @@
     }
   }
   function L(n2, t3, r3, i3, f4, u3, o4, e3, l3, c3, a4) {
-    var s3, h3, v3, d2, _2, g3, k2, b = i3.__k || y;
-    for (w(t3) || (t3 = [t3]), l3 = H(r3, t3, b, l3, g3 = t3.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n2, v3, h3, f4, u3, o4, e3, l3, c3, a4), d2 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d2, v3)), _2 = _2 || d2, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d2 && (l3 = d2.nextSibling) : l3 = I(v3, l3, n2, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
-    return r3.__e = _2, l3;
+    var s3, h3, v3, d3, _3, g3, k2, b = i3.__k || y;
+    for (w(t3) || (t3 = [t3]), l3 = H(r3, t3, b, l3, g3 = t3.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n2, v3, h3, f4, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n2, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
+    return r3.__e = _3, l3;
   }
   function H(n2, t3, r3, i3, f4) {
-    var u3, o4, e3, l3, c3, a4, s3, p3, y2, v3 = r3.length, d2 = v3, _2 = 0, g3 = 0, k2 = n2.__k = Array(f4);
-    for (u3 = 0; u3 < f4; u3++) null != (o4 = t3[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _2, o4.__ = n2, o4.__b = n2.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d2)) && (d2--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _2-- : c3 == l3 + 1 ? _2++ : c3 != l3 && (c3 > l3 ? _2-- : _2++, g3 = 1)) : (~c3 || (f4 > v3 ? _2-- : f4 < v3 && _2++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
+    var u3, o4, e3, l3, c3, a4, s3, p3, y3, v3 = r3.length, d3 = v3, _3 = 0, g3 = 0, k2 = n2.__k = Array(f4);
+    for (u3 = 0; u3 < f4; u3++) null != (o4 = t3[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n2, o4.__b = n2.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f4 > v3 ? _3-- : f4 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
     if (g3) {
       for (a4 = [], s3 = [], u3 = 0; u3 < f4; u3++) if ((o4 = k2[u3]) && 16 & o4.__u) {
-        for (_2 = 0, p3 = a4.length; _2 < p3; ) a4[y2 = _2 + p3 >> 1] < o4.__i ? _2 = y2 + 1 : p3 = y2;
-        a4[_2] = o4.__i, s3[u3] = _2 + 1;
+        for (_3 = 0, p3 = a4.length; _3 < p3; ) a4[y3 = _3 + p3 >> 1] < o4.__i ? _3 = y3 + 1 : p3 = y3;
+        a4[_3] = o4.__i, s3[u3] = _3 + 1;
       }
-      for (_2 = a4.length; u3--; ) s3[u3] && (s3[u3] == _2 ? _2-- : k2[u3].__u |= 4);
+      for (_3 = a4.length; u3--; ) s3[u3] && (s3[u3] == _3 ? _3-- : k2[u3].__u |= 4);
     }
-    if (d2) for (u3 = 0; u3 < v3; u3++) !(e3 = r3[u3]) || 2 & e3.__u || (e3.__e == i3 && (i3 = S(e3)), F(e3, e3));
+    if (d3) for (u3 = 0; u3 < v3; u3++) !(e3 = r3[u3]) || 2 & e3.__u || (e3.__e == i3 && (i3 = S(e3)), F(e3, e3));
     return i3;
   }
   function I(n2, t3, r3, i3) {
@@ -122,46 +122,46 @@
     };
   }
   function N(t3, r3, i3, f4, u3, o4, e3, l3, c3, a4) {
-    var s3, p3, v3, w2, d2, k2, b, m3, M, C2, j2, H2, I2, q, A2, O3, P3, T2, N2 = r3.type;
+    var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j2, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
     if (r3.constructor !== h) return null;
     128 & i3.__u && (c3 = 32 & i3.__u, s3 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s3.nodeType ? l3 = V(s3, o4) : o4.push(s3), l3 = o4[0] || l3), (s3 = n.__b) && s3(r3);
     n: if ("function" == typeof N2) {
       v3 = e3.length;
       try {
-        if (m3 = r3.props, M = (s3 = N2.prototype) && s3.render, C2 = (s3 = N2.contextType) && f4[s3.__c], j2 = s3 ? C2 ? C2.props.value : s3.__ : f4, (w2 = i3.__c) ? (r3.__c = w2, 2 & w2.__g && (w2.__g |= 1)) : (M ? r3.__c = w2 = new N2(m3, j2) : (r3.__c = w2 = new x(m3, j2), w2.constructor = N2, w2.render = G), C2 && C2.sub(w2), w2.state || (w2.state = {}), w2.__n = f4, w2.__g |= 8, w2.__h = [], w2.__k = []), M && (w2.__s || (w2.__s = w2.state), N2.getDerivedStateFromProps && (w2.__s == w2.state && (w2.__s = _({}, w2.__s)), _(w2.__s, N2.getDerivedStateFromProps(m3, w2.__s)))), d2 = w2.props, k2 = w2.state, w2.__v = r3, i3.__c) {
-          if (m3 !== d2 && M && !N2.getDerivedStateFromProps && w2.componentWillReceiveProps && w2.componentWillReceiveProps(m3, j2), r3.__v == i3.__v && !(8 & w2.__g) || !(4 & w2.__g) && w2.shouldComponentUpdate && false === w2.shouldComponentUpdate(m3, w2.__s, j2)) {
+        if (m3 = r3.props, M = (s3 = N2.prototype) && s3.render, C3 = (s3 = N2.contextType) && f4[s3.__c], j2 = s3 ? C3 ? C3.props.value : s3.__ : f4, (w2 = i3.__c) ? (r3.__c = w2, 2 & w2.__g && (w2.__g |= 1)) : (M ? r3.__c = w2 = new N2(m3, j2) : (r3.__c = w2 = new x(m3, j2), w2.constructor = N2, w2.render = G), C3 && C3.sub(w2), w2.state || (w2.state = {}), w2.__n = f4, w2.__g |= 8, w2.__h = [], w2.__k = []), M && (w2.__s || (w2.__s = w2.state), N2.getDerivedStateFromProps && (w2.__s == w2.state && (w2.__s = _({}, w2.__s)), _(w2.__s, N2.getDerivedStateFromProps(m3, w2.__s)))), d3 = w2.props, k2 = w2.state, w2.__v = r3, i3.__c) {
+          if (m3 !== d3 && M && !N2.getDerivedStateFromProps && w2.componentWillReceiveProps && w2.componentWillReceiveProps(m3, j2), r3.__v == i3.__v && !(8 & w2.__g) || !(4 & w2.__g) && w2.shouldComponentUpdate && false === w2.shouldComponentUpdate(m3, w2.__s, j2)) {
             r3.__v != i3.__v && (w2.props = m3, w2.state = w2.__s, w2.__g &= -9), r3.__e = i3.__e, r3.__k = i3.__k, r3.__k.some(function(n2) {
               n2 && (n2.__ = r3);
             }), y.push.apply(w2.__h, w2.__k), w2.__k = [], w2.__h.length && e3.push(w2), l3 = S(i3);
             break n;
           }
           w2.componentWillUpdate && w2.componentWillUpdate(m3, w2.__s, j2), M && w2.componentDidUpdate && w2.__h.push(function() {
-            w2.componentDidUpdate(d2, k2, b);
+            w2.componentDidUpdate(d3, k2, b);
           });
         } else M && !N2.getDerivedStateFromProps && w2.componentWillMount && w2.componentWillMount(), M && w2.componentDidMount && w2.__h.push(w2.componentDidMount);
         w2.context = j2, w2.props = m3, w2.__P = t3, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
         do {
           w2.__g &= -9, H2 && H2(r3), s3 = w2.render(w2.props, w2.state = w2.__s, w2.context);
         } while (8 & w2.__g && --I2);
-        M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f4 = _({}, f4, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d2, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t3 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t3 && (i3.__k.some(function(n2) {
+        M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f4 = _({}, f4, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t3 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t3 && (i3.__k.some(function(n2) {
           n2 && F(n2, n2);
         }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t3, q, r3, i3, f4, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
       } catch (t4) {
         if (e3.length = v3, r3.__v = null, c3 || o4) if (t4 && t4.then) {
           if (r3.__u |= 128 | c3, o4) {
             for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T2 = o4[P3 - 1]) && 8 == T2.nodeType; ) P3--;
-            for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A2) {
+            for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A3) {
               if (T2 == O3) break;
             } else {
               if (8 != T2.nodeType) break;
-              T2.data.startsWith("$s") && (O3 = V(A2 = T2));
+              T2.data.startsWith("$s") && (O3 = V(A3 = T2));
             }
           }
-          if (!A2) {
+          if (!A3) {
             for (; l3 && 8 == l3.nodeType && l3.nextSibling; ) l3 = l3.nextSibling;
-            A2 = l3;
+            A3 = l3;
           }
-          (s3 = V(A2 = r3.__c.__z || (r3.__c.__z = A2))) ? (r3.__e = A2, l3 = s3) : r3.__e = l3, l3 = l3 && l3.nextSibling;
+          (s3 = V(A3 = r3.__c.__z || (r3.__c.__z = A3))) ? (r3.__e = A3, l3 = s3) : r3.__e = l3, l3 = l3 && l3.nextSibling;
         } else o4 && o4.some(g);
         else r3.__e = i3.__e;
         r3.__k || (r3.__k = i3.__k || []), r3.__k.some(function(n2) {
@@ -196,10 +196,10 @@
     });
   }
   function D(t3, r3, i3, f4, u3, o4, e3, l3, c3, a4) {
-    var s3, h3, y2, w2, _2, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
+    var s3, h3, y3, w2, _3, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
     if ("svg" == x3 ? u3 = "http://www.w3.org/2000/svg" : "math" == x3 ? u3 = "http://www.w3.org/1998/Math/MathML" : u3 || (u3 = "http://www.w3.org/1999/xhtml"), o4) {
-      for (s3 = 0; s3 < o4.length; s3++) if ((_2 = o4[s3]) && (x3 ? _2.localName == x3 : 3 == _2.nodeType)) {
-        t3 = _2, o4[s3] = null;
+      for (s3 = 0; s3 < o4.length; s3++) if ((_3 = o4[s3]) && (x3 ? _3.localName == x3 : 3 == _3.nodeType)) {
+        t3 = _3, o4[s3] = null;
         break;
       }
     }
@@ -208,10 +208,10 @@
       t3 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
     }
     if (x3) {
-      if (a4 = "template" == x3 && t3.content || t3, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t3.attributes.length; s3++) M[(_2 = t3.attributes[s3]).name] = _2.value;
-      for (s3 in M) _2 = M[s3], "dangerouslySetInnerHTML" == s3 ? y2 = _2 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t3, s3, null, _2, u3);
-      for (s3 in $2) _2 = $2[s3], "children" == s3 ? w2 = _2 : "dangerouslySetInnerHTML" == s3 ? h3 = _2 : "value" == s3 ? k2 = _2 : "checked" == s3 ? b = _2 : l3 && "function" != typeof _2 || M[s3] === _2 || P(t3, s3, _2, M[s3], u3);
-      h3 ? (l3 || y2 && (h3.__html == y2.__html || h3.__html == t3.innerHTML) || (t3.innerHTML = h3.__html), r3.__k = []) : (y2 && (t3.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f4, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t3.removeAttribute(s3) : null == k2 || k2 === t3[s3] && ("progress" != x3 || k2) || P(t3, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t3[s3] && P(t3, s3, b, M[s3], u3));
+      if (a4 = "template" == x3 && t3.content || t3, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t3.attributes.length; s3++) M[(_3 = t3.attributes[s3]).name] = _3.value;
+      for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t3, s3, null, _3, u3);
+      for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t3, s3, _3, M[s3], u3);
+      h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t3.innerHTML) || (t3.innerHTML = h3.__html), r3.__k = []) : (y3 && (t3.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f4, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t3.removeAttribute(s3) : null == k2 || k2 === t3[s3] && ("progress" != x3 || k2) || P(t3, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t3[s3] && P(t3, s3, b, M[s3], u3));
     } else M === $2 || l3 && t3.data == $2 || (t3.data = $2);
     return t3;
   }
@@ -277,8 +277,15 @@
   var plural = (count, word) => `${count} ${word}${count === 1 ? "" : "s"}`;
   var list = (words) => words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
   var time = (at) => at.toLocaleTimeString("en-GB");
-  var nameOf = ({ label: label2, id }) => label2 || `class ${id}`;
-  var finding = (found) => `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %`;
+  var nameOf = ({ label: label2, id, track, track_label }) => `${track_label || label2 || `class ${id}`}${track === void 0 ? "" : ` #${track}`}`;
+  var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
+  var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
+  function eventText({ event, label: label2, track, zone, line, direction }) {
+    const what = event === "cross" ? `crossed ${line}, going ${direction}` : `${event === "enter" ? "entered" : "left"} ${zone ?? ""}`;
+    return `${label2} #${track} ${what}`.trim();
+  }
+  var sentence = (clause) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+  var shellWords = (words) => words.map((word) => /^[\w=,.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(" ");
 
   // src/feed.ts
   var MOST_ENTRIES = 100;
@@ -374,6 +381,49 @@
     return [...entries.map((entry) => ({ ...entry, at })).reverse(), ...old].slice(0, MOST_ENTRIES);
   }
 
+  // src/login.ts
+  var KEY = "hyps-user";
+  var current;
+  var currentUser = () => current;
+  function savedUser() {
+    try {
+      return JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? void 0;
+    } catch {
+      return void 0;
+    }
+  }
+  function saveUser(user) {
+    current = user;
+    try {
+      if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
+      else sessionStorage.removeItem(KEY);
+    } catch {
+    }
+  }
+
+  // src/gateway.ts
+  var NoGateway = class extends Error {
+  };
+  var asHeader = (value) => JSON.stringify(value).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  async function post(action, body, headers = {}) {
+    if (self !== top) throw new Error("the dashboard is embedded in another page; open it in its own tab to make changes");
+    const response = await fetch(`dashboard/${action}`, { method: "POST", body, headers: { ...headers, "Hyps-Login": asHeader(currentUser() ?? {}) } }).catch(() => void 0);
+    const reply = await response?.json().catch(() => void 0);
+    if (!reply) throw new NoGateway("the gateway did not reply; check that it is running, and whether the change took effect");
+    if (!response?.ok) throw new Error(String(reply.error).replace(/^hyps: /m, "").trim());
+    return reply;
+  }
+  var checkAccess = () => post("check");
+  var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
+  async function deploy(model, files) {
+    const sorted = [...files].sort(([a4], [b]) => a4 < b ? -1 : 1);
+    const body = new Blob(sorted.map(([, file]) => file));
+    const { max_model_bytes: limit } = await checkAccess();
+    if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
+    const upload = { model, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
+    return (await post("deploy", body, { "Hyps-Upload": asHeader(upload) })).output;
+  }
+
   // src/history.ts
   var label = ({ name, source, job }) => name || (source ? `a frame from ${source}` : `job ${job}`);
   function earlierEvents({ workers, models, jobs }, recent, at) {
@@ -396,9 +446,9 @@
   // src/leader.ts
   var Brokers = class {
     // by node
-    constructor(first, current = first) {
+    constructor(first, current2 = first) {
       this.first = first;
-      this.current = current;
+      this.current = current2;
     }
     first;
     current;
@@ -425,6 +475,7 @@
   var PIECE_BYTES = 3500;
   var PATIENCE_MS = 5e3;
   var CONTROL_TOPIC = "hyps/hub/control";
+  var RESULTS_TOPIC = "hyps/camera/+/result";
   var randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n2) => text + n2.toString(36), "");
   var Hub = class {
     constructor(url, listener, user) {
@@ -435,6 +486,7 @@
         protocolVersion: 5,
         clientId: `hyps-page-${randomName()}`,
         reconnectPeriod: 500,
+        resubscribe: false,
         connectTimeout: 5e3,
         keepalive: 10,
         properties: { maximumPacketSize: MOST_PACKET_BYTES },
@@ -452,6 +504,7 @@
     own;
     // below it replies and answers come
     requests = 0;
+    followsResults = false;
     connect() {
       const client = mqtt.connect(this.brokers.current, { ...this.options });
       client.on("connect", () => this.subscribe());
@@ -476,6 +529,14 @@
     subscribe() {
       const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state", CONTROL_TOPIC];
       this.client.subscribe(topics, { qos: 1 }, () => this.listener.connected());
+      this.followsResults = false;
+    }
+    followResults(wanted) {
+      if (wanted === this.followsResults) return;
+      this.followsResults = wanted;
+      if (wanted) this.client.subscribe(RESULTS_TOPIC, { qos: 0 }, () => {
+      });
+      else this.client.unsubscribe(RESULTS_TOPIC);
     }
     hear(topic, payload, packet) {
       const correlation = packet.properties?.correlationData;
@@ -491,6 +552,7 @@
         return isElsewhere ? this.move() : this.listener.changed();
       }
       if (topic.endsWith("/state")) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
+      if (topic.endsWith("/result")) return this.listener.result(JSON.parse(new TextDecoder().decode(payload)));
       const [, service, id] = topic.split("/");
       if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === "online");
       this.listener.changed();
@@ -507,7 +569,7 @@
       const decoder = new TextDecoder();
       const text = asked.pieces.map((bytes2) => decoder.decode(bytes2, { stream: true })).join("") + decoder.decode();
       const reply = JSON.parse(text);
-      if (reply.error && reply.kind) return asked.reject(new Error(reply.error));
+      if (reply.error && reply.kind) return asked.reject(new Error(reply.error, { cause: reply.kind }));
       asked.resolve(reply);
     }
     ask(what, more = {}) {
@@ -540,23 +602,6 @@
       return job;
     }
   };
-
-  // src/login.ts
-  var KEY = "hyps-user";
-  function savedUser() {
-    try {
-      return JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? void 0;
-    } catch {
-      return void 0;
-    }
-  }
-  function saveUser(user) {
-    try {
-      if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
-      else sessionStorage.removeItem(KEY);
-    } catch {
-    }
-  }
 
   // node_modules/preact/hooks/dist/hooks.mjs
   var t2;
@@ -597,6 +642,23 @@
       }
       return !f5 || c3;
     }))), f4.__;
+  }
+  function y2(n2, t3) {
+    var u3 = m2(3);
+    !e2.__s && C2(u3.__H, t3) && (u3.__P = true, u3.__ = n2, u3.u = t3, r2.__H.__h.push(u3));
+  }
+  function d2(n2, t3) {
+    var u3 = m2(4);
+    !e2.__s && C2(u3.__H, t3) && (u3.__P = false, u3.__ = n2, u3.u = t3, r2.__h.push(u3));
+  }
+  function _2(n2) {
+    return i2 = 5, A2(function() {
+      return { current: n2 };
+    }, []);
+  }
+  function A2(n2, t3) {
+    var r3 = m2(7);
+    return C2(r3.__H, t3) && (r3.__ = n2(), r3.__H = t3), r3.__;
   }
   function x2(n2) {
     for (var t3, r3 = [], u3 = function() {
@@ -680,6 +742,11 @@
   function B2(n2) {
     n2.__c = n2.__();
   }
+  function C2(n2, t3) {
+    return !n2 || n2.length != t3.length || t3.some(function(t4, r3) {
+      return !o2(t4, n2[r3]);
+    });
+  }
   function D2(n2, t3) {
     return "function" == typeof t3 ? t3(n2) : t3;
   }
@@ -687,21 +754,21 @@
   // src/filter.ts
   var MARGIN = 1e-6;
   var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
-  function encloses(polygon, [x3, y2]) {
+  function encloses(polygon, [x3, y3]) {
     const crossings = polygon.filter(([bx, by], i3) => {
       const [ax, ay] = polygon.at(i3 - 1) ?? [bx, by];
-      return ay > y2 !== by > y2 && x3 < ax + (bx - ax) * (y2 - ay) / (by - ay);
+      return ay > y3 !== by > y3 && x3 < ax + (bx - ax) * (y3 - ay) / (by - ay);
     });
     return crossings.length % 2 === 1;
   }
   function filtered(answer, { zones, thresholds }) {
-    const { picture, top, detections } = answer;
+    const { picture, top: top2, detections } = answer;
     const polygons = Object.values(zones);
     const isWeak = ({ label: label2, id, score = 0 }) => (label2 || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").some((name) => score < (thresholds[name.trim()] ?? 0));
     const isInZone = ({ box }) => polygons.length === 0 || box && picture && polygons.some(
       (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)])
     );
-    return { ...answer, top: top?.[0] && isWeak(top[0]) ? [] : top, detections: detections?.filter((found) => !isWeak(found) && isInZone(found)) };
+    return { ...answer, top: top2?.[0] && isWeak(top2[0]) ? [] : top2, detections: detections?.filter((found) => !isWeak(found) && isInZone(found)) };
   }
 
   // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
@@ -718,9 +785,9 @@
   // src/overlay.tsx
   var MAX_SHOWN = 20;
   var LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
-  var colourOf = (id) => `hsl(${(50 + id * 137) % 360} 100% 65%)`;
-  function stripesOf({ box: [x1, y1, x22, y2], width, height, runs }) {
-    const [across, down] = [(x22 - x1) / width, (y2 - y1) / height];
+  var colourOf = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
+  function stripesOf({ box: [x1, y1, x22, y22], width, height, runs }) {
+    const [across, down] = [(x22 - x1) / width, (y22 - y1) / height];
     const stripes = [];
     let at = 0;
     for (const [i3, run] of runs.entries()) {
@@ -740,7 +807,7 @@
     return /* @__PURE__ */ a3("rect", { x: -size[0] / 2, y: -size[1] / 2, width: size[0], height: size[1], transform });
   }
   function Keypoints({ found: { keypoints = [] }, radius }) {
-    const points = keypoints.map(([x3, y2, confidence = 1]) => confidence >= 0.5 ? { x: x3, y: y2 } : null);
+    const points = keypoints.map(([x3, y3, confidence = 1]) => confidence >= 0.5 ? { x: x3, y: y3 } : null);
     const limbs = points.length === 17 ? LIMBS.map((ends) => ends.map((i3) => points[i3])) : [];
     return /* @__PURE__ */ a3($, { children: [
       limbs.map(([a4, b]) => a4 && b && /* @__PURE__ */ a3("line", { x1: a4.x, y1: a4.y, x2: b.x, y2: b.y })),
@@ -751,27 +818,29 @@
     const labels = [];
     for (const found of findings) {
       const widest = found.mask && stripesOf(found.mask).sort((a4, b) => b.w - a4.w)[0];
-      const [left, top] = found.box ?? [widest?.x ?? 0, (widest?.y ?? 0) + size];
+      const [left, top2] = found.box ?? [widest?.x ?? 0, (widest?.y ?? 0) + size];
       const length = 0.7 * size * nameOf(found).length;
       const x3 = Math.max(0, Math.min(left, width - length));
-      const y2 = [0, 1, 2, -1, 3].map((lines) => Math.max(size, Math.min(top + lines * 1.1 * size, height))).find((row) => !labels.some((other) => Math.abs(other.y - row) < size && x3 < other.x + other.length && other.x < x3 + length));
-      if (y2 !== void 0) labels.push({ x: x3, y: y2, length, found });
+      const y3 = [0, 1, 2, -1, 3].map((lines) => Math.max(size, Math.min(top2 + lines * 1.1 * size, height))).find((row) => !labels.some((other) => Math.abs(other.y - row) < size && x3 < other.x + other.length && other.x < x3 + length));
+      if (y3 !== void 0) labels.push({ x: x3, y: y3, length, found });
     }
     return labels;
   }
-  function Overlay({ answer, zones = {} }) {
+  function Overlay({ answer, camera }) {
     if (!answer.picture) return null;
     const { width, height } = answer.picture;
     const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
     const size = width / 24;
+    const inPixels = (points) => points.map(([x3, y3]) => `${x3 * width},${y3 * height}`).join(" ");
     return /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: [
-      Object.entries(zones).map(([name, points]) => /* @__PURE__ */ a3("polygon", { points: points.map(([x3, y2]) => `${x3 * width},${y2 * height}`).join(" "), children: /* @__PURE__ */ a3("title", { children: name }) }, name)),
-      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found.id) }, children: [
-        found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y2, w: w2, h: h3 }) => `M${x3} ${y2}h${w2}v${h3}h${-w2}z`).join("") }),
+      Object.entries(camera?.zones ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "zone", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
+      Object.entries(camera?.lines ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polyline", { class: "line", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
+      findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
+        found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y3, w: w2, h: h3 }) => `M${x3} ${y3}h${w2}v${h3}h${-w2}z`).join("") }),
         /* @__PURE__ */ a3(Outline, { found }),
         /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
       ] }, i3)),
-      labelsOf(findings, width, height, size).map(({ x: x3, y: y2, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y2 - size / 5, "font-size": size, style: { color: colourOf(found.id) }, children: nameOf(found) }))
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": size, style: { color: colourOf(found) }, children: nameOf(found) }))
     ] });
   }
 
@@ -783,19 +852,26 @@
     return job.top?.[0] ? finding(job.top[0]) : job.top ? "nothing found" : job.state;
   }
   var MOST_SHOWN = 14;
-  var Jobs = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: "jobs", children: state2.cluster?.jobs.slice(0, MOST_SHOWN).map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
-    /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
-    /* @__PURE__ */ a3(
-      "progress",
-      {
-        value: job.stored,
-        max: Math.max(1, job.partitions),
-        "aria-label": `${job.stored} of ${plural(job.partitions, "partition")} stored`
-      }
-    ),
-    /* @__PURE__ */ a3("span", { class: "outcome", children: outcome(job) }),
-    /* @__PURE__ */ a3("span", { class: "number", children: job.state === "done" ? duration(job.latency_ms) : "" })
-  ] }, job.job)) });
+  function Jobs({ state: state2, actions: actions2 }) {
+    const list2 = _2(null);
+    const shown = _2([]);
+    const latest = state2.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
+    const isHeld = state2.job || list2.current?.querySelector(":focus-visible");
+    shown.current = isHeld ? shown.current.map((old) => latest.find(({ job }) => job === old.job) ?? old) : latest;
+    return /* @__PURE__ */ a3("ul", { class: "jobs", ref: list2, children: shown.current.map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
+      /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
+      /* @__PURE__ */ a3(
+        "progress",
+        {
+          value: job.stored,
+          max: Math.max(1, job.partitions),
+          "aria-label": `${job.stored} of ${plural(job.partitions, "partition")} stored`
+        }
+      ),
+      /* @__PURE__ */ a3("span", { class: "outcome", children: outcome(job) }),
+      /* @__PURE__ */ a3("span", { class: "number", children: job.state === "done" ? duration(job.latency_ms) : "" })
+    ] }, job.job)) });
+  }
   function spansOf({ timeline }) {
     const spans = [];
     for (const { event, ms, partition, worker = "", detail = "" } of timeline) {
@@ -835,14 +911,14 @@
       ] })
     ] });
   }
-  function Framed({ src, answer, alt, zones }) {
+  function Framed({ src, answer, alt, camera }) {
     return /* @__PURE__ */ a3("span", { class: "framed", children: [
       /* @__PURE__ */ a3("img", { src, alt, onError: (event) => {
         event.currentTarget.hidden = true;
       }, onLoad: (event) => {
         event.currentTarget.hidden = false;
       } }),
-      answer && /* @__PURE__ */ a3(Overlay, { answer, zones })
+      answer && /* @__PURE__ */ a3(Overlay, { answer, camera })
     ] });
   }
 
@@ -890,12 +966,13 @@
 
   // src/cameras.tsx
   var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", idle: "Idle", silent: "Not reporting" };
-  function Card({ source: { name, model, health, fps, ageMs, camera }, picture }) {
-    const answer = picture && camera ? filtered(picture, camera) : picture;
+  function Card({ source: { key: key2, name, model, health, fps, ageMs, camera }, state: state2, actions: actions2 }) {
+    const picture = state2.pictures.get(key2);
+    const answer = picture && camera ? state2.tracks.of(picture) ?? filtered(picture, camera) : picture;
     const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === "online" && "rate unknown";
     const age = ageMs === void 0 ? "no frames yet" : `last frame ${ageMs < 1e3 ? "< 1 s" : duration(ageMs)} ago`;
     return /* @__PURE__ */ a3("li", { class: `camera ${health}`, children: [
-      picture && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer, zones: camera?.zones, alt: `the latest image from ${name}` }),
+      picture && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer, camera, alt: `the latest image from ${name}` }),
       /* @__PURE__ */ a3("div", { children: [
         /* @__PURE__ */ a3("h3", { children: [
           name,
@@ -907,24 +984,355 @@
         health === "online" && camera?.asked_fps !== void 0 && /* @__PURE__ */ a3("p", { class: "dim", children: ratesOf(camera) }),
         health === "failed" && /* @__PURE__ */ a3("p", { class: "bad", children: camera?.problem }),
         health === "silent" && /* @__PURE__ */ a3("p", { class: "warning", children: "The camera was removed, or its gateway is unreachable." }),
-        camera?.warnings.map((warning) => /* @__PURE__ */ a3("p", { class: "warning", children: warning }, warning))
+        camera?.warnings.map((warning) => /* @__PURE__ */ a3("p", { class: "warning", children: warning }, warning)),
+        camera && /* @__PURE__ */ a3("p", { class: "buttons hint", children: [
+          /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Zones and lines of ${name}`, onClick: () => actions2.showForm({ kind: "edit-camera", camera }), children: "Zones and lines" }),
+          /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Remove ${name}`, onClick: () => actions2.showForm({ kind: "remove-camera", camera }), children: "Remove" })
+        ] })
       ] })
     ] });
   }
-  function Cameras({ sources, state: state2 }) {
+  function Cameras({ sources, state: state2, actions: actions2 }) {
     if (sources.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: [
-      "Add a camera with ",
+      "There are no cameras yet. Add one here, or with ",
       /* @__PURE__ */ a3("code", { children: "hyps camera add NAME URL" }),
       "."
     ] });
     return /* @__PURE__ */ a3($, { children: [
-      /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, picture: state2.pictures.get(source.key) }, source.key)) }),
+      /* @__PURE__ */ a3("ul", { class: "cameras", children: sources.map((source) => /* @__PURE__ */ a3(Card, { source, state: state2, actions: actions2 }, source.key)) }),
       state2.picturesAllowed === false && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
         "Images are off. To show them, start the hub with ",
         /* @__PURE__ */ a3("code", { children: "HYPS_SHOW_PICTURES=true" }),
         "."
       ] })
     ] });
+  }
+
+  // src/events.tsx
+  function Card2({ event, camera, jpeg }) {
+    const { track, label: label2, score, box, picture } = event;
+    const at = new Date(event.captured_unix_ms);
+    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box }] };
+    return /* @__PURE__ */ a3("li", { class: "event", "data-sequence": event.sequence, children: [
+      jpeg && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, alt: `${label2} at ${camera}` }),
+      /* @__PURE__ */ a3("p", { children: eventText(event) }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        /* @__PURE__ */ a3("time", { dateTime: at.toISOString(), children: dateAndTime(at) }),
+        " ",
+        camera
+      ] })
+    ] });
+  }
+  function CameraEvents({ state: state2, actions: actions2 }) {
+    const { eventFilter: filter, eventPage: { events, more, problem } } = state2;
+    const { pages, ...conditions } = filter;
+    const narrow = (change2) => actions2.filterEvents({ ...filter, ...change2, pages: [] });
+    const turnTo = (other) => actions2.filterEvents({ ...filter, pages: other });
+    const displayName = (name) => state2.reports.get(name)?.camera.display_name || name;
+    const cameras = [.../* @__PURE__ */ new Set([...state2.reports.keys(), ...events.map(({ camera }) => camera), filter.name ?? ""])].filter(Boolean).sort();
+    const last = events.at(-1);
+    const lacksPictures = events.some(({ event }) => event !== "leave") && !events.some(({ has_picture }) => has_picture);
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("div", { class: "filters", role: "search", children: [
+        /* @__PURE__ */ a3("label", { children: [
+          "Camera",
+          /* @__PURE__ */ a3("select", { onChange: (event) => narrow({ name: event.currentTarget.value || void 0 }), children: [
+            /* @__PURE__ */ a3("option", { value: "", children: "All" }),
+            cameras.map((name) => /* @__PURE__ */ a3("option", { value: name, children: displayName(name) }, name))
+          ] })
+        ] }),
+        /* @__PURE__ */ a3("label", { children: [
+          "Label ",
+          /* @__PURE__ */ a3("input", { type: "search", list: "labels", placeholder: "All", onInput: (event) => narrow({ label: event.currentTarget.value.trim() || void 0 }) })
+        ] }),
+        /* @__PURE__ */ a3("label", { children: [
+          "From ",
+          /* @__PURE__ */ a3("input", { type: "datetime-local", onInput: (event) => narrow({ since_unix_ms: Date.parse(event.currentTarget.value) || void 0 }) })
+        ] }),
+        /* @__PURE__ */ a3("label", { children: [
+          "Until ",
+          /* @__PURE__ */ a3("input", { type: "datetime-local", onInput: (event) => narrow({ until_unix_ms: Date.parse(event.currentTarget.value) || void 0 }) })
+        ] }),
+        /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label: label2 }) => label2))].sort().map((label2) => /* @__PURE__ */ a3("option", { value: label2 }, label2)) })
+      ] }),
+      problem && /* @__PURE__ */ a3("p", { class: "warning", children: problem }),
+      !problem && !last && /* @__PURE__ */ a3("p", { class: "dim", children: Object.values(conditions).some(Boolean) ? "No event matches these filters." : "No object has entered or left yet." }),
+      /* @__PURE__ */ a3("ul", { class: "events", children: events.map((event) => /* @__PURE__ */ a3(Card2, { event, camera: displayName(event.camera), jpeg: state2.eventPictures.get(event.id) }, event.sequence)) }),
+      lacksPictures && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+        "These events have no images. The hub stores them only with its setting ",
+        /* @__PURE__ */ a3("code", { children: "store_event_pictures" }),
+        "."
+      ] }),
+      (more || pages.length > 0) && /* @__PURE__ */ a3("p", { class: "buttons hint", children: [
+        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": pages.length === 0, onClick: () => turnTo(pages.slice(0, -1)), children: "Newer" }),
+        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": !more, onClick: () => more && last && last.sequence !== pages.at(-1) && turnTo([...pages, last.sequence]), children: "Older" })
+      ] })
+    ] });
+  }
+
+  // src/panel.tsx
+  var GATEWAY_PORT = 32168;
+  var closePanelOf = (element) => element?.closest("dialog")?.close();
+  function Panel({ title, onClose, children }) {
+    const dialog = _2(null);
+    d2(() => dialog.current?.showModal(), []);
+    return /* @__PURE__ */ a3("dialog", { ref: dialog, "aria-labelledby": "panel", onClose, children: [
+      /* @__PURE__ */ a3("header", { children: [
+        /* @__PURE__ */ a3("h2", { id: "panel", children: title }),
+        /* @__PURE__ */ a3("button", { class: "button", onClick: () => closePanelOf(dialog.current), children: "Close" })
+      ] }),
+      children
+    ] });
+  }
+  function Refusal({ reason }) {
+    const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;
+    return /* @__PURE__ */ a3("div", { class: "advice", role: "note", children: reason instanceof NoGateway ? /* @__PURE__ */ a3("p", { children: [
+      "No gateway answers at this address, so the dashboard cannot make changes. Open the gateway’s address, which is usually ",
+      /* @__PURE__ */ a3("a", { href: gateway, children: gateway }),
+      "."
+    ] }) : /* @__PURE__ */ a3("p", { children: sentence(reason.message) }) });
+  }
+  function ActionForm({ submit, command, run, children }) {
+    const [refusal, setRefusal] = s2();
+    const [phase, setPhase] = s2("editing");
+    const [message, setMessage] = s2("");
+    const button = _2(null);
+    y2(() => void checkAccess().catch(setRefusal), []);
+    const onSubmit = async (event) => {
+      event.preventDefault();
+      if (phase === "done") return closePanelOf(button.current);
+      if (phase === "running" || refusal) return;
+      setPhase("running");
+      try {
+        setMessage(await run(new FormData(event.target)));
+        setPhase("done");
+        button.current?.focus();
+      } catch (error) {
+        setMessage(error.message);
+        setPhase("editing");
+      }
+    };
+    return /* @__PURE__ */ a3("form", { class: "action", onSubmit, children: [
+      refusal && /* @__PURE__ */ a3(Refusal, { reason: refusal }),
+      phase !== "done" && children,
+      phase === "editing" && message && /* @__PURE__ */ a3("p", { class: "output bad", role: "alert", children: message }),
+      /* @__PURE__ */ a3("p", { class: "output", role: "status", children: phase === "done" ? message : phase === "running" && "Working…" }),
+      refusal ? /* @__PURE__ */ a3("div", { class: "advice", children: [
+        "An operator can run this command:",
+        /* @__PURE__ */ a3("pre", { children: shellWords(["hyps", ...command]) })
+      ] }) : /* @__PURE__ */ a3("button", { ref: button, class: "button primary", "aria-disabled": phase === "running", children: phase === "done" ? "Done" : submit })
+    ] });
+  }
+
+  // src/shapes.ts
+  var shapesOf = ({ zones, lines = {} }) => [
+    ...Object.entries(zones).map(([name, points]) => ({ kind: "zone", name, text: points.join() })),
+    ...Object.entries(lines).map(([name, points]) => ({ kind: "line", name, text: points.join() }))
+  ];
+  function newShape(kind, others) {
+    let number = 1;
+    while (others.some(({ name }) => name === `${kind}${number}`)) number++;
+    return { kind, name: `${kind}${number}`, text: "" };
+  }
+  function pointsOf({ text }) {
+    const numbers = text.split(",").map(parseFloat);
+    return numbers.map((x3, i3) => [x3, numbers[i3 + 1] ?? NaN]).filter((point, i3) => i3 % 2 === 0 && point.every(Number.isFinite));
+  }
+  var rounded = (fraction) => Number(Math.min(Math.max(fraction, 0), 1).toFixed(3));
+  function withPoint(shape, [x3, y3], index) {
+    const points = pointsOf(shape);
+    if (index === void 0 && shape.kind === "line" && points.length >= 2) points.length = 0;
+    points[index ?? points.length] = [rounded(x3), rounded(y3)];
+    return { ...shape, text: points.join() };
+  }
+  var withoutLastPoint = (shape) => ({ ...shape, text: pointsOf(shape).slice(0, -1).join() });
+  var definitionOf = ({ name, text }) => `${name}=${text.replace(/\s/g, "")}`;
+
+  // src/zones.tsx
+  function Canvas({ picture, shapes, selected, onPoint }) {
+    const canvas = _2(null);
+    const pointAt = ({ clientX, clientY }) => {
+      const { x: x3, y: y3, width: width2, height: height2 } = canvas.current?.getBoundingClientRect() ?? new DOMRect();
+      return [(clientX - x3) / width2, (clientY - y3) / height2];
+    };
+    const { width = 16, height = 9 } = picture?.picture ?? {};
+    return /* @__PURE__ */ a3("div", { ref: canvas, class: "canvas", style: { "--ratio": width / height }, onClick: (event) => onPoint(pointAt(event)), children: [
+      picture && /* @__PURE__ */ a3("img", { src: `data:image/jpeg;base64,${picture.jpeg}`, alt: "the camera’s latest image" }),
+      /* @__PURE__ */ a3("svg", { viewBox: "0 0 1 1", preserveAspectRatio: "none", "aria-hidden": "true", children: shapes.map((shape) => /* @__PURE__ */ a3("polygon", { class: `${shape.kind} ${shape === selected ? "selected" : ""}`, points: pointsOf(shape).join(" ") })) }),
+      selected && pointsOf(selected).map(([x3, y3], i3) => /* @__PURE__ */ a3(
+        "span",
+        {
+          class: "handle",
+          style: { left: `${100 * x3}%`, top: `${100 * y3}%` },
+          onClick: (event) => event.stopPropagation(),
+          onPointerDown: (event) => event.currentTarget.setPointerCapture(event.pointerId),
+          onPointerMove: (event) => event.currentTarget.hasPointerCapture(event.pointerId) && onPoint(pointAt(event), i3)
+        },
+        i3
+      ))
+    ] });
+  }
+  function ZoneEditor({ camera, picture }) {
+    const [shapes, setShapes] = s2(() => shapesOf(camera));
+    const [index, select] = s2(0);
+    const addZone = _2(null);
+    const selected = shapes[index];
+    const edit = (at, change2) => setShapes((all) => all.map((shape, i3) => i3 === at ? change2(shape) : shape));
+    const add = (kind) => {
+      setShapes([...shapes, newShape(kind, shapes)]);
+      select(shapes.length);
+    };
+    const remove = (at) => {
+      addZone.current?.focus();
+      setShapes(shapes.filter((_3, i3) => i3 !== at));
+      select(0);
+    };
+    const definitions = (kind) => shapes.filter((shape) => shape.kind === kind).map(definitionOf);
+    return /* @__PURE__ */ a3(
+      ActionForm,
+      {
+        submit: "Save",
+        command: ["camera", "edit", camera.name, ...shapes.flatMap((shape) => [`--${shape.kind}`, definitionOf(shape)])],
+        run: () => perform("edit-camera", { name: camera.name, zone: definitions("zone"), line: definitions("line") }),
+        children: [
+          /* @__PURE__ */ a3("p", { class: "buttons", children: [
+            /* @__PURE__ */ a3("button", { type: "button", class: "button", ref: addZone, autofocus: true, onClick: () => add("zone"), children: "Add zone" }),
+            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("line"), children: "Add line" }),
+            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => edit(index, withoutLastPoint), children: "Undo point" })
+          ] }),
+          /* @__PURE__ */ a3(Canvas, { picture, shapes, selected, onPoint: (point, at) => edit(index, (shape) => withPoint(shape, point, at)) }),
+          /* @__PURE__ */ a3("p", { class: "dim", children: [
+            selected ? `Click the ${selected.kind === "zone" ? "corners" : "two ends"} of ${selected.name}, or drag a point. ` : "Add a zone or a line. ",
+            "An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored."
+          ] }),
+          !picture && /* @__PURE__ */ a3("p", { class: "warning", children: [
+            "There is no image. It needs a camera that is live, and the hub’s setting ",
+            /* @__PURE__ */ a3("code", { children: "show_pictures" }),
+            "."
+          ] }),
+          /* @__PURE__ */ a3("ul", { class: "shapes", children: shapes.map((shape, i3) => /* @__PURE__ */ a3("li", { class: i3 === index ? "selected" : "", onFocusIn: () => select(i3), children: [
+            /* @__PURE__ */ a3("label", { children: [
+              shape.kind === "zone" ? "Zone" : "Line",
+              /* @__PURE__ */ a3("input", { required: true, value: shape.name, onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, name: value })) })
+            ] }),
+            /* @__PURE__ */ a3("label", { children: [
+              "Points",
+              /* @__PURE__ */ a3("input", { required: true, value: shape.text, placeholder: "X,Y,X,Y from 0 to 1", onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, text: value })) })
+            ] }),
+            /* @__PURE__ */ a3("button", { type: "button", class: "button", "aria-label": `Delete ${shape.name}`, onClick: () => remove(i3), children: "Delete" })
+          ] }, i3)) })
+        ]
+      }
+    );
+  }
+
+  // src/forms.tsx
+  function AddCamera({ state: state2 }) {
+    const [name, setName] = s2("");
+    const models = state2.cluster?.models ?? [];
+    const gateways = state2.cluster?.status.gateways?.filter(({ online }) => online) ?? [];
+    const exists = state2.reports.has(name);
+    return /* @__PURE__ */ a3(
+      ActionForm,
+      {
+        submit: exists ? "Replace" : "Add",
+        command: ["camera", "add", name || "NAME", "ADDRESS"],
+        run: (fields) => perform("add-camera", Object.fromEntries(fields)),
+        children: [
+          /* @__PURE__ */ a3("label", { children: [
+            "Name ",
+            /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "door", onInput: (event) => setName(event.currentTarget.value) })
+          ] }),
+          exists && /* @__PURE__ */ a3("p", { class: "warning", children: [
+            "This replaces the camera ",
+            name,
+            ", including its zones and lines."
+          ] }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Address ",
+            /* @__PURE__ */ a3("input", { name: "address", required: true, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
+          ] }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Model ",
+            /* @__PURE__ */ a3("select", { name: "model", children: models.map((model) => /* @__PURE__ */ a3("option", { children: model.name }, model.name)) })
+          ] }),
+          models.length === 0 && /* @__PURE__ */ a3("p", { class: "warning", children: "Deploy a model first." }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Frames per second (optional) ",
+            /* @__PURE__ */ a3("input", { name: "fps", type: "number", min: "0.01", max: "60", step: "any" })
+          ] }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Display name (optional) ",
+            /* @__PURE__ */ a3("input", { name: "display-name" })
+          ] }),
+          gateways.length > 1 && /* @__PURE__ */ a3("label", { children: [
+            "Gateway",
+            /* @__PURE__ */ a3("select", { name: "on", children: [
+              /* @__PURE__ */ a3("option", { value: "", children: "Any" }),
+              gateways.map((gateway) => /* @__PURE__ */ a3("option", { children: gateway.name }, gateway.name))
+            ] })
+          ] })
+        ]
+      }
+    );
+  }
+  async function deployFiles(fields) {
+    const chosen = fields.getAll("files");
+    const models = chosen.filter((file) => /\.onnx$/i.test(file.name));
+    if (!models[0] || models.length > 1) throw new Error("Choose exactly one .onnx file, together with the files that belong to it.");
+    const name = String(fields.get("name")) || models[0].name.slice(0, -".onnx".length);
+    const endings = { onnx: "onnx", txt: "labels.txt", yaml: "yaml", yml: "yaml" };
+    const files = new Map(chosen.map((file) => {
+      const ending = endings[file.name.replace(/.*\./, "").toLowerCase()];
+      return [ending ? `${name}.${ending}` : file.name, file];
+    }));
+    if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
+    return deploy(`${name}.onnx`, files);
+  }
+  var Deploy = () => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx"], run: deployFiles, children: [
+    /* @__PURE__ */ a3("label", { children: [
+      "Files ",
+      /* @__PURE__ */ a3("input", { name: "files", type: "file", multiple: true, required: true, autofocus: true })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Name (optional) ",
+      /* @__PURE__ */ a3("input", { name: "name" })
+    ] }),
+    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. A model of the same name is replaced." })
+  ] });
+  function contentOf(form, state2, actions2) {
+    switch (form.kind) {
+      case "add-camera":
+        return { title: "Add a camera", body: /* @__PURE__ */ a3(AddCamera, { state: state2 }) };
+      case "deploy":
+        return { title: "Deploy a model", body: /* @__PURE__ */ a3(Deploy, {}) };
+      case "edit-camera": {
+        const { camera } = form;
+        const picture = state2.pictures.get(keyOf({ model: camera.model, source: camera.name }));
+        return { title: `Zones and lines of ${camera.display_name || camera.name}`, body: /* @__PURE__ */ a3(ZoneEditor, { camera, picture }) };
+      }
+      case "remove-camera": {
+        const { name } = form.camera;
+        const run = async () => {
+          const output = await perform("remove-camera", { name });
+          actions2.forget(form.camera);
+          return output;
+        };
+        const text = /* @__PURE__ */ a3("p", { children: "The cluster stops reading this camera, and forgets its address, zones and lines." });
+        return { title: `Remove ${name}`, body: /* @__PURE__ */ a3(ActionForm, { submit: "Remove", command: ["camera", "remove", name], run, children: text }) };
+      }
+      default: {
+        const { kind, worker } = form;
+        const [verb, options, text] = kind === "drain" ? ["Drain", [], "Its partitions move to the other workers, so that you can stop it without interrupting a job."] : ["Resume", ["--undo"], "The worker may hold partitions again."];
+        const run = () => perform(kind, { name: worker });
+        return { title: `${verb} ${worker}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["drain", ...options, worker], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
+      }
+    }
+  }
+  function FormPanel({ form, state: state2, actions: actions2 }) {
+    const { title, body } = contentOf(form, state2, actions2);
+    return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
   }
 
   // src/hour.tsx
@@ -980,7 +1388,7 @@
     }
     return stages;
   }
-  function Card2({ partition, copies, state: state2 }) {
+  function Card3({ partition, copies, state: state2 }) {
     const { name, kind, layers, weight_bytes } = partition;
     const old = state2.previous?.copies.find((copy) => copy.plan === copies[0]?.plan && copy.partition === name);
     const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
@@ -1011,7 +1419,7 @@
       const size = stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0);
       return /* @__PURE__ */ a3("li", { class: "stage", children: [
         /* @__PURE__ */ a3("ul", { class: stage.length > 8 ? "many" : "", children: stage.map((partition) => /* @__PURE__ */ a3(
-          Card2,
+          Card3,
           {
             partition,
             state: state2,
@@ -1042,11 +1450,12 @@
     /* @__PURE__ */ a3("span", { class: "number", children: text }),
     /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
   ] });
-  function Card3({ worker, state: state2 }) {
+  function Card4({ worker, state: state2, actions: actions2 }) {
     const { id, online, draining, zone, problem, reputation } = worker;
     const isOnline = online && !state2.gone.has(id);
     const load = loadOf(worker, state2);
     const what = !isOnline ? "offline" : reputation.quarantined ? "quarantined" : draining ? "draining" : worker.tasks ? "busy" : "ready";
+    const verb = draining ? "Resume" : "Drain";
     return /* @__PURE__ */ a3("li", { class: `worker ${what}`, "data-worker": id, children: [
       /* @__PURE__ */ a3("h3", { children: [
         id,
@@ -1067,18 +1476,20 @@
         worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`,
         reputation.lies > 0 && `, incorrect results: ${reputation.lies}`
       ] }),
-      problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
+      problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem }),
+      /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
     ] });
   }
-  var Workers = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2 }, worker.id)) });
+  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card4, { worker, state: state2, actions: actions2 }, worker.id)) });
 
   // src/page.tsx
-  function Section({ title, wide, extra, children }) {
+  function Section({ title, wide, extra, button, children }) {
     const id = title.toLowerCase().replace(/ /g, "-");
     return /* @__PURE__ */ a3("section", { "aria-labelledby": id, class: wide ? "wide" : "", children: [
       /* @__PURE__ */ a3("header", { children: [
         /* @__PURE__ */ a3("h2", { id, children: title }),
-        extra
+        extra,
+        button && /* @__PURE__ */ a3("button", { class: "button", onClick: button.onClick, children: button.text })
       ] }),
       children
     ] });
@@ -1192,7 +1603,7 @@
       }
     );
   }
-  var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "events", children: [
+  var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "cluster-events", children: [
     state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No recent events." }),
     state2.feed.map(({ at, text, bad, undated }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
       /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : time(at) }),
@@ -1222,7 +1633,7 @@
     const models = cluster.models.map(({ name }) => name);
     const model = models.find((name) => name === state2.shown) ?? models[0];
     const now = performance.now();
-    const plain = state2.latest.filter((latest) => models.includes(latest.model)).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
+    const plain = state2.latest.filter((latest) => models.includes(latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
     const written = cluster.status.disk_written_bytes_per_day;
     const disk = written !== void 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
       (written / 1e9).toFixed(1),
@@ -1231,35 +1642,68 @@
     const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
     return /* @__PURE__ */ a3("main", { children: [
       /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
-      /* @__PURE__ */ a3(Section, { title: "Cameras", wide: true, extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }), children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Plan", wide: true, extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }), children: model ? /* @__PURE__ */ a3(Plan, { state: state2, model }) : /* @__PURE__ */ a3("p", { children: [
-        "No model is deployed: ",
-        /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
-      ] }) }),
-      /* @__PURE__ */ a3(Section, { title: "Workers", wide: true, children: /* @__PURE__ */ a3(Workers, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Jobs", children: [
-        /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }),
-        job && /* @__PURE__ */ a3("div", { class: "job", children: [
-          /* @__PURE__ */ a3("h3", { children: [
-            job.name || job.job,
-            " ",
-            /* @__PURE__ */ a3("button", { onClick: () => actions2.open(), children: "Close" })
-          ] }),
-          /* @__PURE__ */ a3(Timeline, { job })
-        ] })
-      ] }),
+      /* @__PURE__ */ a3(
+        Section,
+        {
+          title: "Cameras",
+          wide: true,
+          extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }),
+          button: { text: "Add camera", onClick: () => actions2.showForm({ kind: "add-camera" }) },
+          children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2, actions: actions2 })
+        }
+      ),
+      state2.hasCameraEvents && /* @__PURE__ */ a3(Section, { title: "Camera events", wide: true, children: /* @__PURE__ */ a3(CameraEvents, { state: state2, actions: actions2 }) }),
+      /* @__PURE__ */ a3(
+        Section,
+        {
+          title: "Plan",
+          wide: true,
+          extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }),
+          button: { text: "Deploy model", onClick: () => actions2.showForm({ kind: "deploy" }) },
+          children: model ? /* @__PURE__ */ a3(Plan, { state: state2, model }) : /* @__PURE__ */ a3("p", { children: [
+            "No model is deployed: ",
+            /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
+          ] })
+        }
+      ),
+      /* @__PURE__ */ a3(Section, { title: "Workers", wide: true, children: /* @__PURE__ */ a3(Workers, { state: state2, actions: actions2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Cluster events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Jobs", children: /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
       model && /* @__PURE__ */ a3(Section, { title: "Try an image", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
       /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
-      state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) })
+      state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
+      job && /* @__PURE__ */ a3(Panel, { title: job.name || job.job, onClose: () => actions2.open(), children: /* @__PURE__ */ a3("div", { class: "job", children: /* @__PURE__ */ a3(Timeline, { job }) }) }),
+      state2.form && /* @__PURE__ */ a3(FormPanel, { form: state2.form, state: state2, actions: actions2 })
     ] });
   }
+
+  // src/tracks.ts
+  var MAX_RESULTS = 200;
+  var MAX_FOLLOWED_FPS = 60;
+  var Tracks = class {
+    byJob = /* @__PURE__ */ new Map();
+    add({ job, detections }, shown) {
+      if (!detections) return;
+      this.byJob.delete(job);
+      this.byJob.set(job, detections);
+      for (const oldest of this.byJob.keys()) {
+        if (this.byJob.size <= MAX_RESULTS) break;
+        if (!shown.some((answer) => answer.job === oldest)) this.byJob.delete(oldest);
+      }
+    }
+    of(answer) {
+      const detections = this.byJob.get(answer.job);
+      return detections && { ...answer, detections };
+    }
+  };
 
   // src/main.tsx
   var LOOK_MS = 500;
   var LOOK_AT_REST_MS = 5e3;
   var PICTURES_MS = 1e3;
   var HOUR_MS = 5e3;
+  var EVENTS_MS = 2e3;
+  var EVENTS_PER_PAGE = 12;
   var RECENT_JOBS = 100;
   var THUMBNAILS_PER_POLL = 2;
   var THUMBNAIL_PIXELS = 640;
@@ -1275,7 +1719,12 @@
     pictures: /* @__PURE__ */ new Map(),
     reports: /* @__PURE__ */ new Map(),
     latest: [],
-    recent: []
+    recent: [],
+    tracks: new Tracks(),
+    removed: /* @__PURE__ */ new Map(),
+    eventFilter: { pages: [] },
+    eventPage: { events: [], more: false },
+    eventPictures: /* @__PURE__ */ new Map()
   };
   var services = /* @__PURE__ */ new Map();
   var hub;
@@ -1343,6 +1792,8 @@
       return;
     }
     noteSources(reply.pictures);
+    const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
+    hub.followResults(!document.hidden && cameraFps <= MAX_FOLLOWED_FPS);
     const order = [...state.pictures.keys()];
     const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
     let budget = document.hidden ? 0 : THUMBNAILS_PER_POLL;
@@ -1359,13 +1810,33 @@
     }
     change({ picturesAllowed: true });
   }
+  async function lookAtEvents() {
+    const filter = state.eventFilter;
+    const { pages, ...conditions } = filter;
+    const page = await hub.ask("events", { ...conditions, before: pages.at(-1), most: EVENTS_PER_PAGE }).catch((error) => {
+      if (error.cause === void 0) return state.eventPage;
+      const advice = error.cause === "invalid" ? " If the hub runs an earlier release, upgrade it." : "";
+      return { events: [], more: false, problem: `The hub cannot list events: ${error.message}.${advice}` };
+    });
+    if (filter !== state.eventFilter) return;
+    const eventPictures = new Map([...state.eventPictures].filter(([id]) => page.events.some((event) => event.id === id)));
+    change({ eventPage: page, eventPictures, hasCameraEvents: state.hasCameraEvents || state.reports.size > 0 || page.events.length > 0 });
+    for (const { id, has_picture } of page.events) {
+      if (document.hidden || filter !== state.eventFilter) break;
+      if (!has_picture || eventPictures.has(id)) continue;
+      const picture = await hub.ask("event_picture", { name: id }).catch(() => void 0);
+      if (picture) change({ eventPictures: eventPictures.set(id, picture.jpeg) });
+    }
+  }
   async function lookAtJobs() {
     const { sent, job } = state;
     if (sent && !sent.refused && !isOver(sent.whole)) {
       const whole = await hub.ask("job", { name: sent.job }).catch(() => void 0);
       if (state.sent === sent) change({ sent: Object.assign(sent, { whole }) });
     }
-    if (job && !isOver(job)) change({ job: await hub.ask("job", { name: job.job }) });
+    if (!job || isOver(job)) return;
+    const current2 = await hub.ask("job", { name: job.job });
+    if (state.job === job) change({ job: current2 });
   }
   var isOver = (job) => job !== void 0 && ["done", "failed", "superseded"].includes(job.state);
   function repeat(look, pause) {
@@ -1388,6 +1859,10 @@
     return run;
   }
   var whileSeen = (ms) => () => document.hidden ? Math.max(ms, LOOK_AT_REST_MS) : ms;
+  var explanation;
+  function explainRefusal() {
+    explanation ??= checkAccess().catch(({ message }) => message.includes("dashboard_origins") && change({ problem: sentence(message) }));
+  }
   function connect(user) {
     if (!user) change({ connection: "connecting" });
     const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}`;
@@ -1397,12 +1872,22 @@
         change({ connection: "connected" });
         looks.forEach((look) => look());
       },
-      disconnected: () => ["connected", "lost"].includes(state.connection) && change({ connection: "lost" }),
+      disconnected: () => {
+        if (state.connection === "connecting") explainRefusal();
+        else if (state.connection !== "password") change({ connection: "lost" });
+      },
       refused: () => {
         saveUser();
         change({ connection: "password", problem: user ? "The broker refuses this name or password." : "" });
       },
+      result: (result) => {
+        const shown = [...state.pictures.values()];
+        state.tracks.add(result, shown);
+        if (shown.some(({ job }) => job === result.job)) change({});
+      },
       camera: (camera) => {
+        if (state.removed.has(camera.name) && state.removed.get(camera.name) === camera.revision) return;
+        state.removed.delete(camera.name);
         const hadFailed = state.reports.get(camera.name)?.camera.state === "failed";
         const name = camera.display_name || camera.name;
         state.reports.set(camera.name, { camera, at: performance.now() });
@@ -1438,7 +1923,16 @@
       change({ sent });
       looks[1]?.();
     },
-    open: async (name) => change({ job: name ? await hub.ask("job", { name }).catch(() => void 0) : void 0 })
+    open: async (name) => change({ job: name ? await hub.ask("job", { name }).catch(() => void 0) : void 0 }),
+    showForm: (form) => change({ form }),
+    forget: ({ name, revision }) => {
+      state.removed.set(name, revision);
+      state.reports.delete(name);
+    },
+    filterEvents: (eventFilter) => {
+      change({ eventFilter });
+      looks[2]?.();
+    }
   };
   var looks = [];
   change({});
@@ -1446,6 +1940,7 @@
   looks.push(
     repeat(lookAtCluster, whileSeen(LOOK_MS)),
     repeat(lookAtJobs, whileSeen(LOOK_MS)),
+    repeat(lookAtEvents, whileSeen(EVENTS_MS)),
     repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
     repeat(lookAtVotes, whileSeen(PICTURES_MS)),
     repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),

@@ -1,34 +1,13 @@
 // The page in Chromium, beside a cluster that is harmed.
 import assert from 'node:assert/strict';
-import {mkdirSync, readFileSync} from 'node:fs';
+import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
-import {chromium} from 'playwright-core';
 
+import {open, shoot} from './browser.js';
 import {Cluster, GuardedHub, root, until} from './cluster.js';
 
 const star = join(root, 'models/images/star.jpg');
-const folder = process.env.SCREENSHOTS;
-let browser;
-
-before(async () => {
-  if (folder) mkdirSync(folder, {recursive: true});
-  browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM,
-    args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update',
-           '--disable-sync'],
-  });
-});
-after(() => browser?.close());
-
-async function open(url, options = {}) {
-  const page = await browser.newPage({viewport: {width: 1280, height: 900}, ...options});
-  page.faults = [];
-  page.on('pageerror', error => page.faults.push(error.message));
-  await page.goto(url);
-  return page;
-}
-const shoot = (page, name) => folder && page.screenshot({path: join(folder, `${name}.png`), fullPage: true});
 
 describe('A cluster that is harmed', () => {
   const cluster = new Cluster();
@@ -165,6 +144,13 @@ describe('Three control nodes', () => {
     await page.getByText('c1 is offline').waitFor();
     await shoot(page, 'failover');
     assert.deepEqual(page.faults, []);
+  });
+
+  test('take actions through the new leader and through a follower', async () => {
+    for (const url of cluster.nodeUrls.slice(1)) {
+      const reply = await fetch(`${url}/dashboard/undrain`, {method: 'POST', headers: {'Hyps-Login': '{}'}, body: '{"name": "w1"}'});
+      assert.match(await reply.text(), /w1 may hold partitions again/);
+    }
   });
 });
 

@@ -60,6 +60,7 @@ export class Cluster extends Processes {
     }, 90_000);
     this.url = up.text.match(/^page +(\S+)$/m)[1];
     this.gatewayUrl = up.text.match(/^http +(\S+)/m)[1];
+    this.nodeUrls = [...up.text.matchAll(/^Dashboard and HTTP API of c\d: (\S+)$/gm)].map(([, url]) => url);
     this.broker = up.text.match(/^broker +(\S+)$/m)[1];
     this.pids = Object.fromEntries([...up.text.match(/^pids +(.*)$/m)[1].matchAll(/(\S+) (\d+)/g)].map(([, name, pid]) => [name, Number(pid)]));
   }
@@ -73,6 +74,8 @@ export class Cluster extends Processes {
 
 // The broker with the access list that `hyps certs acl` makes, and a hub.
 export class GuardedHub extends Processes {
+  static PASSWORDS = {hub: 'secret', guest: 'look', stranger: 'here', alice: 'sésame "1"', gateway: 'gate'};
+
   async up() {
     const [port, pagePort] = [await freePort(), await freePort()];
     const file = (name, text) => {
@@ -80,8 +83,8 @@ export class GuardedHub extends Processes {
       return join(this.folder, name);
     };
     const shipped = readFileSync(join(root, 'deploy/mosquitto.conf'), 'utf8');
-    const {stdout: access} = await run(program('hyps'), ['certs', 'acl', 'hub=hub', 'guest=guest']);
-    const passwords = file('passwords', 'hub:secret\nguest:look\nstranger:here\n');
+    const {stdout: access} = await run(program('hyps'), ['certs', 'acl', 'hub=hub', 'guest=guest', 'alice=operator', 'gateway=gateway']);
+    const passwords = file('passwords', Object.entries(GuardedHub.PASSWORDS).map(user => `${user.join(':')}\n`).join(''));
     await run('mosquitto_passwd', ['-U', passwords]);
     const settings = shipped.replace(/^listener 1883$/m, `listener ${port} 127.0.0.1`)
                          .replace(/^listener 8080$/m, `listener ${pagePort} 127.0.0.1\nsocket_domain ipv4`)
@@ -91,7 +94,32 @@ export class GuardedHub extends Processes {
         (process.getuid() === 0 ? 'user root\n' : '');
     this.start('/usr/sbin/mosquitto', ['-c', file('mosquitto.conf', settings)]);
     this.url = `http://127.0.0.1:${pagePort}`;
-    this.start(program('hyps-hub'), ['--set', `broker_port=${port}`, '--set', 'broker_username=hub', '--set', 'broker_password=secret',
-                                     '--set', `data_folder=${join(this.folder, 'hub')}`]);
+    Object.assign(this, {port, pagePort});
+    this.service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true, store_event_pictures: true});
+  }
+  service(kind, user, settings = {}) {
+    const words = Object.entries({broker_port: this.port, ...settings}).flatMap(setting => ['--set', setting.join('=')]);
+    this.start(program(`hyps-${kind}`), words, loginOf(user));
+  }
+}
+
+const loginOf = user => ({HYPS_BROKER_USERNAME: user, HYPS_BROKER_PASSWORD: GuardedHub.PASSWORDS[user]});
+
+// The same with a manager, two workers and a gateway. Commands run as the operator alice.
+export class GuardedCluster extends GuardedHub {
+  async up() {
+    await super.up();
+    const httpPort = await freePort();
+    this.gatewayUrl = `http://127.0.0.1:${httpPort}`;
+    this.service('manager', 'hub');
+    for (const id of ['w1', 'w2']) this.service('worker', 'hub', {id, zone: 'safe', memory: '64M', threads: 1});
+    this.service('gateway', 'gateway', {http_port: httpPort, websocket_port: this.pagePort});
+    await until('the gateway', () => fetch(`${this.gatewayUrl}/v2/health/ready`).then(reply => reply.ok, () => false));
+  }
+  hyps(...words) {
+    return run(program('hyps'), ['--broker', `127.0.0.1:${this.port}`, ...words], {env: {...this.environment, ...loginOf('alice')}});
+  }
+  async json(...words) {
+    return JSON.parse((await this.hyps(...words, '-o', 'json')).stdout);
   }
 }

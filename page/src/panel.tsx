@@ -1,0 +1,78 @@
+// A modal panel, and the form in it that performs an action.
+import type {ComponentChildren} from 'preact';
+import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
+
+import {checkAccess, NoGateway} from './gateway';
+import {sentence, shellWords} from './words';
+
+const GATEWAY_PORT = 32168;
+
+const closePanelOf = (element: Element | null) => element?.closest('dialog')?.close();
+
+// The browser keeps the focus inside, closes the panel on Escape, and then restores the focus.
+export function Panel({title, onClose, children}: {title: string; onClose(): void; children: ComponentChildren}) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  return (
+    <dialog ref={dialog} aria-labelledby="panel" onClose={onClose}>
+      <header>
+        <h2 id="panel">{title}</h2>
+        <button class="button" onClick={() => closePanelOf(dialog.current)}>Close</button>
+      </header>
+      {children}
+    </dialog>
+  );
+}
+
+function Refusal({reason}: {reason: Error}) {
+  const gateway = `${location.protocol}//${location.hostname}:${GATEWAY_PORT}`;
+  return (
+    <div class="advice" role="note">
+      {reason instanceof NoGateway
+        ? <p>No gateway answers at this address, so the dashboard cannot make changes. Open the gateway’s address, which is
+            usually <a href={gateway}>{gateway}</a>.</p>
+        : <p>{sentence(reason.message)}</p>}
+    </div>
+  );
+}
+
+interface FormProps {
+  submit: string;     // The button's text.
+  command: string[];  // The equivalent on the command line.
+  run(fields: FormData): Promise<string>;
+  children: ComponentChildren;
+}
+
+export function ActionForm({submit, command, run, children}: FormProps) {
+  const [refusal, setRefusal] = useState<Error>();
+  const [phase, setPhase] = useState<'editing' | 'running' | 'done'>('editing');
+  const [message, setMessage] = useState('');
+  const button = useRef<HTMLButtonElement>(null);
+  useEffect(() => void checkAccess().catch(setRefusal), []);
+
+  const onSubmit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    if (phase === 'done') return closePanelOf(button.current);
+    if (phase === 'running' || refusal) return;
+    setPhase('running');
+    try {
+      setMessage(await run(new FormData(event.target as HTMLFormElement)));
+      setPhase('done');
+      button.current?.focus();
+    } catch (error) {
+      setMessage((error as Error).message);
+      setPhase('editing');
+    }
+  };
+  return (
+    <form class="action" onSubmit={onSubmit}>
+      {refusal && <Refusal reason={refusal} />}
+      {phase !== 'done' && children}
+      {phase === 'editing' && message && <p class="output bad" role="alert">{message}</p>}
+      <p class="output" role="status">{phase === 'done' ? message : phase === 'running' && 'Working…'}</p>
+      {refusal
+        ? <div class="advice">An operator can run this command:<pre>{shellWords(['hyps', ...command])}</pre></div>
+        : <button ref={button} class="button primary" aria-disabled={phase === 'running'}>{phase === 'done' ? 'Done' : submit}</button>}
+    </form>
+  );
+}

@@ -1,0 +1,39 @@
+// A camera's zones and lines while they are being edited.
+import type {Camera, Point} from './api';
+
+export interface Shape {
+  kind: 'zone' | 'line';
+  name: string;
+  text: string;  // X,Y,X,Y as on the command line. It can be typed, so it may be incomplete.
+}
+
+export const shapesOf = ({zones, lines = {}}: Pick<Camera, 'zones' | 'lines'>): Shape[] => [
+  ...Object.entries(zones).map(([name, points]): Shape => ({kind: 'zone', name, text: points.join()})),
+  ...Object.entries(lines).map(([name, points]): Shape => ({kind: 'line', name, text: points.join()})),
+];
+
+export function newShape(kind: Shape['kind'], others: Shape[]): Shape {
+  let number = 1;
+  while (others.some(({name}) => name === `${kind}${number}`)) number++;
+  return {kind, name: `${kind}${number}`, text: ''};
+}
+
+export function pointsOf({text}: Shape): Point[] {
+  const numbers = text.split(',').map(parseFloat);
+  return numbers.map((x, i): Point => [x, numbers[i + 1] ?? NaN]).filter((point, i) => i % 2 === 0 && point.every(Number.isFinite));
+}
+
+// Three digits keep a camera's definition short.
+const rounded = (fraction: number) => Number(Math.min(Math.max(fraction, 0), 1).toFixed(3));
+
+/** Moves the point with this index, or else adds one. A third point starts a line again. */
+export function withPoint(shape: Shape, [x, y]: Point, index?: number): Shape {
+  const points = pointsOf(shape);
+  if (index === undefined && shape.kind === 'line' && points.length >= 2) points.length = 0;
+  points[index ?? points.length] = [rounded(x), rounded(y)];
+  return {...shape, text: points.join()};
+}
+
+export const withoutLastPoint = (shape: Shape): Shape => ({...shape, text: pointsOf(shape).slice(0, -1).join()});
+
+export const definitionOf = ({name, text}: Shape) => `${name}=${text.replace(/\s/g, '')}`;

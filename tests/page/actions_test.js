@@ -1,0 +1,272 @@
+// The dashboard's actions and camera events, as an operator, as a guest and from other sites.
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import {readdirSync} from 'node:fs';
+import {createServer} from 'node:http';
+import {join} from 'node:path';
+import {after, before, describe, test} from 'node:test';
+
+import {open, PUBLIC_NAME, shoot} from './browser.js';
+import {Cluster, GuardedCluster, root, until} from './cluster.js';
+
+const PHONE = {viewport: {width: 390, height: 800}, colorScheme: 'dark'};
+const model = name => join(root, 'models', name);
+const button = (within, name) => within.getByRole('button', {name, exact: true});
+const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
+const fitsScreen = page => page.evaluate(() => [document.documentElement, ...document.querySelectorAll('dialog')]
+  .every(element => element.scrollWidth <= element.clientWidth));
+
+async function openPanel(page, name) {
+  await button(page, name).click();
+  return page.getByRole('dialog');
+}
+
+async function submit(panel, name, output) {
+  await button(panel, name).click();
+  await panel.getByRole('status').getByText(output).waitFor();
+  await button(panel, 'Done').click();
+  await panel.waitFor({state: 'detached'});
+}
+
+async function escape(page) {
+  await page.keyboard.press('Escape');
+  await page.locator('dialog').waitFor({state: 'detached'});
+}
+
+describe('A cluster with passwords and roles', () => {
+  const cluster = new GuardedCluster();
+  const cameras = () => cluster.json('camera', 'list');
+  const isDraining = async id => (await cluster.json('get', 'workers')).workers.find(worker => worker.id === id).draining;
+  let page;
+
+  async function logIn(name, options) {
+    const tab = await open(cluster.gatewayUrl, options);
+    await tab.getByLabel('Name').fill(name);
+    await tab.getByLabel('Password').fill(GuardedCluster.PASSWORDS[name]);
+    await button(tab, 'Log in').click();
+    await tab.locator('[data-worker=w2]').waitFor();
+    return tab;
+  }
+
+  before(async () => {
+    await cluster.up();
+    page = await logIn('alice');
+  });
+  after(() => cluster.stop());
+
+  test('an operator deploys a model, and learns what is wrong with a bad file', async () => {
+    const panel = await openPanel(page, 'Deploy model');
+    for (const [name, reason] of [['notes.txt', /exactly one \.onnx/], ['broken.onnx', /broken\.onnx/]]) {
+      await panel.getByLabel('Files').setInputFiles({name, mimeType: 'text/plain', buffer: Buffer.from('no model')});
+      await button(panel, 'Deploy').click();
+      await panel.getByRole('alert').getByText(reason).waitFor();
+    }
+    await shoot(page, 'deploy', false);
+    await panel.getByLabel('Files').setInputFiles(readdirSync(model('')).filter(name => /^traffic\.(onnx|yaml|labels)/.test(name)).map(model));
+    await panel.getByLabel('Name').fill('street');
+    await submit(panel, 'Deploy', 'street is ready');
+  });
+
+  test('an operator adds a camera, whose objects get tracks', async () => {
+    const panel = await openPanel(page, 'Add camera');
+    await panel.getByLabel('Name', {exact: true}).fill('road');
+    await panel.getByLabel('Address').fill('ftp://camera');
+    await panel.getByLabel('Frames per second').fill('5');
+    await button(panel, 'Add').click();
+    await panel.getByRole('alert').getByText('the address must be').waitFor();
+    await shoot(page, 'add-camera', false);
+    await panel.getByLabel('Address').fill(model('traffic.mp4'));
+    await submit(panel, 'Add', 'road is added');
+    await page.locator('.camera.online svg').getByText(/^(car|person) #\d+$/).first().waitFor();
+  });
+
+  test('an operator draws a zone and a line, and the camera keeps its address', async () => {
+    const panel = await openPanel(page, 'Zones and lines of road');
+    const canvas = panel.locator('.canvas');
+    await canvas.getByRole('img').waitFor();
+    const at = async (x, y) => {
+      const box = await canvas.boundingBox();
+      return [box.x + x * box.width, box.y + y * box.height];
+    };
+    const click = async (...points) => {
+      for (const point of points) await page.mouse.click(...await at(...point));
+    };
+    await button(panel, 'Add zone').click();
+    await panel.getByLabel('Zone', {exact: true}).fill('street');
+    await click([0.02, 0.1], [0.98, 0.1]);
+    await button(panel, 'Save').click();
+    await panel.getByRole('alert').getByText(/'street' needs at least three points/).waitFor();
+    await click([0.98, 0.98], [0.5, 0.5]);
+    await button(panel, 'Undo point').click();
+    await click([0.02, 0.98]);
+    await button(panel, 'Add line').click();
+    await click([0.5, 0.05], [0.3, 0.5]);
+    await page.mouse.down();
+    await page.mouse.move(...await at(0.5, 0.95));
+    await page.mouse.up();
+    await shoot(page, 'zones', false);
+    await submit(panel, 'Save', 'road');
+
+    const [{zones, lines, url, fps}] = await cameras();
+    const rounded = points => points.flat().map(fraction => Number(fraction.toFixed(2)));
+    assert.deepEqual(rounded(zones.street), [0.02, 0.1, 0.98, 0.1, 0.98, 0.98, 0.02, 0.98]);
+    assert.deepEqual(rounded(lines.line1), [0.5, 0.05, 0.5, 0.95]);
+    assert.deepEqual([url, fps], [model('traffic.mp4'), 5]);
+    for (const shape of ['.zone', '.line']) await page.locator(`.camera ${shape}`).waitFor({state: 'attached'});
+  });
+
+  test('a guest sees events with their images, and filters them', async () => {
+    const phone = await logIn('guest', PHONE);
+    const events = phone.locator('.event');
+    await events.getByText(/crossed line1, going (left|right)/).first().waitFor();
+    await until('an image', () => events.locator('img').first().evaluate(image => image.naturalWidth > 0));
+    assert.ok(await fitsScreen(phone));
+    await shoot(phone, 'events-phone');
+    await shoot(page, 'events');
+
+    const filters = phone.getByRole('search');
+    const none = phone.getByText('No event matches these filters.');
+    await filters.getByLabel('Camera').selectOption('road');
+    for (const [filter, excluding, including] of [['From', '2099-01-01T00:00', '2001-01-01T00:00'],
+                                                  ['Until', '2001-01-01T00:00', '2099-01-01T00:00'], ['Label', 'zebra', 'car']]) {
+      await filters.getByLabel(filter, {exact: true}).fill(excluding);
+      await none.waitFor();
+      await filters.getByLabel(filter, {exact: true}).fill(including);
+      await events.first().waitFor();
+    }
+    assert.deepEqual((await events.allInnerTexts()).filter(text => !text.includes('car #')), []);
+
+    await cluster.hyps('camera', 'add', 'unplugged', `${cluster.gatewayUrl}/missing.jpg`, '--no-wait');
+    await filters.getByLabel('Camera').selectOption('unplugged');
+    await none.waitFor();
+    assert.deepEqual(phone.faults, []);
+    await phone.close();
+  });
+
+  test('older events are a page away', async () => {
+    const first = async () => Number(await page.locator('.event').first().getAttribute('data-sequence'));
+    const older = page.locator('button[aria-disabled=false]', {hasText: 'Older'});
+    await older.waitFor();
+    const newest = await first();
+    await older.click();
+    await until('the older page', async () => await first() < newest);
+    await button(page, 'Newer').click();
+    await until('the first page', async () => await first() >= newest);
+  });
+
+  test('a guest can change nothing, and is told why', async () => {
+    const phone = await logIn('guest', PHONE);
+    for (const name of ['Add camera', 'Remove road', 'Deploy model', 'Drain w1', 'Zones and lines of road']) {
+      const panel = await openPanel(phone, name);
+      await panel.getByRole('note').getByText('log in as an operator').waitFor();
+      assert.equal(await panel.locator('.primary').count(), 0);
+      assert.ok(await fitsScreen(phone), name);
+      await shoot(phone, `guest-${name.split(' ')[0].toLowerCase()}`, false);
+      if (name.startsWith('Zones')) await panel.getByText(/^hyps camera edit road --zone street=\S+ --line line1=\S+$/).waitFor();
+      await escape(phone);
+    }
+    const statuses = await phone.evaluate(async () => {
+      const headers = {'Hyps-Login': sessionStorage.getItem('hyps-user')};
+      const post = async action => (await fetch(`dashboard/${action}`, {method: 'POST', headers, body: '{"name": "road"}'})).status;
+      return [await post('add-camera'), await post('edit-camera'), await post('remove-camera'), await post('deploy'), await post('drain')];
+    });
+    assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
+    await phone.close();
+  });
+
+  test('keyboard focus survives updates, and Escape closes a panel', async () => {
+    const jobsDone = async () => parseInt(await page.getByText(/jobs done/).innerText());
+    const waitForJobs = async count => {
+      const target = await jobsDone() + count;
+      await until('more jobs', async () => await jobsDone() >= target);
+    };
+    await page.keyboard.press('Tab');
+    const job = await page.evaluateHandle(() => {
+      document.querySelector('.jobs li:last-child button').focus();
+      return document.activeElement;
+    });
+    await waitForJobs(5);
+    assert.ok(await hasFocus(job));
+    await page.keyboard.press('Enter');
+    await page.getByRole('dialog').locator('.timeline').waitFor();
+    await waitForJobs(2);
+    await escape(page);
+    assert.ok(await hasFocus(job));
+
+    await button(page, 'Add camera').press('Enter');
+    const name = page.getByRole('dialog').getByLabel('Name', {exact: true});
+    await name.waitFor();
+    await page.keyboard.type('ro');
+    await waitForJobs(2);
+    await page.keyboard.type('ad');
+    assert.equal(await name.inputValue(), 'road');
+    await page.getByText('This replaces the camera road').waitFor();
+    await escape(page);
+    assert.ok(await hasFocus(button(page, 'Add camera')));
+  });
+
+  test('an operator drains a worker, and resumes it', async () => {
+    await submit(await openPanel(page, 'Drain w1'), 'Drain', 'w1 holds nothing');
+    assert.equal(await isDraining('w1'), true);
+    await submit(await openPanel(page, 'Resume w1'), 'Resume', 'w1 may hold partitions again');
+    assert.equal(await isDraining('w1'), false);
+  });
+
+  test('an operator removes cameras', async () => {
+    for (const name of ['unplugged', 'road']) await submit(await openPanel(page, `Remove ${name}`), 'Remove', `${name} is removed`);
+    await page.getByText('There are no cameras yet').waitFor();
+    assert.deepEqual(await cameras(), []);
+    assert.deepEqual(page.faults, []);
+  });
+});
+
+describe('An open cluster', () => {
+  const cluster = new Cluster();
+  const otherSite = createServer((_, reply) => reply.setHeader('Content-Type', 'text/html').end(`<iframe src="${cluster.gatewayUrl}" width=900 height=700>`));
+  const isDraining = async () => JSON.parse((await cluster.hyps('get', 'workers', '-o', 'json')).stdout).workers[0].draining;
+  before(async () => {
+    await cluster.up(1);
+    await once(otherSite.listen(0, '127.0.0.1'), 'listening');
+  });
+  after(() => {
+    otherSite.close();
+    return cluster.stop();
+  });
+
+  test('refuses another site’s requests and WebSockets, and offers no action in its frame', async () => {
+    const page = await open(`http://127.0.0.1:${otherSite.address().port}`);
+    const outcomes = await page.evaluate(async url => {
+      const post = options => fetch(`${url}/dashboard/drain`, {method: 'POST', body: '{"name": "w1"}', ...options}).then(reply => reply.type, () => 'blocked');
+      const socket = new Promise(resolve => Object.assign(new WebSocket(url.replace('http', 'ws'), 'mqtt'),
+                                                          {onopen: () => resolve('open'), onerror: () => resolve('blocked')}));
+      return [await post({headers: {'Hyps-Login': '{}'}}), await post({mode: 'no-cors'}), await socket];
+    }, cluster.gatewayUrl);
+    assert.deepEqual(outcomes, ['blocked', 'opaque', 'blocked']);
+    const panel = await openPanel(page.frameLocator('iframe'), 'Drain w1');
+    await panel.getByText('open it in its own tab').waitFor();
+    assert.equal(await button(panel, 'Drain').count(), 0);
+    assert.equal(await isDraining(), false);
+    await page.close();
+  });
+
+  test('under a public name, names the setting that allows it', async () => {
+    const page = await open(cluster.gatewayUrl.replace('127.0.0.1', PUBLIC_NAME));
+    await page.getByRole('alert').getByText('dashboard_origins').waitFor();
+    await page.close();
+  });
+
+  test('on Mosquitto’s port, points to the gateway', async () => {
+    const page = await open(cluster.url);
+    const panel = await openPanel(page, 'Drain w1');
+    await panel.getByRole('link', {name: 'http://127.0.0.1:32168'}).waitFor();
+    await panel.getByText('hyps drain w1').waitFor();
+    await shoot(page, 'no-gateway', false);
+    await page.close();
+  });
+
+  test('needs no login for an action', async () => {
+    const page = await open(cluster.gatewayUrl);
+    await submit(await openPanel(page, 'Drain w1'), 'Drain', 'w1 holds nothing');
+    assert.equal(await isDraining(), true);
+  });
+});
