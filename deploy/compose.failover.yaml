@@ -40,6 +40,7 @@ x-voter: &voter
 x-gateway: &gateway
   <<: *service
   command: ["hyps-gateway"]
+  volumes: ["/var/lib/hyps/cache"]
   cpu_shares: 8192
   mem_limit: 1g
 

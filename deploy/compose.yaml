@@ -126,6 +126,7 @@ services:
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"  # Docker uses the first free port.
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
+    volumes: ["/var/lib/hyps/cache"]  # Models from the dashboard would otherwise pass through memory.
     cpu_shares: 8192
     depends_on:
       mosquitto: {condition: service_healthy}

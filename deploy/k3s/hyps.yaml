@@ -126,7 +126,8 @@ spec:
             initialDelaySeconds: 60
             periodSeconds: 30
             timeoutSeconds: 10
-      volumes: [{name: scratch, emptyDir: {}}]
+          volumeMounts: [{name: uploads, mountPath: /var/tmp}] # It holds models from the dashboard.
+      volumes: [{name: scratch, emptyDir: {}}, {name: uploads, emptyDir: {}}]
   volumeClaimTemplates:
     - metadata: {name: store}
       spec:

@@ -27,7 +27,7 @@ std::string where_the_page_is(const std::string& host) {
                                           "to use the dashboard, set another port in the last "
                                           "'listener' of /etc/hyps/mosquitto.conf");
   if (!is_free) return is_free.error().message + "\n";
-  return fmt::format("Dashboard: http://{}:{}\n", host, *page);
+  return fmt::format("Dashboard without actions: http://{}:{}\n", host, *page);
 }
 
 std::string who_may_connect(bool is_secure, const std::string& host) {
