@@ -97,7 +97,13 @@ std::string bridge_topic(const Settings& settings) {
   return settings.prefix + "/device/hyps/connected";
 }
 
-std::string discovery_of(const Settings& settings, const Device& device) {
+std::string discovery_of(const Settings& settings, const Device& device,
+                         const std::optional<Device>& earlier) {
+  Json components = components_of(settings, device);
+  const Json former = earlier ? components_of(settings, *earlier) : Json::object();
+  for (const auto& [key, component] : former.items()) {
+    components.emplace(key, Json{{"platform", component["platform"]}});
+  }
   const Json availability{{{"topic", settings.hub_status_topic}},
                           {{"topic", topic_of(settings, device, "availability")}},
                           {{"topic", bridge_topic(settings)},
@@ -112,7 +118,7 @@ std::string discovery_of(const Settings& settings, const Device& device) {
                   {"availability", availability},
                   {"availability_mode", "all"},
                   {"state_topic", topic_of(settings, device, "state")},
-                  {"components", components_of(settings, device)}});
+                  {"components", components}});
 }
 
 Json state_of(const Json& result) {

@@ -84,7 +84,7 @@ Detection Scene::detection_of(const Sighting& sighting, std::string label) {
           .is_class = !sighting.box};
 }
 
-Scene::Events Scene::update(Json& result, double time_s) {
+Scene::Events Scene::update(Json& result, double time_s, double skipped_s) {
   std::vector<Json*> found;
   if (result.contains("detections")) {
     for (Json& one : result["detections"]) found.push_back(&one);
@@ -98,7 +98,10 @@ Scene::Events Scene::update(Json& result, double time_s) {
     detections.push_back(detection_of(sightings.back(), name_of(*one)));
     detections.back().is_weak = options_.is_weak && options_.is_weak(*one);
   }
-  const std::vector<TrackId> ids = tracker_.update(detections, time_s);
+  // A restored object that is gone has left by now, and not when the snapshot was taken.
+  if (!has_frames_) stamp_visible(result);
+  has_frames_ = true;
+  const std::vector<TrackId> ids = tracker_.update(detections, time_s, skipped_s);
   if (tracker_.gap_s() > kMaxCrossingGapS) {
     for (auto& [id, object] : objects_) object.sides.clear();
   }
@@ -113,14 +116,20 @@ Scene::Events Scene::update(Json& result, double time_s) {
 }
 
 Scene::Events Scene::hold(const Json& result, double time_s) {
-  const Sighting frame = sighting_of(Json::object(), result);
+  if (!has_frames_) return {};
+  stamp_visible(result);
   tracker_.hold(time_s);
-  for (const Track& track : tracker_.tracks()) {
-    if (track.misses > 0) continue;
-    objects_[track.id].latest.time_s = frame.time_s;
-    objects_[track.id].latest.captured_unix_ms = frame.captured_unix_ms;
-  }
   return reconcile();
+}
+
+void Scene::stamp_visible(const Json& result) {
+  const Sighting frame = sighting_of(Json::object(), result);
+  for (auto& [id, object] : objects_) {
+    const auto track = std::ranges::lower_bound(tracker_.tracks(), id, {}, &Track::id);
+    if (track != tracker_.tracks().end() && track->misses > 0) continue;
+    object.latest.time_s = frame.time_s;
+    object.latest.captured_unix_ms = frame.captured_unix_ms;
+  }
 }
 
 Scene::Events Scene::finish() {
@@ -232,7 +241,8 @@ std::optional<std::string> Scene::take_snapshot() {
     json.update({{"track", id}, {"label", object.label}, {"stationary", object.is_stationary}});
     for (const Place& place : object.places) json["zones"].push_back(place ? Json(*place) : Json());
   }
-  const Json snapshot{{"next_track", tracker_.next_id()}, {"objects", std::move(objects)}};
+  const Json snapshot{
+      {"view", options_.view}, {"next_track", tracker_.next_id()}, {"objects", std::move(objects)}};
   return snapshot.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -251,6 +261,7 @@ void Scene::restore(const std::string& snapshot) {
     for (const auto& [id, object] : objects) {
       tracker.restore(id, detection_of(object.latest, object.label), object.is_stationary);
     }
+    if (json.at("view") != options_.view) tracker = Tracker(options_.confirm, tracker.next_id());
     tracker_ = std::move(tracker);
     objects_ = std::move(objects);
   } catch (const Json::exception&) {

@@ -24,6 +24,7 @@ class Scene {
     int confirm = kDefaultConfirm;
     std::string id_prefix = {};                     // Of events.
     std::function<bool(const Json&)> is_weak = {};  // See Detection::is_weak.
+    std::string view = {};  // Objects from a snapshot of another view leave at once.
   };
 
   explicit Scene(Options options) : options_(std::move(options)), tracker_(options_.confirm) {}
@@ -31,10 +32,9 @@ class Scene {
   // Adds `track` to the detections or the best class of a result, and `track_label` if the track is
   // confirmed. Events copy the result's `time_s` and `captured_unix_ms`. Throws Json::exception for
   // a malformed result, before anything has changed.
-  Events update(Json& result, double time_s);
+  Events update(Json& result, double time_s, double skipped_s = 0);
   // These are as in Tracker. `result` has the times of the unchanged frame.
   Events hold(const Json& result, double time_s);
-  void skip(double time_s) { tracker_.skip(time_s); }
   [[nodiscard]] bool needs_frames() const { return tracker_.needs_frames(); }
   // The video has ended. Objects that its last frame shows do not leave.
   Events finish();
@@ -68,6 +68,7 @@ class Scene {
   static Sighting sighting_of(const Json& found, const Json& result);
   static Json json_of(const Sighting& sighting);
   static Detection detection_of(const Sighting& sighting, std::string label);
+  void stamp_visible(const Json& result);
   Events reconcile();
   [[nodiscard]] std::set<Place> places_of(const Track& track, const Object& object) const;
   void move_to(const std::set<Place>& places, TrackId id, Object& object, Events& events);
@@ -79,6 +80,7 @@ class Scene {
   std::map<TrackId, Object> objects_;
   std::uint64_t events_ = 0;
   bool has_changed_ = false;
+  bool has_frames_ = false;
 };
 
 }  // namespace hyps::tracking

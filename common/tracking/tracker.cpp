@@ -19,6 +19,7 @@ constexpr double kDuplicateIou = 0.7;
 constexpr double kSparseGapS = 1.1;  // One frame per second, with jitter.
 constexpr double kConfidentScore = 0.6;
 constexpr std::size_t kMaxLabels = 8;
+constexpr double kMaxMovingVotes = 10;
 
 // The end of a track.
 constexpr double kSamePlaceIou = 0.3;
@@ -37,7 +38,8 @@ double patience_of(const Track& track) {
 
 MotionModel prediction_of(const Track& track, double time_s) {
   const double elapsed_s = std::max(time_s - track.seen_s, 0.0);
-  if (!track.is_stationary() || (track.misses == 0 && elapsed_s <= kMaxPredictionS)) {
+  const double may_have_left_s = track.misses == 0 ? kMaxPredictionS : kSparseGapS;
+  if (!track.is_stationary() || elapsed_s <= may_have_left_s) {
     return track.motion.predicted(std::min(elapsed_s, kMaxPredictionS));
   }
   // It is expected where it was. Growing uncertainty would let it capture a passer-by.
@@ -49,6 +51,11 @@ MotionModel prediction_of(const Track& track, double time_s) {
 double penalty_of(const Track& track, const Detection& detection, double time_s) {
   const bool has_other_label = detection.label != track.label;
   if (has_other_label && (detection.is_weak || detection.is_class)) return HUGE_VAL;
+  // A person in front of a chair is not that chair.
+  if (has_other_label && track.is_stationary() &&
+      iou(track.latest.box, detection.box) <= kDuplicateIou) {
+    return HUGE_VAL;
+  }
   if (detection.is_weak && time_s - track.strong_s > kMaxPatienceS) return HUGE_VAL;
   return (has_other_label ? kOtherLabelCost : 0) + (detection.is_weak ? kWeakCost : 0);
 }
@@ -75,6 +82,10 @@ void move(Track& track, const Detection& detection, double time_s) {
   if (detection.is_class || iou(track.place, detection.box) < kSamePlaceIou) {
     track.place = detection.box;
     track.arrived_s = time_s;
+    // A moving track can pass to another object, which must be able to outvote the label.
+    const double scale =
+        kMaxMovingVotes / std::max(track.votes[track.label].score, kMaxMovingVotes);
+    for (auto& [label, votes] : track.votes) votes.score *= scale;
   }
   track.latest = detection;
   track.seen_s = std::max(track.seen_s, time_s);
@@ -96,8 +107,9 @@ Track::Track(TrackId number, const Detection& first, double time_s)
 
 bool Track::is_stationary() const { return !latest.is_class && seen_s - arrived_s >= kStationaryS; }
 
-std::vector<TrackId> Tracker::update(std::span<const Detection> detections, double time_s) {
-  begin_frame(time_s);
+std::vector<TrackId> Tracker::update(std::span<const Detection> detections, double time_s,
+                                     double skipped_s) {
+  begin_frame(time_s, skipped_s);
   const std::vector<std::size_t> originals = originals_of(detections);
   std::vector<MotionModel::Measurement> boxes;
   for (const Detection& detection : detections) boxes.emplace_back(detection.box);
@@ -136,14 +148,14 @@ std::vector<TrackId> Tracker::update(std::span<const Detection> detections, doub
   return ids;
 }
 
-void Tracker::begin_frame(double time_s) {
+void Tracker::begin_frame(double time_s, double skipped_s) {
   if (!frame_s_) {  // The times of restored tracks are relative to the first frame.
     for (Track& track : tracks_) {
       for (double* time : {&track.arrived_s, &track.seen_s, &track.strong_s}) *time += time_s;
     }
   }
-  gap_s_ = time_s - frame_s_.value_or(time_s);
-  frame_s_ = std::max(time_s, frame_s_.value_or(time_s));
+  gap_s_ = time_s - std::max(frame_s_.value_or(time_s), skipped_s);
+  frame_s_ = time_s;
   if (gap_s_ <= kSparseGapS) return;
   // These objects may have come and gone before another frame could be computed.
   for (Track& track : tracks_) {
@@ -174,17 +186,12 @@ void Tracker::vote(Track& track, const Detection& detection) const {
 
 void Tracker::hold(double time_s) {
   if (!frame_s_) return;
-  skip(time_s);
   for (Track& track : tracks_) {
     if (track.misses > 0) continue;
     track.seen_s = std::max(track.seen_s, time_s);
     if (track.is_stationary()) track.motion.stop();
   }
   expire(time_s);
-}
-
-void Tracker::skip(double time_s) {
-  if (frame_s_) frame_s_ = std::max(*frame_s_, time_s);
 }
 
 void Tracker::expire(double time_s) {
@@ -195,7 +202,7 @@ void Tracker::expire(double time_s) {
 
 void Tracker::restore(TrackId id, const Detection& latest, bool is_stationary) {
   if (tracks_.size() == kMaxTracks || (!tracks_.empty() && id <= tracks_.back().id)) return;
-  constexpr double kRestoredVotes = 10;
+  constexpr double kRestoredVotes = 1000;
   Track& track = tracks_.emplace_back(id, latest, -kMaxPredictionS - 1);
   track.is_confirmed = true;
   track.votes[latest.label] = {confirm_, kRestoredVotes};

@@ -54,12 +54,12 @@ class Tracker {
   // A track is confirmed once `confirm` frames agree on its label.
   explicit Tracker(int confirm, TrackId next_id = 1) : confirm_(confirm), next_id_(next_id) {}
 
-  // Takes a computed frame's detections, best first. Returns the track of each, or 0.
-  std::vector<TrackId> update(std::span<const Detection> detections, double time_s);
+  // Takes a computed frame's detections, best first. Returns the track of each, or 0. `skipped_s`
+  // is the time of the latest earlier frame that did not need to be computed.
+  std::vector<TrackId> update(std::span<const Detection> detections, double time_s,
+                              double skipped_s = 0);
   // A frame shows the same scene as the latest computed one.
   void hold(double time_s);
-  // A frame did not need to be computed, because it resembles one that is being computed.
-  void skip(double time_s);
   // Continues a confirmed track of an earlier tracker. REQUIRES: no frame has been taken.
   void restore(TrackId id, const Detection& latest, bool is_stationary);
 
@@ -71,7 +71,7 @@ class Tracker {
   [[nodiscard]] double gap_s() const { return gap_s_; }
 
  private:
-  void begin_frame(double time_s);
+  void begin_frame(double time_s, double skipped_s);
   void vote(Track& track, const Detection& detection) const;
   void expire(double time_s);
 

@@ -163,7 +163,7 @@ void declare(runtime::Schema& schema, Config& config) {
                  "every client that may use hyps/query");
   schema.boolean("store_event_pictures", &config.store_event_pictures,
                  "Store a thumbnail with each camera event, for every client that may use "
-                 "hyps/query. They take up to 200 MB, and turning this off deletes them");
+                 "hyps/query. They take up to 200 MB");
   schema.text(
       "home_assistant", &config.home_assistant,
       "Home Assistant's discovery prefix, usually homeassistant. If empty, the integration is off");

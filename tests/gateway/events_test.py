@@ -118,9 +118,11 @@ class Events(unittest.TestCase):
         eventually(lambda: "blocks hyps/camera/+/events" in site.json("get", "status")["problem"])
         self.assertRegex(site.hyps("get", "events", HYPS_BROKER_USERNAME="guest"), "enter +star")
 
+        (site.home / "acl").chmod(0o600)
         self.assertIn("is upgraded", site.hyps("certs", "upgrade", "--folder", "."))
         self.assertIn("is up to date", site.hyps("certs", "upgrade", "--folder", "."))
         self.assertEqual((site.home / "acl").read_text(), current)
+        self.assertEqual((site.home / "acl").stat().st_mode & 0o777, 0o600)
         site.processes["broker"].send_signal(signal.SIGHUP)
         eventually(lambda: "Reloading" in site.log("broker"))
         webcam.image = jpeg()

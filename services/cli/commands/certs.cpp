@@ -1,5 +1,7 @@
 // hyps certs: who may connect to the broker, and do what there.
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -123,9 +125,14 @@ Result<int> upgrade(const CertsOptions& options) {
     const std::string text = bus::upgraded_access_list(std::string(old.text()));
     fmt::print("{} {}\n", list.string(), text == old.text() ? "is up to date" : "is upgraded");
     if (text == old.text()) continue;
-    const fs::perms permissions = fs::status(list, error).permissions();
+    struct stat before {};
+    const bool has_owner = ::stat(list.c_str(), &before) == 0;
     HYPS_CHECK(write_file(list, text));
-    fs::permissions(list, permissions, error);
+    if (!has_owner || ::chown(list.c_str(), before.st_uid, before.st_gid) != 0 ||
+        ::chmod(list.c_str(), before.st_mode) != 0) {
+      return Error{ErrorKind::io, "cannot restore the owner of " + list.string() +
+                                      "; check that the broker can read it"};
+    }
     if (fs::exists(list.parent_path() / "ca.key", error)) HYPS_CHECK(certs::write_policy(folder));
     has_changed = true;
   }

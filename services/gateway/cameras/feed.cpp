@@ -89,7 +89,7 @@ void Feed::on_outcome(Json outcome) {
       sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
   if (!sent) return step(Monitor::Outcome{std::move(outcome)});
   outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
-  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s});
+  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s, sent->skipped_s});
 }
 
 void Feed::on_permit(const protocol::FramePermit& permit) {
@@ -133,7 +133,9 @@ void Feed::step(const Monitor::Event& event) {
   if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
   for (bus::Message& message : messages) {
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
-    if (client_.is_hub_online()) (void)client_.publish(std::move(message));
+    // Events are few, because tracks can only end until results resume.
+    if (client_.is_hub_online() || message.topic.ends_with("/events"))
+      (void)client_.publish(std::move(message));
   }
 }
 
@@ -230,8 +232,7 @@ void Feed::on_frame(video::Frame frame, double cpu_s, bool has_budget) {
   const Sampler::Effects effects =
       sampler_.on_frame(frame, hub, steady_now(), monitor_.needs_frames());
   if (has_budget) budget_.on_frame(frame, effects.is_wanted && is_online, cpu_s, steady_now());
-  step(Monitor::Frame{frame.time_s, effects.reuse, frame.captured_unix_ms, frame.captured_s,
-                      effects.is_wanted});
+  step(Monitor::Frame{frame.time_s, effects.reuse, frame.captured_unix_ms, frame.captured_s});
   execute(effects);
 }
 

@@ -121,8 +121,11 @@ void Fleet::reconcile(const Records& records) {
            records.sensors != records_.sensors;
   });
   for (const auto& [name, camera] : records_.cameras) {
-    if (records.cameras.contains(name)) continue;
-    for (auto& message : Monitor::removal(camera, records_.sensors)) {
+    const auto kept = records.cameras.find(name);
+    const bool is_removed = kept == records.cameras.end();
+    if (!is_removed && owners[name] != options_.id) continue;
+    for (auto& message : is_removed ? Monitor::removal(camera, records_.sensors)
+                                    : Monitor::change(camera, kept->second, records_.sensors)) {
       (void)client_.publish(std::move(message));
     }
   }

@@ -4,6 +4,8 @@
 
 #include <cmath>
 
+#include "common/video/address.hpp"
+
 namespace hyps::gateway {
 namespace {
 
@@ -15,6 +17,16 @@ home_assistant::Device device_of(const Camera& camera) {
   auto& zones = device.counted_zones.emplace();
   for (const auto& [name, polygon] : camera.zones) zones.push_back(name);
   return device;
+}
+
+tracking::Scene::Options scene_options_of(const Camera& camera, std::string id_prefix) {
+  return {
+      .zones = camera.zones,
+      .lines = camera.lines,
+      .confirm = camera.confirm,
+      .id_prefix = std::move(id_prefix),
+      .is_weak = [camera](const Json& found) { return !reaches_threshold(camera, found); },
+      .view = fmt::format("{} {} {}", video::redacted(camera.url), camera.rotation, camera.model)};
 }
 
 // Keeps only the objects whose tracks are confirmed, under their voted labels.
@@ -80,10 +92,7 @@ Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings se
     : camera_(std::move(camera)),
       gateway_(std::move(gateway)),
       settings_(std::move(sensors)),
-      scene_({camera_.zones, camera_.lines, camera_.confirm, std::move(id_prefix),
-              [definition = camera_](const Json& found) {
-                return !reaches_threshold(definition, found);
-              }}),
+      scene_(scene_options_of(camera_, std::move(id_prefix))),
       sensors_(settings_, device_of(camera_), home_assistant::Sensors::Source::camera) {}
 
 Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
@@ -99,6 +108,14 @@ std::optional<protocol::PutEvents> Monitor::take_history() {
   return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), std::move(*scene)};
 }
 
+Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
+                                 const home_assistant::Settings& sensors) {
+  const auto is_kept = [&](const auto& zone) { return after.zones.contains(zone.first); };
+  if (sensors.prefix.empty() || std::ranges::all_of(before.zones, is_kept)) return {};
+  return {{topic_of(sensors, device_of(after), "config"),
+           Blob::of(discovery_of(sensors, device_of(after), device_of(before))), true}};
+}
+
 Monitor::Effects Monitor::removal(const Camera& camera, const home_assistant::Settings& sensors) {
   if (sensors.prefix.empty()) return {};
   Effects effects;
@@ -112,7 +129,6 @@ void Monitor::on(const Frame& frame) {
   source_problem_.clear();
   frames_.add(now_);
   if (!waiting_since_) waiting_since_ = now_;
-  if (!frame.is_wanted) scene_.skip(frame.captured_s);
   if (!frame.reuses_result || result_.is_null() || !problem().empty()) return;
   result_["reused"] = true;
   result_["time_s"] = frame.time_s;
@@ -141,8 +157,8 @@ void Monitor::on(const Outcome& outcome) {
 
 void Monitor::take_result(Json result, const Outcome& outcome) {
   // A frame that has been forgotten cannot be placed in time.
-  auto events =
-      outcome.captured_s ? scene_.update(result, *outcome.captured_s) : tracking::Scene::Events();
+  auto events = outcome.captured_s ? scene_.update(result, *outcome.captured_s, outcome.skipped_s)
+                                   : tracking::Scene::Events();
   result_ = filtered(camera_, std::move(result));
   if (!settings_.prefix.empty()) {
     sensor_state_ = home_assistant::state_of(camera_.confirm > 1 ? confirmed(result_) : result_);

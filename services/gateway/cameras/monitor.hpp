@@ -23,7 +23,6 @@ class Monitor {
     bool reuses_result = false;
     std::int64_t captured_unix_ms = 0;
     double captured_s = 0;
-    bool is_wanted = false;  // It waits to be computed.
   };
   struct SourceFailed {
     std::string why;
@@ -32,6 +31,7 @@ class Monitor {
     Json json;
     Blob jpeg = {};  // The analysed frame, if it is still known.
     std::optional<double> captured_s = {};
+    double skipped_s = 0;  // See Sampler::Sent.
   };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
@@ -56,6 +56,9 @@ class Monitor {
   // The keys `state` and `problem` of the camera's state.
   [[nodiscard]] Json health() const;
 
+  // Deletes the sensors of the zones that a camera has lost from Home Assistant.
+  static Effects change(const Camera& before, const Camera& after,
+                        const home_assistant::Settings& sensors);
   // Deletes a camera from Home Assistant.
   static Effects removal(const Camera& camera, const home_assistant::Settings& sensors);
 

@@ -10,7 +10,8 @@ namespace {
 constexpr std::size_t kMaxQueuedBatches = 1000;
 constexpr std::size_t kMaxQueuedFrames = 16;
 constexpr std::size_t kMaxPicturesPerBatch = 20;
-constexpr Milliseconds kHubTimeout{1000};  // A feed or the gateway takes this long to stop.
+constexpr Milliseconds kHubTimeout{3000};
+constexpr Milliseconds kRetryPause{1000};
 
 // Events of the same frame share its bytes, so each frame is shrunk once.
 void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
@@ -56,38 +57,49 @@ void Recorder::add(protocol::PutEvents batch) {
 }
 
 std::string Recorder::scene_of(const std::string& camera, const std::stop_token& stop) {
-  while (has_history_ && !stop.stop_requested()) {
-    std::unique_lock lock(mutex_);
-    for (auto at = queue_.rbegin(); at != queue_.rend(); ++at) {
-      if (at->camera == camera) return at->scene;
+  std::unique_lock lock(mutex_);
+  for (auto at = queue_.rbegin(); at != queue_.rend(); ++at) {
+    if (at->camera == camera) return at->scene;
+  }
+  lock.unlock();
+  // Results matter more than not repeating an event, so this gives up on a slow hub.
+  for (int tries = 2; tries > 0 && has_history_ && !stop.stop_requested();) {
+    if (!client_.is_hub_online()) {
+      std::this_thread::sleep_for(Milliseconds(100));
+    } else if (const auto reply =
+                   client_.request(protocol::Query{0, "scene", camera}, kHubTimeout)) {
+      return text_in(*reply, "scene");
+    } else {
+      --tries;
     }
-    lock.unlock();
-    const auto reply = client_.request(protocol::Query{0, "scene", camera}, kHubTimeout);
-    if (reply) return text_in(*reply, "scene");
-    if (reply.error().kind == ErrorKind::invalid) break;
-    std::this_thread::sleep_for(Milliseconds(100));
   }
   return "";
 }
 
+bool Recorder::send(protocol::PutEvents& batch) {
+  if (!has_history_) return true;
+  if (!client_.is_hub_online()) return false;
+  const auto reply = client_.request(batch, kHubTimeout);
+  if (reply || reply.error().kind == ErrorKind::invalid) return true;
+  if (reply.error().kind == ErrorKind::io) {  // The hub may have room for the events alone.
+    for (auto& event : batch.events) event.jpeg = {};
+  }
+  return false;
+}
+
 void Recorder::run(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
+  // A stopping gateway sends what is left, and gives up at the first failure.
   while (changed_.wait(lock, stop, [this] { return !queue_.empty(); })) {
     protocol::PutEvents batch = queue_.front();
     lock.unlock();
     make_thumbnails(batch.events);
+    while (!send(batch)) {
+      std::unique_lock pause(mutex_);
+      changed_.wait_for(pause, stop, kRetryPause, [] { return false; });
+      if (stop.stop_requested()) return;
+    }
     lock.lock();
-    // A stopping gateway tries each batch once, and gives up at the first that fails.
-    bool is_settled = false;
-    do {
-      lock.unlock();
-      const auto reply = client_.is_hub_online() ? client_.request(batch, 3 * kHubTimeout)
-                                                 : Error{ErrorKind::disconnected, ""};
-      is_settled = reply.ok() || reply.error().kind == ErrorKind::invalid || !has_history_;
-      lock.lock();
-      if (!is_settled) changed_.wait_for(lock, stop, kHubTimeout, [] { return false; });
-    } while (!is_settled && !stop.stop_requested());
-    if (!is_settled) return;
     queue_.pop_front();
   }
 }

@@ -15,13 +15,15 @@ class Recorder {
 
   // The events' images are whole frames, of which this makes thumbnails.
   void add(protocol::PutEvents batch);
-  // The camera's latest scene, or "". It waits for the hub, until `stop` is requested.
+  // The camera's latest scene, or "". It waits until the hub is online, or `stop` is requested.
   std::string scene_of(const std::string& camera, const std::stop_token& stop);
   // Whether the hub has a history, and whether that has pictures.
   void configure(bool has_history, bool has_pictures);
 
  private:
   void run(const std::stop_token& stop);
+  // Returns false if the batch should be sent again.
+  bool send(protocol::PutEvents& batch);
 
   client::Client& client_;
   std::atomic<bool> has_history_ = false;

@@ -22,7 +22,10 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
   Effects effects{
       .is_wanted = is_new || now - submitted_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
-  if (!effects.is_wanted) return effects;
+  if (!effects.is_wanted) {
+    skipped_s_ = frame_.captured_s;
+    return effects;
+  }
   if (hub == Hub::without_offers && may_send_without_permit(now)) {
     effects.submit = submit(now);
     effects.reuse = false;
@@ -82,8 +85,12 @@ bool Sampler::may_send_without_permit(Milliseconds now) const {
 std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   auto jpeg = image::to_jpeg(frame_.image);
   if (!jpeg) return std::nullopt;
-  const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)), Blob::of(std::move(*jpeg)),
-                  frame_.time_s, frame_.captured_unix_ms, frame_.captured_s};
+  const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)),
+                  Blob::of(std::move(*jpeg)),
+                  frame_.time_s,
+                  frame_.captured_unix_ms,
+                  frame_.captured_s,
+                  skipped_s_};
   const bool is_refresh = !shows_change();
   pending_.push_back({sent, thumbnail_, is_refresh, now});
   submitted_at_ = now;

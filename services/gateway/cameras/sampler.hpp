@@ -20,6 +20,7 @@ class Sampler {
     double time_s = 0;
     std::int64_t captured_unix_ms = 0;
     double captured_s = 0;
+    double skipped_s = 0;  // When the latest earlier frame that was not wanted was captured.
   };
   struct Effects {
     bool is_wanted = false;                  // The frame should be computed.
@@ -58,6 +59,7 @@ class Sampler {
   video::Frame frame_;  // The newest.
   Thumbnail thumbnail_;
   Milliseconds frame_at_{0};
+  double skipped_s_ = 0;
   std::optional<Thumbnail> reference_;  // The frame that has the latest result.
   std::deque<Pending> pending_;
   Milliseconds submitted_at_{0};

@@ -14,7 +14,7 @@ struct Api {
   HomeAssistant home_assistant;
   Backups backups{io};
   ClientRecords records{io};
-  CameraEvents events{state, io, {}};
+  CameraEvents events{state, io};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

@@ -13,6 +13,9 @@
 namespace hyps::hub {
 namespace {
 
+constexpr std::size_t kMaxStoredEvents = 10'000;
+// This leaves a part of 200 MB for deleted values that the store has yet to compact.
+constexpr std::int64_t kMaxStoredPictureBytes = 150'000'000;
 constexpr std::size_t kMaxEventBytes = 4096;
 constexpr std::size_t kMaxEventPictureBytes = 256U << 10U;
 constexpr std::size_t kMaxSceneBytes = 256U << 10U;
@@ -110,13 +113,12 @@ void CameraEvents::trim() {
     if (entry.picture_bytes > 0) keys.push_back(event_picture_key(entry.sequence));
     picture_bytes_ -= std::exchange(entry.picture_bytes, 0);
   };
-  for (; entries_.size() > limits_.events; entries_.pop_front()) {
+  for (; entries_.size() > kMaxStoredEvents; entries_.pop_front()) {
     drop_picture(entries_.front());
     keys.push_back(camera_event_key(entries_.front().sequence));
     ids_.erase(entries_.front().id);
   }
-  const std::int64_t allowed = s_.config.store_event_pictures ? limits_.picture_bytes : 0;
-  for (auto at = entries_.begin(); picture_bytes_ > allowed; ++at) drop_picture(*at);
+  for (auto at = entries_.begin(); picture_bytes_ > kMaxStoredPictureBytes; ++at) drop_picture(*at);
   if (!keys.empty()) io_.erase(std::move(keys));
 }
 
@@ -137,7 +139,7 @@ std::string CameraEvents::list(const Question& question) const {
     if (has_more) continue;
     nlohmann::json& event = events.emplace_back(parse_json(at->record));
     event.erase("picture_bytes");
-    event["has_picture"] = at->picture_bytes > 0;
+    event["has_picture"] = at->picture_bytes > 0 && s_.config.store_event_pictures;
   }
   return dump({{"events", events}, {"more", has_more}});
 }
@@ -159,6 +161,7 @@ void CameraEvents::read_picture(const std::string& id, const Replier& reply) con
 
 void CameraEvents::read_scene(const std::string& camera, const Replier& reply) const {
   io_.read(kScenes + camera, [reply](const Result<Blob>& scene) {
+    if (!scene && scene.error().kind == ErrorKind::io) return reply(scene.error());
     reply(dump({{"scene", scene ? scene->text() : ""}}));
   });
 }

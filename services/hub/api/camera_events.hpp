@@ -13,13 +13,7 @@ namespace hyps::hub {
 
 class CameraEvents {
  public:
-  struct Limits {
-    std::size_t events = 10'000;
-    // This leaves a quarter of 200 MB for deleted values that the store has yet to compact.
-    std::int64_t picture_bytes = 150'000'000;
-  };
-
-  CameraEvents(const State& state, Io& io, Limits limits) : s_(state), io_(io), limits_(limits) {}
+  CameraEvents(const State& state, Io& io) : s_(state), io_(io) {}
 
   void restore(std::map<std::string, std::string> records, const std::set<std::string>& pictures);
   void put(const Peer& peer, const protocol::PutEvents& put, bool is_defined);
@@ -46,7 +40,6 @@ class CameraEvents {
 
   const State& s_;
   Io& io_;
-  const Limits limits_;
   std::deque<Entry> entries_;  // By sequence.
   std::set<std::string> ids_;
   std::uint64_t last_sequence_ = 0;

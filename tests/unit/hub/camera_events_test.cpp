@@ -100,9 +100,10 @@ TEST_F(EventHistory, StoresPicturesOnlyWhileTheSettingIsOn) {
   EXPECT_EQ(picture(2)["jpeg"], "anBlZw==");
   EXPECT_EQ(ask({{"what", "events"}})["events"][0]["has_picture"], true);
   restart(false);
-  put({event(3)});
+  EXPECT_EQ(picture(2)["kind"], "unsupported");
+  EXPECT_EQ(ask({{"what", "events"}})["events"][0]["has_picture"], false);
   restart(true);
-  EXPECT_EQ(picture(2)["kind"], "not found");
+  EXPECT_TRUE(picture(2).contains("jpeg")) << "a control node without the setting deletes none";
 }
 
 TEST_F(EventHistory, TheOldestPicturesGiveWayButTheirEventsStay) {

@@ -24,11 +24,11 @@ class Watching : public testing::Test {
   void restart(Scene::Options options = {}) {
     start(std::move(options));
     scene_->restore(snapshot_);
-    now_s_ = 0;
+    now_s_ = skipped_s_ = 0;
   }
   json show_result(json result) {
     result["time_s"] = now_s_ += period_s_;
-    note(scene_->update(result, now_s_));
+    note(scene_->update(result, now_s_, skipped_s_));
     return result;
   }
   json show(const std::vector<json>& found, int frames = 1) {
@@ -41,7 +41,7 @@ class Watching : public testing::Test {
   }
   void hold(double seconds) {
     for (const double end_s = now_s_ + seconds; now_s_ < end_s;) {
-      now_s_ += period_s_;
+      skipped_s_ = now_s_ += period_s_;
       note(scene_->hold({{"time_s", now_s_}}, now_s_));
     }
   }
@@ -73,6 +73,7 @@ class Watching : public testing::Test {
   std::unique_ptr<Scene> scene_ = std::make_unique<Scene>(Scene::Options());
   double period_s_ = 0.5;
   double now_s_ = 0;
+  double skipped_s_ = 0;
   std::vector<std::string> events_;
   json latest_;
   std::string snapshot_;
@@ -119,7 +120,7 @@ TEST_F(Watching, FramesThatMotionGatingSavesDoNotCountAsALowRate) {
   show({});
   hold(6);
   show({person(100)});
-  for (int i = 0; i < 4; ++i) scene_->skip(now_s_ += period_s_);
+  skipped_s_ = now_s_ += 2;
   show({}, 3);
   EXPECT_THAT(events(), IsEmpty());
 }
@@ -138,6 +139,36 @@ TEST_F(Watching, AClearlyWrongLabelIsCorrected) {
   show({object("cat", 300, 0.4)}, 3);
   show({person(300)}, 3);
   EXPECT_THAT(events(), ElementsAre("enter cat 1", "leave cat 1", "enter person 1"));
+}
+
+TEST_F(Watching, APersonInFrontOfAChairIsNotThatChair) {
+  show({object("chair", 300)}, 100);
+  show({person(315)}, 3);
+  EXPECT_THAT(events(), ElementsAre("enter chair 1", "enter person 2"));
+}
+
+TEST_F(Watching, APersonWhoIsMissedWhileStartingToWalkKeepsTheTrack) {
+  show({person(300)}, 40);
+  show({});
+  walk(360, 900);
+  EXPECT_THAT(events(), ElementsAre("enter person 1"));
+}
+
+TEST_F(Watching, NothingCrossesALineDuringALongGap) {
+  start({.lines = gate_});
+  walk(380, 460);
+  now_s_ += 30;
+  walk(700, 820);
+  EXPECT_THAT(events(), testing::Not(testing::Contains(HasSubstr("cross"))));
+}
+
+TEST_F(Watching, TheObjectsOfAnotherViewLeaveWithTheFirstFrame) {
+  show({object("car", 300)}, 10);
+  restart({.view = "another camera"});
+  show({object("car", 300)});
+  EXPECT_EQ(latest_["time_s"], now_s_);
+  show({object("car", 300)}, 2);
+  EXPECT_THAT(events(), ElementsAre("enter car 1", "leave car 1", "enter car 2"));
 }
 
 TEST_F(Watching, AWeakDetectionOnlyContinuesATrackForAMinute) {
