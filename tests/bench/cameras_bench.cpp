@@ -8,6 +8,7 @@ namespace {
 std::vector<Part> all_parts() {
   std::vector<Part> parts = rtsp_parts();
   std::ranges::copy(publisher_parts(), std::back_inserter(parts));
+  std::ranges::copy(event_parts(), std::back_inserter(parts));
   return parts;
 }
 

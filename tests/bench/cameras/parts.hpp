@@ -28,6 +28,17 @@ struct Bench {
   }
 };
 
+inline std::string video_file(const char* name) { return test::assets_folder() + "/video/" + name; }
+
+// Runs ffmpeg, and returns the path of its output.
+inline std::string convert(Bench& b, const std::string& input, std::vector<std::string> options,
+                           const char* output) {
+  options.insert(options.begin(), {"ffmpeg", "-v", "error", "-y", "-i", input});
+  options.push_back(b.folder.path() / output);
+  if (const auto run = test::run_program(options, 600'000); run.code != 0) fail(run.errors);
+  return options.back();
+}
+
 template <typename Run>
 struct SeriesOf {
   Samples baseline;
@@ -58,5 +69,6 @@ struct Part {
 
 std::vector<Part> rtsp_parts();
 std::vector<Part> publisher_parts();
+std::vector<Part> event_parts();
 
 }  // namespace hyps::bench

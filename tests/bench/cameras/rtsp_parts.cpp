@@ -8,17 +8,6 @@
 namespace hyps::bench {
 namespace {
 
-std::string video_file(const char* name) { return test::assets_folder() + "/video/" + name; }
-
-// Runs ffmpeg, and returns the path of its output.
-std::string convert(Bench& b, const std::string& input, std::vector<std::string> options,
-                    const char* output) {
-  options.insert(options.begin(), {"ffmpeg", "-v", "error", "-y", "-i", input});
-  options.push_back(b.folder.path() / output);
-  if (const auto run = test::run_program(options, 600'000); run.code != 0) fail(run.errors);
-  return options.back();
-}
-
 // Six devices that also run the hub, the broker, the gateways and the decoders.
 class Reference {
  public:

@@ -1,0 +1,248 @@
+// Measures tracks and camera events.
+#include "common/base/random.hpp"
+#include "common/base/text.hpp"
+#include "common/tracking/scene.hpp"
+#include "common/video/decoder.hpp"
+#include "services/gateway/cameras/monitor.hpp"
+#include "services/gateway/cameras/sampler.hpp"
+#include "tests/bench/cameras/mot.hpp"
+#include "tests/bench/cameras/parts.hpp"
+#include "tests/bench/cameras/rig.hpp"
+#include "tests/bench/cameras/roles.hpp"
+
+namespace hyps::bench {
+namespace {
+
+using nlohmann::json;
+
+constexpr const char* kVisitors = "one-by-one-person-detection.mp4";
+
+void add_figure(Bench& b, const std::string& name, const char* unit, double value,
+                std::optional<Aim> aim = {}) {
+  b.report->add({name, unit, {"hyps", {value}}, {}, aim});
+}
+
+void mot15(Bench& b) {
+  constexpr double kFps = 25;
+  for (const std::string name : {"TUD-Campus", "TUD-Stadtmitte"}) {
+    const auto truth = mot::read(video_file("mot15/") + name + "/gt.txt");
+    const auto found = mot::read(video_file("mot15/") + name + "/det.txt");
+    const auto mota = [&](mot::Boxes boxes) {
+      return mot::mota(truth, mot::track(found, kFps, tracking::kDefaultConfirm, boxes));
+    };
+    add_figure(b, name + ", MOTA", "%", mota(mot::Boxes::filtered),
+               name == "TUD-Campus" ? std::optional(median_at_least(62)) : std::nullopt);
+    add_figure(b, name + ", MOTA with unfiltered boxes", "%", mota(mot::Boxes::detected));
+    for (const std::size_t step : {5U, 12U}) {
+      const double fps = kFps / static_cast<double>(step);
+      Side ours{"hyps", {}};
+      Side overlap{"matching by overlap", {}};
+      for (std::size_t first = 0; first < step; ++first) {
+        const auto taken = mot::every(step, first, found);
+        const auto expected = mot::every(step, first, truth);
+        ours.samples.push_back(
+            mot::idf1(expected, mot::track(taken, fps, 1, mot::Boxes::detected)));
+        overlap.samples.push_back(mot::idf1(expected, mot::track_by_overlap(taken, fps)));
+      }
+      b.report->add({fmt::format("{}, IDF1 at {:.0f} frames/s", name, fps), "%", ours, overlap,
+                     ratio_at_least(1)});
+    }
+  }
+}
+
+// 100 people walk along ten rows at 5 frames/s. Each is replaced by another at the image's edge.
+void crowd(Bench& b) {
+  constexpr int kFrames = 1'000'000;
+  constexpr int kWindow = 10'000;
+  tracking::Tracker tracker(tracking::kDefaultConfirm);
+  Random random(1);
+  Side ms{"hyps", {}};
+  double first_mb = 0;
+  double began_ms = now_ms(false);
+  for (int frame = 1; frame <= kFrames; ++frame) {
+    std::vector<tracking::Detection> people;
+    for (int i = 0; i < 100; ++i) {
+      const int row = i / 10;
+      const double x = (frame * (10 + row) + i * 190) % 1900 + static_cast<double>(random.below(4));
+      people.push_back({{x, row * 100.0, x + 40, row * 100.0 + 110}, "person", 0.8});
+    }
+    tracker.update(people, frame / kCameraFps);
+    if (frame % kWindow != 0) continue;
+    ms.samples.push_back((now_ms(false) - began_ms) / kWindow);
+    if (frame == kWindow) first_mb = resident_mb(::getpid());
+    began_ms = now_ms(false);
+  }
+  b.report->add({"tracker with 100 objects", "ms per frame", ms, {}, median_at_most(1)});
+  add_figure(b, "its growth over a million frames", "MB", resident_mb(::getpid()) - first_mb,
+             median_at_most(0.1));
+}
+
+// A gateway's cores for one camera, with a cluster that takes half a second for each frame.
+class ReplayedCamera {
+ public:
+  explicit ReplayedCamera(bool motion)
+      : camera_([motion] {
+          gateway::Camera camera;
+          camera.motion = motion;
+          camera.confirm = tracking::kDefaultConfirm;
+          return camera;
+        }()) {}
+
+  void show(const video::Frame& frame, const json& result) {
+    const Milliseconds now(std::llround(1000 * frame.time_s));
+    for (; !running_.empty() && running_.front().due <= now; running_.pop_front()) {
+      sampler_.on_outcome(running_.front().job, "done", now);
+      step(running_.front().outcome, now);
+    }
+    const auto effects =
+        sampler_.on_frame(frame, gateway::Sampler::Hub::with_offers, now, monitor_.needs_frames());
+    step(gateway::Monitor::Frame{frame.time_s, effects.reuse, now.count(), frame.time_s}, now);
+    if (const auto sent = sampler_.on_permit(now).submit) {
+      running_.push_back(
+          {sent->job, now + Milliseconds(500), {result, {}, frame.time_s, sent->skipped_s}});
+    }
+  }
+  std::map<std::string, double> counts;  // By event and label.
+
+ private:
+  struct Running {
+    JobId job;
+    Milliseconds due;
+    gateway::Monitor::Outcome outcome;
+  };
+  void step(const gateway::Monitor::Event& event, Milliseconds now) {
+    for (const bus::Message& message : monitor_.step(event, now)) {
+      if (!message.topic.ends_with("/events")) continue;
+      const json one = parse_json(message.payload.text());
+      ++counts[one.value("event", "") + " " + one.value("label", "")];
+    }
+  }
+
+  gateway::Camera camera_;
+  gateway::Sampler sampler_{camera_, ""};
+  gateway::Monitor monitor_{camera_, "", {}};
+  std::deque<Running> running_;
+};
+
+void visits(Bench& b) {
+  const auto detect = load_detector(b.model);
+  const auto labels =
+      split(read_text_file(test::assets_folder() + "/detectors/coco.labels.txt", 1U << 20U).value(),
+            '\n');
+  for (const double fps : {2, 5}) {
+    const auto decoder = video::Decoder::start({.url = video_file(kVisitors), .fps = fps});
+    if (!decoder) fail(decoder.error().message);
+    ReplayedCamera plain(false);
+    ReplayedCamera gated(true);
+    while (auto frame = (*decoder)->next(std::chrono::minutes(1))) {
+      frame->captured_s = frame->time_s;
+      json result = parse_json(detect(Blob::of(image::to_jpeg(frame->image).value())));
+      result["state"] = "done";
+      for (json& found : result.at("detections")) found["label"] = labels.at(found.at("id"));
+      plain.show(*frame, result);
+      gated.show(*frame, result);
+    }
+    for (ReplayedCamera* camera : {&plain, &gated}) {
+      const auto what =
+          fmt::format("visitors at {} frames/s{}", fps, camera == &gated ? ", gated" : "");
+      fmt::print(stderr, "{}: {}\n", what, json(camera->counts).dump());
+      double animals = 0;
+      constexpr std::size_t kBird = 14;
+      constexpr std::size_t kGiraffe = 23;
+      for (std::size_t id = kBird; id <= kGiraffe; ++id)
+        animals += camera->counts["enter " + labels.at(id)];
+      const double wrong = std::abs(camera->counts["enter person"] - 6) +
+                           std::abs(camera->counts["leave person"] - 6) + animals;
+      b.add(what + ", wrong events of people and animals", "", {"hyps", {wrong}}, {},
+            max_at_most(0));
+    }
+  }
+}
+
+// The reference installation with twelve cameras. A visitor passes the first one repeatedly.
+void arrivals(Bench& b) {
+  constexpr int kTrials = 20;
+  constexpr double kLeadS = 30;
+  constexpr double kPeriodS = 10.3;  // It does not keep in step with key frames or refreshes.
+  constexpr double kVisibleS = 3;
+  const std::string still = video_file("still-640x360.mp4");
+  const std::string person = convert(
+      b, video_file(kVisitors),
+      {"-ss", "12", "-frames:v", "1", "-vf", "crop=136:400:382:6,scale=-2:200"}, "person.png");
+  const std::string phase = fmt::format("mod(t-{},{})", kLeadS, kPeriodS);
+  const std::string clip = convert(
+      b, person,
+      {"-stream_loop", "-1", "-i", still, "-filter_complex",
+       fmt::format("[1][0]overlay=x='260+80*{0}':y=H-h:enable='gte(t,{1})*lt({0},{2})'", phase,
+                   kLeadS, kVisibleS),
+       "-t", std::to_string(kLeadS + kTrials * kPeriodS), "-g", "50", "-preset", "veryfast"},
+      "arrivals.mp4");
+  Site site(kSixDevices, convert(b, still, {"-frames:v", "1", "-q:v", "4"}, "frame.jpg"));
+  // At this size, YOLOX-nano costs about as much as YOLO11n.
+  site.deploy(b.model, "net", {"--keep", "newest", "--input", "1x3x640x640"});
+  site.move_hub_to_first_device();
+  const Rig rig(site, still);
+  std::optional<RtspServer> door;
+  const int door_device = site.camera_device() + 1;
+  std::async(std::launch::async, [&] {
+    site.cluster().testbed().move_thread_to(door_device);
+    door.emplace(clip);
+  }).get();
+  Client client(site.cluster().port(), {"hyps/camera/0/events"});
+  for (int i = 11; i >= 0; --i) {
+    site.cluster().hyps(
+        {"camera", "add", std::to_string(i),
+         fmt::format("rtsp://{}/{}",
+                     Testbed::address_of(i == 0 ? door_device : site.camera_device()), i),
+         "--no-wait"});
+  }
+  std::set<int> noticed;
+  double surplus = 0;
+  Side delay{"hyps", {}};
+  const auto end =
+      Client::Clock::now() + Milliseconds(std::llround(1000 * (kLeadS + kTrials * kPeriodS + 2)));
+  while (const auto seen = client.next(end)) {
+    const json event = parse_json(seen->message.payload.text());
+    if (event.at("event") != "enter" || (event.at("label") != "person" && event.at("label") != "0"))
+      continue;
+    const double time_s = event.at("time_s");
+    const auto trial = static_cast<int>(std::floor((time_s - kLeadS + 0.5) / kPeriodS));
+    if (trial < 0 || !noticed.insert(trial).second) {
+      ++surplus;
+      continue;
+    }
+    const double appeared_ms =
+        door->sent_ms(0, time_s, now_ms(false)) - 1000 * (time_s - kLeadS - trial * kPeriodS);
+    delay.samples.push_back((now_ms(false) - appeared_ms) / 1000);
+  }
+  fmt::print(stderr, "{}", site.cluster().hyps({"camera", "list"}));
+  b.add("a person for 3 s on one of 12 cameras, noticed", "of 20",
+        {"hyps", {static_cast<double>(noticed.size())}}, {}, median_at_least(19));
+  b.add("the same, announced twice", "of 20", {"hyps", {surplus}}, {}, {});
+  if (!noticed.empty()) b.add("the same, from appearing to the event", "s", delay, {}, {});
+}
+
+void crossings(Bench& b) {
+  const auto run =
+      test::run_program({"env", "HYPS_BIN=" + test::bin_dir().string(), "/usr/bin/python3", "-B",
+                         test::source_dir() / "tests/gateway/crossings.py"},
+                        900'000);
+  if (run.code != 0) fail(run.errors);
+  const json counts = parse_json(run.output);
+  add_figure(b, "crossings outside the gaps of a killed worker and gateway", "",
+             counts.at("expected"));
+  add_figure(b, "of those, not counted exactly once", "", counts.at("wrong"), max_at_most(0));
+}
+
+}  // namespace
+
+std::vector<Part> event_parts() {
+  using enum Part::Models;
+  return {{"mot15", mot15, first, false},
+          {"crowd", crowd, first, false},
+          {"visits", visits, first, false},
+          {"arrivals", arrivals, first, false},
+          {"crossings", crossings, first, false}};
+}
+
+}  // namespace hyps::bench
