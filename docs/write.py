@@ -113,6 +113,12 @@ def camera_faults() -> str:
     return rtsp_table("cameras-faults") + source("cameras-faults")
 
 
+def events() -> str:
+    body = [[name.replace("yolox_nano, ", "YOLOX-nano, "), median(row), f"{median(row, 'b')} ({row['b']['name']})" if "b" in row else "",
+             target(row) if row.get("aim") and "b" not in row else ""] for name, row in rows("cameras-events").items()]
+    return figure_table(["Case", "Measured", "Compared with", "Target"], body) + source("cameras-events")
+
+
 def publishers() -> str:
     return camera_table("cameras-publishers")
 
@@ -349,7 +355,7 @@ def topics(programs: Path) -> str:
 
 
 BLOCKS: dict[str, Callable[[], str]] = {block.__name__: block for block in (
-    headline, cameras, camera_faults, publishers, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, threads,
+    headline, cameras, camera_faults, events, publishers, gateway, recovery, failover, failover_cost, failover_memory, memory, engine, frame, threads,
     estimates, accuracy, overhead, hybrid, tile_speedups, tiles, tile_reuse, end_edge, profile, changing)}
 
 

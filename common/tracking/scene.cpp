@@ -196,7 +196,7 @@ void Scene::move_to(const std::set<Place>& places, TrackId id, Object& object, E
 
 // An unconfirmed track keeps its first side, so that an early crossing counts once it is confirmed.
 void Scene::cross_lines(const Track& track, Object& object, Events& events) {
-  if (options_.lines.empty() || !object.latest.box) return;
+  if (options_.lines.empty() || !object.latest.box || track.misses > 0) return;
   const Point& image = object.latest.image;
   const Box box = estimate_of(track, image);
   const Point foot = foot_of(box, image[0], image[1]);

@@ -14,8 +14,8 @@ namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kMaxStoredEvents = 10'000;
-// This leaves a part of 200 MB for deleted values that the store has yet to compact.
-constexpr std::int64_t kMaxStoredPictureBytes = 150'000'000;
+// The rest of 200 MB is for the log, and for deleted values that the store has yet to compact.
+constexpr std::int64_t kMaxStoredPictureBytes = 90'000'000;
 constexpr std::size_t kMaxEventBytes = 4096;
 constexpr std::size_t kMaxEventPictureBytes = 256U << 10U;
 constexpr std::size_t kMaxSceneBytes = 256U << 10U;

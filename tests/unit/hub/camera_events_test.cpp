@@ -109,7 +109,7 @@ TEST_F(EventHistory, StoresPicturesOnlyWhileTheSettingIsOn) {
 TEST_F(EventHistory, TheOldestPicturesGiveWayButTheirEventsStay) {
   restart(true);
   const Blob jpeg = Blob::of(std::string(250'000, 'j'));
-  for (int id = 1; id <= 601; ++id) put({event(id, "person", "door", jpeg)});
+  for (int id = 1; id <= 361; ++id) put({event(id, "person", "door", jpeg)});
   EXPECT_EQ(picture(1)["kind"], "not found");
   EXPECT_TRUE(picture(2).contains("jpeg"));
   EXPECT_THAT(ids({{"until_unix_ms", 2000}}), ElementsAre(1));

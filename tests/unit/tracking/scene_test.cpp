@@ -162,6 +162,15 @@ TEST_F(Watching, NothingCrossesALineDuringALongGap) {
   EXPECT_THAT(events(), testing::Not(testing::Contains(HasSubstr("cross"))));
 }
 
+TEST_F(Watching, WhereARestoredObjectWasDoesNotCountAsASide) {
+  walk(380, 460);
+  restart({.lines = gate_});
+  show({});
+  EXPECT_EQ(show({person(540)})[0]["track"], 1);
+  walk(560, 700);
+  EXPECT_THAT(events(), ElementsAre("enter person 1"));
+}
+
 TEST_F(Watching, TheObjectsOfAnotherViewLeaveWithTheFirstFrame) {
   show({object("car", 300)}, 10);
   restart({.view = "another camera"});
