@@ -91,6 +91,7 @@ class Operation(unittest.TestCase):
 
     def test_clients_follow_and_a_minority_refuses(self):
         with Site(("hub", "manager", "worker", "gateway")) as site:
+            site.hub_environment = {"HYPS_STORE_EVENT_PICTURES": "true"}
             first, second, third = site.machines
             one_address = f"{first.address}:1883"
             first.start()
@@ -105,6 +106,7 @@ class Operation(unittest.TestCase):
             wait_until(lambda: is_online(site, "outside"), "the worker")
             self.add_camera(site)
             wait_until(lambda: self.camera_host(site), "the camera")
+            entered = wait_until(lambda: listed(site, "events"), "the camera's event")
 
             with hyps.Cluster(one_address) as cluster:
                 self.assertEqual(cluster.infer(STAR, "shapes")["top"][0]["label"], "star")
@@ -132,6 +134,9 @@ class Operation(unittest.TestCase):
             victim, *others = sorted(site.machines, key=lambda machine: machine.name != host)
             victim.kill()
             wait_until(lambda: self.camera_host(site) not in (None, host), "the camera to move")
+            with hyps.Cluster(site.broker) as cluster:
+                self.assertEqual(cluster.events(timeout=30), entered)
+                self.assertTrue(cluster.event_picture(entered[0]["id"]).startswith(b"\xff\xd8"))
 
             others[0].kill()
             wait_until(lambda: "cannot reach a majority" in
