@@ -62,11 +62,11 @@ Side side_of(std::int64_t source, std::int64_t resized, std::int64_t target,
 
 Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
   const cnn::Shape& shape = input.shape;
-  const bool takes_bytes = input.type == cnn::DType::u8;
-  if (shape.size() != 4 || shape[0] != 1 || (input.type != cnn::DType::f32 && !takes_bytes)) {
+  const bool takes_integers = input.type == cnn::DType::u8 || input.type == cnn::DType::i32;
+  if (shape.size() != 4 || shape[0] != 1 || (input.type != cnn::DType::f32 && !takes_integers)) {
     return misfit(
-        fmt::format("the model's input '{}' is {} {}; an image gives float32 or uint8 1xCxHxW or "
-                    "1xHxWxC",
+        fmt::format("the model's input '{}' is {} {}; an image gives float32, uint8 or int32 "
+                    "1xCxHxW or 1xHxWxC",
                     input.name, cnn::to_string(input.type), cnn::to_string(shape)));
   }
   const std::size_t at = settings.channels_last ? 1 : 2;
@@ -87,10 +87,10 @@ Result<Target> target_of(const cnn::Value& input, const Preprocess& settings) {
   const auto all_are = [](const std::vector<float>& values, float wanted) {
     return std::count(values.begin(), values.end(), wanted) == std::ssize(values);
   };
-  if (takes_bytes &&
+  if (takes_integers &&
       !(settings.scale == 1 && all_are(settings.mean, 0) && all_are(settings.deviation, 1))) {
     return misfit(
-        "a uint8 input takes pixels unchanged; remove the keys scale, mean and deviation, and "
+        "an integer input takes pixels unchanged; remove the keys scale, mean and deviation, and "
         "deploy the model again");
   }
   return target;

@@ -143,7 +143,9 @@ class Preparation {
   // REQUIRES: all rows were added.
   cnn::Tensor take(cnn::DType type, const cnn::Shape& shape) {
     const Pixels pixels = turned(resizer_.take(), turn_);
-    const auto normalise = type == cnn::DType::f32 ? normalised<float> : normalised<std::uint8_t>;
+    const auto normalise = type == cnn::DType::f32   ? normalised<float>
+                           : type == cnn::DType::i32 ? normalised<std::int32_t>
+                                                     : normalised<std::uint8_t>;
     return {type, shape, normalise(pixels, fit_, target_, settings_)};
   }
 
