@@ -7,9 +7,11 @@
 #include <cctype>
 #include <charconv>
 #include <cstdlib>
+#include <map>
 
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/base/yaml_spaces.hpp"
 
 namespace hyps::runtime {
 
@@ -179,11 +181,13 @@ bool Schema::is_secret(const std::string& key) const {
 
 Status Schema::load_yaml(const std::string& text, const std::string& where) {
   try {
-    const YAML::Node root = YAML::Load(text);
+    const YAML::Node root = YAML::Load(with_plain_spaces(text));
     if (root.IsNull()) return {};
     if (!root.IsMap())
       return Error{ErrorKind::invalid, where + ": write one `key: value` per line"};
+    std::map<std::string, int> uses;
     for (const auto& item : root) {
+      ++uses[item.first.Scalar()];
       const std::string line = fmt::format("{}, line {}", where, item.first.Mark().line + 1);
       const bool takes_list = std::any_of(fields_.begin(), fields_.end(), [&](const Field& field) {
         return field.is_list && field.key == item.first.Scalar();
@@ -197,6 +201,12 @@ Status Schema::load_yaml(const std::string& text, const std::string& where) {
         return Error{ErrorKind::invalid, line + ": write `key: value`"};
       }
       HYPS_CHECK(set(item.first.Scalar(), item.second.Scalar(), line));
+    }
+    for (const Field& field : fields_) {
+      if (uses[field.key] < 2) continue;
+      fmt::print(stderr,
+                 "{}: {} is set {} times, and the last value is used{}; remove the others\n", where,
+                 field.key, uses[field.key], field.is_secret ? "" : ", " + field.value);
     }
   } catch (const YAML::Exception& error) {
     return Error{ErrorKind::invalid,

@@ -164,9 +164,9 @@ void declare(runtime::Schema& schema, Config& config) {
   schema.boolean("store_event_pictures", &config.store_event_pictures,
                  "Store a thumbnail with each camera event, for every client that may use "
                  "hyps/query. They take up to 200 MB");
-  schema.text(
-      "home_assistant", &config.home_assistant,
-      "Home Assistant's discovery prefix, usually homeassistant. If empty, the integration is off");
+  schema.text("home_assistant", &config.home_assistant,
+              "Home Assistant's discovery prefix, usually homeassistant. If empty or false, the "
+              "integration is off");
   schema.list("home_assistant_labels", &config.home_assistant_labels,
               "List of classes. Each camera gets a Home Assistant binary sensor for each of them");
   schema.integer(

@@ -2,6 +2,7 @@
 #include "common/base/proc_file.hpp"
 #include "common/runtime/process.hpp"
 #include "common/service/program.hpp"
+#include "services/hub/discovery_prefix.hpp"
 #include "services/hub/driver/heap.hpp"
 #include "services/hub/driver/roles.hpp"
 
@@ -20,8 +21,15 @@ Status serve(const hub::Config& config) {
 int main(int argc, char** argv) {
   hub::Config config;
   config.machine = machine_id();
-  return service::run_program(
-      argc, argv,
-      {"hyps-hub", [&](runtime::Schema& schema) { hub::declare(schema, config); },
-       [&] { return hub::check(config); }, [&] { return serve(config); }});
+  runtime::Schema* keys = nullptr;
+  const auto declare = [&](runtime::Schema& schema) {
+    keys = &schema;
+    hub::declare(schema, config);
+  };
+  const auto check = [&]() -> Status {
+    HYPS_CHECK(keys->set("home_assistant", hub::discovery_prefix(config.home_assistant), "hub"));
+    return hub::check(config);
+  };
+  return service::run_program(argc, argv,
+                              {"hyps-hub", declare, check, [&] { return serve(config); }});
 }
