@@ -1,6 +1,4 @@
 // From candidates to detections: the classes wanted, suppression, and the picture as it was sent.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 #include <set>
@@ -8,51 +6,43 @@
 
 #include "common/answer/candidates.hpp"
 #include "common/answer/labels.hpp"
+#include "common/cnn/ops/support/elements.hpp"
 
 namespace hyps::answer {
 namespace {
 
-using Layout = Detector::Layout;
-
 // Enough for any picture, and what suppression compares pair by pair.
 constexpr std::size_t kMostCandidates = 2000;
 
-Candidates candidates_of(const Detector& detector, const Outputs& outputs) {
-  switch (detector.layout) {
-    case Layout::yolov2:
-    case Layout::yolov3:
-      return read_grids(detector, outputs);
-    case Layout::yolov5:
-    case Layout::yolov8:
-    case Layout::yolox:
-      return read_rows(detector, outputs);
-    case Layout::ssd:
-      return read_ssd(detector, outputs);
-    case Layout::rtdetr:
-    case Layout::detr:
-      return outputs.values.size() == 1 ? read_rows(detector, outputs)
-                                        : read_queries(detector, outputs);
-    case Layout::yunet:
-      return read_yunet(detector, outputs);
-    case Layout::finished:
-      break;
+// Scores and class numbers may be integers.
+cnn::Tensor as_floats(const cnn::Tensor& tensor) {
+  if (tensor.type == cnn::DType::f32) return tensor;
+  return cnn::ops::with_element(tensor.type, [&tensor](auto element) {
+    const auto values = tensor.values<decltype(element)>();
+    return cnn::Tensor::floats(tensor.shape, std::vector<float>(values.begin(), values.end()));
+  });
+}
+
+Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Table& table,
+                                             std::vector<cnn::Tensor> tensors,
+                                             const image::Placement& placement) {
+  Outputs outputs{table, {}, placement.input_width, placement.input_height};
+  for (cnn::Tensor& tensor : tensors) {
+    tensor = as_floats(tensor);
+    outputs.values.push_back(tensor.f32().data());
   }
-  return read_finished(detector, outputs);
+  HYPS_TRY(auto found, decode(detector, outputs));
+  if (!detector.validates) return found;
+  HYPS_CHECK(validate_rows(detector, outputs));
+  HYPS_CHECK(validate_candidates(detector, table.layout, found));
+  for (Candidate& box : found) box.score = std::min(box.score, 1.0);
+  return found;
 }
 
 bool is_box(const Candidate& box) {
   return std::isfinite(box.x1) && std::isfinite(box.y1) && std::isfinite(box.x2) &&
          std::isfinite(box.y2) && box.x1 < box.x2 && box.y1 < box.y2 &&
          std::all_of(box.extra.begin(), box.extra.end(), [](double x) { return std::isfinite(x); });
-}
-
-double area(const Candidate& box) { return (box.x2 - box.x1) * (box.y2 - box.y1); }
-
-double overlap(const Candidate& a, const Candidate& b) {
-  const double width = std::min(a.x2, b.x2) - std::max(a.x1, b.x1);
-  const double height = std::min(a.y2, b.y2) - std::max(a.y1, b.y1);
-  if (width <= 0 || height <= 0) return 0;
-  return width * height / (area(a) + area(b) - width * height);
 }
 
 // Of boxes of a class that overlap the best stays. REQUIRES: best first.
@@ -78,28 +68,6 @@ Detection on_picture(const Candidate& box, const image::Placement& at) {
     return std::clamp((value - at.top) * at.down, 0.0, static_cast<double>(at.height));
   };
   return {box.id, box.score, x(box.x1), y(box.y1), x(box.x2), y(box.y2)};
-}
-
-// Fails if the values contradict the layout.
-Status validate(const Detector& detector, std::vector<Candidate>& found) {
-  for (Candidate& box : found) {
-    if (box.score < 0 || box.score > 1 + kScoreSlack) {
-      return invalid(
-          fmt::format("a score of {:.3g} is outside 0 to 1, so detector '{}' is probably reading "
-                      "keypoints, class numbers or logits as scores; set 'task' and 'keypoints', "
-                      "'columns' or 'detector' in the model's YAML file",
-                      box.score, to_string(detector.layout)));
-    }
-    box.score = std::min(box.score, 1.0);
-  }
-  const auto is_tiny = [](const Candidate& box) {
-    return box.x2 > 0 && std::max({-box.x1, -box.y1, box.x2, box.y2}) < 1.5;
-  };
-  if (detector.fractions || found.empty() || !std::all_of(found.begin(), found.end(), is_tiny))
-    return {};
-  return invalid(
-      "every box lies in the first pixel; set 'unit: fractions' and check 'box' in the model's "
-      "YAML file");
 }
 
 Detection detection_of(const Candidate& box, const Detector& detector,
@@ -133,11 +101,8 @@ Result<std::vector<Detection>> detect(const Detector& detector,
                                       const std::vector<cnn::Tensor>& tensors,
                                       const std::vector<std::string>& labels,
                                       const image::Placement& placement) {
-  const auto classes = classes_of(detector, outputs);
-  if (!classes) return classes.error();
-  HYPS_TRY(auto found, candidates_of(detector, {outputs, tensors, placement.input_width,
-                                                placement.input_height}));
-  if (detector.validates) HYPS_CHECK(validate(detector, found));
+  HYPS_TRY(const Table table, table_of(detector, outputs));
+  HYPS_TRY(auto found, candidates_of(detector, table, tensors, placement));
   const std::set<int> wanted = ids_of(detector.classes, labels);
   std::erase_if(found, [&](const Candidate& box) {
     return !is_box(box) || (!detector.classes.empty() && !wanted.contains(box.id));
@@ -145,7 +110,7 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   std::stable_sort(found.begin(), found.end(),
                    [](const Candidate& a, const Candidate& b) { return a.score > b.score; });
   if (found.size() > kMostCandidates) found.resize(kMostCandidates);
-  const double iou = detector.layout == Layout::finished ? 1 : detector.iou;
+  const double iou = detector.family == Family::finished ? 1 : detector.iou;
   std::vector<Detection> detections;
   const auto suppress = detector.task == Task::obb ? suppress_oriented : suppressed;
   found = suppress(found, iou, detector.iou_across_classes);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/answer/layout.hpp"
 #include "common/answer/masks.hpp"
 #include "common/answer/task.hpp"
 #include "common/base/result.hpp"
@@ -19,35 +20,55 @@ struct Anchor {
   float height = 0;
 };
 
+// families.cpp has a row for each. Those after `yunet` need release 0.4.0.
+enum class Family {
+  yolov2,
+  yolov3,
+  yolov5,
+  yolov8,
+  yolox,
+  ssd,
+  finished,
+  rtdetr,
+  detr,
+  yunet,
+  yolov5_grids,
+  yolov7_grids,
+  yolov8_grids,
+  rfdetr,
+  nanodet,
+  nanodet_plus
+};
+
+inline constexpr const char* kSearchAdvice =
+    "`hyps inspect MODEL --try PHOTO` searches for the right settings";
+
 struct Detector {
-  enum class Layout { yolov2, yolov3, yolov5, yolov8, yolox, ssd, finished, rtdetr, detr, yunet };
-  enum class Box { corners, centre, rows_first };
-  Layout layout = Layout::yolov8;
+  Family family = Family::yolov8;
+  Layout layout = {};           // The choices that override the family's.
   float score = 0.3F;           // boxes below it are none
   float iou = 0.45F;            // of two boxes of a class that overlap by more the better stays
-  std::vector<Anchor> anchors;  // yolov2, yolov3: those of the finest grid first
+  std::vector<Anchor> anchors;  // Those of the finest grid come first.
   std::vector<std::string> classes;  // wanted, by name or number; empty: all
-  Box box = Box::centre;             // ssd, finished: how a box's four numbers are meant
-  bool fractions = false;            //   and whether they are fractions of the input's sides
+  bool fractions = false;            // Coordinates are fractions of the input's sides.
   Task task = Task::detect;
   KeypointShape keypoints = {};
-  std::vector<std::string> columns = {};  // The order within a finished row; empty for the default.
   // Implausible outputs are errors. False for models that were deployed before release 0.3.0.
   bool validates = false;
   float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
 };
 
-const char* to_string(Detector::Layout layout);
+const char* to_string(Family family);
 
-// What is usual for the layout and these outputs.
-Detector usual_detector(Detector::Layout layout, const std::vector<cnn::Value>& outputs);
+// What is usual for the family and these outputs.
+Detector usual_detector(Family family, const std::vector<cnn::Value>& outputs);
 
 // What the YAML beside a model says; nullopt: nothing. `none` is what it says to have outputs
 // reported as numbers only. What it leaves out is usual for the layout and these outputs.
 struct Said {
   std::optional<Detector> detector;
   bool none = false;
-  bool names_layout = false;
+  bool names_family = false;
   std::optional<Task> task = {};  // Only for a model without a detector.
 };
 // What the model file implies. The YAML's keys override it.

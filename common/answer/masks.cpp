@@ -5,6 +5,7 @@
 #include <map>
 
 #include "common/answer/candidates.hpp"
+#include "common/cnn/ops/support/elements.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -104,8 +105,21 @@ double bilinear(const std::vector<double>& plane, double width, double x, double
   return std::lerp(in_row(std::floor(y)), in_row(std::ceil(y)), y - std::floor(y));
 }
 
-// Tells NCHW from NHWC by which two axes have the input's proportions. `columns` are the classes.
-Grid class_grid(cnn::Shape shape, const image::Placement& at) {
+struct ClassGrid {
+  std::int64_t height = 0;
+  std::int64_t width = 0;
+  std::int64_t columns = 0;  // The classes, or 0 if the output is no class map.
+  std::int64_t row_step = 0;
+  std::int64_t cell_step = 0;
+  std::int64_t column_step = 0;
+};
+
+double value_at(const cnn::Tensor& map, std::int64_t i) {
+  return cnn::ops::element_as<double>(map, static_cast<std::size_t>(i));
+}
+
+// Tells NCHW from NHWC by which two axes have the input's proportions.
+ClassGrid class_grid(cnn::Shape shape, const image::Placement& at) {
   if (shape.size() == 3) shape.insert(shape.begin(), 1);
   const auto distortion = [&](std::size_t axis) {
     return std::abs(std::log(static_cast<double>(shape[axis]) * at.input_width /
@@ -113,15 +127,15 @@ Grid class_grid(cnn::Shape shape, const image::Placement& at) {
   };
   constexpr double kMaxDistortion = 0.1;
   if (distortion(2) <= std::fmin(distortion(1), kMaxDistortion)) {
-    return {shape[2], shape[3], 1, shape[1], shape[3], 1, 0, shape[2] * shape[3]};
+    return {shape[2], shape[3], shape[1], shape[3], 1, shape[2] * shape[3]};
   }
   if (distortion(1) <= kMaxDistortion) {
-    return {shape[1], shape[2], 1, shape[3], shape[2] * shape[3], shape[3], 0, 1};
+    return {shape[1], shape[2], shape[3], shape[2] * shape[3], shape[3], 1};
   }
   return {};
 }
 
-int class_at(const cnn::Tensor& map, const Grid& grid, int x, int y) {
+int class_at(const cnn::Tensor& map, const ClassGrid& grid, int x, int y) {
   const std::int64_t cell = y * grid.row_step + x * grid.cell_step;
   double highest = value_at(map, cell);
   if (grid.columns == 1) return nearest_within(highest, -1, kMaxClassId);
@@ -168,8 +182,8 @@ bool is_class_map(const cnn::Value& output) {
 
 Result<std::vector<Segment>> segments_of(const cnn::Tensor& map,
                                          const image::Placement& placement) {
-  const Grid grid =
-      is_class_map({"", map.type, map.shape}) ? class_grid(map.shape, placement) : Grid();
+  const ClassGrid grid =
+      is_class_map({"", map.type, map.shape}) ? class_grid(map.shape, placement) : ClassGrid();
   if (grid.columns == 0) {
     return invalid("the output " + cnn::to_string(map.shape) +
                    " is not a class map with the proportions of the input; set 'task: tensors'");

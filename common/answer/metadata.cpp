@@ -9,6 +9,9 @@
 namespace hyps::answer {
 namespace {
 
+constexpr const char* kUnreadableLabels =
+    "it is not a valid dictionary or list of names; write one name per line, without quotes";
+
 // Python's lists and dictionaries are YAML once every string has double quotes.
 std::string literal_as_yaml(std::string_view literal) {
   std::string yaml;
@@ -63,6 +66,29 @@ bool read_keypoint_shape(const YAML::Node& node, Metadata& out) {
   return true;
 }
 
+// Turns "3: 'dog'," into "3: dog". Returns nothing if the line has no name in quotes.
+std::optional<std::string> unquoted_line(const std::string& line) {
+  const std::size_t open = line.find_first_not_of("0123456789:, \t");
+  const std::size_t close = line.find_last_not_of(", \t");
+  if (open == std::string::npos || close <= open || line[open] != line[close] ||
+      (line[open] != '\'' && line[open] != '"')) {
+    return std::nullopt;
+  }
+  const std::size_t begin = line.find_first_not_of(" \t");
+  return line.substr(begin, open - begin) +
+         YAML::Load(literal_as_yaml(line.substr(open, close + 1 - open))).as<std::string>();
+}
+
+Result<std::string> names_as_lines(const std::string& literal) {
+  Metadata parsed;
+  if (!read_names(YAML::Load(literal_as_yaml(literal)), parsed) || parsed.names.empty()) {
+    return invalid(kUnreadableLabels);
+  }
+  std::string lines;
+  for (const std::string& name : parsed.names) lines += name + "\n";
+  return lines;
+}
+
 bool read_property(const std::string& key, const std::string& text, Metadata& out) {
   constexpr std::size_t kMaxBytes = 1U << 20U;
   const auto parsed = [&] {
@@ -95,6 +121,28 @@ Metadata parse_metadata(const std::map<std::string, std::string>& properties) {
     }
   }
   return metadata;
+}
+
+Result<std::string> plain_labels(const std::string& text) {
+  const std::size_t first = text.find_first_not_of(" \t\n");
+  const std::size_t second = text.find_first_not_of(" \t\n", first + 1);
+  try {
+    // A name such as "[background]" is no literal.
+    if (second != std::string::npos && (text[first] == '{' || text[first] == '[') &&
+        std::string_view(text[first] == '{' ? "0123456789'\"" : "'\"").find(text[second]) !=
+            std::string_view::npos) {
+      return names_as_lines(text);
+    }
+    std::string lines;
+    for (const std::string& line : parse_labels(text)) {
+      const auto name = line.empty() ? line : unquoted_line(line);
+      if (!name) return text;
+      lines += *name + "\n";
+    }
+    return lines;
+  } catch (const YAML::Exception&) {
+    return invalid(kUnreadableLabels);
+  }
 }
 
 std::optional<cnn::Shape> input_shape(const Metadata& metadata, const cnn::Shape& open) {

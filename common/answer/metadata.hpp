@@ -18,10 +18,15 @@ struct Metadata {
   KeypointShape keypoints;
   bool has_final_boxes = false;  // The model has built-in NMS or needs none.
   bool is_detr = false;
+  bool takes_image_size = false;  // The caller sets it for an input such as orig_target_sizes.
   std::vector<std::string> unreadable;  // Keys whose values were ignored.
 };
 
 Metadata parse_metadata(const std::map<std::string, std::string>& properties);
+
+// Rewrites a labels file that is a Python or JSON dictionary or list, or whose names are all in
+// quotes, with one plain name per line. Other text is returned unchanged.
+Result<std::string> plain_labels(const std::string& text);
 
 // The shape of an NCHW input whose open (negative) extents `imgsz` determines.
 std::optional<cnn::Shape> input_shape(const Metadata& metadata, const cnn::Shape& open);

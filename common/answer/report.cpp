@@ -177,7 +177,9 @@ Status check_without_detector(const Reader& reader, const std::vector<cnn::Value
     return check_labels(reader.labels, outputs[0].shape[1]);
   }
   if (has_boxes(task)) {
-    return invalid("the layout of the boxes is unknown or ambiguous; set the key detector");
+    return invalid(
+        fmt::format("the layout of the boxes is unknown or ambiguous; set the key detector. {}",
+                    kSearchAdvice));
   }
   if (outputs.empty() || !is_class_map(outputs[0])) {
     return invalid(

@@ -1,14 +1,17 @@
 #include "common/answer/resolve.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/answer/candidates.hpp"
+#include "common/answer/families.hpp"
+#include "common/answer/stated_keys.hpp"
 
 namespace hyps::answer {
 namespace {
-
-using Layout = Detector::Layout;
 
 bool takes_an_image(const cnn::Graph& graph) {
   return graph.inputs.size() == 1 && graph.inputs[0].shape.size() == 4;
@@ -19,32 +22,107 @@ std::optional<Detector> detector_for(Task task, const cnn::Graph& graph, const M
   const cnn::Shape& shape = graph.outputs[0].shape;
   if (shape.size() != 3) return std::nullopt;
   const auto classes = std::ssize(metadata.names);
-  const auto of = [&](Layout layout) { return usual_detector(layout, graph.outputs); };
+  const auto of = [&](Family family) { return usual_detector(family, graph.outputs); };
   if (task != Task::detect) {
     const bool is_final = metadata.has_final_boxes || shape[1] == kUsualQueries;
-    return of(is_final ? Layout::finished : Layout::yolov8);
+    return of(is_final ? Family::finished : Family::yolov8);
   }
-  if (metadata.has_final_boxes && !metadata.is_detr) return of(Layout::finished);
-  if (shape[1] == 4 + classes && shape[1] <= shape[2]) return of(Layout::yolov8);
+  if (metadata.has_final_boxes && !metadata.is_detr) return of(Family::finished);
+  if (shape[1] == 4 + classes && shape[1] <= shape[2]) return of(Family::yolov8);
   // Six columns are a box with either two class scores, or a score and a class.
   if (shape[2] == 6 && classes == 2) return std::nullopt;
   if (shape[2] == 4 + classes) {
-    return of(metadata.is_detr || shape[1] == kUsualQueries ? Layout::rtdetr : Layout::yolov8);
+    return of(metadata.is_detr || shape[1] == kUsualQueries ? Family::rtdetr : Family::yolov8);
   }
   if (shape[2] != 6 || !metadata.is_detr) return recognise(graph.inputs, graph.outputs);
-  Detector detector = of(Layout::finished);
-  detector.box = Detector::Box::centre;
+  Detector detector = of(Family::finished);
+  detector.layout.box = Box::centre;
   detector.fractions = true;
   return detector;
 }
 
+// Whether the first output is made by a sigmoid, and at most rearranged afterwards.
+bool ends_in_sigmoid(const cnn::Graph& graph) {
+  static const std::set<std::string> kKeepValues{"Identity", "Reshape", "Transpose", "Quantise"};
+  std::string value = graph.outputs[0].name;
+  for (auto node = graph.nodes.rbegin(); node != graph.nodes.rend(); ++node) {
+    if (node->outputs[0] != value) continue;
+    if (!kKeepValues.contains(node->op)) return node->op == "Sigmoid";
+    value = node->inputs[0];
+  }
+  return false;
+}
+
+// Tells families with the same shapes apart by the graph and the labels.
+std::optional<Detector> recognise_graph(const cnn::Graph& graph, std::size_t label_count) {
+  auto detector = recognise(graph.inputs, graph.outputs);
+  if (!detector) return detector;
+  const Family family = detector->family;
+  if ((family == Family::yolov3 || family == Family::yolov5_grids) && ends_in_sigmoid(graph)) {
+    return usual_detector(Family::yolov7_grids, graph.outputs);  // As Frigate reads them.
+  }
+  const auto is_mish = [](const cnn::Node& node) {
+    return node.op == "Mish" || node.op == "Softplus";
+  };
+  if (family == Family::yolov5_grids && std::ranges::any_of(graph.nodes, is_mish)) {
+    detector->family = Family::yolov3;  // YOLOv4 has the finest grid first too.
+  }
+  if (family == Family::yolox && std::cmp_equal(graph.outputs[0].shape[2] - 4, label_count)) {
+    detector->family = Family::yolov8;
+  }
+  return detector;
+}
+
 std::optional<Detector> infer_detector(std::optional<Task> task, const cnn::Graph& graph,
-                                       const Metadata& metadata) {
+                                       const Metadata& metadata, std::size_t label_count) {
   if (task && !has_boxes(*task)) return std::nullopt;
-  auto by_shape = recognise(graph.inputs, graph.outputs);
+  auto by_shape = recognise_graph(graph, label_count);
   const bool knows_more = task && (task != Task::detect || metadata.task);
   if (!knows_more || (by_shape && graph.outputs.size() > 1)) return by_shape;
+  // Only a model with objectness has three rows for each cell.
+  if (by_shape && by_shape->family == Family::yolov5) return by_shape;
   return detector_for(*task, graph, metadata);
+}
+
+// States the choices that follow from the graph, since the worker that decodes has only outputs.
+Status adapt_to_graph(const cnn::Graph& graph, Detector& detector) {
+  Layout& layout = detector.layout;
+  if (layout.outputs.empty() && selection_of(detector, graph.outputs).empty() &&
+      classes_of(detector, {graph.outputs[0]}).ok()) {
+    layout.outputs = {{graph.outputs[0].name}};
+  }
+  const Layout complete = layout_of(detector, graph.outputs);
+  // Some families obey `box` only together with `columns`. Release 0.3.0 showed "centre" for all.
+  if (layout.box > Box::usual && layout.box != Box::centre && layout.box != complete.box) {
+    layout.columns = complete.columns;
+  }
+  if (complete.axes < Axes::grid || layout.activation != Activation::usual ||
+      !ends_in_sigmoid(graph))
+    return {};
+  layout.activation = Activation::none;
+  if (complete.box == Box::anchors_squared) return {};
+  return invalid(
+      fmt::format("the grids end in a sigmoid, which detector '{}' does not expect; set 'detector: "
+                  "yolov7_grids', or "
+                  "'detector: yolov5_grids' for the anchors of YOLOv5. {}",
+                  to_string(detector.family), kSearchAdvice));
+}
+
+std::vector<std::string> guessed_keys(const cnn::Graph& graph, const Metadata& metadata,
+                                      const Resolved& resolved, const StatedKeys& stated) {
+  std::vector<std::string> keys;
+  if (const auto& detector = resolved.reader.detector) {
+    if (!metadata.task) keys.emplace_back("detector");
+    if (uses_anchors(layout_of(*detector, graph.outputs).box)) keys.emplace_back("anchors");
+  }
+  if (takes_an_image(graph) && !metadata.task) {
+    keys.emplace_back("resize");
+    if (!resolved.defaults.gray) keys.emplace_back("channels");
+    if (graph.inputs[0].type == cnn::DType::f32)
+      keys.insert(keys.end(), {"scale", "mean", "deviation"});
+  }
+  std::erase_if(keys, [&](const std::string& key) { return stated.names.contains(key); });
+  return keys;
 }
 
 // The task of a model without boxes, if neither its metadata nor its YAML has one.
@@ -59,7 +137,7 @@ Task infer_task(const cnn::Graph& graph, std::size_t label_count) {
 }
 
 std::string settling_keys(const std::vector<cnn::Value>& outputs) {
-  if (query_parts(outputs).boxes >= 0) {
+  if (!select_queries(outputs).empty()) {
     return "set 'detector: detr' for softmax scores, or 'detector: rtdetr' for sigmoid scores";
   }
   if (outputs.size() <= 2 && is_class_map(outputs[0])) {
@@ -76,8 +154,8 @@ void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved
   out.family = "ImageNet";
   if (out.reader.detector) {
     defaults = usual_preprocess(*out.reader.detector, defaults);
-    if (metadata.is_detr) defaults.resize = Resize::stretch;
-    out.family = to_string(out.reader.detector->layout);
+    if (metadata.is_detr || metadata.takes_image_size) defaults.resize = Resize::stretch;
+    out.family = to_string(out.reader.detector->family);
   } else if (metadata.task) {
     defaults = usual_preprocess(Detector(), defaults);
     if (metadata.is_detr) defaults.resize = Resize::stretch;
@@ -92,11 +170,12 @@ void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved
     defaults.size = 0;
     out.family = "semantic segmentation";
   }
-  if (takes_an_image(graph) && graph.inputs[0].type == cnn::DType::u8) {
+  const cnn::DType type = takes_an_image(graph) ? graph.inputs[0].type : cnn::DType::f32;
+  if (type == cnn::DType::u8 || type == cnn::DType::i32) {
     defaults.scale = 1;
     defaults.mean = {0};
     defaults.deviation = {1};
-    out.family = "uint8 " + out.family;
+    out.family = fmt::format("{} {}", cnn::to_string(type), out.family);
   }
 }
 
@@ -119,11 +198,14 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
                                   [](const cnn::Node& node) { return node.op == "GridSample"; });
   HYPS_TRY(const auto stated, parse_task(yaml));
   const auto task = stated ? stated : metadata.task;
-  HYPS_TRY(Said said,
-           parse_detector(yaml, graph.outputs,
-                          {infer_detector(task, graph, metadata), task, metadata.keypoints}));
+  HYPS_TRY(Said said, parse_detector(yaml, graph.outputs,
+                                     {infer_detector(task, graph, metadata, label_count), task,
+                                      metadata.keypoints}));
+  if (said.detector) HYPS_CHECK(adapt_to_graph(graph, *said.detector));
+  HYPS_TRY(const StatedKeys keys, stated_keys(yaml));
   Resolved out;
-  out.inferred = !stated && !said.names_layout;
+  out.warnings = keys.warnings;
+  out.inferred = !stated && !said.names_family;
   if (out.inferred && said.detector && !agrees(*said.detector, graph, metadata))
     said.detector.reset();
   if (said.detector) {
@@ -137,11 +219,18 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     // Older releases refuse the key `task`, so it is set only where it makes a difference.
     if (chosen != task_of({}, graph.outputs)) out.reader.task = chosen;
     if (chosen == Task::tensors && out.inferred && takes_an_image(graph)) {
-      out.ambiguity = "the output layout is unknown or ambiguous, so results hold only tensors; " +
-                      settling_keys(graph.outputs);
+      out.warnings.push_back(fmt::format(
+          "the output layout is unknown or ambiguous, so results hold only tensors; {}. {}",
+          settling_keys(graph.outputs), kSearchAdvice));
+    }
+    if (chosen == Task::classify && !task && label_count == 0 && metadata.names.empty()) {
+      out.warnings.emplace_back(
+          "without labels, the output may be an embedding, whose 'top' means nothing; set 'task: "
+          "tensors' if it is, and otherwise 'task: classify'");
     }
   }
   choose_defaults(graph, metadata, out);
+  out.guessed = guessed_keys(graph, metadata, out, keys);
   return out;
 }
 

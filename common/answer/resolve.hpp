@@ -15,7 +15,9 @@ struct Resolved {
   image::Preprocess defaults;  // The YAML's preprocessing keys apply on top of these.
   std::string family;          // The name of those defaults.
   bool inferred = false;       // The YAML sets neither `task` nor `detector`.
-  std::string ambiguity;       // Why tensors are returned, and the keys that would change that.
+  // The keys whose values neither the YAML, the metadata nor the input determines.
+  std::vector<std::string> guessed;
+  std::vector<std::string> warnings;  // Each names the keys that would settle it.
 };
 
 // `label_count` is the number of lines in the labels file, or 0.

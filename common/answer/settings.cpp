@@ -6,6 +6,8 @@
 #include <array>
 
 #include "common/answer/answer.hpp"
+#include "common/answer/families.hpp"
+#include "common/answer/layout_keys.hpp"
 #include "common/image/yaml.hpp"
 
 namespace hyps::answer {
@@ -13,14 +15,7 @@ namespace {
 
 using image::choice;
 using image::wrong;
-using Layout = Detector::Layout;
-using Box = Detector::Box;
 
-constexpr std::array kLayouts{Layout::yolov2, Layout::yolov3, Layout::yolov5,   Layout::yolov8,
-                              Layout::yolox,  Layout::ssd,    Layout::finished, Layout::rtdetr,
-                              Layout::detr,   Layout::yunet};
-constexpr std::array kBoxes{std::pair{"corners", Box::corners}, std::pair{"centre", Box::centre},
-                            std::pair{"rows_first", Box::rows_first}};
 constexpr std::size_t kMostAnchors = 64;
 constexpr const char* kNone = "none";
 // This is a comment because managers of release 0.2.0 refuse keys that they do not know.
@@ -73,19 +68,6 @@ Status read_keypoints(const YAML::Node& node, KeypointShape& shape) {
   return wrong("keypoints", node, "a count up to 1000 and 2 or 3 values for each, as in [17, 3]");
 }
 
-Status read_columns(const YAML::Node& node, std::vector<std::string>& columns) {
-  const Error bad = wrong("columns", node, "a list with box, score and class once each");
-  if (!node.IsSequence()) return bad;
-  for (const auto& element : node) {
-    HYPS_TRY(columns.emplace_back(),
-             choice("columns", element, {"batch", "box", "score", "class"}));
-  }
-  for (const char* name : {"box", "score", "class"}) {
-    if (std::count(columns.begin(), columns.end(), name) != 1) return bad;
-  }
-  return {};
-}
-
 Result<std::optional<Task>> read_task(const YAML::Node& root) {
   if (root.IsNull() || !root["task"].IsDefined()) return std::optional<Task>();
   HYPS_TRY(const auto word, choice("task", root["task"], {kTaskNames.begin(), kTaskNames.end()}));
@@ -97,9 +79,7 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
     if (detector.task != Task::pose) return invalid("the key keypoints needs 'task: pose'");
     HYPS_CHECK(read_keypoints(node, detector.keypoints));
   }
-  if (const auto node = root["columns"]; node.IsDefined()) {
-    HYPS_CHECK(read_columns(node, detector.columns));
-  }
+  HYPS_CHECK(read_layout(root, detector.layout));
   if (const auto node = root["score"]; node.IsDefined()) {
     HYPS_CHECK(read_share("score", node, detector.score));
   }
@@ -115,12 +95,6 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
   if (const auto node = root["classes"]; node.IsDefined()) {
     HYPS_CHECK(read_classes(node, detector.classes));
   }
-  if (const auto node = root["box"]; node.IsDefined()) {
-    HYPS_TRY(const auto word, choice("box", node, {"corners", "centre", "rows_first"}));
-    for (const auto& [name, box] : kBoxes) {
-      if (word == name) detector.box = box;
-    }
-  }
   if (const auto node = root["unit"]; node.IsDefined()) {
     HYPS_TRY(const auto word, choice("unit", node, {"pixels", "fractions"}));
     detector.fractions = word == "fractions";
@@ -128,14 +102,14 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
   return {};
 }
 
-Status read_layout(const YAML::Node& node, const std::vector<cnn::Value>& outputs, Said& said) {
+Status read_family(const YAML::Node& node, const std::vector<cnn::Value>& outputs, Said& said) {
   std::vector<std::string> names{kNone};
-  for (const Layout each : kLayouts) names.emplace_back(to_string(each));
+  for (const Family each : all_families()) names.emplace_back(to_string(each));
   HYPS_TRY(const auto word, choice("detector", node, names));
   said.none = word == kNone;
-  if (said.detector && word == to_string(said.detector->layout)) return {};
+  if (said.detector && word == to_string(said.detector->family)) return {};
   said.detector.reset();
-  for (const Layout each : kLayouts) {
+  for (const Family each : all_families()) {
     if (word == to_string(each)) said.detector = usual_detector(each, outputs);
   }
   return {};
@@ -153,8 +127,8 @@ Status check_no_detector_keys(const YAML::Node& root) {
 
 Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs,
                   const Implied& implied) {
-  Said said{.detector = implied.detector, .names_layout = root["detector"].IsDefined()};
-  if (said.names_layout) HYPS_CHECK(read_layout(root["detector"], outputs, said));
+  Said said{.detector = implied.detector, .names_family = root["detector"].IsDefined()};
+  if (said.names_family) HYPS_CHECK(read_family(root["detector"], outputs, said));
   HYPS_TRY(const auto stated, read_task(root));
   if (!said.detector) {
     if (!said.none) HYPS_CHECK(check_no_detector_keys(root));
@@ -169,19 +143,9 @@ Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs
     detector.task = *task;
   }
   if (implied.keypoints.is_valid()) detector.keypoints = implied.keypoints;
-  if (detector.task == Task::obb) detector.box = Box::centre;
+  if (detector.task == Task::obb) detector.layout.box = Box::centre;
   HYPS_CHECK(read_rest(root, detector));
   return said;
-}
-
-// A name as YAML gives it back whatever is in it.
-std::string quoted(const std::string& text) {
-  std::string result = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') result += '\\';
-    result += c;
-  }
-  return result + "\"";
 }
 
 }  // namespace
@@ -190,7 +154,9 @@ Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Valu
                             const Implied& implied) {
   auto said =
       image::parse_yaml(yaml, [&](const YAML::Node& root) { return read(root, outputs, implied); });
-  if (said && said->detector) said->detector->validates = yaml.ends_with(kValidates);
+  // The manager may append further keys.
+  if (said && said->detector)
+    said->detector->validates = yaml.find(kValidates) != std::string::npos;
   return said;
 }
 
@@ -201,12 +167,13 @@ Result<std::optional<Task>> parse_task(const std::string& yaml) {
 bool is_known_to_0_2_0(const Reader& reader) {
   if (!reader.detector) return !reader.task;
   const Detector& detector = *reader.detector;
-  return detector.layout <= Layout::finished && detector.task == Task::detect &&
-         detector.columns.empty();
+  return detector.family <= Family::finished && detector.task == Task::detect &&
+         detector.layout.columns.empty() && !has_new_layout(detector);
 }
 
 bool is_known_to_0_3_0(const Reader& reader) {
-  return !reader.detector || reader.detector->iou_across_classes == 1;
+  return !reader.detector ||
+         (reader.detector->iou_across_classes == 1 && !has_new_layout(*reader.detector));
 }
 
 std::string to_yaml(const Reader& reader) {
@@ -215,7 +182,7 @@ std::string to_yaml(const Reader& reader) {
 }
 
 std::string to_yaml(const Detector& detector) {
-  std::string text = fmt::format("detector: {}\nscore: {}\niou: {}\n", to_string(detector.layout),
+  std::string text = fmt::format("detector: {}\nscore: {}\niou: {}\n", to_string(detector.family),
                                  detector.score, detector.iou);
   if (detector.iou_across_classes < 1) {
     text += fmt::format("iou_across_classes: {}\n", detector.iou_across_classes);
@@ -229,23 +196,19 @@ std::string to_yaml(const Detector& detector) {
   }
   if (!detector.classes.empty()) {
     std::vector<std::string> names;
-    for (const std::string& name : detector.classes) names.push_back(quoted(name));
+    for (const std::string& name : detector.classes) names.push_back(yaml_quoted(name));
     text += fmt::format("classes: [{}]\n", fmt::join(names, ", "));
   }
-  for (const auto& [name, box] : kBoxes) {
-    if (box == detector.box) text += fmt::format("box: {}\n", name);
-  }
+  text += fmt::format("box: {}\n", to_string(written_box(detector)));
   text += fmt::format("unit: {}\n", detector.fractions ? "fractions" : "pixels");
-  if (detector.task != usual_detector(detector.layout, {}).task) {
+  if (detector.task != usual_detector(detector.family, {}).task) {
     text += fmt::format("task: {}\n", to_string(detector.task));
   }
   if (detector.task == Task::pose && detector.keypoints.is_valid()) {
     text +=
         fmt::format("keypoints: [{}, {}]\n", detector.keypoints.count, detector.keypoints.values);
   }
-  if (!detector.columns.empty()) {
-    text += fmt::format("columns: [{}]\n", fmt::join(detector.columns, ", "));
-  }
+  text += to_yaml(detector.layout);
   return detector.validates ? text + kValidates : text;
 }
 

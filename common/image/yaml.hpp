@@ -17,9 +17,25 @@ namespace hyps::image {
 inline constexpr std::size_t kMaxYaml = 64 * 1024;
 
 // What common/answer reads of the file; everything else is a Preprocess.
-inline constexpr std::array kAnswerKeys{
-    "detector", "score", "iou",       "anchors", "classes",           "box",
-    "unit",     "task",  "keypoints", "columns", "iou_across_classes"};
+inline constexpr std::array kAnswerKeys{"detector",
+                                        "score",
+                                        "iou",
+                                        "anchors",
+                                        "classes",
+                                        "box",
+                                        "unit",
+                                        "task",
+                                        "keypoints",
+                                        "columns",
+                                        "iou_across_classes",
+                                        "outputs",
+                                        "axes",
+                                        "activation",
+                                        "background",
+                                        "objectness",
+                                        "per_box",
+                                        "bins",
+                                        "strides"};
 
 Error wrong(const std::string& key, const YAML::Node& value, const std::string& expected);
 

@@ -95,6 +95,10 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
     HYPS_CHECK(write_file(scratch / "variant.txt", variant));
     files.emplace_back(scratch / "variant.txt", "variant.txt");
   }
+  if (!model.guessed.empty()) {
+    HYPS_CHECK(write_file(scratch / kGuessesFile, guess_notice(model)));
+    files.emplace_back(scratch / kGuessesFile, kGuessesFile);
+  }
   if (!model.labels_text.empty()) {
     HYPS_CHECK(write_file(scratch / "labels.txt", model.labels_text));
     files.emplace_back(scratch / "labels.txt", "labels.txt");

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "common/answer/families.hpp"
 #include "common/protocol/compat.hpp"
 
 namespace hyps::cli {
@@ -60,6 +61,32 @@ Status limit_to_0_2_0(Client& client, Model& model) {
   return {};
 }
 
+// A layout that was only guessed must not keep a model from a cluster that ran it before.
+Status limit_layout_to_0_3_0(Client& client, Model& model) {
+  if (!model.reader.detector || !answer::has_new_layout(*model.reader.detector)) return {};
+  HYPS_TRY(const json reply, client.query("workers"));
+  for (const json& worker : reply.at("workers")) {
+    if (worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
+    // Scaled decoding and the layouts belong to the same release.
+    if (!protocol::lacks_scaled_jpeg(worker.value("arithmetic", ""))) continue;
+    const std::string old = worker.value("id", "");
+    if (!model.recognised) {
+      return Error{ErrorKind::unsupported,
+                   fmt::format("the settings in {} need hyps 0.4.0; upgrade {} first",
+                               model.yaml_name, old)};
+    }
+    fmt::print(stderr,
+               "{} runs a release before 0.4.0, so results hold only tensors; upgrade it and "
+               "deploy this model again\n",
+               old);
+    model.reader.detector.reset();
+    std::erase_if(model.guessed,
+                  [](const auto& key) { return key == "detector" || key == "anchors"; });
+    break;
+  }
+  return {};
+}
+
 // Scaled decoding is only an optimisation, so it is not worth excluding a worker for.
 Status limit_to_0_3_0(Client& client, Model& model) {
   if (!model.preprocess.scales_jpeg) return {};
@@ -97,6 +124,7 @@ std::string uploaded_reading(Model model) {
 }
 
 Status ask_no_more_than_known(Client& client, Model& model) {
+  HYPS_CHECK(limit_layout_to_0_3_0(client, model));
   HYPS_CHECK(limit_to_0_3_0(client, model));
   HYPS_CHECK(limit_to_0_2_0(client, model));
   if (uploaded_reading(model) == uploaded_reading(as_of_0_1_0(model))) return {};

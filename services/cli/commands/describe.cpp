@@ -49,6 +49,19 @@ std::vector<std::string> workers_of(const partition::Plan& plan, const nlohmann:
   return workers;
 }
 
+// What `hyps deploy` said about guessed settings; empty if there were none.
+std::string stored_guess_notice(Client& client, const nlohmann::json& model) {
+  for (const auto& file : model.value("files", nlohmann::json::array())) {
+    if (file.value("name", "") != kGuessesFile) continue;
+    const auto digest = Digest::from_hex(file.value("digest", ""));
+    const auto text = client.download(
+        {kGuessesFile, file.value("bytes", std::uint64_t{0}), digest.value_or(Digest())});
+    return text ? *text
+                : "some settings are a guess; `hyps inspect` on the model's file names them";
+  }
+  return "";
+}
+
 Result<int> describe_model(Client& client, const DescribeOptions& options,
                            const nlohmann::json& reply) {
   fmt::print("{}", plain_text(reply));
@@ -70,7 +83,11 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
   model.model = options.model_file;
   if (!options.svg.empty()) HYPS_CHECK(check_outputs({options.svg}, model.paths()));
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto reply, client->query(options.what, options.name));
+  HYPS_TRY(auto reply, client->query(options.what, options.name));
+  if (options.what == "model") {
+    if (const std::string guesses = stored_guess_notice(*client, reply); !guesses.empty())
+      reply["guesses"] = guesses;
+  }
   if (cli.json()) {
     fmt::print("{}\n", reply.dump(2));
     return kOk;

@@ -12,6 +12,7 @@
 #include "common/onnx/metadata.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/model_files.hpp"
+#include "services/cli/models/try_photo.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -26,6 +27,7 @@ std::string source_of_setting(const std::string& key, const Model& model) {
       model.metadata.task == answer::task_of(model.reader, model.graph.outputs);
   if (key == "task" && !is_declared && stated["detector"].IsDefined()) return model.yaml_name;
   if (key == "task" || key == "detector") return is_declared ? "metadata" : "output shapes";
+  if (key == "outputs" || key == "columns" || key == "activation") return "outputs";
   if (key == "keypoints" && model.metadata.keypoints.is_valid()) return "metadata";
   if (key == "layout" || (key == "channels" && model.preprocess.gray)) return "input shape";
   return model.family + " defaults";
@@ -40,10 +42,13 @@ Inspection inspect_settings(const Model& model) {
     const std::size_t colon = line.find(": ");
     if (line.starts_with('#') || colon == std::string::npos) continue;
     const std::string key = line.substr(0, colon);
-    settings[key] = {{"value", line.substr(colon + 2)}, {"source", source_of_setting(key, model)}};
+    settings[key] = {{"value", line.substr(colon + 2)},
+                     {"source", source_of_setting(key, model)},
+                     {"guess", std::ranges::count(model.guessed, key) > 0}};
   }
   settings["labels"] = {{"value", std::to_string(model.reader.labels.size())},
-                        {"source", model.labels_source}};
+                        {"source", model.labels_source},
+                        {"guess", false}};
   return settings;
 }
 
@@ -78,6 +83,7 @@ Result<Inspection> inspect_model(const ModelFiles& files) {
   found["weight_bytes"] = cnn::cost_of(model.graph).weight_bytes;
   found["memory_bytes"] = memory;
   found["warnings"] = model.warnings;
+  if (!model.guessed.empty()) found["warnings"].push_back(guess_notice(model));
   return found;
 }
 
@@ -97,7 +103,9 @@ void print_inspection(const Cli& cli, const Inspection& found) {
   if (found.contains("error")) return;
   Table settings({"SETTING", "VALUE", "SOURCE"});
   for (const auto& [key, setting] : found.at("settings").items()) {
-    settings.add({key, setting.value("value", ""), setting.value("source", "")});
+    settings.add(
+        {key, setting.value("value", ""),
+         setting.value("source", "") + (setting.value("guess", false) ? " (a guess)" : "")});
   }
   fmt::print(
       "{}\nAll operators are supported.\nIn one partition, the model needs {} of memory, including "
@@ -126,13 +134,26 @@ Result<int> run_inspect(const Cli& cli, const ModelFiles& files) {
 }  // namespace
 
 void add_inspect(Cli& cli) {
-  auto files = std::make_shared<ModelFiles>();
+  struct Options {
+    ModelFiles files;
+    std::string photo;
+    std::string draw = ".";
+  };
+  auto options = std::make_shared<Options>();
   const Arguments verb =
       cli.add_verb("inspect", "Show a model's inputs, outputs, settings and memory needs", true);
-  verb.option("model", &files->model, "MODEL.onnx").required();
-  files->add_options(verb);
-  files->add_input(verb);
-  cli.when_given(verb, [&cli, files] { return run_inspect(cli, *files); });
+  verb.option("model", &options->files.model, "MODEL.onnx").required();
+  verb.option(
+          "--try", &options->photo,
+          "Search for a detector's settings by running it on this photo, and print the best three")
+      .existing_path();
+  verb.option("--draw", &options->draw, "Folder for the images that --try draws").show_default();
+  options->files.add_options(verb);
+  options->files.add_input(verb);
+  cli.when_given(verb, [&cli, options] {
+    return options->photo.empty() ? run_inspect(cli, options->files)
+                                  : try_photo(cli, options->files, options->photo, options->draw);
+  });
 }
 
 }  // namespace hyps::cli

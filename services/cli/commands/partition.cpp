@@ -41,6 +41,7 @@ Status check_bundle_outputs(const PartitionOptions& options, const partition::Pl
 Result<int> run(const PartitionOptions& options) {
   HYPS_TRY(const Model model, load_model(options.files));
   HYPS_CHECK(check_no_payload(model));
+  if (model.reader.detector) tell_assumed(model);
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   const std::filesystem::path folder = options.folder;
   std::error_code error;

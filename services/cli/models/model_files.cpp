@@ -11,8 +11,10 @@
 #include "common/answer/labels.hpp"
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
+#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/base/yaml_spaces.hpp"
 #include "common/cnn/round_weights.hpp"
 #include "common/image/payload.hpp"
 #include "common/onnx/metadata.hpp"
@@ -22,6 +24,7 @@
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/other_size.hpp"
 #include "services/cli/models/sent_shape.hpp"
+#include "services/cli/models/size_inputs.hpp"
 
 namespace hyps::cli {
 
@@ -136,7 +139,7 @@ void choose_labels(Model& model) {
     names = answer::numbered_labels(lines);
     // In "1 euro", "2 euros" the numbers are part of the names.
     if (!names.empty() && names[0].empty() && !fit(names)) names.clear();
-  } else if (detector && detector->layout == answer::Detector::Layout::yunet) {
+  } else if (detector && detector->family == answer::Family::yunet) {
     names = {"face"};
     model.labels_source = "yunet defaults";
   } else if (fit(model.metadata.names)) {
@@ -165,9 +168,10 @@ Status read_reading(const std::string& yaml, Model& model) {
     model.warnings.push_back(
         fmt::format("'{}' in the model's metadata is not understood and is ignored", key));
   }
-  if (!resolved.ambiguity.empty()) {
-    model.warnings.push_back(model.yaml_name + ": " + resolved.ambiguity);
+  for (const std::string& warning : resolved.warnings) {
+    model.warnings.push_back(model.yaml_name + ": " + warning);
   }
+  model.guessed = resolved.guessed;
   image::Preprocess usual = resolved.defaults;
   HYPS_TRY(const image::Preprocess as_stored, image::parse_preprocess(yaml, usual));
   usual.upright = true;
@@ -177,13 +181,43 @@ Status read_reading(const std::string& yaml, Model& model) {
   return {};
 }
 
+Status read_labels_file(const std::string& given, const std::string& stem, Model& model) {
+  model.labels_path = given.empty() ? stem + ".labels.txt" : given;
+  HYPS_TRY(const std::string text, text_of(given, model.labels_path));
+  if (is_blank(text) && std::filesystem::exists(model.labels_path)) {
+    return invalid(model.labels_path + " has no names; add one per line, or remove the file");
+  }
+  auto plain = answer::plain_labels(text);
+  if (!plain) return plain.error().about(model.labels_path);
+  model.labels_text = std::move(*plain);
+  return {};
+}
+
+Status read_yaml_file(const std::string& given, const std::string& stem, Model& model) {
+  model.yaml_path = given.empty() ? stem + ".yaml" : given;
+  if (given.empty() && std::filesystem::exists(stem + ".yml")) {
+    if (std::filesystem::exists(model.yaml_path)) {
+      model.warnings.push_back(
+          fmt::format("{0}.yml is ignored, because {0}.yaml exists; remove one", stem));
+    } else {
+      model.yaml_path = stem + ".yml";
+    }
+  }
+  model.yaml_name =
+      given.empty() ? std::filesystem::path(model.yaml_path).filename().string() : given;
+  HYPS_TRY(const std::string text, text_of(given, model.yaml_path));
+  model.yaml = with_plain_spaces(text);
+  return {};
+}
+
 }  // namespace
 
 std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
   const std::filesystem::path file = model;
   const std::string stem = file.parent_path() / file.stem();
   more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
-                           preprocess.empty() ? stem + ".yaml" : preprocess});
+                           preprocess.empty() ? stem + ".yaml" : preprocess,
+                           preprocess.empty() ? stem + ".yml" : ""});
   for (const std::string& input : inputs) {
     more.insert(more.end(), {input, input.substr(input.find('=') + 1)});
   }
@@ -195,7 +229,8 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
 
 void ModelFiles::add_options(const Arguments& verb) {
   verb.option("--labels", &labels, "File with one class name per line [MODEL.labels.txt]");
-  verb.option("--preprocess", &preprocess, "YAML file with preprocessing settings [MODEL.yaml]");
+  verb.option("--preprocess", &preprocess,
+              "YAML file with preprocessing settings [MODEL.yaml or MODEL.yml]");
 }
 
 void ModelFiles::add_input(const Arguments& verb, const std::string& what) {
@@ -225,6 +260,12 @@ std::string model_name_of(const std::filesystem::path& file) {
 }
 
 Result<Model> load_model(const ModelFiles& files) {
+  HYPS_TRY(Model model, load_network(files));
+  HYPS_CHECK(apply_settings(model));
+  return model;
+}
+
+Result<Model> load_network(const ModelFiles& files) {
   Model model;
   model.file = files.model;
   model.name = model_name_of(model.file);
@@ -232,19 +273,12 @@ Result<Model> load_model(const ModelFiles& files) {
   model.payload = std::move(inputs.payload);
   model.given = std::move(inputs.given);
   const std::filesystem::path stem = model.file.parent_path() / model.file.stem();
-  const std::filesystem::path labels_file =
-      files.labels.empty() ? stem.string() + ".labels.txt" : files.labels;
-  HYPS_TRY(model.labels_text, text_of(files.labels, labels_file));
-  if (is_blank(model.labels_text) && std::filesystem::exists(labels_file)) {
-    return Error{ErrorKind::invalid,
-                 labels_file.string() + " has no names; add one per line, or remove the file"};
-  }
-  const std::filesystem::path beside = stem.string() + ".yaml";
-  HYPS_TRY(model.yaml, text_of(files.preprocess, beside));
-  model.yaml_name = files.preprocess.empty() ? beside.filename().string() : files.preprocess;
+  HYPS_CHECK(read_labels_file(files.labels, stem, model));
+  HYPS_CHECK(read_yaml_file(files.preprocess, stem, model));
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   if (files.precision == "int8") model.rounding = onnx::Rounding::all;
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
+  HYPS_CHECK(fill_size_inputs(model));
   if (model.rounding == onnx::Rounding::all) {
     if (std::ranges::count(model.graph.nodes, "IntegerConv", &cnn::Node::op) == 0) {
       return invalid(
@@ -260,26 +294,43 @@ Result<Model> load_model(const ModelFiles& files) {
     model.given.shape.clear();
     for (const cnn::Value& input : model.graph.inputs) model.given.shapes[input.name] = input.shape;
   }
+  return model;
+}
+
+Status apply_settings(Model& model) {
   if (const Status read = read_reading(model.yaml, model); !read.ok()) {
-    return read.error().about(files.preprocess.empty() ? beside.string() : files.preprocess);
+    return read.error().about(model.yaml_path);
   }
-  model.labels_source = labels_file.filename().string();
+  model.labels_source = std::filesystem::path(model.labels_path).filename().string();
   choose_labels(model);
   const Status labels = answer::check(model.reader, model.graph.outputs);
-  if (!labels.ok()) return labels.error().about(labels_file.string());
-  return model;
+  if (labels) return {};
+  Error error = labels.error().about(model.labels_path);
+  if (std::ranges::count(model.guessed, "detector") > 0) {
+    error.message += fmt::format(". The detector is a guess; {}", answer::kSearchAdvice);
+  }
+  return error;
+}
+
+std::string guess_notice(const Model& model) {
+  if (model.guessed.empty()) return "";
+  return fmt::format("these settings are a guess: {}. Set them in {}{}",
+                     fmt::join(model.guessed, ", "),
+                     std::filesystem::path(model.yaml_name).filename().string(),
+                     model.reader.detector ? fmt::format("; {}", answer::kSearchAdvice) : "");
 }
 
 void tell_assumed(const Model& model) {
   if (model.recognised && model.reader.detector) {
     fmt::print(stderr, "recognised a detector ({}, task {}); `hyps inspect` shows its settings\n",
-               answer::to_string(model.reader.detector->layout),
+               answer::to_string(model.reader.detector->family),
                answer::to_string(model.reader.detector->task));
   } else if (is_blank(model.yaml)) {
     fmt::print(stderr, "no {}: using the default preprocessing for {}\n", model.yaml_name,
                model.family);
   }
-  for (const std::string& warning : model.warnings) fmt::print(stderr, "{}\n", warning);
+  if (!model.guessed.empty()) fmt::print(stderr, "{}\n", guess_notice(model));
+  for (const std::string& warning : model.warnings) fmt::print(stderr, "{}\n", printable(warning));
 }
 
 std::string reading_of(const Model& model) {
@@ -396,7 +447,9 @@ Result<partition::Plan> plan_with(const Model& model, const CutOptions& options)
 
 Result<image::Ingested> load_inputs(const std::string& path, const Model& model) {
   HYPS_TRY(const Blob payload, read_file(path, kMaxInputBytes));
-  if (image::looks_like_image(image::without_base64(payload))) tell_assumed(model);
+  if (model.reader.detector || image::looks_like_image(image::without_base64(payload))) {
+    tell_assumed(model);
+  }
   auto made = image::ingest(payload, model.preprocess, model.graph.inputs, &onnx::parse_tensor);
   if (!made) return made.error().about(path);
   return made;

@@ -46,15 +46,25 @@ struct Model {
   image::Preprocess preprocess;
   answer::Reader reader;  // its labels, and how a detector's outputs are read
   std::string yaml_name;  // the file beside the model that says how pictures and outputs are read
-  std::string yaml;       // Its text.
+  std::string yaml_path;
+  std::string yaml;  // Its text.
+  std::string labels_path;
   answer::Metadata metadata;
   std::string family;  // Whose defaults apply to the keys that the YAML leaves out.
   std::string labels_source;
+  std::vector<std::string> guessed;  // The keys whose values are guesses.
   std::vector<std::string> warnings;
   bool recognised = false;     // The task or detector comes from the model file, not from the YAML.
   bool turns_unasked = false;  // photos upright: the YAML does not say `orientation`
 };
 Result<Model> load_model(const ModelFiles& files);
+// Its two steps. The first reads the files, and the second interprets `yaml` and `labels_text`.
+Result<Model> load_network(const ModelFiles& files);
+Status apply_settings(Model& model);
+// Says which settings are guesses and how to check them; empty if none are.
+std::string guess_notice(const Model& model);
+// The file of a deployed model that holds this notice.
+inline constexpr const char* kGuessesFile = "guesses.txt";
 // Where pictures are to be read, and nobody has said how: says what is assumed.
 void tell_assumed(const Model& model);
 // How pictures and outputs are read, whole, as the YAML beside a model.

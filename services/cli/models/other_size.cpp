@@ -9,18 +9,16 @@ namespace hyps::cli {
 namespace {
 
 // The layout of a YOLO's outputs; nothing for other models.
-std::optional<answer::Detector::Layout> yolo_layout(const Model& model, const cnn::Graph& graph) {
-  using Layout = answer::Detector::Layout;
+std::optional<answer::Family> yolo_layout(const Model& model, const cnn::Graph& graph) {
+  using answer::Family;
   const auto resolved = answer::resolve(graph, model.metadata, model.yaml,
                                         answer::parse_labels(model.labels_text).size());
   if (!resolved || !resolved->reader.detector) return std::nullopt;
   const answer::Detector& detector = *resolved->reader.detector;
-  const Layout layout = detector.layout;
-  const bool is_yolo = layout == Layout::yolov2 || layout == Layout::yolov3 ||
-                       layout == Layout::yolov5 || layout == Layout::yolov8 ||
-                       layout == Layout::yolox ||
-                       (layout == Layout::finished && model.metadata.task && !detector.fractions);
-  return is_yolo ? std::optional(layout) : std::nullopt;
+  const Family family = detector.family;
+  const bool is_yolo = std::string_view(answer::to_string(family)).starts_with("yolo") ||
+                       (family == Family::finished && model.metadata.task && !detector.fractions);
+  return is_yolo ? std::optional(family) : std::nullopt;
 }
 
 Result<cnn::Graph> resized_yolo(const Model& model, const cnn::Graph& graph,

@@ -41,7 +41,7 @@ std::vector<std::string> told(const cnn::Graph& graph, const std::vector<test::P
   EXPECT_TRUE(outputs.ok()) << outputs.error().message;
   if (!outputs.ok()) return {};
   Reader reader;
-  reader.detector = usual_detector(Detector::Layout::finished, graph.outputs);
+  reader.detector = usual_detector(Family::finished, graph.outputs);
   const auto text = report(graph.outputs, *outputs, reader, 5, kWhole);
   EXPECT_TRUE(text.ok()) << text.error().message;
   const auto answer = parse_json(*text);

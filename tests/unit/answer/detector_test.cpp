@@ -10,7 +10,6 @@ namespace hyps::answer {
 namespace {
 
 using ::testing::HasSubstr;
-using Layout = Detector::Layout;
 
 constexpr double kObjectness = 0.9;
 constexpr double kClass = 0.8;
@@ -31,7 +30,7 @@ Made made(cnn::Shape shape, std::vector<float> data, const std::string& name = "
 void expect_the_dog(const Detector& detector, const Made& outputs) {
   const auto found = detect(detector, outputs.values, outputs.tensors, kLabels, kWhole);
   ASSERT_TRUE(found.ok()) << found.error().message;
-  ASSERT_EQ(found->size(), 1U) << to_string(detector.layout);
+  ASSERT_EQ(found->size(), 1U) << to_string(detector.family);
   const Detection& dog = found->front();
   EXPECT_EQ(dog.id, 1);
   EXPECT_NEAR(dog.score, kObjectness * kClass, 1e-6);
@@ -50,7 +49,7 @@ TEST(Detector, ReadsRowsWithObjectness) {
   const Made outputs = made({1, 3 * kCells, 8}, rows);
   const auto recognised = recognise({{"images", cnn::DType::f32, {1, 3, 64, 64}}}, outputs.values);
   ASSERT_TRUE(recognised.has_value());
-  EXPECT_EQ(recognised->layout, Layout::yolov5);
+  EXPECT_EQ(recognised->family, Family::yolov5);
   expect_the_dog(*recognised, outputs);
 }
 
@@ -61,7 +60,7 @@ TEST(Detector, ReadsColumnsWithoutObjectness) {
   const Made outputs = made({1, 7, kCells}, columns);
   const auto recognised = recognise({{"images", cnn::DType::f32, {1, 3, 64, 64}}}, outputs.values);
   ASSERT_TRUE(recognised.has_value());
-  EXPECT_EQ(recognised->layout, Layout::yolov8);
+  EXPECT_EQ(recognised->family, Family::yolov8);
   expect_the_dog(*recognised, outputs);
   // Some exporters turn them round.
   std::vector<float> rows(7 * kCells, 0);
@@ -88,12 +87,12 @@ TEST(Detector, ReadsRowsOnAGrid) {
   const Made outputs = made({1, kCells, 8}, rows);
   const auto recognised = recognise({{"images", cnn::DType::f32, {1, 3, 64, 64}}}, outputs.values);
   ASSERT_TRUE(recognised.has_value());
-  EXPECT_EQ(recognised->layout, Layout::yolox);
+  EXPECT_EQ(recognised->family, Family::yolox);
   expect_the_dog(*recognised, outputs);
   const auto wrong = detect(*recognised, made({1, 50, 8}, std::vector<float>(400)).values,
                             made({1, 50, 8}, std::vector<float>(400)).tensors, {}, kWhole);
   ASSERT_FALSE(wrong.ok());
-  EXPECT_THAT(wrong.error().message, HasSubstr("do not match YOLOX's grids for this input"));
+  EXPECT_THAT(wrong.error().message, HasSubstr("do not match the grids of strides 8, 16, 32, 64"));
 }
 
 // Two grids, 8 x 8 and 4 x 4, two anchors each; the box is the second anchor's of cell (2, 1) of
@@ -132,12 +131,12 @@ Made grids(bool is_v2, bool channels_last) {
 
 TEST(Detector, ReadsGridsOfAnchors) {
   Detector v3;
-  v3.layout = Layout::yolov3;
+  v3.family = Family::yolov3;
   v3.anchors = {{1, 1}, {2, 2}, {3, 3}, {16, 8}};
   expect_the_dog(v3, grids(false, false));
   expect_the_dog(v3, grids(false, true));
   Detector v2;
-  v2.layout = Layout::yolov2;
+  v2.family = Family::yolov2;
   v2.anchors = {{1, 1}, {2, 2}, {3, 3}, {1, 0.5F}};  // in cells
   expect_the_dog(v2, grids(true, false));
 }
@@ -149,14 +148,14 @@ TEST(Detector, KnowsDarknetsAnchors) {
   };
   const auto v3 = recognise(inputs, {grid(255, 13), grid(255, 26), grid(255, 52)});
   ASSERT_TRUE(v3.has_value());
-  EXPECT_EQ(v3->layout, Layout::yolov3);
+  EXPECT_EQ(v3->family, Family::yolov3);
   EXPECT_EQ(v3->anchors.size(), 9U);
   const auto tiny = recognise(inputs, {grid(255, 13), grid(255, 26)});
   ASSERT_TRUE(tiny.has_value());
   EXPECT_EQ(tiny->anchors.size(), 6U);
   const auto v2 = recognise(inputs, {grid(125, 13)});
   ASSERT_TRUE(v2.has_value());
-  EXPECT_EQ(v2->layout, Layout::yolov2);
+  EXPECT_EQ(v2->family, Family::yolov2);
   EXPECT_EQ(classes_of(*v2, {grid(125, 13)}).value(), 20);
 }
 
@@ -168,7 +167,7 @@ TEST(Detector, ReadsBoxesBesideScores) {
   outputs.tensors.push_back(scores.tensors[0]);
   const auto recognised = recognise({{"images", cnn::DType::f32, {1, 3, 64, 64}}}, outputs.values);
   ASSERT_TRUE(recognised.has_value());
-  EXPECT_EQ(recognised->layout, Layout::ssd);
+  EXPECT_EQ(recognised->family, Family::ssd);
   expect_the_dog(*recognised, outputs);
 }
 
@@ -180,7 +179,7 @@ TEST(Detector, ReadsWhatTheModelHasFinished) {
   const Made one = made({1, 300, 6}, rows);
   const auto recognised = recognise(inputs, one.values);
   ASSERT_TRUE(recognised.has_value());
-  EXPECT_EQ(recognised->layout, Layout::finished);
+  EXPECT_EQ(recognised->family, Family::finished);
   expect_the_dog(*recognised, one);
 
   constexpr auto kScore = static_cast<float>(kObjectness * kClass);
@@ -218,7 +217,7 @@ TEST(Detector, TakesNothingElseForOne) {
 // Rows of yolov5 on an input of 64 x 64.
 std::vector<Detection> found_in(const std::vector<std::vector<float>>& boxes, Detector detector,
                                 const image::Placement& placement = kWhole) {
-  detector.layout = Layout::yolov5;
+  detector.family = Family::yolov5;
   std::vector<float> rows;
   for (const auto& box : boxes) rows.insert(rows.end(), box.begin(), box.end());
   const Made outputs = made({1, static_cast<std::int64_t>(boxes.size()), 8}, rows);
@@ -278,7 +277,7 @@ TEST(DetectorYaml, IsReadAndWritten) {
       outputs);
   ASSERT_TRUE(said.ok()) << said.error().message;
   ASSERT_TRUE(said->detector.has_value());
-  EXPECT_EQ(said->detector->layout, Layout::yolov3);
+  EXPECT_EQ(said->detector->family, Family::yolov3);
   EXPECT_EQ(said->detector->iou, 0.5F);
   EXPECT_EQ(said->detector->anchors.size(), 2U);
   const std::string yaml = to_yaml(*said->detector);

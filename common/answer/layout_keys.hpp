@@ -1,0 +1,15 @@
+// Reads the YAML keys of a layout. layout.hpp declares how they are written.
+#pragma once
+
+#include "common/answer/layout.hpp"
+#include "common/image/yaml.hpp"
+
+namespace hyps::answer {
+
+// Leaves the choices that `root` does not state unchanged.
+Status read_layout(const YAML::Node& root, Layout& layout);
+
+const char* to_string(Box box);
+std::string yaml_quoted(const std::string& text);
+
+}  // namespace hyps::answer

@@ -1,0 +1,101 @@
+#include "services/cli/models/try_photo.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+#include <nlohmann/json.hpp>
+
+#include "common/answer/rating.hpp"
+#include "common/base/file.hpp"
+#include "common/base/json.hpp"
+#include "common/base/printable.hpp"
+#include "common/image/payload.hpp"
+#include "services/cli/cluster/drawn.hpp"
+#include "services/cli/models/settings_search.hpp"
+#include "services/cli/output/findings.hpp"
+#include "services/cli/output/output_files.hpp"
+
+namespace hyps::cli {
+namespace {
+
+constexpr std::size_t kShownSettings = 3;
+constexpr double kUsualPrior = 0.8;  // Any unusual preprocessing has less.
+constexpr std::size_t kMaxPhotoBytes = 256U << 20U;
+
+// The result that `hyps run` gives with this YAML file.
+Result<nlohmann::json> result_with(Model model, const std::string& yaml,
+                                   engine::Executable& network, const Blob& photo) {
+  model.yaml = yaml;
+  HYPS_CHECK(apply_settings(model));
+  HYPS_TRY(const auto input,
+           image::ingest(photo, model.preprocess, model.graph.inputs, &onnx::parse_tensor));
+  HYPS_TRY(const auto outputs, network.run(input.tensors));
+  HYPS_TRY(const std::string text,
+           answer::report(model.graph.outputs, outputs, model.reader, 0, input.placement));
+  return parse_json(text);
+}
+
+void print_candidates(const nlohmann::json& candidates, bool is_convincing, const Model& model) {
+  int rank = 0;
+  for (const nlohmann::json& each : candidates) {
+    const std::string text = fmt::format(
+        "# {}. Rating {:.2f}{}, drawn in {}\n# {} found: {}\n{}\n", ++rank,
+        each.value("rating", 0.0), each.value("usual", true) ? "" : " with unusual preprocessing",
+        each.value("drawn", ""), each.at("detections").size(), in_one_line(findings_of(each, 5)),
+        each.value("yaml", ""));
+    fmt::print("{}", printable(text, "\n"));
+  }
+  if (is_convincing) {
+    fmt::print("Compare the drawings, and save the best settings as {}.\n",
+               printable(model.yaml_name));
+  } else {
+    fmt::print(
+        "No settings are convincing. Try a photo with a few large objects that the model knows{}. "
+        "If that fails too, the model may not be a detector, or may need keys that hyps cannot "
+        "find, such as its own 'anchors'.\n",
+        model.labels_text.empty() ? ""
+                                  : ", and check that the labels file has one name for each class");
+  }
+}
+
+}  // namespace
+
+Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string& photo,
+                      const std::string& folder) {
+  HYPS_TRY(const Model model, load_network(files));
+  HYPS_CHECK(check_no_payload(model));
+  std::vector<std::string> drawings;
+  for (std::size_t rank = 1; rank <= kShownSettings; ++rank) {
+    drawings.push_back(std::filesystem::path(folder) /
+                       fmt::format("{}-try-{}.jpg", model.name, rank));
+  }
+  HYPS_CHECK(check_outputs(drawings, files.paths({photo})));
+  HYPS_TRY(const Blob file, read_file(photo, kMaxPhotoBytes));
+  const auto engine = engine::make_onednn_engine(0);
+  HYPS_TRY(const auto network, engine->compile(model.graph));
+  HYPS_TRY(const auto rated, search_settings(model, *network, image::without_base64(file)));
+  auto candidates = nlohmann::json::array();
+  for (const RatedSettings& settings : rated) {
+    if (candidates.size() == kShownSettings) break;
+    const auto result = result_with(model, settings.yaml, *network, file);
+    if (!result) continue;  // The search's preprocessing differs slightly, as in its rounding.
+    const std::string& drawing = drawings[candidates.size()];
+    HYPS_CHECK(write_drawn(file, *result, drawing));
+    candidates.push_back({{"rating", std::round(settings.rating * 100) / 100},
+                          {"usual", settings.prior > kUsualPrior},
+                          {"yaml", settings.yaml},
+                          {"drawn", drawing},
+                          {"detections", result->at("detections")}});
+  }
+  const bool is_convincing =
+      !candidates.empty() && candidates[0].value("rating", 0.0) >= answer::kConvincingRating;
+  if (cli.json()) {
+    const nlohmann::json all{{"convincing", is_convincing}, {"candidates", candidates}};
+    fmt::print("{}\n", all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+  } else {
+    print_candidates(candidates, is_convincing, model);
+  }
+  return is_convincing ? kOk : kBadResult;
+}
+
+}  // namespace hyps::cli
