@@ -18,7 +18,7 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
   const Milliseconds period = now - std::exchange(frame_at_, now);
   frame_ = std::move(frame);
   if (camera_.motion) thumbnail_ = thumbnail_of(frame_.image);
-  const bool is_new = is_needed || shows_change();
+  const bool is_new = (is_needed && pending_.empty()) || shows_change();
   Effects effects{
       .is_wanted = is_new || now - submitted_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};

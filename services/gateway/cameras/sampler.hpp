@@ -33,7 +33,7 @@ class Sampler {
   Sampler(Camera camera, std::string job_prefix)
       : camera_(std::move(camera)), job_prefix_(std::move(job_prefix)) {}
 
-  // `is_needed` asks for the frame even if it shows no change.
+  // `is_needed` asks for the frame even if it shows no change, unless another is being computed.
   Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
   Effects on_permit(Milliseconds now);
   // Returns the job's frame, unless it has been forgotten.
