@@ -11,8 +11,8 @@
 #include "common/base/units.hpp"
 #include "common/onnx/metadata.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/commands/try_photo.hpp"
 #include "services/cli/models/model_files.hpp"
-#include "services/cli/models/try_photo.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {

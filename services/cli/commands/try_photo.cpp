@@ -1,4 +1,4 @@
-#include "services/cli/models/try_photo.hpp"
+#include "services/cli/commands/try_photo.hpp"
 
 #include <fmt/format.h>
 
