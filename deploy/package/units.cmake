@@ -35,6 +35,8 @@ PrivateDevices=yes]])
 User=hyps-gateway
 SupplementaryGroups=video
 CacheDirectory=hyps-gateway
+# A deployment from the dashboard that runs out of memory must not stop the cameras.
+OOMPolicy=continue
 DevicePolicy=closed
 DeviceAllow=char-video4linux rw
 TemporaryFileSystem=/etc/hyps:ro

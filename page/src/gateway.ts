@@ -5,6 +5,8 @@ import {bytes} from './words';
 export type Fields = Record<string, string | string[]>;
 
 export class NoGateway extends Error {}
+/** The gateway is busy, or the hub is away. Another attempt may succeed. */
+export class Unavailable extends Error {}
 
 // Headers must be ASCII.
 const asHeader = (value: object) =>
@@ -17,8 +19,9 @@ async function post<Reply>(action: string, body?: BodyInit, headers = {}): Promi
     .catch(() => undefined);
   const reply = await response?.json().catch(() => undefined);
   if (!reply) throw new NoGateway('the gateway did not reply; check that it is running, and whether the change took effect');
-  if (!response?.ok) throw new Error(String(reply.error).replace(/^hyps: /m, '').trim());
-  return reply;
+  if (response?.ok) return reply;
+  const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : Error;
+  throw new Failure(String(reply.error).replace(/^hyps: /m, '').trim());
 }
 
 /** Fails with the reason if this user cannot change the cluster from here. */

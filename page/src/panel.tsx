@@ -2,7 +2,7 @@
 import type {ComponentChildren} from 'preact';
 import {useEffect, useLayoutEffect, useRef, useState} from 'preact/hooks';
 
-import {checkAccess, NoGateway} from './gateway';
+import {checkAccess, NoGateway, Unavailable} from './gateway';
 import {sentence, shellWords} from './words';
 
 const GATEWAY_PORT = 32168;
@@ -48,7 +48,7 @@ export function ActionForm({submit, command, run, children}: FormProps) {
   const [phase, setPhase] = useState<'editing' | 'running' | 'done'>('editing');
   const [message, setMessage] = useState('');
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => void checkAccess().catch(setRefusal), []);
+  useEffect(() => void checkAccess().catch(error => error instanceof Unavailable || setRefusal(error)), []);
 
   const onSubmit = async (event: SubmitEvent) => {
     event.preventDefault();

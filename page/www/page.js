@@ -404,14 +404,17 @@
   // src/gateway.ts
   var NoGateway = class extends Error {
   };
+  var Unavailable = class extends Error {
+  };
   var asHeader = (value) => JSON.stringify(value).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
   async function post(action, body, headers = {}) {
     if (self !== top) throw new Error("the dashboard is embedded in another page; open it in its own tab to make changes");
     const response = await fetch(`dashboard/${action}`, { method: "POST", body, headers: { ...headers, "Hyps-Login": asHeader(currentUser() ?? {}) } }).catch(() => void 0);
     const reply = await response?.json().catch(() => void 0);
     if (!reply) throw new NoGateway("the gateway did not reply; check that it is running, and whether the change took effect");
-    if (!response?.ok) throw new Error(String(reply.error).replace(/^hyps: /m, "").trim());
-    return reply;
+    if (response?.ok) return reply;
+    const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : Error;
+    throw new Failure(String(reply.error).replace(/^hyps: /m, "").trim());
   }
   var checkAccess = () => post("check");
   var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
@@ -1097,7 +1100,7 @@
     const [phase, setPhase] = s2("editing");
     const [message, setMessage] = s2("");
     const button = _2(null);
-    y2(() => void checkAccess().catch(setRefusal), []);
+    y2(() => void checkAccess().catch((error) => error instanceof Unavailable || setRefusal(error)), []);
     const onSubmit = async (event) => {
       event.preventDefault();
       if (phase === "done") return closePanelOf(button.current);

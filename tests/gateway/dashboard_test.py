@@ -96,6 +96,11 @@ class Dashboard(unittest.TestCase):
         eventually(lambda: self.deploy(files)[0] == 200)
         self.assertEqual(list(self.scratch.iterdir()), [])
 
+    def test_an_uploaded_file_is_never_loaded_as_a_library(self):
+        self.site.environment["LD_LIBRARY_PATH"] = "/nonexistent::."
+        model = (self.site.start().home / "det.onnx").read_bytes()
+        self.expect(200, "new is ready", self.deploy({"new.onnx": model, "libm.so.6": b"broken"}))
+
     def test_actions_are_limited_and_end_with_the_gateway(self):
         site = self.site.start()
         gateway = site.processes["gateway"]

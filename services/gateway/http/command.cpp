@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <poll.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -14,6 +15,7 @@
 #include <cstdlib>
 
 #include "common/base/priority.hpp"
+#include "common/base/text.hpp"
 #include "common/runtime/process.hpp"
 
 namespace hyps::gateway {
@@ -90,8 +92,15 @@ Result<std::string> run_hyps(HypsCommand command) {
   command.arguments.insert(command.arguments.begin(), program);
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment.
   if (const char* path = std::getenv("LD_LIBRARY_PATH")) {
-    command.environment.push_back(fmt::format("LD_LIBRARY_PATH={}", path));
+    // A relative or empty entry would load libraries from the uploaded files.
+    auto folders = split(path, ':');
+    std::erase_if(folders, [](const std::string& folder) {
+      return !folder.starts_with('/') || folder.find(';') != std::string::npos;
+    });
+    command.environment.push_back(fmt::format("LD_LIBRARY_PATH={}", fmt::join(folders, ":")));
   }
+  // Without it, the command would read further brokers from /tmp, which anyone can write.
+  command.environment.emplace_back("HOME=/nonexistent");
 
   const int input = ::memfd_create("input", MFD_CLOEXEC);
   std::array pipe{-1, -1};
