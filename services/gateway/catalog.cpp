@@ -54,9 +54,11 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
   if (model.inputs.empty()) {  // Tiles read the image themselves, so the plan omits the input.
     HYPS_TRY(const auto manifest, download(client, reply.at("ingest_files"), "manifest.json"));
     const Json input = parse_json(manifest).at("network_input");
-    model.inputs.push_back({input.at("name"),
-                            input.at("type") == "uint8" ? cnn::DType::u8 : cnn::DType::f32,
-                            input.at("shape").get<cnn::Shape>()});
+    cnn::DType type = cnn::DType::f32;
+    for (const cnn::DType integer : {cnn::DType::u8, cnn::DType::i32}) {
+      if (input.at("type") == cnn::to_string(integer)) type = integer;
+    }
+    model.inputs.push_back({input.at("name"), type, input.at("shape").get<cnn::Shape>()});
   }
   const Json& files = reply.at("files");
   HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));

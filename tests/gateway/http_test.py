@@ -137,6 +137,18 @@ class Http(unittest.TestCase):
         output, = site.call("/v2/models/tiled/infer", body)[1]["outputs"]
         self.assertEqual(output["data"], list(range(0, 3 * 128 * 128, 3)))
 
+    def test_kserve_with_tiles_of_int32(self):
+        site = self.site.start()
+        # The image is so large that the tiles read it themselves.
+        image = {"name": "x", "datatype": "INT32", "shape": [1, 3, 640, 640]}
+        save_model(site.home / "tiled.onnx",
+                   [helper.make_node("Cast", ["x"], ["floats"], "cast", to=1),
+                    helper.make_node("Conv", ["floats", "w"], ["y"], "conv")],
+                   [("x", 6, image["shape"])], [("y", 1, [1, 1, 640, 640])],
+                   {"w": np.ones((1, 3, 1, 1))})
+        site.hyps("deploy", "tiled.onnx", "--tiles", "conv=2")
+        self.assertEqual(site.call("/v2/models/tiled")[1]["inputs"], [image])
+
     def test_bad_requests_and_slow_clients(self):
         self.site.start(max_request_bytes="1M", client_timeout_ms=2000)
         self.fails(400, "empty", INFER, b"")
