@@ -34,7 +34,7 @@ Result<std::vector<Candidate>> decode(const Detector& detector, const Outputs& o
 
 // Both fail if the values contradict the layout, and name the keys to set.
 Status validate_rows(const Detector& detector, const Outputs& outputs);
-Status validate_candidates(const Detector& detector, const Layout& layout,
+Status validate_candidates(const Detector& detector, const Outputs& outputs,
                            const std::vector<Candidate>& found);
 
 // Fast NMS: a box also yields to a better one that is itself suppressed. REQUIRES: best first.

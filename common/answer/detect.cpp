@@ -34,7 +34,7 @@ Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Tab
   HYPS_TRY(auto found, decode(detector, outputs));
   if (!detector.validates) return found;
   HYPS_CHECK(validate_rows(detector, outputs));
-  HYPS_CHECK(validate_candidates(detector, table.layout, found));
+  HYPS_CHECK(validate_candidates(detector, outputs, found));
   for (Candidate& box : found) box.score = std::min(box.score, 1.0);
   return found;
 }

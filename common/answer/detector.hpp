@@ -55,6 +55,7 @@ struct Detector {
   KeypointShape keypoints = {};
   // Implausible outputs are errors. False for models that were deployed before release 0.3.0.
   bool validates = false;
+  bool validates_fully = false;  // Adds the checks of release 0.4.0, for models deployed since.
   float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
 };
 

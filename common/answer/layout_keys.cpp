@@ -30,6 +30,13 @@ constexpr std::array kPerBoxWords{"", "best", "all"};
 
 constexpr int kMaxBins = 256;
 constexpr int kMaxStride = 1024;
+// Without limits, YAML aliases would expand a short file to gigabytes.
+constexpr std::size_t kMaxListLength = 16;
+constexpr std::size_t kMaxColumns = 256;
+
+bool is_short_list(const YAML::Node& node) {
+  return node.IsSequence() && node.size() > 0 && node.size() <= kMaxListLength;
+}
 
 // Calls visit(key, words, choice) for each choice that is one word, except `box`.
 template <typename MaybeConstLayout, typename Visit>
@@ -51,10 +58,11 @@ Status read_word(const char* key, const YAML::Node& node, Words words, Enum& cho
 }
 
 Status read_column_order(const YAML::Node& node, std::vector<Column>& columns) {
-  const Error bad = image::wrong(
-      "columns", node,
-      "a list with box and either scores, or score and class; only batch may be repeated");
-  if (!node.IsSequence()) return bad;
+  const Error bad = image::wrong("columns", node,
+                                 fmt::format("a list of up to {} with box and either scores, or "
+                                             "score and class; only batch may be repeated",
+                                             kMaxColumns));
+  if (!node.IsSequence() || node.size() > kMaxColumns) return bad;
   columns.clear();
   for (const auto& element : node) {
     HYPS_CHECK(read_word("columns", element, kColumnWords, columns.emplace_back()));
@@ -68,13 +76,15 @@ Status read_column_order(const YAML::Node& node, std::vector<Column>& columns) {
 }
 
 Status read_output_names(const YAML::Node& node, std::vector<std::vector<std::string>>& levels) {
-  const Error bad =
-      image::wrong("outputs", node, "a list of names, or one such list for each level");
-  if (!node.IsSequence() || node.size() == 0) return bad;
+  const Error bad = image::wrong(
+      "outputs", node,
+      fmt::format("a list of up to {0} names, or one such list for each of up to {0} levels",
+                  kMaxListLength));
+  if (!is_short_list(node)) return bad;
   levels.clear();
   for (std::size_t i = 0; i < (node[0].IsSequence() ? node.size() : 1); ++i) {
     const YAML::Node level = node[0].IsSequence() ? node[i] : node;
-    if (!level.IsSequence() || level.size() == 0) return bad;
+    if (!is_short_list(level)) return bad;
     levels.emplace_back();
     for (const auto& name : level) {
       if (!name.IsScalar()) return bad;
@@ -108,8 +118,10 @@ Status read_layout(const YAML::Node& root, Layout& layout) {
     HYPS_TRY(layout.bins, read_count("bins", node, kMaxBins));
   }
   if (const auto node = root["strides"]; node.IsDefined()) {
-    if (!node.IsSequence() || node.size() == 0) {
-      return image::wrong("strides", node, "a list such as [8, 16, 32]");
+    if (!is_short_list(node)) {
+      return image::wrong(
+          "strides", node,
+          fmt::format("a list of up to {} numbers, such as [8, 16, 32]", kMaxListLength));
     }
     for (const auto& stride : node) {
       HYPS_TRY(layout.strides.emplace_back(), read_count("strides", stride, kMaxStride));
@@ -144,6 +156,11 @@ std::string to_yaml(const Layout& layout) {
   if (layout.bins > 0) text += fmt::format("bins: {}\n", layout.bins);
   add_list("strides", layout.strides);
   return text;
+}
+
+std::string quoted_key(const Layout& layout) {
+  const std::string line = to_yaml(layout);
+  return "'" + line.substr(0, line.size() - 1) + "'";
 }
 
 const char* to_string(Box box) { return kBoxWords.at(static_cast<std::size_t>(box)); }

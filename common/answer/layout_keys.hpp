@@ -12,4 +12,7 @@ Status read_layout(const YAML::Node& root, Layout& layout);
 const char* to_string(Box box);
 std::string yaml_quoted(const std::string& text);
 
+// The YAML line for a layout with one choice, in quotes, as messages give it.
+std::string quoted_key(const Layout& layout);
+
 }  // namespace hyps::answer

@@ -133,6 +133,12 @@ Result<std::string> plain_labels(const std::string& text) {
             std::string_view::npos) {
       return names_as_lines(text);
     }
+    // A list without quotes has its only closing bracket at the end.
+    if (second != std::string::npos && text[first] == '[' &&
+        text.find(']') == text.find_last_not_of(" \t\r\n")) {
+      if (text.find(',') != std::string::npos) return names_as_lines(text);
+      if (text.find('\n', first) < text.find(']')) return invalid(kUnreadableLabels);
+    }
     std::string lines;
     for (const std::string& line : parse_labels(text)) {
       const auto name = line.empty() ? line : unquoted_line(line);

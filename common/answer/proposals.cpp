@@ -68,7 +68,7 @@ Texts propose_finished(const Texts& arrangements) {
                        {"", "unit: fractions\n"}});
 }
 
-// The first output has all columns.
+// The first output has all columns, and so may the others.
 Texts propose_joined(const Values& outputs, const cnn::Tensor& first) {
   Texts texts;
   for (const Family family : {Family::yolov8, Family::yolov5}) {
@@ -76,7 +76,6 @@ Texts propose_joined(const Values& outputs, const cnn::Tensor& first) {
                                 {"", "box: corners\n"},
                                 {"", "unit: fractions\n"},
                                 {"", "activation: sigmoid\n"}}));
-    if (outputs.size() == 2) texts.insert(texts.begin(), detector_key(family) + "task: segment\n");
   }
   append(texts, combinations({{detector_key(Family::yolox), detector_key(Family::nanodet_plus),
                                detector_key(Family::rtdetr)},
@@ -87,6 +86,12 @@ Texts propose_joined(const Values& outputs, const cnn::Tensor& first) {
     orders.push_back(to_yaml(Layout{.columns = order}));
   }
   append(texts, propose_finished(orders));
+  if (outputs.size() == 1) return texts;
+  texts = combinations(
+      {texts, {outputs_key(select_each(outputs), outputs), outputs_key({{0}}, outputs)}});
+  for (const Family family : {Family::yolov8, Family::yolov5}) {
+    if (outputs.size() == 2) texts.insert(texts.begin(), detector_key(family) + "task: segment\n");
+  }
   return texts;
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/answer/candidates.hpp"
 #include "common/answer/families.hpp"
+#include "common/answer/layout_keys.hpp"
 #include "common/answer/stated_keys.hpp"
 
 namespace hyps::answer {
@@ -53,8 +54,8 @@ bool ends_in_sigmoid(const cnn::Graph& graph) {
   return false;
 }
 
-// Tells families with the same shapes apart by the graph and the labels.
-std::optional<Detector> recognise_graph(const cnn::Graph& graph, std::size_t label_count) {
+// Tells families with the same shapes apart by the graph.
+std::optional<Detector> recognise_graph(const cnn::Graph& graph) {
   auto detector = recognise(graph.inputs, graph.outputs);
   if (!detector) return detector;
   const Family family = detector->family;
@@ -67,16 +68,13 @@ std::optional<Detector> recognise_graph(const cnn::Graph& graph, std::size_t lab
   if (family == Family::yolov5_grids && std::ranges::any_of(graph.nodes, is_mish)) {
     detector->family = Family::yolov3;  // YOLOv4 has the finest grid first too.
   }
-  if (family == Family::yolox && std::cmp_equal(graph.outputs[0].shape[2] - 4, label_count)) {
-    detector->family = Family::yolov8;
-  }
   return detector;
 }
 
 std::optional<Detector> infer_detector(std::optional<Task> task, const cnn::Graph& graph,
-                                       const Metadata& metadata, std::size_t label_count) {
+                                       const Metadata& metadata) {
   if (task && !has_boxes(*task)) return std::nullopt;
-  auto by_shape = recognise_graph(graph, label_count);
+  auto by_shape = recognise_graph(graph);
   const bool knows_more = task && (task != Task::detect || metadata.task);
   if (!knows_more || (by_shape && graph.outputs.size() > 1)) return by_shape;
   // Only a model with objectness has three rows for each cell.
@@ -84,17 +82,78 @@ std::optional<Detector> infer_detector(std::optional<Task> task, const cnn::Grap
   return detector_for(*task, graph, metadata);
 }
 
-// States the choices that follow from the graph, since the worker that decodes has only outputs.
-Status adapt_to_graph(const cnn::Graph& graph, Detector& detector) {
-  Layout& layout = detector.layout;
-  if (layout.outputs.empty() && selection_of(detector, graph.outputs).empty() &&
-      classes_of(detector, {graph.outputs[0]}).ok()) {
-    layout.outputs = {{graph.outputs[0].name}};
+// Keys that make the detector read the outputs after the first; empty if they hold no boxes.
+std::string keys_for_other_outputs(Detector detector, const std::vector<cnn::Value>& outputs) {
+  if (outputs.size() == 2 && outputs[1].shape.size() == 4) {
+    return "'task: segment' if the second output holds mask prototypes";
   }
+  for (const Selection& selection : {select_each(outputs), select_ssd(outputs)}) {
+    detector.layout.outputs = names_of(selection, outputs);
+    if (!selection.empty() && classes_of(detector, outputs).ok()) {
+      return quoted_key({.outputs = detector.layout.outputs}) + " to read them all";
+    }
+  }
+  const auto is_table = [](const cnn::Value& output) { return output.shape.size() == 3; };
+  return std::any_of(outputs.begin() + 1, outputs.end(), is_table)
+             ? "'outputs' to the names of those with boxes and scores"
+             : "";
+}
+
+// If the family finds no outputs of its own, it reads the first, unless the others may matter.
+Status fall_back_to_first_output(const std::vector<cnn::Value>& outputs, Detector& detector,
+                                 Resolved& out) {
+  if (!detector.layout.outputs.empty() || !selection_of(detector, outputs).empty() ||
+      !classes_of(detector, {outputs[0]}).ok()) {
+    return {};
+  }
+  const Layout first{.outputs = {{outputs[0].name}}};
+  if (const std::string keys = keys_for_other_outputs(detector, outputs); !keys.empty()) {
+    if (out.inferred) return {};  // The guess is dropped, because it does not fit the outputs.
+    return invalid(fmt::format(
+        "detector '{}' does not know which of the {} outputs to read; set {}, or {} to read only "
+        "the first. {}",
+        to_string(detector.family), outputs.size(), keys, quoted_key(first), kSearchAdvice));
+  }
+  detector.layout.outputs = first.outputs;
+  out.warnings.push_back(
+      fmt::format("only the first of the {} outputs is read; set {} if that is right, and "
+                  "otherwise name the right ones",
+                  outputs.size(), quoted_key(first)));
+  return {};
+}
+
+// Release 0.3.0 applied `columns` and tasks only to one output of rows. Naming any other outputs
+// marks the layout as new, so that its workers ask for an upgrade.
+void name_unusual_outputs(const std::vector<cnn::Value>& outputs, Detector& detector) {
+  const Selection selection = selection_of(detector, outputs);
+  if (detector.family != Family::finished || selection.empty() ||
+      (detector.layout.columns.empty() && detector.task == Task::detect)) {
+    return;
+  }
+  const cnn::Shape& shape = outputs[selection[0][0]].shape;
+  const bool has_rows = shape.size() == 2 || (shape.size() == 3 && shape[0] == 1);
+  if (selection[0].size() > 1 || !has_rows) detector.layout.outputs = names_of(selection, outputs);
+}
+
+// States the choices that follow from the graph, since the worker that decodes has only outputs.
+Status adapt_to_graph(const cnn::Graph& graph, const StatedKeys& stated, Detector& detector,
+                      Resolved& out) {
+  HYPS_CHECK(fall_back_to_first_output(graph.outputs, detector, out));
+  name_unusual_outputs(graph.outputs, detector);
+  Layout& layout = detector.layout;
   const Layout complete = layout_of(detector, graph.outputs);
-  // Some families obey `box` only together with `columns`. Release 0.3.0 showed "centre" for all.
-  if (layout.box > Box::usual && layout.box != Box::centre && layout.box != complete.box) {
-    layout.columns = complete.columns;
+  // Some families obey `box` only together with `columns`. Release 0.3.0 showed "centre" for all,
+  // so users' files may have it without meaning it.
+  if (stated.names.contains("box") && layout.box != complete.box) {
+    if (layout.box == Box::centre) {
+      out.warnings.push_back(
+          fmt::format("'box: centre' is ignored, because detector '{}' uses {}; remove it, or add "
+                      "{} if the model gives centres and sizes",
+                      to_string(detector.family), to_string(complete.box),
+                      quoted_key({.columns = complete.columns})));
+    } else {
+      layout.columns = complete.columns;
+    }
   }
   if (complete.axes < Axes::grid || layout.activation != Activation::usual ||
       !ends_in_sigmoid(graph))
@@ -198,18 +257,18 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
                                   [](const cnn::Node& node) { return node.op == "GridSample"; });
   HYPS_TRY(const auto stated, parse_task(yaml));
   const auto task = stated ? stated : metadata.task;
-  HYPS_TRY(Said said, parse_detector(yaml, graph.outputs,
-                                     {infer_detector(task, graph, metadata, label_count), task,
-                                      metadata.keypoints}));
-  if (said.detector) HYPS_CHECK(adapt_to_graph(graph, *said.detector));
+  HYPS_TRY(Said said,
+           parse_detector(yaml, graph.outputs,
+                          {infer_detector(task, graph, metadata), task, metadata.keypoints}));
   HYPS_TRY(const StatedKeys keys, stated_keys(yaml));
   Resolved out;
   out.warnings = keys.warnings;
   out.inferred = !stated && !said.names_family;
+  if (said.detector) HYPS_CHECK(adapt_to_graph(graph, keys, *said.detector, out));
   if (out.inferred && said.detector && !agrees(*said.detector, graph, metadata))
     said.detector.reset();
   if (said.detector) {
-    said.detector->validates = true;
+    said.detector->validates = said.detector->validates_fully = true;
     out.reader.detector = std::move(said.detector);
   } else {
     Task chosen = task.value_or(infer_task(graph, said.none ? 0 : label_count));

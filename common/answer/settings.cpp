@@ -18,8 +18,9 @@ using image::wrong;
 
 constexpr std::size_t kMostAnchors = 64;
 constexpr const char* kNone = "none";
-// This is a comment because managers of release 0.2.0 refuse keys that they do not know.
+// These are comments because managers of release 0.2.0 refuse keys that they do not know.
 constexpr const char* kValidates = "# hyps: validate outputs\n";
+constexpr const char* kValidatesFully = "# hyps: validate layout\n";
 
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
@@ -155,8 +156,10 @@ Result<Said> parse_detector(const std::string& yaml, const std::vector<cnn::Valu
   auto said =
       image::parse_yaml(yaml, [&](const YAML::Node& root) { return read(root, outputs, implied); });
   // The manager may append further keys.
-  if (said && said->detector)
+  if (said && said->detector) {
     said->detector->validates = yaml.find(kValidates) != std::string::npos;
+    said->detector->validates_fully = yaml.find(kValidatesFully) != std::string::npos;
+  }
   return said;
 }
 
@@ -209,7 +212,9 @@ std::string to_yaml(const Detector& detector) {
         fmt::format("keypoints: [{}, {}]\n", detector.keypoints.count, detector.keypoints.values);
   }
   text += to_yaml(detector.layout);
-  return detector.validates ? text + kValidates : text;
+  if (detector.validates) text += kValidates;
+  if (detector.validates_fully) text += kValidatesFully;
+  return text;
 }
 
 }  // namespace hyps::answer

@@ -6,6 +6,7 @@
 
 #include "common/answer/candidates.hpp"
 #include "common/answer/families.hpp"
+#include "common/answer/layout_keys.hpp"
 #include "common/answer/rows.hpp"
 
 namespace hyps::answer {
@@ -19,18 +20,20 @@ Error misread(const std::string& symptom, const std::string& advice) {
 bool is_probability(double value) { return value >= -kScoreSlack && value <= 1 + kScoreSlack; }
 bool is_fraction(double value) { return std::abs(value - std::round(value)) > kScoreSlack; }
 
-std::string columns_key(const std::vector<Column>& columns) {
-  const std::string line = to_yaml(Layout{.columns = columns});
-  return "'" + line.substr(0, line.size() - 1) + "'";
-}
-
-Error bad_score(const Detector& detector, const Layout& layout, double score) {
+Error bad_score(const Detector& detector, const Outputs& outputs, double score) {
+  const Layout& layout = outputs.table.layout;
   std::string advice = "set 'task: pose' and 'keypoints' if the rows hold keypoints";
+  const auto& levels = outputs.table.levels;
+  if (detector.task == Task::detect && outputs.values.size() == 2 && levels.size() == 1 &&
+      levels[0].is_one_output) {
+    advice = "set 'task: segment' if the second output holds mask prototypes; otherwise " + advice;
+  }
   if (detector.task == Task::pose && layout.has(Column::scores)) {
     std::vector<Column> swapped = layout.columns;
     std::iter_swap(std::ranges::find(swapped, Column::scores),
                    std::ranges::find(swapped, Column::extra));
-    advice = "set " + columns_key(swapped) + " if the keypoints are in the place of the scores";
+    advice = "set " + quoted_key({.columns = swapped}) +
+             " if the keypoints are in the place of the scores";
   }
   return misread(fmt::format("a score of {:.3g} is outside 0 to 1, so detector '{}' is probably "
                              "reading other values as scores",
@@ -49,7 +52,7 @@ std::string likely_columns(const Row& row, const Layout& layout) {
                     (std::ranges::find(order, Column::box) < place ? 3 : 0)];
     };
     if (!is_fraction(value_of(Column::class_id)) && is_probability(value_of(Column::score)))
-      return columns_key(order);
+      return quoted_key({.columns = order});
   }
   return "'columns'";
 }
@@ -107,7 +110,7 @@ Status validate_scores(const Detector& detector, const Outputs& outputs) {
     const Slice scores = Row{level, outputs.values, level.cells - 1}[Column::scores];
     for (std::int64_t id = 0; id < scores.size; ++id) {
       if (!is_probability(scores[id]) && !std::isnan(scores[id]))
-        return bad_score(detector, layout, scores[id]);
+        return bad_score(detector, outputs, scores[id]);
     }
     return {};
   }
@@ -120,7 +123,10 @@ Status validate_scores(const Detector& detector, const Outputs& outputs) {
   };
   if (count_rows(level, outputs.values, has_logit) > 0) return {};
   return misread("the scores already lie between 0 and 1, so they are not logits",
-                 "set 'activation: none'");
+                 layout.box == Box::anchors_exp
+                     ? "set 'activation: none', and also 'detector: yolov5_grids' for a YOLOv5 or "
+                       "'detector: yolov7_grids' for a YOLOv7"
+                     : "set 'activation: none'");
 }
 
 }  // namespace
@@ -128,7 +134,7 @@ Status validate_scores(const Detector& detector, const Outputs& outputs) {
 // Models that an earlier release deployed get only the checks which that release made.
 Status validate_rows(const Detector& detector, const Outputs& outputs) {
   const Layout& layout = outputs.table.layout;
-  const bool is_new = has_new_layout(detector);
+  const bool is_new = detector.validates_fully || has_new_layout(detector);
   if (layout.box == Box::cell_offsets) HYPS_CHECK(validate_offsets(outputs));
   if (!layout.has(Column::scores)) {
     const bool checks_classes =
@@ -140,10 +146,10 @@ Status validate_rows(const Detector& detector, const Outputs& outputs) {
   return is_new ? validate_scores(detector, outputs) : Status();
 }
 
-Status validate_candidates(const Detector& detector, const Layout& layout,
+Status validate_candidates(const Detector& detector, const Outputs& outputs,
                            const std::vector<Candidate>& found) {
   for (const Candidate& box : found) {
-    if (!is_probability(box.score)) return bad_score(detector, layout, box.score);
+    if (!is_probability(box.score)) return bad_score(detector, outputs, box.score);
   }
   const auto is_tiny = [](const Candidate& box) {
     return box.x2 > 0 && std::max({-box.x1, -box.y1, box.x2, box.y2}) < 1.5;

@@ -78,10 +78,10 @@ class Families(Base):
     def test_darknet_is_told_by_its_order_or_its_mish(self):
         grids = anchor_grids((62, 45))
         self.model(dict(reversed(grids.items())))
-        self.says("recognised a detector (yolov3,", code=0)
+        self.assertRegex(self.hyps.call("inspect", "m.onnx")[0], r"\ndetector +yolov3 ")
         self.model(grids)
         self.append("Softplus")
-        self.says("recognised a detector (yolov3,", code=0)
+        self.assertRegex(self.hyps.call("inspect", "m.onnx")[0], r"\ndetector +yolov3 ")
 
     def test_grids_after_sigmoid(self):
         self.model({name: logit(grid) for name, grid in anchor_grids((76, 55)).items()})
@@ -112,6 +112,24 @@ class Families(Base):
         self.model({"output0": columns(84, CENTRED + SCORES), "features": [[1, 2]]})
         self.write("m.yaml", "detector: yolov8")
         self.finds(UNNAMED)
+        self.says("only the first of the 2 outputs is read; set 'outputs: [\"output0\"]'", code=0)
+        self.write("m.yaml", "detector: yolov8\noutputs: [output0]")
+        self.assertNotIn("only the first", self.errors())
+
+    def test_labels_do_not_change_the_family(self):
+        self.model(rows(84, [0.5, 0.5, 0, 0, 1] + SCORES), sees=BYTES_BGR)
+        self.write("m.labels.txt", "background\na\nb\nc")
+        self.says("4 names for 3 classes")
+
+    def test_finished_columns_that_0_3_0_refuses(self):
+        row = CORNERS + [0.75, 2]
+        parts = {"boxes": [CORNERS], "scores": [0.75], "labels": [2]}
+        for outputs, release in ([[row]], "0.3.0"), ([[[row]]], "0.4.0"), (parts, "0.4.0"):
+            self.model(outputs)
+            self.write("m.yaml", "detector: finished\ncolumns: [box, score, class]")
+            self.finds(UNNAMED)
+            self.assertIn("needs hyps " + release,
+                          (self.home / "parts/report/detector.yaml").read_text())
 
     def test_distances_per_stride(self):
         outputs = {f"{name}{cells}": np.zeros((1, cells, width))
@@ -222,9 +240,66 @@ class Advice(Base):
                       self.follow("detector: yolov8"))
         self.set_slack(0.01)
         self.finds(UNNAMED)
-        self.write("m.yaml", "")
-        self.write("m.labels.txt", "a\nb\nStraße")
-        self.finds(FOUND)
+
+    def test_rows_per_level(self):
+        self.model({"a": np.zeros((1, 192, 8)), "b": rows(48, CENTRED + [1] + SCORES),
+                    "c": np.zeros((1, 12, 8))})
+        self.write("m.yaml", "detector: yolov5")
+        self.follow("outputs", keeping="detector: yolov5")
+        self.finds(UNNAMED)
+
+    def test_scores_before_boxes(self):
+        self.model({"scores": rows(300, [-30, -30, logit(0.75)] + [-30] * 77, rest=-30),
+                    "boxes": rows(300, FRACTIONS)}, sees=STRETCHED)
+        self.write("m.yaml", "detector: rtdetr")
+        self.follow("outputs", keeping="detector: rtdetr")
+        self.finds(UNNAMED)
+
+    def test_other_table_is_not_skipped_silently(self):
+        self.model({"output0": columns(84, CENTRED + SCORES), "features": np.ones((1, 2, 2))})
+        self.write("m.yaml", "detector: yolov8")
+        self.follow("outputs", keeping="detector: yolov8")
+        self.finds(UNNAMED)
+
+    def test_masks_without_metadata(self):
+        self.model({"output0": columns(84, CENTRED + SCORES + [5, 0]),
+                    "output1": np.ones((1, 2, 16, 16))})
+        for keys in "detector: yolov8", "detector: yolov8\noutputs: [output0]":
+            self.write("m.yaml", keys)
+            self.follow("task", keeping=keys)
+            found, = self.result()["detections"]
+            self.assertIn("mask", found)
+            self.assertEqual({key: found[key] for key in UNNAMED}, UNNAMED)
+
+    def test_centre_for_yolox(self):
+        self.model(rows(84, [4.5, 2.5, 0, 0, 1] + SCORES), sees=BYTES_BGR)
+        for keys in "", "box: centre":
+            self.write("m.yaml", keys)
+            self.assertRegex(self.hyps.call("inspect", "m.onnx")[0],
+                             r"\nbox +cell_offsets +yolox defaults\n")
+            self.finds({**UNNAMED, "box": [64, 32, 80, 48]})
+            self.assertEqual("'box: centre' is ignored" in self.errors(), bool(keys))
+        self.model(rows(84, CENTRED + [1] + SCORES), sees=BYTES_BGR)
+        self.follow("columns", code=0, keeping="box: centre")
+        self.finds(IN_CORNER)
+        self.assertNotIn("ignored", self.errors())
+
+    def test_probabilities_are_no_darknet_grids(self):
+        self.model(dict(reversed(anchor_grids((62, 45)).items())))
+        self.set_slack(1000)  # The first run has YOLOv3's padding.
+        self.hyps.call("partition", "m.onnx", "-o", "parts")
+        self.hyps.call("run", "parts", "--input", "in.png", code=4)
+        stored = self.home / "parts/report/detector.yaml"
+        stored.write_text(stored.read_text().replace("# hyps: validate layout\n", ""))
+        self.hyps.call("run", "parts", "--input", "in.png")  # As release 0.3.0 deployed it.
+        self.follow("activation", "detector: yolov5_grids")
+        self.finds(UNNAMED)
+
+    def test_probabilities_of_queries(self):
+        self.model({"logits": rows(300, SCORES), "pred_boxes": rows(300, FRACTIONS)},
+                   sees=STRETCHED)
+        self.follow("activation")
+        self.finds(UNNAMED)
 
     def test_decoded_yolox(self):
         self.model(rows(84, CENTRED + [1] + SCORES, rest=CENTRED + [0] * 4), sees=BYTES_BGR)
@@ -394,6 +469,10 @@ class SettingsFiles(Base):
                             ("outputs: [absent]", "their names in the key 'outputs'"),
                             ("outputs: [output0, output0]", "rows of 4 + classes values"),
                             ("box: distances\nbins: 2", "rows of 8 + classes values"),
+                            (f"outputs: [&a [a]{', *a' * 16}]", "up to 16 levels"),
+                            (f"outputs: [a{', a' * 16}]", "up to 16 names"),
+                            (f"strides: [8{', 8' * 16}]", "up to 16 numbers"),
+                            (f"columns: [box, scores{', batch' * 255}]", "up to 256"),
                             ("bins: 0", "bins must be"),
                             ("strides: [8, -1]", "strides must be"),
                             ("axes: grid", "grids with 1 rows per cell"),
@@ -411,16 +490,22 @@ class SettingsFiles(Base):
     def test_labels_as_dictionary(self):
         for text in ("{0: 'person',\n 1: \"it's\",\n 2: 'Straße'}", '{"0": "a", "2": "Straße"}',
                      "['a', 'b, c', 'Straße']", "'a',\n'b',\n'Straße',\n", '"a"\n"b"\n"Straße"',
-                     " 0: 'a',\n 2: 'Straße'", "[background]\n'b'\nStraße"):
+                     " 0: 'a',\n 2: 'Straße'", "[background]\n'b'\nStraße",
+                     "[a,\n b,\n Straße]\n", "[a, b, Straße]", "[a, b]\n[c]\nStraße"):
             self.write("m.labels.txt", text)
             self.finds(FOUND)
-        self.write("m.labels.txt", "{0: 'a',\n 1: 'b',\n 2: 'c'")
-        self.says("not a valid dictionary")
+        for text in "{0: 'a',\n 1: 'b',\n 2: 'c'", "[a\nb\nc]":
+            self.write("m.labels.txt", text)
+            self.says("not a valid dictionary")
 
     def test_non_breaking_spaces(self):
         self.write("m.labels.txt", "a\nb\nc,\xa0d")
         self.write("m.yaml", 'score:\xa00.7\nmean:\xa0[0,\xa00, 0]\nclasses:\n\xa0-\xa0"c,\xa0d"')
         self.finds({**FOUND, "label": "c,\xa0d"})
+        self.write("m.labels.txt", "a\nb\nc\xa0d")
+        self.write("m.yaml", "score\xa0: 0.7\xa0\niou: 0.5\xa0 # half\nclasses: [c\xa0d\xa0]\n"
+                             "mean: [0\xa0, 0, 0\xa0]\xa0\nresize: letterbox\xa0")
+        self.finds({**FOUND, "label": "c\xa0d"})
         text = self.hub_config("broker_port:\xa02\nbroker_username: a,\xa0b").stdout
         self.assertIn("\nbroker_port: 2\n", text)
         self.assertNotIn("a, b", text)

@@ -105,6 +105,11 @@ class Generated(Base):
             self.finds_the_rectangle(outputs(logits, rest), IMAGENET, f"detector: {family}",
                                      b=rows(9, np.broadcast_to(rest, 5), rest=rest))
 
+    def test_rows_beside_another_table(self):
+        self.finds_the_rectangle(
+            lambda *box: {"y": columns(84, [*box, *SCORES]), "z": np.ones((1, 2, 2))},
+            COLOUR / 255, "detector: yolov8", 'outputs: ["y"]')
+
     def test_a_wrong_yaml_file_is_ignored(self):
         self.write("m.yaml", "detector: yunet")
         self.finds_the_rectangle(lambda *box: {"y": columns(84, [*box, *SCORES])}, COLOUR / 255,

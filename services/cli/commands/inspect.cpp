@@ -6,6 +6,8 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "common/answer/families.hpp"
+#include "common/answer/layout_keys.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
@@ -45,6 +47,14 @@ Inspection inspect_settings(const Model& model) {
     settings[key] = {{"value", line.substr(colon + 2)},
                      {"source", source_of_setting(key, model)},
                      {"guess", std::ranges::count(model.guessed, key) > 0}};
+  }
+  if (const auto& detector = model.reader.detector) {
+    // For the sake of earlier releases, the stored `box` is not always the one in use.
+    const answer::Box box = answer::layout_of(*detector, model.graph.outputs).box;
+    if (box != answer::written_box(*detector)) {
+      settings["box"]["value"] = answer::to_string(box);
+      settings["box"]["source"] = model.family + " defaults";
+    }
   }
   settings["labels"] = {{"value", std::to_string(model.reader.labels.size())},
                         {"source", model.labels_source},
