@@ -77,9 +77,9 @@ class Shell {
 
   void add_api_health(Json& health) {
     health["api"] = options_.http_port != 0 || options_.zmq_port != 0;
-    health["problem"] =
+    const std::string problem =
         port_problem_.empty() ? health_.problem(runtime::now().steady) : port_problem_;
-    if (health["problem"] == "") health["problem"] = fleet_.problem();
+    health["problem"] = problem.empty() ? fleet_.problem() : problem;
     if (options_.zmq_port != 0) health["zmq"] = health_.zmq_counts();
   }
 

@@ -99,7 +99,7 @@ class Events(unittest.TestCase):
     def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
         site = self.site
         current = site.hyps("certs", "acl", "admin=hub", "gateway=gateway", "guest=guest")
-        earlier = "".join(line for line in current.splitlines(True) if "camera/+/events" not in line)
+        earlier = "".join(row for row in current.splitlines(True) if "camera/+/events" not in row)
         (site.home / "acl").write_text(earlier)
         (site.home / "passwords").touch(0o600)
         for user in "admin", "gateway", "guest":

@@ -79,7 +79,8 @@ class Sensors(unittest.TestCase):
         self.becomes("ON")
         self.assertEqual(self.counters(), {
             "pERSON count": "1", "pERSON occupancy": "ON", "left pERSON count": "1",
-            "left pERSON occupancy": "ON", "it's pERSON count": "0", "it's pERSON occupancy": "OFF"})
+            "left pERSON occupancy": "ON", "it's pERSON count": "0",
+            "it's pERSON occupancy": "OFF"})
         self.assertEqual([one["device"]["name"] for one in self.devices()], ["Haustür"])
         for webcam.image, state in (jpeg("black"), "OFF"), (None, "unavailable"), (jpeg(), "ON"):
             self.becomes(state)

@@ -204,7 +204,7 @@ void add_certs(Cli& cli) {
   verb.require_verb();
   verb.global_options();
   const auto add = [&](const char* name, const char* summary, auto does) {
-    const Arguments part = verb.verb(name, summary);
+    Arguments part = verb.verb(name, summary);
     if (std::string_view(name) != "topics") {
       part.option("--folder", &options->folder, "Folder of the certificate authority")
           .show_default();

@@ -42,12 +42,12 @@ std::optional<CameraEvents::Entry> CameraEvents::parse_entry(std::string record)
   }
 }
 
-void CameraEvents::restore(std::map<std::string, std::string> records,
+void CameraEvents::restore(const std::map<std::string, std::string>& records,
                            const std::set<std::string>& pictures) {
   std::set<std::string> orphans = pictures;
   std::vector<std::string> unreadable;
-  for (auto& [name, record] : records) {
-    auto entry = parse_entry(std::move(record));
+  for (const auto& [name, record] : records) {
+    auto entry = parse_entry(record);
     if (!entry || camera_event_key(entry->sequence) != kCameraEvents + name) {
       io_.log(Log::Level::error, "record.damaged", {{"record", kCameraEvents + name}});
       unreadable.push_back(kCameraEvents + name);

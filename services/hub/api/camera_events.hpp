@@ -15,7 +15,8 @@ class CameraEvents {
  public:
   CameraEvents(const State& state, Io& io) : s_(state), io_(io) {}
 
-  void restore(std::map<std::string, std::string> records, const std::set<std::string>& pictures);
+  void restore(const std::map<std::string, std::string>& records,
+               const std::set<std::string>& pictures);
   void put(const Peer& peer, const protocol::PutEvents& put, bool is_defined);
   void forget_scene(const std::string& camera);
 

@@ -258,7 +258,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   state_.now = now;
   api_.home_assistant.restore(std::move(restored.last_answers));
   api_.records.restore(std::move(restored.client_records));
-  api_.events.restore(std::move(restored.camera_events), restored.event_pictures);
+  api_.events.restore(restored.camera_events, restored.event_pictures);
   begin(path_, std::move(restored));
 }
 
