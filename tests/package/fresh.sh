@@ -19,6 +19,10 @@ systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
 eventually prints '"top":\[[^}]*"star"' post_image http
 prints '<title>hyps</title>' curl --silent http://localhost:32168/
+# The gateway can run the command line within its sandbox.
+prints 'is ready' curl --silent --data-binary @shapes.onnx -H 'Hyps-Login: {}' \
+  -H "Hyps-Upload: {\"model\": \"sent.onnx\", \"files\": {\"sent.onnx\": $(stat -L -c %s shapes.onnx)}}" http://localhost:32168/dashboard/deploy
+hyps remove sent
 hyps backup monday
 
 # The worker notices another user's load.
@@ -33,6 +37,11 @@ eventually prints 'password' hyps get workers
 echo 'allow_anonymous true' >/etc/hyps/mosquitto.d/closed.conf
 
 hyps init --secure
+# An upgrade adds the topic that an earlier release's access list lacks.
+cp /etc/hyps/certs/acl /root/acl
+sed -i '/camera.+.events/d' /etc/hyps/certs/acl
+/var/lib/dpkg/info/hyps.postinst configure
+cmp /etc/hyps/certs/acl /root/acl
 expect_secure '*:32168'
 expect_https
 [[ $(dpkg --verify hyps) != */etc/hyps/* ]]
