@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdlib>
+#include <span>
 
 #include "common/answer/candidates.hpp"
 #include "common/answer/rows.hpp"
@@ -17,17 +19,21 @@ struct Grid {
   std::int64_t width = 1;
   double across = 1;  // The size of a cell in pixels.
   double down = 1;
+  std::span<const int> priors = {};  // If there are any, each cell has a row for each.
 };
 using Grids = std::vector<std::vector<Grid>>;  // For each level.
 
 // Levels that do not have the shape of a grid take as many strides as their cells fill.
 Grids fit_grids(const Outputs& outputs, bool rounds_up) {
   const std::vector<int>& strides = outputs.table.layout.strides;
+  const bool has_priors = outputs.table.layout.box == Box::prior_offsets;
+  const auto& priors = outputs.table.layout.priors;
   auto stride = strides.begin();
   Grids grids;
   for (const Level& level : outputs.table.levels) {
     grids.emplace_back();
     if (level.grid_width > 0) {
+      if (has_priors) return {};
       const std::int64_t height = level.cells / level.grid_width;
       grids.back().push_back({0, level.grid_width,
                               outputs.width / static_cast<double>(level.grid_width),
@@ -40,8 +46,15 @@ Grids fit_grids(const Outputs& outputs, bool rounds_up) {
         return (static_cast<std::int64_t>(pixels) + (rounds_up ? *stride - 1 : 0)) / *stride;
       };
       const auto size = static_cast<double>(*stride);
-      grids.back().push_back({cells, count(outputs.width), size, size});
-      cells += count(outputs.width) * count(outputs.height);
+      const auto [columns, rows] = std::pair{count(outputs.width), count(outputs.height)};
+      Grid& grid = grids.back().emplace_back(Grid{cells, columns, size, size});
+      if (has_priors) {
+        const auto index = static_cast<std::size_t>(stride - strides.begin());
+        if (index >= priors.size() || columns == 0 || rows == 0) return {};
+        grid = {cells, columns, outputs.width / static_cast<double>(columns),
+                outputs.height / static_cast<double>(rows), priors[index]};
+      }
+      cells += columns * rows * std::max<std::int64_t>(std::ssize(grid.priors), 1);
     }
     if (cells != level.cells) return {};
   }
@@ -167,14 +180,18 @@ class Decoder {
 
   struct Cell {
     double x, y, across, down;
+    double prior;  // Its side in pixels, or 0.
   };
   [[nodiscard]] Cell cell_of(const Row& row) const {
     const auto& grids = grids_[level_];
     const Grid& grid = *std::find_if(grids.rbegin(), grids.rend(),
                                      [&](const Grid& each) { return each.first_cell <= row.cell; });
-    const auto [y, x] = std::pair{(row.cell - grid.first_cell) / grid.width,
-                                  (row.cell - grid.first_cell) % grid.width};
-    return {static_cast<double>(x), static_cast<double>(y), grid.across, grid.down};
+    const auto [cell, prior] =
+        std::div(row.cell - grid.first_cell, std::max<std::int64_t>(std::ssize(grid.priors), 1));
+    const auto [y, x] = std::div(cell, grid.width);
+    const int side = grid.priors.empty() ? 0 : grid.priors[static_cast<std::size_t>(prior)];
+    return {static_cast<double>(x), static_cast<double>(y), grid.across, grid.down,
+            static_cast<double>(side)};
   }
 
   // `axis` is 0 for x, 1 for y and 2 for the confidence.
@@ -204,6 +221,17 @@ class Decoder {
     };
     if (layout_.box == Box::cell_offsets) {
       return at(box[0], box[1], std::exp(box[2]) * cell.across, std::exp(box[3]) * cell.down);
+    }
+    if (layout_.box == Box::prior_offsets) {
+      // SSD scales its offsets by these variances, and clips a prior to the input's size.
+      constexpr double kCentreVariance = 0.1;
+      constexpr double kSizeVariance = 0.2;
+      const double width = std::min<double>(cell.prior, outputs_.width);
+      const double height = std::min<double>(cell.prior, outputs_.height);
+      return at(0.5 + kCentreVariance * box[0] * width / cell.across,
+                0.5 + kCentreVariance * box[1] * height / cell.down,
+                width * std::exp(kSizeVariance * box[2]),
+                height * std::exp(kSizeVariance * box[3]));
     }
     if (uses_distances(layout_.box)) {
       const double origin = layout_.box == Box::distances ? 0.5 : 0;
@@ -245,7 +273,7 @@ Result<std::vector<Candidate>> decode(const Detector& detector, const Outputs& o
     if (grids.empty()) {
       return invalid(
           fmt::format("the detector's boxes do not match the grids of strides {} for this input; "
-                      "set 'strides' or "
+                      "set 'strides', 'priors' or "
                       "'detector' in the model's YAML file. {}",
                       fmt::join(outputs.table.layout.strides, ", "), kSearchAdvice));
     }

@@ -37,7 +37,8 @@ enum class Family {
   yolov8_grids,
   rfdetr,
   nanodet,
-  nanodet_plus
+  nanodet_plus,
+  ssd_priors
 };
 
 inline constexpr const char* kSearchAdvice =

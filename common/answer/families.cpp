@@ -65,6 +65,9 @@ const std::vector<Preset>& presets() {
      kImageNetBgr},
     {"nanodet_plus", select_only, {.columns = {scores, box}, .box = Box::distances_from_corner,
                                    .bins = 8}, kImageNetBgr},
+    {"ssd_priors", select_ssd, {.box = Box::prior_offsets, .background = Background::first,
+                                .priors = {{10, 16, 24}, {32, 48}, {64, 96}, {128, 192, 256}}},
+     {Fit::stretch, Range::minus_one_to_one}},
   };
   // clang-format on
   return kPresets;
@@ -110,6 +113,7 @@ Layout completed(Layout layout, const Layout& defaults) {
   fill(&Layout::per_box);
   fill(&Layout::bins);
   fill(&Layout::strides);
+  fill(&Layout::priors);
   return layout;
 }
 

@@ -19,6 +19,7 @@ enum class Box {
   centre,
   rows_first,
   cell_offsets,
+  prior_offsets,
   anchors_exp,
   anchors_in_cells,
   anchors_squared,
@@ -43,6 +44,8 @@ struct Layout {
   PerBox per_box = PerBox::usual;
   int bins = 0;                   // The number of values for each distance.
   std::vector<int> strides = {};  // In pixels, for outputs that do not have the shape of a grid.
+  std::vector<std::vector<int>> priors =
+      {};  // For each stride, the sides of its squares in pixels.
 
   bool operator==(const Layout&) const = default;
   [[nodiscard]] bool has(Column column) const { return std::ranges::count(columns, column) > 0; }

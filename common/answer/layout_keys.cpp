@@ -18,6 +18,7 @@ constexpr std::array kBoxWords{"",
                                "centre",
                                "rows_first",
                                "cell_offsets",
+                               "prior_offsets",
                                "anchors_exp",
                                "anchors_in_cells",
                                "anchors_squared",
@@ -30,6 +31,7 @@ constexpr std::array kPerBoxWords{"", "best", "all"};
 
 constexpr int kMaxBins = 256;
 constexpr int kMaxStride = 1024;
+constexpr int kMaxPriorSide = 4096;
 // Without limits, YAML aliases would expand a short file to gigabytes.
 constexpr std::size_t kMaxListLength = 16;
 constexpr std::size_t kMaxColumns = 256;
@@ -100,6 +102,21 @@ Result<int> read_count(const char* key, const YAML::Node& node, int limit) {
   return image::wrong(key, node, fmt::format("a whole number from 1 to {}", limit));
 }
 
+Status read_priors(const YAML::Node& node, std::vector<std::vector<int>>& priors) {
+  const Error bad =
+      image::wrong("priors", node, "a list of sizes for each stride, such as [[10, 16], [32]]");
+  if (!is_short_list(node)) return bad;
+  priors.clear();
+  for (const auto& sides : node) {
+    if (!is_short_list(sides)) return bad;
+    priors.emplace_back();
+    for (const auto& side : sides) {
+      HYPS_TRY(priors.back().emplace_back(), read_count("priors", side, kMaxPriorSide));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Status read_layout(const YAML::Node& root, Layout& layout) {
@@ -113,6 +130,9 @@ Status read_layout(const YAML::Node& root, Layout& layout) {
   }
   if (const auto node = root["columns"]; node.IsDefined()) {
     HYPS_CHECK(read_column_order(node, layout.columns));
+  }
+  if (const auto node = root["priors"]; node.IsDefined()) {
+    HYPS_CHECK(read_priors(node, layout.priors));
   }
   if (const auto node = root["bins"]; node.IsDefined()) {
     HYPS_TRY(layout.bins, read_count("bins", node, kMaxBins));
@@ -155,6 +175,7 @@ std::string to_yaml(const Layout& layout) {
   });
   if (layout.bins > 0) text += fmt::format("bins: {}\n", layout.bins);
   add_list("strides", layout.strides);
+  add_list("priors", layout.priors);
   return text;
 }
 

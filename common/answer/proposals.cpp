@@ -117,6 +117,7 @@ Texts propose_scores_per_class(const std::string& names, const cnn::Tensor& scor
                               activations,
                               {"", "box: centre\n"},
                               {"", "unit: pixels\n"}});
+  append(texts, combinations({{detector_key(Family::ssd_priors) + names}, activations}));
   if (has_background(scores, Background::last)) {
     texts.push_back(detector_key(Family::detr) + names);
   } else {

@@ -78,8 +78,8 @@ Status validate_sizes(const Outputs& outputs) {
   });
   if (inverted <= level.cells / 4) return {};
   return misread(
-      "many boxes have a negative size. If they are offsets to priors, export the model with its "
-      "box decoding",
+      "many boxes have a negative size. If they are offsets to priors, set 'detector: ssd_priors' "
+      "and its 'priors', or export the model with its box decoding",
       has_size
           ? "set 'detector: none' for tensors"
           : "set 'box: centre' if they are centres and sizes, or 'detector: none' for tensors");

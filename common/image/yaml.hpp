@@ -35,7 +35,8 @@ inline constexpr std::array kAnswerKeys{"detector",
                                         "objectness",
                                         "per_box",
                                         "bins",
-                                        "strides"};
+                                        "strides",
+                                        "priors"};
 
 Error wrong(const std::string& key, const YAML::Node& value, const std::string& expected);
 

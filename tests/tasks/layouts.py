@@ -360,8 +360,21 @@ class Advice(Base):
         self.follow("box")
         self.finds(UNNAMED)
         self.write("m.yaml", "")
-        self.follow("detector")
+        self.follow("detector: none")
         self.assertEqual(list(self.result()), ["outputs"])
+
+    def test_offsets_to_priors(self):
+        # Row 204 is the first prior, of 32 pixels, in cell (2, 1) of stride 16.
+        scores, offsets = np.zeros((1, 235, 3)), np.full((1, 235, 4), [0.0, 0, -1, -1])
+        scores[0, 204] = SCORES
+        offsets[0, 204, 2:] = np.log(np.divide(CENTRED[2:], 32)) / 0.2
+        self.model({"scores": scores, "boxes": offsets}, sees=(COLOUR - 127) / 128)
+        self.follow("detector: ssd_priors")
+        self.finds({**UNNAMED, "box": [64, 20, 96, 28]})
+        self.write("m.yaml", "detector: ssd_priors\npriors: [[1, 2, 3], [64, 9], [5, 6], [7,8,9]]")
+        self.finds({**UNNAMED, "box": [48, 16, 112, 32]})
+        self.write("m.yaml", "detector: ssd_priors\npriors: [[10]]")
+        self.says("'priors'")
 
     def test_anchors_need_grids(self):
         keys = "detector: yolov5\nbox: anchors_squared\nanchors: [1, 1, 62, 45, 1, 1]"

@@ -217,9 +217,10 @@ class Trained(Base):
                          'detector: ssd; outputs: ["y1", "y0"]; resize: stretch; channels: rgb; '
                          "scale: 1; mean: 127; deviation: 128")
 
-    def test_offsets_to_priors_do_not_convince(self):
-        self.anonymise("vision/version-RFB-320_simplified.onnx")
-        self.finds_nothing_convincing(ASSETS / "photos/skimage_astronaut.png")
+    def test_ultra_light_with_offsets_to_priors(self):
+        self.ranks_first("vision/version-RFB-320_simplified.onnx", "skimage_astronaut.png",
+                         'detector: ssd_priors; outputs: ["y1", "y0"]; resize: stretch; '
+                         "channels: rgb; scale: 1; mean: 127; deviation: 128")
 
     def test_deim(self):
         self.ranks_first("vision/deimv2_hgnetv2_atto_coco.onnx", "darknet_dog.jpg",
