@@ -136,7 +136,7 @@ std::string access_list(const std::vector<Holder>& holders) {
   return list;
 }
 
-// Whoever may use a camera's results may use its events in the same way.
+// Each permission for a camera's results is also granted for its events.
 std::string upgraded_access_list(const std::string& list) {
   if (list.find("hyps/camera/+/events") != std::string::npos) return list;
   std::string upgraded;

@@ -5,7 +5,7 @@ import type {Actions, State} from './main';
 import {dateAndTime, eventText} from './words';
 
 export interface EventFilter {
-  name?: string;  // Of the camera.
+  name?: string;  // The camera's name.
   label?: string;
   since_unix_ms?: number;
   until_unix_ms?: number;

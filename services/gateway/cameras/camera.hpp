@@ -21,7 +21,7 @@ struct Camera {
   double fps = 5;
   int rotation = 0;
   int max_side = 1280;
-  tracking::Zones zones;                     // Of the rotated frame.
+  tracking::Zones zones;                     // They refer to the rotated frame.
   std::map<std::string, double> thresholds;  // By label, in lower case.
   std::string revision;                      // Changes with every `hyps camera add`.
   bool motion = false;                       // Unchanged frames reuse the latest result.
@@ -30,7 +30,7 @@ struct Camera {
   // field of view, and with it the meaning of the zones.
   bool asks_for_mjpeg = false;
   tracking::Lines lines = {};
-  int confirm = 1;  // So many frames must show an object. A camera from before 0.4.0 has 1.
+  int confirm = 1;  // The frames needed to confirm an object. It is 1 before 0.4.0.
   bool operator==(const Camera&) const = default;
 };
 // The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines` and
