@@ -15,4 +15,14 @@ for program in "${check%/check}"/*/bin/hyps; do
   echo "SKIPPED: earlier releases; their programs do not start on this Debian: $program"
   exit 77
 done
-exec "$check" "$bin"
+# The check starts each cluster in the background, and immediately reads its address from a log that the previous
+# cluster used too. If truncating that log is delayed, it uses the old address. A run for each release begins without
+# such a log, and in memory the truncation cannot wait for a busy disk.
+if [[ $(findmnt -no OPTIONS /dev/shm) != *noexec* && $(df --output=avail /dev/shm | tail -n 1) -gt 2000000 ]]; then
+  export TMPDIR=/dev/shm
+fi
+status=0
+for release in "${check%/check}"/*/; do
+  "$check" "$bin" "$(basename "$release")" || status=$?
+done
+exit $status
