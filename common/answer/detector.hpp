@@ -58,6 +58,7 @@ struct Detector {
   bool validates = false;
   bool validates_fully = false;  // Adds the checks of release 0.4.0, for models deployed since.
   float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
+  int max_detections = 100;
 };
 
 const char* to_string(Family family);

@@ -8,10 +8,10 @@
 
 namespace hyps::answer {
 
-enum class Task { tensors, classify, semantic, detect, pose, segment, obb };
+enum class Task { tensors, classify, semantic, embed, text, detect, pose, segment, obb };
 
-inline constexpr std::array kTaskNames{"tensors", "classify", "semantic", "detect",
-                                       "pose",    "segment",  "obb"};
+inline constexpr std::array kTaskNames{"tensors", "classify", "semantic", "embed", "text",
+                                       "detect",  "pose",     "segment",  "obb"};
 
 inline const char* to_string(Task task) { return kTaskNames.at(static_cast<std::size_t>(task)); }
 

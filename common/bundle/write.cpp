@@ -65,6 +65,9 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
       return write_ingest(graph.inputs, extras, dir);
     case Kind::report:
       return write_report(graph, extras, dir);
+    case Kind::region:
+    case Kind::join:
+      return invalid("a plan with windows or crops needs the files of all its models");
     case Kind::vertical:
     case Kind::horizontal:
     case Kind::tile:

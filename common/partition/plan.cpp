@@ -21,13 +21,19 @@ const char* to_string(Kind kind) {
       return "horizontal";
     case Kind::tile:
       return "tile";
+    case Kind::region:
+      return "region";
+    case Kind::join:
+      return "join";
     case Kind::report:
       break;
   }
   return "report";
 }
 
-bool has_layers(Kind kind) { return kind != Kind::ingest && kind != Kind::report; }
+bool has_layers(Kind kind) {
+  return kind != Kind::ingest && kind != Kind::join && kind != Kind::report;
+}
 
 bool is_sibling(Kind kind) { return kind == Kind::horizontal || kind == Kind::tile; }
 

@@ -34,9 +34,11 @@ enum class Kind {
   horizontal,  // some neurons or channels of one layer
   tile,        // some rows of the result of a group of layers (fused tiles: Zhao et al. 2018)
   report,
+  region,  // A whole network, which runs once for each window or crop of the image.
+  join,    // Adds the results of such tasks to those so far, and selects the next crops.
 };
 const char* to_string(Kind kind);
-bool has_layers(Kind kind);  // a part of the network: all but ingest and report
+bool has_layers(Kind kind);  // a part of the network: all but ingest, join and report
 bool is_sibling(Kind kind);  // one of several that make slices of one tensor
 
 // What a tile exchanges with the other tiles of its group (README.md, "Reuse of overlaps").
@@ -65,6 +67,7 @@ struct Partition {
   WorkerId worker;  // who has it as long as that one is there; empty: whoever is chosen
 
   std::optional<Overlaps> overlaps = {};
+  int max_regions = 0;  // Kind::region: the most tasks that one job can have of it.
 
   // What a worker must have free to run it.
   [[nodiscard]] std::int64_t memory_bytes() const { return cost.weight_bytes + activation_bytes; }

@@ -38,9 +38,10 @@ struct Features {
   bool picture = true;       // Partitions with partition::kPictureTensor, and images in bands.
   bool chaining = true;      // It starts a task on its own outputs without the hub.
   bool shared_tiles = true;  // The tiles of a group share one copy of their weights.
+  bool regions = true;       // Plans with windows and crops.
   bool operator==(const Features&) const = default;
 };
-inline constexpr Features kNoFeatures{false, false, false};
+inline constexpr Features kNoFeatures{false, false, false, false};
 
 struct Device {
   WorkerId id;

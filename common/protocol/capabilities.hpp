@@ -18,6 +18,7 @@ inline constexpr const char* kResidentOutputs = "resident-outputs";  // See Run:
 inline constexpr const char* kAssignments = "assignments";           // Accepts TaskAssignment.
 // Workers and hubs:
 inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
+inline constexpr const char* kRegions = "regions";    // Runs plans with windows and crops.
 // A worker has fp16 arithmetic. A hub keeps ModelOptions::fp16.
 inline constexpr const char* kFp16 = "fp16";
 // Hubs:

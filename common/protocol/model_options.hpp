@@ -24,7 +24,11 @@ struct ModelOptions {
   std::string pins = {};
   std::string forbidden = {};
   std::string tiers = {};
+  std::string windows = {};            // "3x2" or "auto". Empty for the whole image only.
+  std::vector<std::string> then = {};  // Each is MODEL[:LABEL,…].
+  int max_crops = 32;                  // For each image and second model.
 
+  [[nodiscard]] bool has_regions() const { return !windows.empty() || !then.empty(); }
   [[nodiscard]] bool has_constraints() const {
     return !strategy.empty() || !pins.empty() || !forbidden.empty() || !tiers.empty();
   }

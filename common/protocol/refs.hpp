@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,8 +23,12 @@ struct TaskKey {
   }
 };
 
-// A fused task runs several partitions on one worker, and is named after them: "ingest+v01+report".
-// Returns these partitions, or the name itself for any other task.
+// A partition that runs once for each region of an image has numbered tasks: "windows[3]". Their
+// outputs are numbered likewise.
+std::string numbered(const std::string& name, int number);
+std::optional<int> number_of(const PartitionName& task);
+
+// The partitions that a task runs. A fused task is named after several: "ingest+v01+report".
 std::vector<PartitionName> stages_of(const PartitionName& task);
 inline bool is_fused(const PartitionName& task) { return stages_of(task).size() > 1; }
 // The stage that holds the network.

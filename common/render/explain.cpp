@@ -59,6 +59,11 @@ std::string reason_of(const partition::Plan& plan, std::size_t index,
       return "reads the image, in the safe zone";
     case Kind::report:
       return "produces the result, in the safe zone";
+    case Kind::region:
+      return fmt::format("the whole network, on up to {} region(s) of the image in parallel",
+                         part.max_regions);
+    case Kind::join:
+      return "joins their results and selects the objects to crop, in the safe zone";
     case Kind::tile:
       return fmt::format("{} in {} bands of rows, computed in parallel", layers_text(part),
                          part.slice_count);

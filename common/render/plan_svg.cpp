@@ -181,6 +181,10 @@ class Picture {
         return "image → tensor";
       case Kind::report:
         return "tensor → result";
+      case Kind::join:
+        return "results → crops";
+      case Kind::region:
+        return fmt::format("up to {} region(s)", p.max_regions);
       case Kind::vertical:
         return layers_label(p, kLabelWidth);
       case Kind::horizontal:
