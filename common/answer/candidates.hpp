@@ -39,7 +39,7 @@ Status validate_candidates(const Detector& detector, const Outputs& outputs,
 
 // Fast NMS: a box also yields to a better one that is itself suppressed. REQUIRES: best first.
 std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou,
-                                         double iou_across_classes);
+                                         double iou_across_classes, int limit);
 Candidate enclosing(const Candidate& box);
 OrientedBox oriented_on_image(const Candidate& box, const image::Placement& at);
 

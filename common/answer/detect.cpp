@@ -12,7 +12,9 @@ namespace hyps::answer {
 namespace {
 
 // Enough for any picture, and what suppression compares pair by pair.
-constexpr std::size_t kMostCandidates = 2000;
+std::size_t max_candidates(const Detector& detector) {
+  return static_cast<std::size_t>(std::max(2000, 10 * detector.max_detections));
+}
 
 // Scores and class numbers may be integers.
 cnn::Tensor as_floats(const cnn::Tensor& tensor) {
@@ -47,10 +49,10 @@ bool is_box(const Candidate& box) {
 
 // Of boxes of a class that overlap the best stays. REQUIRES: best first.
 std::vector<Candidate> suppressed(const std::vector<Candidate>& candidates, double iou,
-                                  double iou_across_classes) {
+                                  double iou_across_classes, int limit) {
   std::vector<Candidate> kept;
   for (const Candidate& box : candidates) {
-    if (kept.size() == kMostDetections) break;
+    if (std::ssize(kept) == limit) break;
     const bool is_hidden = std::any_of(kept.begin(), kept.end(), [&](const Candidate& better) {
       if (better.id == box.id) return overlap(better, box) > iou;
       return iou_across_classes < 1 && overlap(better, box) > iou_across_classes;
@@ -109,11 +111,11 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   });
   std::stable_sort(found.begin(), found.end(),
                    [](const Candidate& a, const Candidate& b) { return a.score > b.score; });
-  if (found.size() > kMostCandidates) found.resize(kMostCandidates);
+  found.resize(std::min(found.size(), max_candidates(detector)));
   const double iou = detector.family == Family::finished ? 1 : detector.iou;
   std::vector<Detection> detections;
   const auto suppress = detector.task == Task::obb ? suppress_oriented : suppressed;
-  found = suppress(found, iou, detector.iou_across_classes);
+  found = suppress(found, iou, detector.iou_across_classes, detector.max_detections);
   for (const Candidate& box : found) {
     detections.push_back(detection_of(box, detector, tensors, placement));
     const Detection& last = detections.back();

@@ -115,9 +115,9 @@ struct Detection {
   std::optional<Mask> mask = {};
   std::optional<OrientedBox> oriented = {};
 };
-inline constexpr std::size_t kMostDetections = 100;
+inline constexpr int kMaxDetections = 1000;  // The limit of Detector::max_detections.
 
-// Best first, at most kMostDetections. Doubles throughout, so that machines whose exp() differs in
+// Best first, at most `max_detections`. Doubles throughout, so that machines whose exp() differs in
 // the last bit tell the same after rounding. Errors: invalid, if the outputs are not of the layout
 // or do not fit the input.
 Result<std::vector<Detection>> detect(const Detector& detector,

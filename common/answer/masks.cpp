@@ -13,6 +13,7 @@ namespace {
 // These bound the size of a result, however noisy the masks are.
 constexpr std::size_t kMaxInstanceRuns = 4096;
 constexpr std::size_t kMaxSemanticRuns = 32768;
+constexpr std::size_t kMaxSegments = 100;
 
 // Half-open ranges of columns and rows.
 struct Window {
@@ -202,7 +203,7 @@ Result<std::vector<Segment>> segments_of(const cnn::Tensor& map,
   }
   std::stable_sort(segments.begin(), segments.end(),
                    [](const Segment& a, const Segment& b) { return a.area > b.area; });
-  if (segments.size() > kMostDetections) segments.resize(kMostDetections);
+  if (segments.size() > kMaxSegments) segments.resize(kMaxSegments);
   for (Segment& segment : segments) segment.mask = mask_of(raster, segment.id);
   return segments;
 }

@@ -39,16 +39,16 @@ double probabilistic_iou(const Gaussian& a, const Gaussian& b) {
 }  // namespace
 
 std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou,
-                                         double iou_across_classes) {
+                                         double iou_across_classes, int limit) {
   std::vector<Gaussian> seen;
   std::vector<Candidate> kept;
   for (const Candidate& box : candidates) {
-    if (kept.size() == kMostDetections) break;
+    if (std::ssize(kept) == limit) break;
     const Gaussian own = gaussian_of(box);
     bool is_hidden = false;
     for (std::size_t i = 0; i < seen.size() && !is_hidden; ++i) {
-      const double limit = candidates[i].id == box.id ? iou : iou_across_classes;
-      is_hidden = limit < 1 && probabilistic_iou(seen[i], own) > limit;
+      const double threshold = candidates[i].id == box.id ? iou : iou_across_classes;
+      is_hidden = threshold < 1 && probabilistic_iou(seen[i], own) > threshold;
     }
     seen.push_back(own);
     if (!is_hidden) kept.push_back(box);

@@ -42,7 +42,7 @@ double agreement(const std::vector<Detection>& boxes) {
 
 double rate(const Sightings& sightings) {
   const std::vector<Detection>& found = sightings.in_photo;
-  if (found.empty() || found.size() >= kMostDetections) return 0;
+  if (found.empty() || std::ssize(found) >= Detector().max_detections) return 0;
   double confidence = 0;
   double stable = 0;
   double total = 0;

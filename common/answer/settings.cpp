@@ -90,6 +90,13 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
   if (const auto node = root["iou_across_classes"]; node.IsDefined()) {
     HYPS_CHECK(read_share("iou_across_classes", node, detector.iou_across_classes));
   }
+  if (const auto node = root["max_detections"]; node.IsDefined()) {
+    detector.max_detections = node.as<int>(0);
+    if (detector.max_detections < 1 || detector.max_detections > kMaxDetections) {
+      return wrong("max_detections", node,
+                   fmt::format("a whole number from 1 to {}", kMaxDetections));
+    }
+  }
   if (const auto node = root["anchors"]; node.IsDefined()) {
     HYPS_CHECK(read_anchors(node, detector.anchors));
   }
@@ -175,8 +182,10 @@ bool is_known_to_0_2_0(const Reader& reader) {
 }
 
 bool is_known_to_0_3_0(const Reader& reader) {
-  return !reader.detector ||
-         (reader.detector->iou_across_classes == 1 && !has_new_layout(*reader.detector));
+  if (!reader.detector) return reader.task != Task::embed && reader.task != Task::text;
+  const Detector& detector = *reader.detector;
+  return detector.iou_across_classes == 1 && detector.max_detections == Detector().max_detections &&
+         !has_new_layout(detector);
 }
 
 std::string to_yaml(const Reader& reader) {
@@ -189,6 +198,9 @@ std::string to_yaml(const Detector& detector) {
                                  detector.score, detector.iou);
   if (detector.iou_across_classes < 1) {
     text += fmt::format("iou_across_classes: {}\n", detector.iou_across_classes);
+  }
+  if (detector.max_detections != Detector().max_detections) {
+    text += fmt::format("max_detections: {}\n", detector.max_detections);
   }
   if (!detector.anchors.empty()) {
     std::vector<std::string> pairs;

@@ -120,7 +120,7 @@ class ViewRunner {
   Result<double> rate(answer::Detector detector) {
     answer::Sightings seen;
     HYPS_TRY(seen.in_photo, detect(detector, 0));
-    if (seen.in_photo.empty() || seen.in_photo.size() == answer::kMostDetections) return 0.0;
+    if (seen.in_photo.empty() || std::ssize(seen.in_photo) == detector.max_detections) return 0.0;
     HYPS_TRY(seen.in_blank, detect(detector, kViews.size() - 1));
     answer::Detector unsuppressed = detector;
     unsuppressed.iou = 1;
