@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "common/base/blob.hpp"
-#include "common/image/image.hpp"
+#include "common/image/region.hpp"
 #include "common/image/turn.hpp"
 
 namespace hyps::image {
@@ -23,8 +23,12 @@ class Decoder {
   // Reduces `size`, though not below `needed`, if that makes decoding faster.
   virtual void reduce_towards(const Size& /*needed*/) {}
 
+  // Makes `region` of the stored image the whole image, if the format can skip the rest.
+  virtual bool crop(const Rect& /*region*/) { return false; }
+
   Size size;
-  std::int64_t held_bytes = 0;  // while it reads, besides a few rows
+  std::int64_t needed_rows = kMaxSide;  // read() may stop after this many.
+  std::int64_t held_bytes = 0;          // while it reads, besides a few rows
 };
 using OpenDecoder = Result<std::unique_ptr<Decoder>>;
 
@@ -51,6 +55,11 @@ struct Memory {
 };
 // Reads all rows, or says how much memory that needs before any is taken.
 Status read_within(const Memory& memory, Decoder& decoder, const TakeRow& take);
+
+// Like preprocess() of a file. `orientation` is 1 unless the settings turn the image.
+Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& settings,
+                         const cnn::Value& input, std::int64_t most_bytes,
+                         const cnn::Region& part = {});
 
 inline Error broken(const char* format, const std::string& why) {
   return {ErrorKind::invalid, std::string("the ") + format + " image cannot be decoded: " + why};

@@ -159,14 +159,23 @@ class JpegDecoder final : public Decoder {
                                std::generic_category().message(jpeg_.problem())};
   }
 
+  bool crop(const Rect& region) override {
+    left_ = static_cast<JDIMENSION>(region.x);
+    top_ = static_cast<JDIMENSION>(region.y);
+    size = {region.width, region.height};
+    return true;
+  }
+
   // Only exact divisors are used, so that the pixels cover the same area as before.
   void reduce_towards(const Size& needed) override {
     const auto can_halve = [](std::int64_t side, std::int64_t least) {
       return side % 2 == 0 && side / 2 >= least;
     };
     while (jpeg_.info.scale_denom < DCTSIZE && can_halve(size.width, needed.width) &&
-           can_halve(size.height, needed.height)) {
+           can_halve(size.height, needed.height) && left_ % 2 == 0 && top_ % 2 == 0) {
       jpeg_.info.scale_denom *= 2;
+      left_ /= 2;
+      top_ /= 2;
       size = {size.width / 2, size.height / 2};
     }
   }
@@ -177,28 +186,45 @@ class JpegDecoder final : public Decoder {
       const Status in_file = jpeg_.take_over(jpeg_.info, coefficients);
       if (!in_file.ok() && coefficients > spare_bytes) return in_file.error();
     }
-    if (!start(jpeg_) || !read_rows(take)) return why();
+    if (!start(jpeg_) || !skip_to_region() || !read_rows(take)) return why();
     return {};
   }
 
  private:
+  // Afterwards, `left_` is relative to the decoded columns. They include a margin, because chroma
+  // is interpolated from neighbouring pixels.
+  bool skip_to_region() {
+    return guarded(jpeg_, [this](jpeg_decompress_struct& info) {
+      constexpr JDIMENSION kMargin = 16;
+      JDIMENSION first = left_ - std::min(left_, kMargin);
+      const JDIMENSION end = left_ + static_cast<JDIMENSION>(size.width) + kMargin;
+      JDIMENSION count = std::min(end, info.output_width) - first;
+      jpeg_crop_scanline(&info, &first, &count);
+      left_ -= first;
+      if (top_ > 0) jpeg_skip_scanlines(&info, top_);
+    });
+  }
+
   bool read_rows(const TakeRow& take) {
     const bool cmyk = jpeg_.info.out_color_space == JCS_CMYK;
     const int width = static_cast<int>(size.width);
-    std::vector<std::uint8_t> pixels(static_cast<std::size_t>(width) * 4);
+    std::vector<std::uint8_t> pixels(std::size_t{jpeg_.info.output_width} * 4);
     std::vector<std::uint8_t> rgb(cmyk ? pixels.size() : 0);
     std::uint8_t* row = pixels.data();
     for (std::int64_t y = 0; y < size.height; ++y) {
       const bool ok = guarded(
           jpeg_, [&row](jpeg_decompress_struct& info) { jpeg_read_scanlines(&info, &row, 1); });
       if (!ok) return false;
-      if (cmyk) rgb_from_cmyk(row, rgb.data(), width);
-      take(cmyk ? rgb.data() : row);
+      if (cmyk) rgb_from_cmyk(row + 4 * left_, rgb.data(), width);
+      take(cmyk ? rgb.data() : row + 3 * left_);
     }
+    if (jpeg_.info.output_scanline < jpeg_.info.output_height) return true;
     return guarded(jpeg_, [](jpeg_decompress_struct& info) { jpeg_finish_decompress(&info); });
   }
 
   Decompressor jpeg_;
+  JDIMENSION left_ = 0;  // The region's corner, in decoded pixels.
+  JDIMENSION top_ = 0;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 // libpng. Every colour type becomes 8-bit RGB; alpha is dropped.
 #include <png.h>
 
+#include <algorithm>
 #include <csetjmp>
 #include <cstdio>
 #include <cstring>
@@ -100,7 +101,8 @@ class PngDecoder final : public Decoder {
     const int passes = start(reader_);
     const bool is_whole =
         passes > 0 && (is_interlaced_ ? read_passes(take, passes) : read_rows(take)) &&
-        guarded(reader_, [](png_structp png, png_infop) { png_read_end(png, nullptr); });
+        (needed_rows < size.height ||
+         guarded(reader_, [](png_structp png, png_infop) { png_read_end(png, nullptr); }));
     if (!is_whole) return why();
     return {};
   }
@@ -109,7 +111,7 @@ class PngDecoder final : public Decoder {
   bool read_rows(const TakeRow& take) {
     std::vector<std::uint8_t> pixels(static_cast<std::size_t>(size.width) * 3);
     std::uint8_t* row = pixels.data();
-    for (std::int64_t y = 0; y < size.height; ++y) {
+    for (std::int64_t y = 0; y < std::min(size.height, needed_rows); ++y) {
       if (!guarded(reader_,
                    [row](png_structp png, png_infop) { png_read_row(png, row, nullptr); })) {
         return false;

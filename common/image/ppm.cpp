@@ -1,5 +1,6 @@
 // Binary PPM: "P6", width, height, largest value, one white space, then the pixels. '#' starts a
 // comment that runs to the end of its line.
+#include <algorithm>
 #include <charconv>
 
 #include "common/image/decoders.hpp"
@@ -41,7 +42,7 @@ class PpmDecoder final : public Decoder {
       return broken("PPM", "the file ends early");
     }
     std::vector<std::uint8_t> row(length);
-    for (std::int64_t y = 0; y < size.height; ++y) {
+    for (std::int64_t y = 0; y < std::min(size.height, needed_rows); ++y) {
       for (std::size_t k = 0; k < length; ++k) {
         unsigned value = static_cast<std::uint8_t>(pixels_[k * wide]);
         if (wide == 2) value = value << 8 | static_cast<std::uint8_t>(pixels_[k * 2 + 1]);

@@ -186,19 +186,25 @@ Result<cnn::Tensor> preprocess(const Image& image, const Preprocess& settings,
   return preparation.take(input.type, input.shape);
 }
 
-Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,
-                            std::int64_t most_bytes, const cnn::Region& part) {
-  HYPS_TRY(const auto decoder, open(file));
-  const int orientation = settings.upright ? orientation_in(file) : 1;
-  const Size stored = decoder->size;
+Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& settings,
+                         const cnn::Value& input, std::int64_t most_bytes,
+                         const cnn::Region& part) {
+  const Size stored = decoder.size;
   HYPS_TRY(Preparation preparation,
-           Preparation::of(stored, orientation, settings, input, part, decoder.get()));
-  HYPS_CHECK(read_within({most_bytes, preparation.held_bytes()}, *decoder,
+           Preparation::of(stored, orientation, settings, input, part, &decoder));
+  HYPS_CHECK(read_within({most_bytes, preparation.held_bytes()}, decoder,
                          [&](const std::uint8_t* row) { preparation.add(row); }));
   cnn::Shape shape = input.shape;
   for (std::size_t i = 0; i < part.size(); ++i) shape[2 + i] = part[i].size();
   return Prepared{preparation.take(input.type, shape),
                   placed(stored, orientation, settings, input)};
+}
+
+Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,
+                            std::int64_t most_bytes, const cnn::Region& part) {
+  HYPS_TRY(const auto decoder, open(file));
+  const int orientation = settings.upright ? orientation_in(file) : 1;
+  return prepare(*decoder, orientation, settings, input, most_bytes, part);
 }
 
 Result<Placement> placement_in(const Blob& file, const Preprocess& settings,

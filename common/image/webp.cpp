@@ -46,12 +46,13 @@ class WebpDecoder final : public Decoder {
     constexpr std::int64_t kMargin = 2;
     constexpr std::int64_t kFewRows = 64;
     const std::int64_t stride = 3 * size.width;
-    const std::int64_t most = is_lossless_ ? size.height : std::max(spare_bytes / stride, kFewRows);
-    std::vector<std::uint8_t> rgb(static_cast<std::size_t>(std::min(most, size.height) * stride));
+    const std::int64_t rows = std::min(size.height, needed_rows + kMargin);
+    const std::int64_t most = is_lossless_ ? rows : std::max(spare_bytes / stride, kFewRows);
+    std::vector<std::uint8_t> rgb(static_cast<std::size_t>(std::min(most, rows) * stride));
     std::int64_t y = 0;
-    while (y < size.height) {
+    while (y < std::min(size.height, needed_rows)) {
       const std::int64_t first = std::max<std::int64_t>(y - kMargin, 0) / 2 * 2;
-      const std::int64_t end = std::min(first + most, size.height);
+      const std::int64_t end = std::min(first + most, rows);
       if (!decode(first, end, rgb)) return broken("WebP", "its data is damaged or ends early");
       const std::int64_t good = end == size.height ? end : end - kMargin;
       for (; y < good; ++y) take(rgb.data() + (y - first) * stride);

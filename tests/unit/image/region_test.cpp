@@ -1,0 +1,160 @@
+// Preprocessing of a rectangle of a file.
+#include "common/image/region.hpp"
+
+#include <gmock/gmock.h>
+
+#include <climits>
+#include <cmath>
+
+#include "common/base/random.hpp"
+#include "tests/unit/image/pictures.hpp"
+
+namespace hyps::image {
+namespace {
+
+const cnn::Value kRegionInput{"x", cnn::DType::f32, {1, 3, 24, 32}};
+
+Preprocess region_settings(const std::string& more = "") {
+  return parse_preprocess(
+             "resize: letterbox\norientation: exif\nscale: 1\nmean: 0\ndeviation: 1\n" + more)
+      .value();
+}
+
+Image cut_out(const Image& image, const Rect& region) {
+  Image part{region.width, region.height, {}};
+  for (int y = region.y; y < region.y + region.height; ++y) {
+    const auto row = image.rgb.begin() + 3 * (y * image.width + region.x);
+    part.rgb.insert(part.rgb.end(), row, row + 3 * region.width);
+  }
+  return part;
+}
+
+std::vector<Blob> files_of_every_kind(const Image& image, int orientation) {
+  using testing::Jpeg;
+  using testing::Png;
+  std::vector<Blob> files{Blob::of(testing::ppm_of(image))};
+  for (const std::string& file :
+       {jpeg_of(image, Jpeg::colour), jpeg_of(image, Jpeg::progressive), jpeg_of(image, Jpeg::gray),
+        jpeg_of(image, Jpeg::cmyk), png_of(image, Png::rgb), png_of(image, Png::interlaced),
+        testing::webp_of(image, true), testing::webp_of(image, false)}) {
+    files.push_back(Blob::of(testing::with_exif(file, testing::exif_of(orientation))));
+  }
+  return files;
+}
+
+// An input of the region's size shows every pixel unchanged.
+void expect_pixels_of_whole_image(const Blob& file, const Image& seen, const Rect& region,
+                                  std::int64_t most_bytes = kNoLimit) {
+  const cnn::Value input{"x", cnn::DType::f32, {1, 3, region.height, region.width}};
+  const auto made = preprocess_region(file, region, region_settings(), input, most_bytes);
+  ASSERT_TRUE(made.ok()) << made.error().message;
+  EXPECT_TRUE(made->tensor.data ==
+              preprocess(cut_out(seen, region), region_settings(), input)->data)
+      << region.width << "x" << region.height << " at " << region.x << "," << region.y;
+  EXPECT_EQ(made->placement, placement_in(region.width, region.height, region_settings(), input));
+}
+
+TEST(Region, HasThePixelsOfTheWholeImageInEveryFormatAndOrientation) {
+  Random random(1);
+  const auto below = [&](int n) { return static_cast<int>(random.below(n)); };
+  for (int orientation = 1; orientation <= 8; ++orientation) {
+    int kind = 0;
+    for (const Blob& file : files_of_every_kind(testing::noise(131, 93, 7), orientation)) {
+      SCOPED_TRACE(::testing::Message() << "orientation " << orientation << ", kind " << kind++);
+      const Image seen = decode_upright(file).value();
+      EXPECT_EQ(bounds_of(file, true).value(), (Rect{0, 0, seen.width, seen.height}));
+      EXPECT_EQ(bounds_of(file, false).value(), (Rect{0, 0, 131, 93}));
+      expect_pixels_of_whole_image(file, seen, {0, 0, 1, 1});
+      expect_pixels_of_whole_image(file, seen, {seen.width - 1, seen.height - 1, 1, 1});
+      expect_pixels_of_whole_image(file, seen, {32, 32, 32, 32});
+      for (int i = 0; i < 20; ++i) {
+        const int x = below(seen.width);
+        const int y = below(seen.height);
+        expect_pixels_of_whole_image(file, seen,
+                                     {x, y, 1 + below(seen.width - x), 1 + below(seen.height - y)});
+      }
+    }
+  }
+}
+
+TEST(Region, ThatIsTheWholeImageGivesTheBitsOfPreprocess) {
+  for (const int orientation : {1, 2, 6, 7}) {
+    for (const Blob& file : files_of_every_kind(testing::noise(160, 104, 3), orientation)) {
+      for (const char* more : {"", "jpeg: scaled"}) {
+        const Preprocess settings = region_settings(more);
+        const Prepared whole = preprocess(file, settings, kRegionInput).value();
+        const auto made = preprocess_region(file, *bounds_of(file, true), settings, kRegionInput);
+        ASSERT_TRUE(made.ok()) << made.error().message;
+        EXPECT_TRUE(made->tensor.data == whole.tensor.data);
+        EXPECT_EQ(made->placement, whole.placement);
+      }
+    }
+  }
+}
+
+TEST(Region, OfAJpegIsScaledOnlyIfItsEdgesStayInPlace) {
+  const Blob file = Blob::of(jpeg_of(testing::smooth(701, 503), testing::Jpeg::colour));
+  const auto error_in = [&](const Rect& region) {
+    const auto full = preprocess_region(file, region, region_settings(), kRegionInput);
+    const auto scaled =
+        preprocess_region(file, region, region_settings("jpeg: scaled"), kRegionInput);
+    EXPECT_EQ(full->placement, scaled->placement);
+    float error = 0;
+    for (std::size_t i = 0; i < full->tensor.f32().size(); ++i) {
+      error = std::max(error, std::abs(full->tensor.f32()[i] - scaled->tensor.f32()[i]));
+    }
+    return error;
+  };
+  for (const int corner : {202, 204, 200}) {
+    EXPECT_THAT(error_in({corner, corner, 320, 240}),
+                ::testing::AllOf(::testing::Gt(0), ::testing::Le(8)));
+  }
+  EXPECT_EQ(error_in({201, 200, 320, 240}), 0);
+  EXPECT_EQ(error_in({200, 201, 320, 240}), 0);
+}
+
+TEST(Region, DoesNotReadTheRowsBelowIt) {
+  const Image image = testing::noise(200, 400, 5);
+  for (const std::string& whole :
+       {jpeg_of(image, testing::Jpeg::colour), png_of(image, testing::Png::rgb)}) {
+    const Blob half = Blob::of(whole.substr(0, whole.size() / 2));
+    expect_pixels_of_whole_image(half, decode(Blob::of(whole)).value(), {50, 40, 60, 60});
+    EXPECT_FALSE(preprocess_region(half, {50, 300, 60, 60}, region_settings(), kRegionInput).ok());
+  }
+}
+
+TEST(Region, StaysWithinTheMemoryLimit) {
+  const Image image = testing::noise(400, 400, 5);
+  const Rect region{150, 170, 41, 131};
+  for (const std::string& bytes :
+       {jpeg_of(image, testing::Jpeg::progressive), testing::webp_of(image, false)}) {
+    const Blob file = Blob::of(bytes);
+    expect_pixels_of_whole_image(file, decode(file).value(), region, 50'000);
+  }
+  const Blob interlaced = Blob::of(png_of(image, testing::Png::interlaced));
+  const auto made = preprocess_region(interlaced, region, region_settings(), kRegionInput, 50'000);
+  ASSERT_FALSE(made.ok());
+  EXPECT_THAT(made.error().message, ::testing::HasSubstr("MB"));
+}
+
+TEST(Region, MustBeInsideAnImage) {
+  const Blob file = Blob::of(testing::ppm_of(testing::noise(20, 10, 1)));
+  for (const Rect& region : std::vector<Rect>{{0, 0, 0, 5},
+                                              {0, 0, 5, -1},
+                                              {-1, 0, 5, 5},
+                                              {16, 0, 5, 5},
+                                              {0, 6, 5, 5},
+                                              {INT_MAX, 0, INT_MAX, 1}}) {
+    EXPECT_FALSE(preprocess_region(file, region, region_settings(), kRegionInput).ok());
+  }
+  EXPECT_FALSE(bounds_of(Blob::copy_of("no image"), true).ok());
+}
+
+TEST(Region, AcceptsBase64) {
+  const Blob file = Blob::copy_of("UDYgMiAxIDI1NQphYmNkZWY=");  // "P6 2 1 255\nabcdef"
+  EXPECT_EQ(bounds_of(file, true).value(), (Rect{0, 0, 2, 1}));
+  expect_pixels_of_whole_image(file, {2, 1, {'a', 'b', 'c', 'd', 'e', 'f'}}, {1, 0, 1, 1});
+}
+
+}  // namespace
+}  // namespace hyps::image
