@@ -2,8 +2,8 @@
 """Tables and plots of a folder of benchmark results (run.sh fills it).
 
     report.py FOLDER                          writes FOLDER/table.md and FOLDER/*.svg
-    report.py FOLDER --readme                 also copies what docs/performance.md cites to results/
-    report.py --stamp FILE LOAD [ARGUMENT…]   records the machine, its load before the run, and the benchmark's arguments
+    report.py --stamp FILE LOAD [ARGUMENT…]   records the machine, its load before the run, and the arguments,
+                                              in a benchmark's JSON or above a script's table
 """
 import datetime
 import json
@@ -46,7 +46,8 @@ def machine(load_before):
         version = output_of("dpkg-query", "--show", "--showformat=${Version}", package)
         if version:
             versions[package] = version
-    dirty = "+" if output_of("git", "-C", str(HERE), "status", "--porcelain", "--untracked-files=no") else ""
+    dirty = "+" if output_of("git", "-C", str(ROOT), "status", "--porcelain", "--untracked-files=no",
+                             "--", ":!tests/bench/results", ":!*.md") else ""
     return {
         "date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%d %H:%M UTC"),
         "cpu": found(r"^model name\s*:(.*)$", cpuinfo, platform.machine()),
@@ -126,35 +127,28 @@ def draw_all(folder):
             (folder / (file.stem + ".svg")).write_text(plot.draw_ratios(file.stem, compared))
 
 
-def publish(folder):
-    """Keeps only the results that the performance page names, and the plots that it links."""
-    page = (ROOT / "docs/performance.md").read_text()
-    for file, result in results_in(folder):
-        if file.stem not in re.findall(r"bench_[\w-]+", page):
-            continue
-        (HERE / "results" / file.name).write_text(file.read_text())
-        for drawn in result.get("notes", {}).get("plots", []):
-            name = f"results/{drawn['file']}.svg"
-            if name in page:
-                drawn.pop("here", None)  # The page states our figures.
-                (HERE / name).write_text(plot.draw(drawn))
+def stamp(file, load_before, arguments):
+    facts = machine(load_before)
+    if file.suffix == ".json":
+        stamped = json.loads(file.read_text()) | {"machine": facts, "arguments": arguments}
+        file.write_text(json.dumps(stamped, indent=1) + "\n")
+        return
+    rows = "".join(line for line in file.read_text().splitlines(True) if line.startswith("|"))
+    file.write_text(f"`{' '.join(arguments)}`; {facts['cpu']}, {facts['cores']} cores, load {load_before:.1f} before; "
+                    f"{facts['release']}-dev, `{facts['commit']}`.\n\n{rows}")
 
 
 def main(arguments):
     if len(arguments) >= 3 and arguments[0] == "--stamp":
-        file = pathlib.Path(arguments[1])
-        stamped = json.loads(file.read_text()) | {"machine": machine(float(arguments[2])), "arguments": arguments[3:]}
-        file.write_text(json.dumps(stamped, indent=1) + "\n")
+        stamp(pathlib.Path(arguments[1]), float(arguments[2]), arguments[3:])
         return 0
-    if not arguments or arguments[1:] not in ([], ["--readme"]):
+    if len(arguments) != 1:
         print(__doc__, file=sys.stderr)
         return 2
     folder = pathlib.Path(arguments[0])
     draw_all(folder)
     text = table(folder)
     (folder / "table.md").write_text(text)
-    if arguments[1:]:
-        publish(folder)
     print(text)
     return 0
 

@@ -7,7 +7,6 @@
 #     --only NAME,NAME              bench_NAME only
 #     --out FOLDER                  [build/bench]
 #     --no-build                    what is built already
-#     --readme                      also update tests/bench/results, docs/performance.md and README.md
 #
 # A benchmark that cannot run here says why, and the rest goes on; one that fails makes the exit code 1.
 set -euo pipefail
@@ -16,14 +15,12 @@ form=full
 only=''
 out=build/bench
 build=yes
-readme=''
 while [[ $# -gt 0 ]]; do
   case $1 in
     --quick) form=quick ;;
     --only) only=,$2, && shift ;;
     --out) out=$2 && shift ;;
     --no-build) build=no ;;
-    --readme) readme=--readme ;;
     *) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
   esac
   shift
@@ -81,6 +78,5 @@ for program in "$bin"/bench_*; do
   done 3< <(runs_of "$name")
 done
 say "Table and plots: $out"
-$python tests/bench/report.py "$out" ${readme:+"$readme"}
-[[ -z $readme ]] || docs/write.py "$bin"
+$python tests/bench/report.py "$out"
 exit $status

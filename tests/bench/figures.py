@@ -1,0 +1,335 @@
+#!/usr/bin/env python3
+"""Generates the figures and plots of the README and the manual from the files in results/.
+
+    tests/bench/figures.py    rewrites each block between <!-- figures NAME --> and its end
+
+docs/write.py does the same, and its --check fails if a page or a plot is out of date.
+"""
+import json
+import re
+from pathlib import Path
+
+import plot
+
+ROOT = Path(__file__).resolve().parent.parent.parent
+RESULTS = ROOT / "tests/bench/results"
+LINK = "../tests/bench/results"
+BLOCK = re.compile(r"<!-- figures (\w+) -->\n.*?<!-- end of figures -->", re.DOTALL)
+MODELS = {"yolox_nano": "YOLOX-nano", "yolo11n": "YOLO11n", "yolov2": "YOLOv2"}
+
+plots = {}  # The text of each SVG file that a block has shown or linked.
+
+
+def result(bench):
+    return json.loads((RESULTS / f"bench_{bench}.json").read_text())
+
+
+def rows(bench, pattern="(.*)"):
+    """The rows whose names match, keyed by the pattern's group."""
+    return {found[1]: row for row in result(bench)["rows"]
+            if (found := re.fullmatch(pattern, row["name"]))}
+
+
+def only(bench, pattern):
+    row, = rows(bench, f"({pattern})").values()
+    return row
+
+
+def script_rows(name):
+    """The table of a script's result, keyed by its first column."""
+    lines = (RESULTS / f"{name}.md").read_text().splitlines()
+    cells = [[cell.strip() for cell in line.strip("|").split("|")]
+             for line in lines if line.startswith("|")]
+    return {row[0]: row[1:] for row in cells}
+
+
+def version(name):
+    """The release in development and the commit, which end a script's first line."""
+    if name.startswith("bench_"):
+        machine = result(name.removeprefix("bench_"))["machine"]
+        return f"{machine['release']}-dev, `{machine['commit']}`"
+    return (RESULTS / f"{name}.md").read_text().splitlines()[0].split("; ")[-1].rstrip(".")
+
+
+def sources(*names):
+    links = [f"[{version(name)}]({LINK}/{name}.{'json' if name.startswith('bench_') else 'md'})"
+             for name in names]
+    return f"\nSource: {'; '.join(links)}.\n"
+
+
+def number(value):
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def value(row, side="a"):
+    return row[side]["median"]
+
+
+def median(row, side="a"):
+    return f"{number(value(row, side))} {row['unit']}".strip()
+
+
+def table(head, body):
+    lines = ["| " + " | ".join(cells) + " |\n" for cells in (head, *body)]
+    return lines[0] + "|---" * len(head) + "|\n" + "".join(lines[1:])
+
+
+def draw(drawing):
+    """Returns the address of the plot."""
+    drawing.pop("here", None)  # The page states our figures.
+    plots[RESULTS / f"{drawing['file']}.svg"] = plot.draw(drawing)
+    return f"{LINK}/{drawing['file']}.svg"
+
+
+def bars(file, title, x_label, y_label, x, series):
+    address = draw({"file": file, "title": title, "kind": "bars", "x": list(x),
+                    "x_label": x_label, "y_label": y_label,
+                    "series": [{"name": name, "values": list(values)}
+                               for name, values in series.items()]})
+    return f"![{title}]({address})\n\n"
+
+
+def recorded_plot(bench, file):
+    return next(one for one in result(bench)["notes"]["plots"] if one["file"] == file)
+
+
+def plot_link(label, bench, file):
+    return f"[{label}]({draw(recorded_plot(bench, file))})"
+
+
+def series(bench, file, name):
+    drawing = recorded_plot(bench, file)
+    values = next(one["values"] for one in drawing["series"] if one["name"] == name)
+    return dict(zip(drawing["x"], values))
+
+
+# README.md and docs/performance.md.
+
+def camera_rates():
+    """The model's name, and its rows by the number of cameras."""
+    found = rows("cameras", r"\w+, (\d+) cameras")
+    return MODELS[next(iter(found.values()))["name"].split(",")[0]], found
+
+
+def cameras():
+    model, found = camera_rates()
+    body = []
+    cases = [("cameras", count, f"{count} cameras", int(count)) for count in found]
+    for bench, label, case, count in [*cases,
+                                      ("cameras-others", "2 at 1080p", "2 cameras at 1080p", 2)]:
+        rate, slowest, latency = (only(bench, rf"\w+, {case}{suffix}")
+                                  for suffix in ("", ", slowest camera", ", latency"))
+        each = value(rate) / count
+        body.append([label, f"{each:.2f}", f"{each * value(slowest):.2f}", f"{rate['ratio']:.0%}",
+                     f"{value(latency) / 1000:.1f} s"])
+    still = only("cameras-others", r"\w+, 12 still cameras, motion on")
+    overhead = only("cameras", r"\w+, 2 cameras, CPU of hub, broker and gateways")
+    return (bars("cameras", f"{model} on six emulated devices", "cameras", "frames/s in total",
+                 found, {"hyps": map(value, found.values()),
+                         "baseline": (value(row, "b") for row in found.values())})
+            + table(["Cameras", "Frames/s each", "Slowest camera", "Share of the baseline",
+                     "Latency"], body)
+            + f"\nThe hub, the broker and the gateways use {number(value(overhead))} ms of CPU "
+            "time per frame. "
+            f"With motion gating, twelve still cameras need only {median(still)} in total.\n"
+            + sources("bench_cameras", "bench_cameras-others"))
+
+
+def events():
+    noticed = only("cameras-events", ".* on one of 12 cameras, noticed")
+    delay = only("cameras-events", ".* from appearing to the event")
+    mota = only("cameras-events", "TUD-Campus, MOTA")
+    return (f"With YOLOX-nano, a person who shows for 3 s on one of twelve still cameras is "
+            f"noticed in {median(noticed)} trials, after {median(delay)}.\n"
+            f"The tracker's MOTA on TUD-Campus is {median(mota)}; its constants were chosen on "
+            "that sequence, among others.\n" + sources("bench_cameras-events"))
+
+
+def estimates():
+    pi4, pi5 = script_rows("estimates-pi4"), script_rows("estimates-pi5")
+    cases = {"yolox_nano": "YOLOX-nano", "yolo11n": "YOLO11n",
+             "yolo11n:1x3x384x640": "YOLO11n, 384 x 640", "yolo11n:fp16": "YOLO11n, fp16",
+             "yolo11n:fp16:1x3x384x640": "YOLO11n, fp16, 384 x 640", "yolo11n_qdq": "YOLO11n, int8"}
+    body = [[label, *(f"{float(pi[name][-1]):.0f} ms" if name in pi else "" for pi in (pi4, pi5))]
+            for name, label in cases.items()]
+    return table(["Model", "Pi 4", "Pi 5"], body) + sources("estimates-pi4", "estimates-pi5")
+
+
+def accuracy():
+    def scores(name):
+        return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
+
+    (fp32, fp16), (full, scaled) = scores("accuracy-fp16"), scores("accuracy-jpeg")
+    return (f"On small samples of COCO, fp16 changes YOLOX-nano's mAP from {fp32} to {fp16}, and "
+            f"`jpeg: scaled` from {full} to {scaled}.\n"
+            + sources("accuracy-fp16", "accuracy-jpeg"))
+
+
+def recovery_seconds():
+    """The median and the worst time for each failure."""
+    single, control = script_rows("recovery"), script_rows("failover")
+    cases = {
+        "Worker crashes": "kill -9, bundle in the cache: of all it computed",
+        "Worker crashes, with a standby": "kill -9, warm standby: of all it computed",
+        "Worker unplugged, with a standby": "cut link, warm standby: of all it computed",
+        "Broker restarts": "broker restart: the next answer",
+        "Hub restarts": "hub restart, 10000 jobs stored: first result of an unfinished job",
+    }
+    times = {label: [float(single[name][i]) / 1000 for i in (1, 4)]
+             for label, name in cases.items()}
+    for label, name in (("Follower unplugged", "unplug_follower"),
+                        ("Leader crashes", "kill_leader"), ("Leader unplugged", "unplug_leader")):
+        times[label] = [float(cell.split()[0]) for cell in control[name][1:]]
+    return times
+
+
+def recovery():
+    times = recovery_seconds()
+    typical, worst = zip(*times.values())
+    return (bars("recovery", "Time to recover", "", "seconds", times,
+                 {"median": typical, "worst": worst})
+            + table(["Failure", "Median", "Worst"],
+                    ([label, *(f"{one:.2g} s" for one in both)] for label, both in times.items()))
+            + sources("recovery", "failover"))
+
+
+def vgg16_seconds():
+    """By memory limit. Side B is fp32 in a result that also measures fp16."""
+    return {limit: value(row, "b" if "b" in row else "a") / 1000
+            for limit, row in rows("memory", r"vgg16 in (\d+ MB)").items()}
+
+
+def memory():
+    seconds = vgg16_seconds()
+    return (bars("memory", "VGG16 on one worker", "memory limit", "seconds per image", seconds,
+                 {"fp32": seconds.values()}).removesuffix("\n") + sources("bench_memory"))
+
+
+def footprint():
+    first = only("cameras", r"\w+, 24 cameras, memory of the first device")
+    etcd = script_rows("failover-memory")
+    disk = only("cameras-publishers", r"\w+, disk writes per frame beside VGG16")
+    return (f"- With 24 cameras, all processes on the first device use {median(first)}.\n"
+            f"- A control node needs {etcd['1'][-1]} more than a single hub with one open job, "
+            f"and {etcd['12'][-1]} more with twelve.\n"
+            f"- For a durable JPEG of {value(disk, 'b') / 1e3:.0f} KB, the hub writes "
+            f"{value(disk) / 1e3:.0f} KB. One per second makes "
+            f"{value(disk) * 86400 / 1e9:.0f} GB a day.\n"
+            + sources("bench_cameras", "failover-memory", "bench_cameras-publishers"))
+
+
+def headline():
+    model, found = camera_rates()
+    (few, first), *_, (many, last) = found.items()
+    crash = recovery_seconds()["Worker crashes"][0]
+    (small, slow), *_, (large, fast) = vgg16_seconds().items()
+    return (f"- Six emulated devices of 0.2 cores compute {value(first):.1f} frames/s of {model} "
+            f"for {few} cameras, and {value(last):.1f} for {many} ({version('bench_cameras')}).\n"
+            f"- Other workers finish a crashed worker's tasks of a small model after "
+            f"{crash:.2g} s ({version('recovery')}).\n"
+            f"- VGG16 takes {slow:.2g} s per image in {small} of memory, and {fast:.2g} s in "
+            f"{large} ({version('bench_memory')}).\n")
+
+
+# docs/papers.md.
+
+def hybrid():
+    layers = rows("figures", "figure 8: (.*), communication")
+    sizes = series("figures", "figure-09", "output")
+    cuts = only("figures", "figure 11: communication, 6 V-partitions")
+    fc6 = rows("figures", r"figure 12: fc6 in (\d+) H-partitions, both")
+    return table(["Figure", "In the paper", "In hyps"], [
+        [plot_link("8", "figures", "figure-08"), "Communication follows the feature map's size.",
+         f"{median(layers['conv1_2'])} for conv1_2, {median(layers['pool5'])} for pool5"],
+        [plot_link("9", "figures", "figure-09"), "Maps are smallest after pooling.",
+         f"{number(sizes['conv1_2'])} kB for conv1_2, {number(sizes['pool1'])} kB for pool1"],
+        [plot_link("11", "figures", "figure-11"), "Cuts after pooling communicate less.",
+         f"{median(cuts)}, against {median(cuts, 'b')} after convolutions"],
+        [plot_link("12", "figures", "figure-12"),
+         "On one device, 50 slices of fc6 take twice as long as 4.",
+         f"{median(fc6['50'])} against {median(fc6['4'])}, on six"],
+    ]) + sources("bench_figures")
+
+
+def tile_speedups():
+    body = [[MODELS[network], links, median(row), f"{row['ratio']:.2f}"]
+            for bench, links in (("tiles-100mbit", "100 Mbit/s"), ("tiles-gigabit", "1 Gbit/s"))
+            for network, row in rows(bench, "speedup: (.*), default options").items()]
+    return (table(["Network", "Links", "One device", "Speedup on six"], body)
+            + sources("bench_tiles-100mbit", "bench_tiles-gigabit"))
+
+
+def tiles():
+    bench = "tiles-paper"
+    strategies = ["ftp-wst-s", "ftp-steal-reuse", "ftp-share", "modnn"]
+
+    def link(figure, label):
+        return plot_link(label, bench, f"deepthings-{figure}-paper")
+
+    def measured(name):
+        return [median(only(bench, name.format(strategy))) for strategy in strategies]
+
+    depth = series(bench, "deepthings-15-paper", "tiles")
+    operations, latency = (only(bench, f"reuse: 5x5, {what}")["ratio"]
+                           for what in ("operations", "latency"))
+    return table(["Figure", *(f"`{name}`" for name in strategies), "In the paper"], [
+        [link(11, "11: process memory"), *measured("figure 11: {}, memory .*"),
+         "23 MB of maps and weights"],
+        [link(12, "12: traffic"), *measured("figure 12: {} on 6 .*"),
+         "Sharing 13.8 MB, MoDNN 19.6"],
+        [link(13, "13: latency"), *measured("figure 13: {} on 6 .*"), "6.8 s, MoDNN 8.1"],
+        [link(14, "14: images/s"),
+         *(number(series(bench, "deepthings-14-paper", name)[6]) for name in strategies),
+         "0.20, sharing 0.11, MoDNN 0.12"],
+    ]) + (f"\nFusing 4, 8 or 16 layers gives a speedup of {depth[4]:.1f}, {depth[8]:.1f} or "
+          f"{depth[16]:.1f} ({link(15, 'figure 15')}). In a 5x5 grid, reusing overlaps leaves "
+          f"{operations:.0%} of the operations and {latency:.0%} of the latency (paper: 67%).\n"
+          + sources(f"bench_{bench}"))
+
+
+def end_edge():
+    links = ("3G", "4G", "WiFi")
+    columns = [rows("end_edge", f"(.*), {link}, hub at the end") for link in links]
+
+    def cell(row):
+        return number(value(row)) + (f" ({number(value(row, 'b'))})" if row["ratio"] != 1 else "")
+
+    head = [plot_link(link, "end_edge", f"end-edge-hub-at-end-{link}-measured") for link in links]
+    return (table(["Network", *head],
+                  ([name, *(cell(column[name]) for column in columns)] for name in columns[0]))
+            + sources("bench_end_edge"))
+
+
+def profile():
+    layers = rows("profile", "R² of (.*), unseen shapes and loads")
+    (count, error), = rows("profile", r"whole networks, mean error over (\d+)").items()
+    return (table(["R²", *layers], [
+        ["With load", *map(median, layers.values())],
+        ["Without", *(median(row, "b") for row in layers.values())],
+        ["Paper", *(row.get("aim", "–").split()[-1] for row in layers.values())],
+    ]) + f"\nFor {count} whole networks, the predicted CPU time is off by {median(error)} on "
+        "average.\n" + sources("bench_profile"))
+
+
+BLOCKS = {block.__name__: block for block in (
+    headline, cameras, events, estimates, accuracy, recovery, memory, footprint,
+    hybrid, tile_speedups, tiles, end_edge, profile)}
+
+
+def generate(other_blocks):
+    """Returns the text of each page and plot. Unknown blocks stay as they are."""
+    blocks = BLOCKS | other_blocks
+
+    def fill(found):
+        if found[1] not in blocks:
+            return found[0]
+        return f"<!-- figures {found[1]} -->\n{blocks[found[1]]()}<!-- end of figures -->"
+
+    pages = {page: BLOCK.sub(fill, page.read_text())
+             for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]}
+    return pages | plots
+
+
+if __name__ == "__main__":
+    for file, text in generate({}).items():
+        file.write_text(text)

@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# Measures what the README and the manual publish, stores it in results/, and regenerates their figures.
+#
+#   tests/bench/publish.sh            all of the results below
+#   tests/bench/publish.sh NAME...    only these, such as bench_memory or recovery
+#
+# Run it as root on a quiet machine, after building the benchmarks that it names. HYPS_ASSETS and HYPS_YOLO11N
+# name the inputs (README.md). A run that fails keeps its earlier result, and makes the exit code 1.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+out=build/bench
+declare -A commands=(
+  [bench_cameras]='--parts rtsp --rounds 1'
+  [bench_cameras-others]='--parts 1080p still --rounds 1'
+  [bench_cameras-events]='--parts mot15 arrivals'
+  [bench_cameras-publishers]='--parts disk'
+  [bench_memory]='--rounds 3 --limits 48,128,512,1024'
+  [bench_figures]='--rounds 3 --slices 4,16,50'
+  [bench_tiles-100mbit]='--rounds 5 --parts speedup'
+  [bench_tiles-gigabit]='--rounds 3 --rate 1gbit --parts speedup'
+  [bench_tiles-paper]='--rounds 3 --wlan 40 --counts 1,3,6 --sources 1,6 --warm 10 --parts reuse,memory,devices,sources,depth'
+  [bench_end_edge]='--rounds 3 --predict alexnet --measure alexnet,crnn,googlenet,unet'
+  [bench_cuts]=''
+  [bench_profile]='--rounds 3 --probes 600'
+  [recovery]='tests/chaos/recovery.sh 20 Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
+  [failover]='tests/failover/run.py --rounds 5 kill_leader unplug_leader unplug_follower'
+  [failover-memory]='tests/failover/memory.py'
+)
+
+measure() { # NAME
+  local words load
+  read -ra words <<<"${commands[$1]}"
+  load=$(cut -d' ' -f1 /proc/loadavg)
+  if [[ $1 == bench_* ]]; then
+    "build/release/bin/${1%%-*}" "${words[@]}" --json "$out/$1.json" &&
+      tests/bench/report.py --stamp "$out/$1.json" "$load" "${words[@]}" &&
+      cp "$out/$1.json" tests/bench/results/
+  else
+    "${words[@]}" | tee "$out/$1.md" &&
+      tests/bench/report.py --stamp "$out/$1.md" "$load" "${words[@]}" &&
+      cp "$out/$1.md" tests/bench/results/
+  fi
+}
+
+names=("$@")
+(($# > 0)) || mapfile -t names < <(printf '%s\n' "${!commands[@]}" | sort)
+for name in "${names[@]}"; do
+  [[ -v commands[$name] ]] || { echo "publish.sh: there is no result '$name'; choose from: ${!commands[*]}" >&2; exit 2; }
+done
+[[ -f ${HYPS_YOLO11N:-} ]] || echo "publish.sh: HYPS_YOLO11N names no file, so YOLO11n is left out" >&2
+mkdir -p "$out"
+rm -f "$out/profile.csv" # bench_profile would resume from it.
+status=0
+for name in "${names[@]}"; do
+  echo "== $name ($SECONDS s)"
+  measure "$name" || { echo "publish.sh: $name failed" >&2; status=1; }
+done
+tests/bench/figures.py
+exit $status
