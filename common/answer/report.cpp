@@ -7,6 +7,8 @@
 #include <numeric>
 
 #include "common/answer/answer.hpp"
+#include "common/answer/ctc.hpp"
+#include "common/answer/embedding.hpp"
 #include "common/answer/labels.hpp"
 #include "common/base/digest.hpp"
 #include "common/cnn/limits.hpp"
@@ -113,6 +115,7 @@ double rounded(double value, double steps) { return std::round(value * steps) / 
 
 constexpr double kPerPixel = 10;
 constexpr double kPerScore = 10000;
+constexpr double kPerComponent = 1000000;  // Of an embedding.
 
 Json pixels_json(std::initializer_list<double> values) {
   Json list = Json::array();
@@ -176,6 +179,11 @@ Status check_without_detector(const Reader& reader, const std::vector<cnn::Value
     }
     return check_labels(reader.labels, outputs[0].shape[1]);
   }
+  if (task == Task::text) return check_ctc(outputs, reader.labels);
+  if (task == Task::embed) {
+    HYPS_CHECK(find_embedding(outputs));
+    return {};
+  }
   if (has_boxes(task)) {
     return invalid(
         fmt::format("the layout of the boxes is unknown or ambiguous; set the key detector. {}",
@@ -238,6 +246,16 @@ Result<std::string> report(const std::vector<cnn::Value>& declared,
   } else if (reader.task == Task::semantic && !tensors.empty()) {
     HYPS_TRY(const auto segments, segments_of(tensors[0], placement));
     answer["segments"] = segments_json(segments, reader.labels);
+  } else if (reader.task == Task::embed) {
+    HYPS_TRY(const std::size_t output, find_embedding(outputs));
+    HYPS_TRY(auto embedding, normalise_embedding(tensors[output]));
+    for (double& value : embedding) value = rounded(value, kPerComponent);
+    answer["embedding"] = embedding;
+  } else if (reader.task == Task::text) {
+    HYPS_CHECK(check_ctc(outputs, reader.labels));
+    HYPS_TRY(const Text read, decode_ctc(tensors[0], reader.labels));
+    answer["text"] = read.text;
+    answer["score"] = rounded(read.score, kPerScore);
   } else if (reader.task != Task::tensors && classifies(outputs)) {
     answer["top"] = top_json(tensors[0], reader.labels, top);
   }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/answer/candidates.hpp"
+#include "common/answer/ctc.hpp"
 #include "common/answer/families.hpp"
 #include "common/answer/layout_keys.hpp"
 #include "common/answer/stated_keys.hpp"
@@ -228,6 +229,17 @@ void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved
     defaults.resize = Resize::stretch;
     defaults.size = 0;
     out.family = "semantic segmentation";
+  } else if (out.reader.task == Task::embed) {
+    defaults.resize = Resize::stretch;
+    defaults.size = 0;
+    out.family = "embedding";
+  } else if (out.reader.task == Task::text) {
+    defaults.resize = Resize::letterbox;
+    defaults.in_corner = true;
+    defaults.pad = {128};
+    defaults.bgr = !defaults.gray;
+    defaults.mean = defaults.deviation = {0.5F};
+    out.family = "PaddleOCR";
   }
   const cnn::DType type = takes_an_image(graph) ? graph.inputs[0].type : cnn::DType::f32;
   if (type == cnn::DType::u8 || type == cnn::DType::i32) {
@@ -236,6 +248,13 @@ void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved
     defaults.deviation = {1};
     out.family = fmt::format("{} {}", cnn::to_string(type), out.family);
   }
+}
+
+// A text model's characters are checked later, when its labels are known.
+Status check_outputs(Task task, const std::vector<cnn::Value>& outputs) {
+  if (task != Task::text) return check({{}, {}, task}, outputs);
+  HYPS_CHECK(ctc_classes(outputs));
+  return {};
 }
 
 // Whether the outputs have this layout, and as many classes as the metadata names.
@@ -272,7 +291,7 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     out.reader.detector = std::move(said.detector);
   } else {
     Task chosen = task.value_or(infer_task(graph, said.none ? 0 : label_count));
-    const Status fits = check({{}, {}, chosen}, graph.outputs);
+    const Status fits = check_outputs(chosen, graph.outputs);
     if (!fits && stated) return fits.error();
     if (!fits) chosen = Task::tensors;
     // Older releases refuse the key `task`, so it is set only where it makes a difference.
@@ -285,7 +304,7 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     if (chosen == Task::classify && !task && label_count == 0 && metadata.names.empty()) {
       out.warnings.emplace_back(
           "without labels, the output may be an embedding, whose 'top' means nothing; set 'task: "
-          "tensors' if it is, and otherwise 'task: classify'");
+          "embed' if it is, and otherwise 'task: classify'");
     }
   }
   choose_defaults(graph, metadata, out);

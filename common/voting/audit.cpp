@@ -82,6 +82,21 @@ bool near_outputs(const json& a, const json& b) {
   return true;
 }
 
+// The text may differ only if a character was a toss-up, which costs half a point of its score.
+bool near_text(const json& a, const json& b) {
+  if (!a.contains("text") && !b.contains("text")) return true;
+  double doubt = 0;
+  for (const json* answer : {&a, &b}) {
+    const json text = answer->value("text", json());
+    const json score = answer->value("score", json());
+    if (!text.is_string() || !score.is_number()) return false;
+    const auto length = static_cast<double>(text.get<std::string>().size());
+    doubt = std::max(doubt, length * (1 - score.get<double>()));
+  }
+  if (a["text"] != b["text"]) return doubt > 0.45;
+  return std::abs(a["score"].get<double>() - b["score"].get<double>()) <= 0.01;
+}
+
 json digests(const json& outputs) {
   json list = json::array();
   for (const json& output : outputs) {
@@ -115,7 +130,8 @@ Likeness likeness_of_answers(const Blob& made, const Blob& known) {
   // Of the very same tensors the answer is the very same.
   if (digests(made_outputs) == digests(known_outputs)) return Likeness::beyond;
   const bool both_rank = a.contains("top") && b.contains("top");
-  const bool close = near_outputs(made_outputs, known_outputs) &&
+  const bool close = near_outputs(made_outputs, known_outputs) && near_text(a, b) &&
+                     near_values(a.value("embedding", json()), b.value("embedding", json())) &&
                      a.contains("top") == b.contains("top") &&
                      (!both_rank || same_ranking(entries(a), entries(b)));
   return close ? Likeness::near : Likeness::beyond;

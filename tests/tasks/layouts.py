@@ -408,7 +408,7 @@ class Advice(Base):
         self.assertEqual(len(self.result()["top"]), 5)
         tasks = re.findall("'(task: \\w+)'", self.errors().partition("may be an embedding")[2])
         self.assertEqual(len(tasks), 2)
-        for task, keys in zip(tasks, (["outputs"], ["outputs", "top"])):
+        for task, keys in zip(tasks, (["outputs", "embedding"], ["outputs", "top"])):
             self.write("m.yaml", task)
             self.assertEqual(list(self.result()), keys)
             self.assertNotIn("embedding", self.errors())

@@ -63,14 +63,17 @@ Status limit_to_0_2_0(Client& client, Model& model) {
 
 // A layout that was only guessed must not keep a model from a cluster that ran it before.
 Status limit_layout_to_0_3_0(Client& client, Model& model) {
-  if (!model.reader.detector || !answer::has_new_layout(*model.reader.detector)) return {};
+  const auto& detector = model.reader.detector;
+  if (detector ? !answer::has_new_layout(*detector) : answer::is_known_to_0_3_0(model.reader)) {
+    return {};
+  }
   HYPS_TRY(const json reply, client.query("workers"));
   for (const json& worker : reply.at("workers")) {
     if (worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
     // Scaled decoding and the layouts belong to the same release.
     if (!protocol::lacks_scaled_jpeg(worker.value("arithmetic", ""))) continue;
     const std::string old = worker.value("id", "");
-    if (!model.recognised) {
+    if (!model.recognised || !detector) {
       return Error{ErrorKind::unsupported,
                    fmt::format("the settings in {} need hyps 0.4.0; upgrade {} first",
                                model.yaml_name, old)};

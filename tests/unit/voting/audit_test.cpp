@@ -37,6 +37,23 @@ Blob answer(const std::string& digest, double first, const std::string& label, d
                   number(second) + "}]}");
 }
 
+TEST(Likeness, OfTextsAndEmbeddings) {
+  const auto compared = [](const std::string& made, const std::string& known) {
+    return likeness_of_answers(Blob::of(R"({"outputs":[{"digest":"1"}],)" + made + "}"),
+                               Blob::of(R"({"outputs":[{"digest":"0"}],)" + known + "}"));
+  };
+  const std::string sure = R"("text":"AB1","score":0.99)";
+  EXPECT_EQ(compared(R"("text":"AB1","score":0.9901)", sure), Likeness::near);
+  EXPECT_EQ(compared(R"("text":"AB1","score":0.5)", sure), Likeness::beyond);
+  EXPECT_EQ(compared(R"("text":"AB7","score":0.99)", sure), Likeness::beyond);
+  EXPECT_EQ(compared(R"("text":"AB1.","score":0.8675)", sure), Likeness::near);
+  EXPECT_EQ(compared(R"("text":7)", sure), Likeness::beyond);
+  const std::string vector = R"("embedding":[0.6,0.8])";
+  EXPECT_EQ(compared(R"("embedding":[0.600001,0.799999])", vector), Likeness::near);
+  EXPECT_EQ(compared(R"("embedding":[0.8,0.6])", vector), Likeness::beyond);
+  EXPECT_EQ(compared(sure, vector), Likeness::beyond);
+}
+
 TEST(Likeness, OfAnswers) {
   const Blob known = answer("00", 0.9, "a", 0.1);
   EXPECT_EQ(likeness_of_answers(known, known), Likeness::same);
