@@ -69,6 +69,24 @@ Json components_of(const Settings& settings, const Device& device) {
   return all;
 }
 
+// Home Assistant records at most 16 kB of attributes. Of each second model, only the label or text
+// that it found first is kept, down to a fixed depth.
+void shorten(Json& found, int depth = 4) {
+  if (!found.is_object()) return;
+  for (const char* large : {"mask", "keypoints"}) found.erase(large);
+  if (depth == 0) found.erase("then");
+  if (!found.contains("then")) return;
+  for (Json& result : found["then"]) {
+    if (!result.is_object()) continue;
+    for (const char* large : {"embedding", "outputs", "segments"}) result.erase(large);
+    for (Json& list : result) {
+      if (!list.is_array() || list.empty()) continue;
+      list.erase(list.begin() + 1, list.end());
+      shorten(list[0], depth - 1);
+    }
+  }
+}
+
 }  // namespace
 
 void to_json(Json& json, const Settings& settings) {
@@ -122,6 +140,12 @@ std::string discovery_of(const Settings& settings, const Device& device,
 }
 
 Json state_of(const Json& result) {
+  if (const auto text = result.find("text"); text != result.end() && text->is_string()) {
+    return {{"answer", *text == "" ? Json("nothing") : *text},
+            {"labels", Json::array()},
+            {"job", result.value("job", Json())},
+            {"score", result.value("score", Json())}};
+  }
   const bool detects = result.contains("detections");
   const auto found = result.find(detects ? "detections" : "top");
   if (found == result.end() || !found->is_array()) return nullptr;
@@ -131,7 +155,7 @@ Json state_of(const Json& result) {
     labels.merge(names_in(label_of(one)));
     if (best.size() < 3 && one.is_object()) {
       best.push_back(one);
-      for (const char* large : {"mask", "keypoints"}) best.back().erase(large);
+      shorten(best.back());
     }
     if (!detects) break;
   }

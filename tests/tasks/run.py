@@ -58,6 +58,28 @@ class Tasks(ModelTest):
             self.write("m.labels.txt", text)
             self.finds({**FOUND, "label": label})
 
+    def test_max_detections(self):
+        boxes = [[x, y, x + 1, y + 1, 0.75, 2] for x in range(0, 60, 2) for y in range(20, 30, 2)]
+        self.model(rows(300, *boxes), task="detect", args={"nms": True})
+        for text, count in (("", 100), ("max_detections: 1000", 150), ("max_detections: 3", 3)):
+            self.write("m.yaml", text)
+            self.assertEqual(len(self.result()["detections"]), count)
+
+    def test_embed(self):
+        self.model(np.array([[3, 0, -4]]), sees=IMAGENET)
+        self.write("m.yaml", "task: embed")
+        self.assertEqual(self.result()["embedding"], [0.6, 0, -0.8])
+        self.assertEqual(self.hyps.call("run", "m.onnx", "--input", "in.png")[0].strip(),
+                         "embedding of 3 values: 0.6 0.0 -0.8")
+
+    def test_text(self):
+        self.model(np.eye(4)[None, [1, 1, 0, 1, 3, 2]], sees=(COLOUR[::-1] + 128) / 255 - 1)
+        self.write("m.yaml", "task: text")
+        self.says("0 characters for 4 classes")
+        self.write("m.labels.txt", "0\nß\n")
+        self.assertEqual(self.result()["text"], "00 ß")
+        self.assertIn('1.0000  "00 ß"', self.hyps.call("run", "m.onnx", "--input", "in.png")[0])
+
     def test_p2_head(self):
         self.model(columns(340, CENTRED + SCORES))
         self.finds(UNNAMED)

@@ -59,20 +59,34 @@ drawing::Mark mark_of(const json& found) {
   return mark;
 }
 
+bool has_caption(const json& result) { return result.contains("top") || result.contains("text"); }
+
+// A second model's class or text joins its object's label, and its boxes get marks of their own.
+void add_marks(const json& result, std::vector<drawing::Mark>& marks) {
+  for (const char* key : {"detections", "segments"}) {
+    for (const json& found : result.value(key, json::array())) {
+      const std::size_t own = marks.size();
+      marks.push_back(mark_of(found));
+      for (const json& inner : found.value("then", json::object())) {
+        if (has_caption(inner)) marks[own].text += ", " + findings_of(inner, 1)[0].what;
+        add_marks(inner, marks);
+      }
+    }
+  }
+}
+
+}  // namespace
+
 Result<std::vector<drawing::Mark>> marks_of(const json& answer) {
   std::vector<drawing::Mark> marks;
   try {
-    for (const char* key : {"detections", "segments"}) {
-      for (const json& found : answer.value(key, json::array())) marks.push_back(mark_of(found));
-    }
-    if (answer.contains("top")) marks.push_back({.text = in_one_line(findings_of(answer, 1))});
+    add_marks(answer, marks);
+    if (has_caption(answer)) marks.push_back({.text = in_one_line(findings_of(answer, 1))});
   } catch (const json::exception& problem) {
     return Error{ErrorKind::corrupt, std::string("the result cannot be drawn: ") + problem.what()};
   }
   return marks;
 }
-
-}  // namespace
 
 Result<std::string> drawn(const Blob& picture, const json& answer,
                           const std::vector<drawing::Mark>& more) {

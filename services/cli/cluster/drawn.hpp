@@ -11,6 +11,9 @@
 
 namespace hyps::cli {
 
+// What is drawn for a result. Errors: corrupt.
+Result<std::vector<drawing::Mark>> marks_of(const nlohmann::json& answer);
+
 // The picture as a JPEG with boxes and names, or with the best class in its corner. Errors: invalid
 // (no picture).
 Result<std::string> drawn(const Blob& picture, const nlohmann::json& answer,

@@ -38,7 +38,7 @@ void add_rows(Table& table, const std::string& image, const nlohmann::json& answ
   const std::string time =
       answer.contains("time_s") ? fmt::format("{:.3f} s", answer.value("time_s", 0.0)) : "";
   if (answer.value("state", "") != "done") {
-    table.add({image, answer.value("state", "?"), "", "", "", answer.value("job", ""), time,
+    table.add({image, answer.value("state", "?"), "", "", "", "", answer.value("job", ""), time,
                answer.value("error", "")});
     return;
   }
@@ -48,8 +48,8 @@ void add_rows(Table& table, const std::string& image, const nlohmann::json& answ
                                 recoveries > 0 ? fmt::format("{} recoveries", recoveries) : ""};
   std::string name = image;
   for (const Finding& found : findings_of(answer, top)) {
-    table.add({std::exchange(name, ""), found.what, found.score, found.box, rest[0], rest[1],
-               rest[2], rest[3]});
+    table.add({std::exchange(name, ""), found.what, found.score, found.box, found.then, rest[0],
+               rest[1], rest[2], rest[3]});
     rest.assign(rest.size(), "");
   }
 }
@@ -113,7 +113,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   auto unanswered = interview.unanswered();
   const std::string problem =
       answers.size() < images.size() ? problem_of(*client, manner.model) : "";
-  Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "MS", "JOB", "TIME", ""});
+  Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "THEN", "MS", "JOB", "TIME", ""});
   nlohmann::json all = nlohmann::json::array();
   int code = kOk;
   for (std::size_t i = 0; i < images.size(); ++i) {
@@ -132,6 +132,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   }
   table.drop_if_empty("TIME");
   table.drop_if_empty("BOX");
+  table.drop_if_empty("THEN");
   if (options.events) {
     HYPS_CHECK(events.print(cli, all));
   } else {
@@ -139,6 +140,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
                          ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
                          : table.text());
   }
+  fmt::print(stderr, "{}", omitted_crops_notice(all));
   for (const std::string& video : frames.damaged()) {
     fmt::print(stderr,
                "{}: the video is damaged; some frames may be missing or have wrong results\n",

@@ -115,12 +115,14 @@ void print_classes(const json& classes, int top) {
   fmt::print("{}", table.text());
 }
 
-void print_detections(const json& answer) {
-  Table table({answer.contains("segments") ? "area" : "score", "label", "box"});
+void print_findings(const json& answer) {
+  Table table({answer.contains("segments") ? "area" : "score",
+               answer.contains("text") ? "text" : "label", "box", "then"});
   for (const Finding& found : findings_of(answer, std::numeric_limits<int>::max())) {
-    table.add({found.score, found.what, found.box});
+    table.add({found.score, found.what, found.box, found.then});
   }
-  if (answer.contains("segments")) table.drop_if_empty("box");
+  if (!answer.contains("detections")) table.drop_if_empty("box");
+  table.drop_if_empty("then");
   fmt::print("{}", table.text());
 }
 
@@ -146,13 +148,18 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
                   const json& answer) {
   if (cli.json()) {
     fmt::print("{}\n", text);
-  } else if (answer.contains("detections") || answer.contains("segments")) {
-    print_detections(answer);
+  } else if (answer.contains("detections") || answer.contains("segments") ||
+             answer.contains("text")) {
+    print_findings(answer);
+  } else if (answer.contains("embedding")) {
+    fmt::print("{}: {}\n", in_one_line(findings_of(answer, 1)),
+               first_values({{"values", answer["embedding"]}}));
   } else if (answer.contains("top")) {
     print_classes(answer.at("top"), options.top);
   } else {
     print_outputs(answer.at("outputs"));
   }
+  fmt::print(stderr, "{}", omitted_crops_notice(json::array({answer})));
 }
 
 Status draw_answer(const RunOptions& options, const json& answer) {

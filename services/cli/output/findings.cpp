@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <utility>
 
 #include "common/base/printable.hpp"
@@ -28,9 +29,25 @@ std::string box_of(const json& entry) {
   return fmt::format("{:.0f},{:.0f} {:.0f},{:.0f}", box[0], box[1], box[2], box[3]);
 }
 
+std::string then_of(const json& entry) {
+  std::string line;
+  const json results = entry.value("then", json::object());
+  for (const auto& [model, result] : results.items()) {
+    line += fmt::format("{}{}: {}", line.empty() ? "" : "; ", printable(model),
+                        in_one_line(findings_of(result, 0)));
+  }
+  return line;
+}
+
 }  // namespace
 
 std::vector<Finding> findings_of(const json& answer, int top) {
+  if (answer.contains("text")) {
+    return {{fmt::format("\"{}\"", printable(answer.value("text", ""))), score_of(answer), ""}};
+  }
+  if (answer.contains("embedding")) {
+    return {{fmt::format("embedding of {} values", answer["embedding"].size()), "", ""}};
+  }
   const std::string key = answer.contains("detections") ? "detections"
                           : answer.contains("segments") ? "segments"
                                                         : "top";
@@ -39,7 +56,7 @@ std::vector<Finding> findings_of(const json& answer, int top) {
   std::vector<Finding> findings;
   for (const auto& entry : answer.value(key, json::array())) {
     if (std::cmp_equal(findings.size(), most)) break;
-    findings.push_back({name_of(entry), score_of(entry), box_of(entry)});
+    findings.push_back({name_of(entry), score_of(entry), box_of(entry), then_of(entry)});
   }
   if (!findings.empty()) return findings;
   if (detects) return {{"nothing found", "", ""}};
@@ -52,8 +69,28 @@ std::string in_one_line(const std::vector<Finding>& findings) {
   for (const Finding& finding : findings) {
     line += (line.empty() ? "" : ", ") + finding.what;
     if (!finding.score.empty()) line += " " + finding.score;
+    if (!finding.then.empty()) line += " (" + finding.then + ")";
   }
   return line;
+}
+
+std::string omitted_crops_notice(const json& answers) {
+  std::map<std::string, std::int64_t> omitted;
+  for (const json& answer : answers) {
+    const json crops = answer.value("crops", json::object());
+    for (const auto& [model, figures] : crops.items()) {
+      omitted[model] += figures.value("omitted", 0);
+    }
+  }
+  std::string notice;
+  for (const auto& [model, count] : omitted) {
+    if (count <= 0) continue;
+    notice += fmt::format(
+        "{} did not see {} object{}, because it reached the limit on crops per image; run or "
+        "deploy the first model with a higher --max-crops\n",
+        printable(model), count, count == 1 ? "" : "s");
+  }
+  return notice;
 }
 
 }  // namespace hyps::cli

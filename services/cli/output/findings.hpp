@@ -11,6 +11,7 @@ struct Finding {
   std::string what;   // "dog", "class 16", "nothing found", "2 outputs"
   std::string score;  // "0.8285", "nan"; empty: there is none
   std::string box;    // "133,207 325,542": corners in pixels of the picture; empty: there is none
+  std::string then = {};  // What second models found in it: "colour: blue 0.9800; …"
 };
 
 // At most `top` of them, at least one; 0: one class, or ten detections.
@@ -18,5 +19,8 @@ std::vector<Finding> findings_of(const nlohmann::json& answer, int top);
 
 // All in one line: "dog 0.8285, car 0.8094, …"
 std::string in_one_line(const std::vector<Finding>& findings);
+
+// One line for each second model that missed objects in these results because of its limit.
+std::string omitted_crops_notice(const nlohmann::json& answers);
 
 }  // namespace hyps::cli

@@ -116,7 +116,7 @@ Table models_table(const json& reply) {
 
 // Of a list's entry: the best of it, or why there is none.
 std::string answer_text(const json& job) {
-  const bool has_any = job.contains("top") || job.contains("detections");
+  const bool has_any = job.contains("top") || job.contains("detections") || job.contains("text");
   return has_any ? in_one_line(findings_of(job, 3)) : text(job, "error");
 }
 

@@ -12,7 +12,7 @@ using nlohmann::json;
 
 namespace {
 
-// What lists of jobs show of a result: one class, or a few detections.
+// What lists of jobs show of a result: one class, a few detections, or its text.
 std::string best_of(const json& answer) {
   json best;
   for (const auto& [key, most] : {std::pair{"top", 1U}, std::pair{"detections", 3U}}) {
@@ -22,8 +22,11 @@ std::string best_of(const json& answer) {
     while (best[key].size() > most) best[key].erase(best[key].size() - 1);
     for (json& entry : best[key]) {
       if (!entry.is_object()) continue;
-      for (const char* large : {"mask", "keypoints"}) entry.erase(large);
+      for (const char* large : {"mask", "keypoints", "then"}) entry.erase(large);
     }
+  }
+  for (const char* key : {"text", "score"}) {
+    if (answer.contains(key)) best[key] = answer[key];
   }
   return best.is_null() ? "" : dump(best);
 }

@@ -18,6 +18,19 @@ json result_with(const std::vector<std::string>& labels) {
   return result;
 }
 
+TEST(SensorState, HasTheTextOfAReader) {
+  EXPECT_EQ(state_of({{"job", "j"}, {"text", "AB1"}, {"score", 0.5}}),
+            parse_json(R"({"answer": "AB1", "labels": [], "job": "j", "score": 0.5})"));
+  EXPECT_EQ(state_of({{"text", ""}})["answer"], "nothing");
+}
+
+TEST(SensorState, ShortensTheResultsOfSecondModels) {
+  const json state = state_of(parse_json(R"({"detections": [{"then": {"a": {"embedding": [1]},
+      "b": {"detections": [{"mask": 1, "then": {"c": {"text": "AB1"}}}, {}]}, "d": 7}}]})"));
+  EXPECT_EQ(state["detections"][0]["then"], parse_json(R"({"a": {},
+      "b": {"detections": [{"then": {"c": {"text": "AB1"}}}]}, "d": 7})"));
+}
+
 // Gives a device one result per second for `busy_s`, and returns the seconds of its states.
 std::vector<int> times_of_states(Sensors::Source source, int expire_s, int busy_s,
                                  const std::function<std::vector<std::string>(int)>& labels_at) {
