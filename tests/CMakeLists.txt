@@ -115,9 +115,11 @@ if(HYPS_TESTS)
   add_test(NAME k3s COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/k3s/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME units COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/units.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME compose COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/compose.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  add_test(NAME websockets COMMAND /usr/bin/python3 -B -m unittest websockets_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/package)
   add_test(NAME skips COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/skips/report_test.sh)
   add_test(NAME tidy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/tidy_test.py)
-  set_tests_properties(compose k3s skips tidy units PROPERTIES LABELS integration SKIP_RETURN_CODE 77)
+  set_tests_properties(compose k3s skips tidy units websockets PROPERTIES LABELS integration SKIP_RETURN_CODE 77)
 endif()
 # Not to be compiled together: files that repeat each other's names.
 if(HYPS_TESTS)

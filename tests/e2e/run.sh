@@ -152,6 +152,7 @@ until_true 60 "four workers online" workers_online 4
 [[ $(compose exec -T worker1 id -u | tr -d '\r') == 10001 ]] || fail "a worker runs as root"
 
 [[ $(curl --silent "http://127.0.0.1:$PAGE_PORT/") == *'<title>hyps</title>'* ]] || fail "no page is served"
+compose exec -T mosquitto grep -q guarded.conf /proc/1/cmdline || fail "the broker's WebSockets are not guarded"
 
 [[ $(cli models) == *yolox-nano* ]] || fail "hyps models lists nothing in the image"
 

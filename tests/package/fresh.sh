@@ -14,6 +14,8 @@ dashboard_login() { # PASSWORD of four letters; prints the return code of an MQT
 
 hyps init
 eventually listens_on '*:1884' '*:8080' '*:9184' '*:32168'
+grep -x 'acl_file /run/hyps-broker/websockets.acl' /run/hyps-broker/guarded.conf
+pgrep --full 'mosquitto.* -c .run.hyps-broker.guarded.conf'
 hyps deploy shapes.onnx
 systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result

@@ -260,7 +260,7 @@ wait $second $first || fail "join or init did not end well"
 
 say "removing the package leaves nothing"
 on second apt-get purge --yes --quiet=2 hyps >"$work/purge.log" 2>&1 || fail "apt-get purge"
-for path in etc/hyps var/lib/hyps usr/bin/hyps usr/share/hyps; do
+for path in etc/hyps var/lib/hyps usr/bin/hyps usr/lib/hyps usr/share/hyps; do
   [[ ! -e $work/second/$path ]] || fail "/$path is left"
 done
 say passed

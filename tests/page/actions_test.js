@@ -5,6 +5,7 @@ import {readdirSync} from 'node:fs';
 import {createServer} from 'node:http';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
+import mqtt from 'mqtt';
 
 import {open, PUBLIC_NAME, shoot} from './browser.js';
 import {Cluster, GuardedCluster, root, until} from './cluster.js';
@@ -247,6 +248,35 @@ describe('An open cluster', () => {
     assert.equal(await button(panel, 'Drain').count(), 0);
     assert.equal(await isDraining(), false);
     await page.close();
+  });
+
+  test('takes no command from another site through either port', async t => {
+    const program = await mqtt.connectAsync(`mqtt://${cluster.broker}`);
+    t.after(() => program.endAsync(true));
+    const recorded = [];
+    program.on('message', (topic, payload) => recorded.push([topic, [...payload]]));
+    await program.subscribeAsync(['hyps/c/+/out', 'hyps/c/+/+/out']);
+    await cluster.hyps('drain', 'w1');
+    await program.unsubscribeAsync(['hyps/c/+/out', 'hyps/c/+/+/out']);
+    await cluster.hyps('drain', 'w1', '--undo');
+
+    const page = await open(`http://127.0.0.1:${otherSite.address().port}`);
+    await page.addScriptTag({url: `${cluster.url}/mqtt.js`});
+    const replay = url => page.evaluate(async ([address, messages]) => {
+      const client = await window.mqtt.connectAsync(address, {protocolVersion: 5, reconnectPeriod: 0}, false).catch(() => undefined);
+      if (!client) return ['no connection'];
+      const send = ([topic, bytes]) => client.publishAsync(topic, new Uint8Array(bytes), {qos: 1}).then(() => 'sent', error => error.message);
+      return [...new Set(await Promise.all(messages.map(send)))];
+    }, [url.replace('http', 'ws'), recorded]);
+    assert.deepEqual(await replay(cluster.gatewayUrl), ['no connection']);
+    assert.deepEqual(await replay(cluster.url), ['Publish error: Not authorized']);
+    assert.equal(await isDraining(), false);
+    await page.close();
+
+    // The same messages do drain the worker when they arrive on the MQTT port.
+    for (const [topic, bytes] of recorded) await program.publishAsync(topic, Buffer.from(bytes), {qos: 1});
+    await until('the replayed command', isDraining);
+    await cluster.hyps('drain', 'w1', '--undo');
   });
 
   test('under a public name, names the setting that allows it', async () => {

@@ -119,7 +119,9 @@ TEST_F(Install, TheBrokerStartsWithOrWithoutThePage) {
     return start_broker(settings);
   };
   const Outcome with_page = start("");
-  EXPECT_EQ(with_page.output, settings);
+  EXPECT_THAT(with_page.output,
+              HasSubstr("listener 1884\nallow_anonymous true\nlistener 8081\nallow_anonymous true\n"
+                        "protocol websockets\nacl_file "));
   const Outcome without = start("LISTEN 0 128 0.0.0.0:8081");
   EXPECT_EQ(without.output, "listener 1884\nallow_anonymous true\n");
   EXPECT_THAT(without.errors, HasSubstr("port 8081"));
