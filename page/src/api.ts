@@ -62,9 +62,19 @@ export interface Finding {
   radians?: number;
   track?: number;
   track_label?: string;
+  then?: Record<string, Result>;  // By second model.
 }
 
-export interface Job {
+// What one model makes of an image or a crop.
+export interface Result {
+  top?: Finding[];
+  detections?: Finding[];
+  segments?: Finding[];
+  text?: string;
+  embedding?: number[];
+}
+
+export interface Job extends Result {
   job: string;
   model: string;
   state: 'waiting' | 'running' | 'done' | 'failed' | 'superseded';
@@ -77,8 +87,6 @@ export interface Job {
   error: string;
   source?: string;
   name?: string;
-  top?: Finding[];
-  detections?: Finding[];
 }
 
 export interface JobEvent {
@@ -89,14 +97,12 @@ export interface JobEvent {
   detail?: string;
 }
 
-export interface Answer {
+export interface Answer extends Result {
   job: string;
   state: string;
   error?: string;
   picture?: {width: number; height: number};
-  segments?: Finding[];
-  top?: Finding[];
-  detections?: Finding[];
+  crops?: Record<string, {limit: number; omitted: number}>;
 }
 
 export interface WholeJob extends Job {
@@ -118,6 +124,7 @@ export interface Partition {
   inputs: Value[];
   outputs: Value[];
   weight_bytes: number;
+  max_regions?: number;
 }
 
 export interface Control {
@@ -212,4 +219,5 @@ export interface CameraEvent {
   line?: string;
   direction?: string;
   has_picture: boolean;
+  then?: Record<string, Result>;
 }

@@ -1,6 +1,6 @@
 // Shows a card for each camera, with its latest image, health, frame rate and age.
 import {filtered} from './filter';
-import {Framed, outcome} from './jobs';
+import {CropNotices, Framed, outcome} from './jobs';
 import type {Actions, State} from './main';
 import {ratesOf, type Source} from './sources';
 import {duration} from './words';
@@ -18,6 +18,7 @@ function Card({source: {key, name, model, health, fps, ageMs, camera}, state, ac
       <div>
         <h3>{name} <span class="badge">{HEALTH[health]}</span></h3>
         {answer && <p class="found">{outcome({...answer, state: 'done', error: ''})}</p>}
+        <CropNotices answer={answer} />
         <p class="number">{[rate, age, model].filter(Boolean).join(' · ')}</p>
         {health === 'online' && camera?.asked_fps !== undefined && <p class="dim">{ratesOf(camera)}</p>}
         {health === 'failed' && <p class="bad">{camera?.problem}</p>}

@@ -2,6 +2,7 @@
 import type {CameraEvent} from './api';
 import {Framed} from './jobs';
 import type {Actions, State} from './main';
+import {thenText} from './results';
 import {dateAndTime, eventText} from './words';
 
 export interface EventFilter {
@@ -19,13 +20,14 @@ export interface EventPage {
 }
 
 function Card({event, camera, jpeg}: {event: CameraEvent; camera: string; jpeg?: string}) {
-  const {track, label, score, box, picture} = event;
+  const {track, label, score, box, picture, then} = event;
   const at = new Date(event.captured_unix_ms);
-  const answer = {job: '', state: 'done', picture, detections: [{id: 0, track, label, score, box}]};
+  const answer = {job: '', state: 'done', picture, detections: [{id: 0, track, label, score, box, then}]};
   return (
     <li class="event" data-sequence={event.sequence}>
       {jpeg && <Framed src={`data:image/jpeg;base64,${jpeg}`} answer={answer} alt={`${label} at ${camera}`} />}
       <p>{eventText(event)}</p>
+      {then && <p>{thenText(event)}</p>}
       <p class="dim"><time dateTime={at.toISOString()}>{dateAndTime(at)}</time> {camera}</p>
     </li>
   );

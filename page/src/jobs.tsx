@@ -1,16 +1,29 @@
 // Jobs: what is stored of them, what they were answered, and when what was computed.
 import {useRef} from 'preact/hooks';
 
-import type {Answer, Camera, Job, WholeJob} from './api';
+import type {Answer, Camera, Job, Result, WholeJob} from './api';
 import type {Actions, State} from './main';
 import {Overlay} from './overlay';
-import {duration, finding, plural, time} from './words';
+import {cropNotices, objectText, resultText} from './results';
+import {duration, plural, time} from './words';
 
-export function outcome(job: Pick<Job, 'state' | 'error' | 'top' | 'detections'> & Pick<Answer, 'segments'>): string {
-  if (job.state === 'failed') return job.error;
-  const found = job.detections ?? job.segments;
-  if (found) return found.map(finding).join(', ') || 'nothing found';
-  return job.top?.[0] ? finding(job.top[0]) : job.top ? 'nothing found' : job.state;
+export const outcome = (job: Pick<Job, 'state' | 'error'> & Result) => (job.state === 'failed' ? job.error : resultText(job) ?? job.state);
+
+export const CropNotices = ({answer}: {answer?: Answer | null}) => <>{cropNotices(answer ?? {}).map(notice => <p class="warning" key={notice}>{notice}</p>)}</>;
+
+// Objects with the results of second models get a line each.
+export function Outcome({job}: {job: WholeJob}) {
+  const objects = job.answer?.detections ?? [];
+  const isList = objects.some(({then}) => then);
+  return (
+    <>
+      <p class={job.state === 'failed' ? 'bad' : 'answer'}>
+        {isList ? plural(objects.length, 'object') : outcome({...job, ...job.answer, state: job.state, error: job.error})}
+      </p>
+      {isList && <ul class="objects" tabIndex={0} aria-label="Objects">{objects.map((found, i) => <li key={i}>{objectText(found)}</li>)}</ul>}
+      <CropNotices answer={job.answer} />
+    </>
+  );
 }
 
 const MOST_SHOWN = 14;
@@ -48,7 +61,7 @@ interface Span {
 }
 
 // Each time that a partition was given to a worker.
-export function spansOf({timeline}: WholeJob): Span[] {
+function spansOf({timeline}: WholeJob): Span[] {
   const spans: Span[] = [];
   for (const {event, ms, partition, worker = '', detail = ''} of timeline) {
     if (!partition) continue;
@@ -60,18 +73,34 @@ export function spansOf({timeline}: WholeJob): Span[] {
   return spans;
 }
 
+// A job can have hundreds of numbered tasks, such as windows[3]. Those of one partition share a row on each worker, unless they were lost.
+export function rowsOf(job: WholeJob) {
+  const rows = new Map<string | number, Span & {name: string; spans: Span[]}>();
+  for (const [i, span] of spansOf(job).entries()) {
+    const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
+    const key = stem && !span.lost ? `${stem} ${span.worker}` : i;
+    const row = rows.get(key);
+    if (row) row.name = `${stem} ×${row.spans.push(span)}`;
+    else rows.set(key, {...span, name: span.partition, spans: [span]});
+  }
+  return [...rows.values()];
+}
+
 export function Timeline({job}: {job: WholeJob}) {
-  const spans = spansOf(job);
   const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ms}) => ms));
   const percent = (ms: number) => `${(100 * ms) / end}%`;
   return (
     <div class="timeline">
       <ol>
-        {spans.map(({partition, worker, from, to = end, lost}, i) => (
+        {rowsOf(job).map(({name, worker, from: start, lost, spans}, i) => (
           <li key={i} class={lost ? 'lost' : ''} title={lost}>
-            <span>{partition} <span class="dim">{worker}</span></span>
-            <span class="track"><span style={{left: percent(from), width: `max(3px, ${percent(to - from)})`}} /></span>
-            <span class="number">{duration(to - from)}</span>
+            <span>{name} <span class="dim">{worker}</span></span>
+            <span class="track">
+              {spans.map(({partition, from, to = end}, n) => (
+                <span key={n} title={lost ?? `${partition}: ${duration(to - from)}`} style={{left: percent(from), width: `max(3px, ${percent(to - from)})`}} />
+              ))}
+            </span>
+            <span class="number">{duration(Math.max(...spans.map(({to = end}) => to)) - start)}</span>
           </li>
         ))}
       </ol>

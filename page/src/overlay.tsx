@@ -1,8 +1,9 @@
 // Draws a result over its image, in the image's own pixels.
 import type {Answer, Camera, Finding, Mask, Point} from './api';
-import {nameOf} from './words';
+import {captionOf, nestedBoxes} from './results';
 
-const MAX_SHOWN = 20;
+const MAX_OUTLINED = 300;
+const MAX_DETAILED = 20;  // Only the best objects get a label, a mask and keypoints.
 // The limbs between COCO's 17 body keypoints.
 const LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
 
@@ -48,7 +49,7 @@ function labelsOf(findings: Finding[], width: number, height: number, size: numb
   for (const found of findings) {
     const widest = found.mask && stripesOf(found.mask).sort((a, b) => b.w - a.w)[0];
     const [left, top] = found.box ?? [widest?.x ?? 0, (widest?.y ?? 0) + size];
-    const length = 0.7 * size * nameOf(found).length;
+    const length = 0.7 * size * captionOf(found).length;
     const x = Math.max(0, Math.min(left, width - length));
     const y = [0, 1, 2, -1, 3]
       .map(lines => Math.max(size, Math.min(top + lines * 1.1 * size, height)))
@@ -61,13 +62,15 @@ function labelsOf(findings: Finding[], width: number, height: number, size: numb
 export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
   if (!answer.picture) return null;
   const {width, height} = answer.picture;
-  const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
+  const objects = (answer.detections ?? answer.segments ?? []).flatMap(found => [found, ...nestedBoxes(found)]);
+  const findings = objects.slice(0, MAX_DETAILED);
   const size = width / 24;
   const inPixels = (points: Point[]) => points.map(([x, y]) => `${x * width},${y * height}`).join(' ');
   return (
     <svg viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
       {Object.entries(camera?.zones ?? {}).map(([name, points]) => <polygon class="zone" points={inPixels(points)}><title>{name}</title></polygon>)}
       {Object.entries(camera?.lines ?? {}).map(([name, points]) => <polyline class="line" points={inPixels(points)}><title>{name}</title></polyline>)}
+      {objects.slice(MAX_DETAILED, MAX_OUTLINED).map(found => <g style={{color: colourOf(found)}}><Outline found={found} /></g>)}
       {findings.map((found, i) => (
         <g key={i} style={{color: colourOf(found)}}>
           {found.mask && <path d={stripesOf(found.mask).map(({x, y, w, h}) => `M${x} ${y}h${w}v${h}h${-w}z`).join('')} />}
@@ -76,7 +79,7 @@ export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
         </g>
       ))}
       {labelsOf(findings, width, height, size).map(({x, y, found}) => (
-        <text x={x} y={y - size / 5} font-size={size} style={{color: colourOf(found)}}>{nameOf(found)}</text>
+        <text x={x} y={y - size / 5} font-size={size} style={{color: colourOf(found)}}>{captionOf(found)}</text>
       ))}
     </svg>
   );

@@ -5,7 +5,7 @@ import {Cameras} from './cameras';
 import {CameraEvents} from './events';
 import {FormPanel} from './forms';
 import {Hour} from './hour';
-import {Framed, Jobs, outcome, Timeline} from './jobs';
+import {Framed, Jobs, Outcome, Timeline} from './jobs';
 import {savedUser} from './login';
 import type {Actions, State} from './main';
 import {Panel} from './panel';
@@ -103,9 +103,9 @@ function Drop({state, actions, model}: Props & {model: string}) {
         <div class="sent">
           <Framed src={sent.url} answer={sent.whole?.answer} alt="the uploaded image" />
           <div>
-            <p role="status" class={sent.refused || sent.whole?.state === 'failed' ? 'bad' : 'answer'}>
-              {sent.refused ?? (sent.whole ? outcome({...sent.whole, ...(sent.whole.answer as object | null)}) : 'sending')}
-            </p>
+            <div role="status">
+              {sent.whole && !sent.refused ? <Outcome job={sent.whole} /> : <p class={sent.refused ? 'bad' : 'answer'}>{sent.refused ?? 'sending'}</p>}
+            </div>
             {sent.whole && <Timeline job={sent.whole} />}
           </div>
         </div>
@@ -170,7 +170,7 @@ export function Page({state, actions}: Props) {
       {model && <Section title="Try an image"><Drop state={state} actions={actions} model={model} /></Section>}
       <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
-      {job && <Panel title={job.name || job.job} onClose={() => actions.open()}><div class="job"><Timeline job={job} /></div></Panel>}
+      {job && <Panel title={job.name || job.job} onClose={() => actions.open()}><div class="job"><Outcome job={job} /><Timeline job={job} /></div></Panel>}
       {state.form && <FormPanel form={state.form} state={state} actions={actions} />}
     </main>
   );

@@ -18,8 +18,16 @@ export function stagesOf(partitions: Partition[]): Partition[][] {
   return stages;
 }
 
+// What passes from stage i to the next. Around a region, its size depends on the image.
+function flowText(stages: Partition[][], i: number): string {
+  const [stage = [], [next] = []] = stages.slice(i);
+  if (stage[0]?.kind === 'region') return 'results';
+  if (next?.kind === 'region') return i > 0 ? 'crops' : next.max_regions === 1 ? 'image' : 'windows';
+  return bytes(stage.flatMap(({outputs}) => outputs).reduce((sum, value) => sum + sizeOf(value), 0));
+}
+
 function Card({partition, copies, state}: {partition: Partition; copies: Copy[]; state: State}) {
-  const {name, kind, layers, weight_bytes} = partition;
+  const {name, kind, layers, weight_bytes, max_regions = 0} = partition;
   const old = state.previous?.copies.find(copy => copy.plan === copies[0]?.plan && copy.partition === name);
   const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
   const running = copies[0]?.running ?? 0;
@@ -27,12 +35,13 @@ function Card({partition, copies, state}: {partition: Partition; copies: Copy[];
   return (
     <li class={`partition ${running || computed ? 'busy' : ''}`} title={layers.join(', ')}>
       <b>{name}</b> <span class="dim">{weight_bytes ? bytes(weight_bytes) : kind === name ? '' : kind}</span>
+      {max_regions > 1 && <span class="regions dim">up to {max_regions} tasks per image</span>}
       {copies.map(({worker, state: loading}) => (
         <span key={worker} class={`chip ${!worker || isOnline(worker) ? loading : 'gone'}`}>
           {worker || 'no worker'}{!worker ? '' : !isOnline(worker) ? ' is offline' : loading === 'assigned' ? ' is loading' : ''}
         </span>
       ))}
-      {running > 0 && <span class="at-work">{plural(running, 'job')}</span>}
+      {running > 0 && <span class="at-work">{plural(running, kind === 'region' ? 'task' : 'job')}</span>}
     </li>
   );
 }
@@ -50,7 +59,6 @@ export function Plan({state, model}: {state: State; model: string}) {
         const runs = copies.find(({partition}) => partition === stage[0]?.name)?.runs ?? 0;
         const old = state.previous?.copies.find(({plan, partition}) => plan === known.plan && partition === stage[0]?.name);
         const rate = (runs - (old?.runs ?? runs)) / seconds;
-        const size = stage.flatMap(({outputs}) => outputs).reduce((sum, value) => sum + sizeOf(value), 0);
         return (
           <li key={stage[0]?.name} class="stage">
             <ul class={stage.length > 8 ? 'many' : ''}>
@@ -62,7 +70,7 @@ export function Plan({state, model}: {state: State; model: string}) {
             {i < stages.length - 1 && (
               <span class={`flow ${rate > 0 ? 'moving' : ''}`}
                     title={rate > 0 ? `${rate.toFixed(1)} per second` : 'idle'}>
-                {bytes(size)}
+                {flowText(stages, i)}
               </span>
             )}
           </li>

@@ -774,6 +774,23 @@
     return { ...answer, top: top2?.[0] && isWeak(top2[0]) ? [] : top2, detections: detections?.filter((found) => !isWeak(found) && isInZone(found)) };
   }
 
+  // src/results.ts
+  var quoted = (text) => text ? `“${text}”` : "no text";
+  function resultText({ detections, segments, top: top2, text, embedding }) {
+    if (text !== void 0) return quoted(text);
+    if (embedding) return `embedding of ${plural(embedding.length, "value")}`;
+    const found = detections ?? segments ?? top2?.slice(0, 1);
+    return found && (found.map(objectText).join(", ") || "nothing found");
+  }
+  var thenText = ({ then = {} }) => Object.entries(then).map(([model, result]) => `${model}: ${resultText(result) ?? "tensors"}`).join("; ");
+  var objectText = (found) => `${finding(found)}${thenText(found) && ` (${thenText(found)})`}`;
+  function captionOf(found) {
+    const added = Object.values(found.then ?? {}).map(({ top: top2, text }) => text ?? (top2?.[0] && nameOf(top2[0])));
+    return [nameOf(found), ...added].filter(Boolean).join(" · ");
+  }
+  var nestedBoxes = ({ then = {} }) => Object.values(then).flatMap(({ detections = [] }) => detections).flatMap((inner) => [inner, ...nestedBoxes(inner)]);
+  var cropNotices = ({ crops = {} }) => Object.entries(crops).filter(([, { omitted }]) => omitted > 0).map(([model, { limit, omitted }]) => `${model} skipped ${plural(omitted, "object")}, because its limit is ${plural(limit, "crop")} per image (--max-crops).`);
+
   // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
   var f3 = /* @__PURE__ */ Symbol.for("pv");
   var o3 = 0;
@@ -786,7 +803,8 @@
   }
 
   // src/overlay.tsx
-  var MAX_SHOWN = 20;
+  var MAX_OUTLINED = 300;
+  var MAX_DETAILED = 20;
   var LIMBS = [[0, 1], [0, 2], [1, 3], [2, 4], [5, 6], [5, 7], [7, 9], [6, 8], [8, 10], [5, 11], [6, 12], [11, 12], [11, 13], [13, 15], [12, 14], [14, 16]];
   var colourOf = ({ id, track }) => `hsl(${(50 + (track ?? id) * 137) % 360} 100% 72%)`;
   function stripesOf({ box: [x1, y1, x22, y22], width, height, runs }) {
@@ -822,7 +840,7 @@
     for (const found of findings) {
       const widest = found.mask && stripesOf(found.mask).sort((a4, b) => b.w - a4.w)[0];
       const [left, top2] = found.box ?? [widest?.x ?? 0, (widest?.y ?? 0) + size];
-      const length = 0.7 * size * nameOf(found).length;
+      const length = 0.7 * size * captionOf(found).length;
       const x3 = Math.max(0, Math.min(left, width - length));
       const y3 = [0, 1, 2, -1, 3].map((lines) => Math.max(size, Math.min(top2 + lines * 1.1 * size, height))).find((row) => !labels.some((other) => Math.abs(other.y - row) < size && x3 < other.x + other.length && other.x < x3 + length));
       if (y3 !== void 0) labels.push({ x: x3, y: y3, length, found });
@@ -832,27 +850,34 @@
   function Overlay({ answer, camera }) {
     if (!answer.picture) return null;
     const { width, height } = answer.picture;
-    const findings = (answer.detections ?? answer.segments ?? []).slice(0, MAX_SHOWN);
+    const objects = (answer.detections ?? answer.segments ?? []).flatMap((found) => [found, ...nestedBoxes(found)]);
+    const findings = objects.slice(0, MAX_DETAILED);
     const size = width / 24;
     const inPixels = (points) => points.map(([x3, y3]) => `${x3 * width},${y3 * height}`).join(" ");
     return /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: [
       Object.entries(camera?.zones ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "zone", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
       Object.entries(camera?.lines ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polyline", { class: "line", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
+      objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
       findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
         found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y3, w: w2, h: h3 }) => `M${x3} ${y3}h${w2}v${h3}h${-w2}z`).join("") }),
         /* @__PURE__ */ a3(Outline, { found }),
         /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
       ] }, i3)),
-      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": size, style: { color: colourOf(found) }, children: nameOf(found) }))
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": size, style: { color: colourOf(found) }, children: captionOf(found) }))
     ] });
   }
 
   // src/jobs.tsx
-  function outcome(job) {
-    if (job.state === "failed") return job.error;
-    const found = job.detections ?? job.segments;
-    if (found) return found.map(finding).join(", ") || "nothing found";
-    return job.top?.[0] ? finding(job.top[0]) : job.top ? "nothing found" : job.state;
+  var outcome = (job) => job.state === "failed" ? job.error : resultText(job) ?? job.state;
+  var CropNotices = ({ answer }) => /* @__PURE__ */ a3($, { children: cropNotices(answer ?? {}).map((notice) => /* @__PURE__ */ a3("p", { class: "warning", children: notice }, notice)) });
+  function Outcome({ job }) {
+    const objects = job.answer?.detections ?? [];
+    const isList = objects.some(({ then }) => then);
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("p", { class: job.state === "failed" ? "bad" : "answer", children: isList ? plural(objects.length, "object") : outcome({ ...job, ...job.answer, state: job.state, error: job.error }) }),
+      isList && /* @__PURE__ */ a3("ul", { class: "objects", tabIndex: 0, "aria-label": "Objects", children: objects.map((found, i3) => /* @__PURE__ */ a3("li", { children: objectText(found) }, i3)) }),
+      /* @__PURE__ */ a3(CropNotices, { answer: job.answer })
+    ] });
   }
   var MOST_SHOWN = 14;
   function Jobs({ state: state2, actions: actions2 }) {
@@ -886,19 +911,29 @@
     }
     return spans;
   }
+  function rowsOf(job) {
+    const rows = /* @__PURE__ */ new Map();
+    for (const [i3, span] of spansOf(job).entries()) {
+      const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
+      const key2 = stem && !span.lost ? `${stem} ${span.worker}` : i3;
+      const row = rows.get(key2);
+      if (row) row.name = `${stem} ×${row.spans.push(span)}`;
+      else rows.set(key2, { ...span, name: span.partition, spans: [span] });
+    }
+    return [...rows.values()];
+  }
   function Timeline({ job }) {
-    const spans = spansOf(job);
     const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ ms }) => ms));
     const percent = (ms) => `${100 * ms / end}%`;
     return /* @__PURE__ */ a3("div", { class: "timeline", children: [
-      /* @__PURE__ */ a3("ol", { children: spans.map(({ partition, worker, from, to = end, lost }, i3) => /* @__PURE__ */ a3("li", { class: lost ? "lost" : "", title: lost, children: [
+      /* @__PURE__ */ a3("ol", { children: rowsOf(job).map(({ name, worker, from: start, lost, spans }, i3) => /* @__PURE__ */ a3("li", { class: lost ? "lost" : "", title: lost, children: [
         /* @__PURE__ */ a3("span", { children: [
-          partition,
+          name,
           " ",
           /* @__PURE__ */ a3("span", { class: "dim", children: worker })
         ] }),
-        /* @__PURE__ */ a3("span", { class: "track", children: /* @__PURE__ */ a3("span", { style: { left: percent(from), width: `max(3px, ${percent(to - from)})` } }) }),
-        /* @__PURE__ */ a3("span", { class: "number", children: duration(to - from) })
+        /* @__PURE__ */ a3("span", { class: "track", children: spans.map(({ partition, from, to = end }, n2) => /* @__PURE__ */ a3("span", { title: lost ?? `${partition}: ${duration(to - from)}`, style: { left: percent(from), width: `max(3px, ${percent(to - from)})` } }, n2)) }),
+        /* @__PURE__ */ a3("span", { class: "number", children: duration(Math.max(...spans.map(({ to = end }) => to)) - start) })
       ] }, i3)) }),
       /* @__PURE__ */ a3("p", { class: "axis", children: [
         /* @__PURE__ */ a3("span", { children: "0" }),
@@ -983,6 +1018,7 @@
           /* @__PURE__ */ a3("span", { class: "badge", children: HEALTH[health] })
         ] }),
         answer && /* @__PURE__ */ a3("p", { class: "found", children: outcome({ ...answer, state: "done", error: "" }) }),
+        /* @__PURE__ */ a3(CropNotices, { answer }),
         /* @__PURE__ */ a3("p", { class: "number", children: [rate, age, model].filter(Boolean).join(" · ") }),
         health === "online" && camera?.asked_fps !== void 0 && /* @__PURE__ */ a3("p", { class: "dim", children: ratesOf(camera) }),
         health === "failed" && /* @__PURE__ */ a3("p", { class: "bad", children: camera?.problem }),
@@ -1013,12 +1049,13 @@
 
   // src/events.tsx
   function Card2({ event, camera, jpeg }) {
-    const { track, label: label2, score, box, picture } = event;
+    const { track, label: label2, score, box, picture, then } = event;
     const at = new Date(event.captured_unix_ms);
-    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box }] };
+    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box, then }] };
     return /* @__PURE__ */ a3("li", { class: "event", "data-sequence": event.sequence, children: [
       jpeg && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, alt: `${label2} at ${camera}` }),
       /* @__PURE__ */ a3("p", { children: eventText(event) }),
+      then && /* @__PURE__ */ a3("p", { children: thenText(event) }),
       /* @__PURE__ */ a3("p", { class: "dim", children: [
         /* @__PURE__ */ a3("time", { dateTime: at.toISOString(), children: dateAndTime(at) }),
         " ",
@@ -1391,8 +1428,14 @@
     }
     return stages;
   }
+  function flowText(stages, i3) {
+    const [stage = [], [next] = []] = stages.slice(i3);
+    if (stage[0]?.kind === "region") return "results";
+    if (next?.kind === "region") return i3 > 0 ? "crops" : next.max_regions === 1 ? "image" : "windows";
+    return bytes(stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0));
+  }
   function Card3({ partition, copies, state: state2 }) {
-    const { name, kind, layers, weight_bytes } = partition;
+    const { name, kind, layers, weight_bytes, max_regions = 0 } = partition;
     const old = state2.previous?.copies.find((copy) => copy.plan === copies[0]?.plan && copy.partition === name);
     const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
     const running = copies[0]?.running ?? 0;
@@ -1401,11 +1444,16 @@
       /* @__PURE__ */ a3("b", { children: name }),
       " ",
       /* @__PURE__ */ a3("span", { class: "dim", children: weight_bytes ? bytes(weight_bytes) : kind === name ? "" : kind }),
+      max_regions > 1 && /* @__PURE__ */ a3("span", { class: "regions dim", children: [
+        "up to ",
+        max_regions,
+        " tasks per image"
+      ] }),
       copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${!worker || isOnline(worker) ? loading : "gone"}`, children: [
         worker || "no worker",
         !worker ? "" : !isOnline(worker) ? " is offline" : loading === "assigned" ? " is loading" : ""
       ] }, worker)),
-      running > 0 && /* @__PURE__ */ a3("span", { class: "at-work", children: plural(running, "job") })
+      running > 0 && /* @__PURE__ */ a3("span", { class: "at-work", children: plural(running, kind === "region" ? "task" : "job") })
     ] });
   }
   function Plan({ state: state2, model }) {
@@ -1419,7 +1467,6 @@
       const runs = copies.find(({ partition }) => partition === stage[0]?.name)?.runs ?? 0;
       const old = state2.previous?.copies.find(({ plan, partition }) => plan === known.plan && partition === stage[0]?.name);
       const rate = (runs - (old?.runs ?? runs)) / seconds;
-      const size = stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0);
       return /* @__PURE__ */ a3("li", { class: "stage", children: [
         /* @__PURE__ */ a3("ul", { class: stage.length > 8 ? "many" : "", children: stage.map((partition) => /* @__PURE__ */ a3(
           Card3,
@@ -1435,7 +1482,7 @@
           {
             class: `flow ${rate > 0 ? "moving" : ""}`,
             title: rate > 0 ? `${rate.toFixed(1)} per second` : "idle",
-            children: bytes(size)
+            children: flowText(stages, i3)
           }
         )
       ] }, stage[0]?.name);
@@ -1598,7 +1645,7 @@
           sent && /* @__PURE__ */ a3("div", { class: "sent", children: [
             /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the uploaded image" }),
             /* @__PURE__ */ a3("div", { children: [
-              /* @__PURE__ */ a3("p", { role: "status", class: sent.refused || sent.whole?.state === "failed" ? "bad" : "answer", children: sent.refused ?? (sent.whole ? outcome({ ...sent.whole, ...sent.whole.answer }) : "sending") }),
+              /* @__PURE__ */ a3("div", { role: "status", children: sent.whole && !sent.refused ? /* @__PURE__ */ a3(Outcome, { job: sent.whole }) : /* @__PURE__ */ a3("p", { class: sent.refused ? "bad" : "answer", children: sent.refused ?? "sending" }) }),
               sent.whole && /* @__PURE__ */ a3(Timeline, { job: sent.whole })
             ] })
           ] })
@@ -1675,7 +1722,10 @@
       model && /* @__PURE__ */ a3(Section, { title: "Try an image", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
       /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
       state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
-      job && /* @__PURE__ */ a3(Panel, { title: job.name || job.job, onClose: () => actions2.open(), children: /* @__PURE__ */ a3("div", { class: "job", children: /* @__PURE__ */ a3(Timeline, { job }) }) }),
+      job && /* @__PURE__ */ a3(Panel, { title: job.name || job.job, onClose: () => actions2.open(), children: /* @__PURE__ */ a3("div", { class: "job", children: [
+        /* @__PURE__ */ a3(Outcome, { job }),
+        /* @__PURE__ */ a3(Timeline, { job })
+      ] }) }),
       state2.form && /* @__PURE__ */ a3(FormPanel, { form: state2.form, state: state2, actions: actions2 })
     ] });
   }
