@@ -94,6 +94,8 @@ class Events(unittest.TestCase):
         with hyps.Cluster(f"127.0.0.1:{site.port}") as cluster:
             self.assertEqual(cluster.events("door", "person", since_s=3600), self.history())
             self.assertEqual(cluster.events(label="sofa"), [])
+            with self.assertRaisesRegex(hyps.HypsError, "label 'persno'"):
+                cluster.events(label="persno")
             self.assertTrue(cluster.event_picture(entered["id"]).startswith(b"\xff\xd8"))
 
     def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
@@ -117,6 +119,8 @@ class Events(unittest.TestCase):
         site.hyps("camera", "add", "door", webcam.url + "/stream")
         eventually(lambda: "blocks hyps/camera/+/events" in site.json("get", "status")["problem"])
         self.assertRegex(site.hyps("get", "events", HYPS_BROKER_USERNAME="guest"), "enter +star")
+        self.assertIn("'strar'", site.hyps("get", "events", "--label", "strar", code=3,
+                                           HYPS_BROKER_USERNAME="guest"))
 
         (site.home / "acl").chmod(0o600)
         self.assertIn("is upgraded", site.hyps("certs", "upgrade", "--folder", "."))

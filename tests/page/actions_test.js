@@ -126,7 +126,7 @@ describe('A cluster with passwords and roles', () => {
     await shoot(page, 'events');
 
     const filters = phone.getByRole('search');
-    const none = phone.getByText('No event matches these filters.');
+    const none = phone.getByText(/No event matches these filters|has the label 'zebra'/);
     await filters.getByLabel('Camera').selectOption('road');
     for (const [filter, excluding, including] of [['From', '2099-01-01T00:00', '2001-01-01T00:00'],
                                                   ['Until', '2001-01-01T00:00', '2099-01-01T00:00'], ['Label', 'zebra', 'car']]) {

@@ -6,11 +6,9 @@
 #include <cmath>
 
 #include "common/base/printable.hpp"
-#include "common/home_assistant/messages.hpp"
 #include "common/runtime/process.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/event_table.hpp"
-#include "services/gateway/catalog.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::cli {
@@ -64,31 +62,6 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
   return events;
 }
 
-// An empty list may come from a misspelt name. Only an operator can read what is needed to tell.
-Status check_names(Client& client, const EventFilter& filter) {
-  const auto is_in_history = [&](const EventFilter& part) {
-    const auto page = client.public_query({{"what", "events"},
-                                           {"name", printable(part.camera)},
-                                           {"label", printable(part.label)},
-                                           {"most", 1}});
-    return !page || !page->at("events").empty();
-  };
-  const auto records = gateway::fetch_records(client);
-  if (!records) return {};
-  if (!filter.camera.empty() && !records->cameras.contains(filter.camera) &&
-      !is_in_history({filter.camera, "", ""})) {
-    return Error{ErrorKind::not_found, "no camera is called '" + printable(filter.camera) + "'"};
-  }
-  if (filter.label.empty() || is_in_history({"", filter.label, ""})) return {};
-  gateway::Catalog catalog(client);
-  for (const auto& [name, camera] : records->cameras) {
-    const auto model = catalog.available(camera.model, Milliseconds(0));
-    if (!model || home_assistant::missing_labels(filter.label, (*model)->labels).empty()) return {};
-  }
-  return Error{ErrorKind::not_found,
-               "no camera's model has the label '" + printable(filter.label) + "'"};
-}
-
 Status write_pictures(Client& client, const Events& events, const std::string& folder) {
   std::size_t count = 0;
   for (const nlohmann::json& event : events) {
@@ -122,7 +95,6 @@ Status write_pictures(Client& client, const Events& events, const std::string& f
 Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& folder) {
   HYPS_TRY(const Events events, fetch_events(client, filter));
-  if (events.empty()) HYPS_CHECK(check_names(client, filter));
   fmt::print("{}",
              cli.json() ? nlohmann::json{{"events", events}}.dump(2) + "\n" : event_table(events));
   if (!folder.empty()) HYPS_CHECK(write_pictures(client, events, folder));

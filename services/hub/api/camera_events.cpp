@@ -4,8 +4,12 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
+#include "common/answer/labels.hpp"
 #include "common/base/json.hpp"
+#include "common/base/printable.hpp"
 #include "common/base/text.hpp"
+#include "common/home_assistant/messages.hpp"
+#include "common/protocol/file_parts.hpp"
 #include "services/hub/api/pictures.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -23,6 +27,39 @@ constexpr std::size_t kMaxSceneBytes = 256U << 10U;
 // A label may list several names, as in "tabby, tabby cat".
 bool has_label(const std::string& label, const std::string& wanted) {
   return (", " + label + ",").find(", " + wanted + ",") != std::string::npos;
+}
+
+// The labels file of each camera's model. It has no name if the model's classes are only numbered.
+std::vector<protocol::FileRef> label_files(const State& s, const ClientRecords& records) {
+  std::vector<protocol::FileRef> files;
+  for (const auto& [key, text] : records.all()) {
+    if (!ClientRecords::camera_in(key)) continue;
+    const nlohmann::json camera = parse_json_or_discard(text);
+    if (!camera.contains("model") || !camera["model"].is_string()) continue;
+    const auto* model = s.models.find(ModelName(camera["model"].get<std::string>()));
+    if (model == nullptr) continue;
+    const auto found = std::ranges::find(model->files, "labels.txt", &protocol::FileRef::name);
+    const auto file = found == model->files.end() ? protocol::FileRef() : *found;
+    if (std::ranges::count(files, file) == 0) files.push_back(file);
+  }
+  return files;
+}
+
+// Reads the files until one has the label. One that is too large or unreadable may have it.
+void find_label(Io& io, std::vector<protocol::FileRef> files, const std::string& label,
+                const std::function<void(bool)>& done) {
+  if (files.empty()) return done(false);
+  const protocol::FileRef file = files.back();
+  files.pop_back();
+  if (file.bytes > protocol::kPartBytes) return done(true);
+  const auto search = [&io, files, label, done](const Result<Blob>& text) {
+    if (!text) return done(true);
+    const auto labels = answer::parse_labels(std::string(text->text()));
+    if (home_assistant::missing_labels(label, labels).empty()) return done(true);
+    find_label(io, files, label, done);
+  };
+  if (file.bytes == 0) return search(Blob());
+  io.read(file_part_key(file.digest, 0), search);
 }
 
 }  // namespace
@@ -122,7 +159,24 @@ void CameraEvents::trim() {
   if (!keys.empty()) io_.erase(std::move(keys));
 }
 
-std::string CameraEvents::list(const Question& question) const {
+void CameraEvents::list(const Question& question, const ClientRecords& records,
+                        const Replier& reply) const {
+  if (!question.name.empty() && !records.cameras().contains(question.name) &&
+      std::ranges::find(entries_, question.name, &Entry::camera) == entries_.end()) {
+    return reply(
+        Error{ErrorKind::not_found, "no camera is called '" + printable(question.name) + "'"});
+  }
+  const std::string label = lower_case(question.label);
+  const auto is_labelled = [&](const Entry& entry) { return has_label(entry.label, label); };
+  if (label.empty() || std::ranges::any_of(entries_, is_labelled)) return reply(page(question));
+  find_label(io_, label_files(s_, records), label, [this, question, reply](bool is_known) {
+    if (is_known) return reply(page(question));
+    reply(Error{ErrorKind::not_found,
+                "no camera's model has the label '" + printable(question.label) + "'"});
+  });
+}
+
+std::string CameraEvents::page(const Question& question) const {
   const std::string label = lower_case(question.label);
   const auto is_wanted = [&](const Entry& entry) {
     return entry.sequence < question.before &&

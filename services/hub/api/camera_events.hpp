@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/protocol/client.hpp"
+#include "services/hub/api/client_records.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/state/state.hpp"
 #include "services/hub/storage/restore.hpp"
@@ -20,8 +21,9 @@ class CameraEvents {
   void put(const Peer& peer, const protocol::PutEvents& put, bool is_defined);
   void forget_scene(const std::string& camera);
 
-  // The queries `events`, `event_picture` and `scene`.
-  [[nodiscard]] std::string list(const Question& question) const;
+  // The queries `events`, `event_picture` and `scene`. The first fails for a camera or label that
+  // neither the stored events nor the cameras in `records` have.
+  void list(const Question& question, const ClientRecords& records, const Replier& reply) const;
   void read_picture(const std::string& id, const Replier& reply) const;
   void read_scene(const std::string& camera, const Replier& reply) const;
 
@@ -36,6 +38,7 @@ class CameraEvents {
     std::string record;
   };
   static std::optional<Entry> parse_entry(std::string record);
+  [[nodiscard]] std::string page(const Question& question) const;
   void add(Entry entry);
   void trim();
 

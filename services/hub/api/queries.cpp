@@ -63,6 +63,7 @@ json records_json(const Api& api, const std::string& known_revision) {
              {"home_assistant_births", api.home_assistant.births()},
              {"capabilities", protocol::hub_capabilities().names},
              {"machine", api.state.config.machine},
+             {"max_image_bytes", api.state.config.max_image_bytes},
              {"event_pictures", api.state.config.store_event_pictures}};
   const std::string revision = digest_of(api.records.digest().hex() + dump(reply)).hex();
   if (revision == known_revision) return {{"revision", revision}};
@@ -81,7 +82,7 @@ void answer_question(const Api& api, const Question& question, const Replier& re
   if (question.what == "profile" || question.what == "samples") {
     return answer_of_profile(api.io, question, reply);
   }
-  if (question.what == "events") return reply(api.events.list(question));
+  if (question.what == "events") return api.events.list(question, api.records, reply);
   if (question.what == "event_picture") return api.events.read_picture(question.name, reply);
   if (question.what == "scene") return api.events.read_scene(question.name, reply);
   if (question.what == "pictures") return answer_of_pictures(s, question, reply);

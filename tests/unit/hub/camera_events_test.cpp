@@ -64,6 +64,35 @@ TEST_F(EventHistory, FiltersAndPagesNewestFirst) {
   EXPECT_EQ(ask({{"what", "events"}, {"since_unix_ms", "1h"}})["kind"], "invalid");
 }
 
+TEST_F(EventHistory, NamesACameraOrLabelThatNeitherEventsNorCamerasHave) {
+  const auto error_for = [&](const char* key, const char* value) {
+    return ask({{"what", "events"}, {key, value}}).value("error", "");
+  };
+  const auto add_camera = [&](const std::string& name, const std::string& labels) {
+    std::vector<protocol::FileRef> files;
+    const auto add_file = [&](const char* file, const std::string& text) {
+      files.push_back({file, text.size(), digest_of(std::string_view(text))});
+      w.request(protocol::PartPut{files.back().digest, text.size(), 0, Blob::copy_of(text)});
+    };
+    add_file("model.onnx", name);
+    if (!labels.empty()) add_file("labels.txt", labels);
+    w.request(protocol::Deploy{1, ModelName(name), files, ""});
+    w.request(protocol::PutRecord{1, "camera/" + name, json{{"model", name}}.dump()});
+  };
+  put({event(1)});
+  w.request(protocol::PutRecord{1, "camera/damaged", "[1"});
+  EXPECT_EQ(error_for("name", "yard"), "no camera is called 'yard'");
+  EXPECT_EQ(error_for("label", "Cat"), "no camera's model has the label 'Cat'");
+  add_camera("yard", "dog\ntabby, cat");
+  add_camera("street", "car");
+  EXPECT_EQ(error_for("name", "yard"), "");
+  for (const char* label : {"person", "Cat", "car"}) EXPECT_EQ(error_for("label", label), "");
+  EXPECT_EQ(error_for("label", "7"), "no camera's model has the label '7'");
+  add_camera("shed", "");
+  EXPECT_EQ(error_for("label", "7"), "");
+  EXPECT_EQ(error_for("label", "cow"), "no camera's model has the label 'cow'");
+}
+
 TEST_F(EventHistory, AnAcknowledgedEventSurvivesAPowerCutAndIsStoredOnce) {
   put({event(1), event(1)});
   ASSERT_TRUE(std::holds_alternative<protocol::Reply>(w.to_client.back()));
