@@ -1,5 +1,8 @@
 #include "services/gateway/shell.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <thread>
 
 #include "common/certs/certs.hpp"
@@ -79,7 +82,9 @@ class Shell {
     health["api"] = options_.http_port != 0 || options_.zmq_port != 0;
     const std::string problem =
         port_problem_.empty() ? health_.problem(runtime::now().steady) : port_problem_;
-    health["problem"] = problem.empty() ? fleet_.problem() : problem;
+    std::vector<std::string> problems = fleet_.problems();
+    if (!problem.empty()) problems.push_back(problem);
+    health["problem"] = fmt::format("{}", fmt::join(problems, "; "));
     if (options_.zmq_port != 0) health["zmq"] = health_.zmq_counts();
   }
 

@@ -74,13 +74,18 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
   return sent_heartbeat_ = std::move(heartbeat);
 }
 
-std::string Fleet::problem() const {
+std::vector<std::string> Fleet::problems() const {
+  std::vector<std::string> problems;
+  if (std::string loss = recorder_.problem(); !loss.empty()) problems.push_back(std::move(loss));
   const bool is_blocked = std::ranges::any_of(feeds_, [this](const auto& feed) {
     return client_.was_refused(camera_topic(feed.first, "events"));
   });
-  return is_blocked ? "the broker's access list blocks hyps/camera/+/events; run `sudo hyps certs "
-                      "upgrade` on the broker's machine, or deploy/secure.sh for containers"
-                    : "";
+  if (is_blocked) {
+    problems.emplace_back(
+        "the broker's access list blocks hyps/camera/+/events; run `sudo hyps certs "
+        "upgrade` on the broker's machine, or deploy/secure.sh for containers");
+  }
+  return problems;
 }
 
 void Fleet::reconnected() {

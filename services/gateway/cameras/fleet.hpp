@@ -22,8 +22,8 @@ class Fleet {
   void update(const Records& records);
   // This gateway's heartbeat, if it is due, has changed, or a new gateway waits for it.
   [[nodiscard]] std::optional<Json> due_heartbeat(const Records& records);
-  // What keeps events from being published, or "".
-  [[nodiscard]] std::string problem() const;
+  // What keeps events from being published or stored.
+  [[nodiscard]] std::vector<std::string> problems() const;
 
  private:
   struct Heartbeat {

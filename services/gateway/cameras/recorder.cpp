@@ -1,15 +1,12 @@
 #include "services/gateway/cameras/recorder.hpp"
 
 #include "common/image/shrink.hpp"
-#include "common/runtime/log.hpp"
+#include "common/runtime/process.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::gateway {
 namespace {
 
-constexpr std::size_t kMaxQueuedBatches = 1000;
-constexpr std::size_t kMaxQueuedFrames = 16;
-constexpr std::size_t kMaxPicturesPerBatch = 20;
 constexpr Milliseconds kHubTimeout{3000};
 constexpr Milliseconds kRetryPause{1000};
 
@@ -42,25 +39,18 @@ void Recorder::configure(bool has_history, bool has_pictures) {
 void Recorder::add(protocol::PutEvents batch) {
   if (!has_history_) return;
   const std::lock_guard lock(mutex_);
-  if (queue_.size() == kMaxQueuedBatches) {
-    runtime::log_warn("events.dropped", {{"camera", batch.camera},
-                                         {"why", "the hub does not store them; see its status"}});
-    return;
-  }
-  std::size_t room = has_pictures_ && queue_.size() < kMaxQueuedFrames ? kMaxPicturesPerBatch : 0;
-  for (auto& event : batch.events) {
-    if (room == 0) event.jpeg = {};
-    if (!event.jpeg.empty()) --room;
-  }
-  queue_.push_back(std::move(batch));
+  queue_.push(std::move(batch), has_pictures_, runtime::now().steady);
   changed_.notify_all();
+}
+
+std::string Recorder::problem() const {
+  const std::lock_guard lock(mutex_);
+  return queue_.problem(runtime::now().steady);
 }
 
 std::string Recorder::scene_of(const std::string& camera, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  for (auto at = queue_.rbegin(); at != queue_.rend(); ++at) {
-    if (at->camera == camera) return at->scene;
-  }
+  if (auto scene = queue_.scene_of(camera)) return std::move(*scene);
   lock.unlock();
   // Results matter more than not repeating an event, so this gives up on a slow hub.
   for (int tries = 2; tries > 0 && has_history_ && !stop.stop_requested();) {
@@ -80,7 +70,12 @@ bool Recorder::send(protocol::PutEvents& batch) {
   if (!has_history_) return true;
   if (!client_.is_hub_online()) return false;
   const auto reply = client_.request(batch, kHubTimeout);
-  if (reply || reply.error().kind == ErrorKind::invalid) return true;
+  if (reply) return true;
+  if (reply.error().kind == ErrorKind::invalid) {
+    const std::lock_guard lock(mutex_);
+    queue_.note_loss(batch, reply.error().message, runtime::now().steady);
+    return true;
+  }
   if (reply.error().kind == ErrorKind::io) {  // The hub may have room for the events alone.
     for (auto& event : batch.events) event.jpeg = {};
   }
@@ -100,7 +95,7 @@ void Recorder::run(const std::stop_token& stop) {
       if (stop.stop_requested()) return;
     }
     lock.lock();
-    queue_.pop_front();
+    queue_.pop();
   }
 }
 

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "common/client/client.hpp"
+#include "services/gateway/cameras/event_queue.hpp"
 
 namespace hyps::gateway {
 
@@ -19,6 +20,8 @@ class Recorder {
   std::string scene_of(const std::string& camera, const std::stop_token& stop);
   // Whether the hub has a history, and whether that has pictures.
   void configure(bool has_history, bool has_pictures);
+  // Describes the events that were recently lost, or is empty.
+  [[nodiscard]] std::string problem() const;
 
  private:
   void run(const std::stop_token& stop);
@@ -28,9 +31,9 @@ class Recorder {
   client::Client& client_;
   std::atomic<bool> has_history_ = false;
   std::atomic<bool> has_pictures_ = false;
-  std::mutex mutex_;  // Guards queue_.
+  mutable std::mutex mutex_;  // Guards queue_.
   std::condition_variable_any changed_;
-  std::deque<protocol::PutEvents> queue_;  // The first is being sent.
+  EventQueue queue_;  // The first is being sent.
   std::jthread thread_;
 };
 
