@@ -25,16 +25,16 @@ bool has_frames(const State& s) { return s.frame_load.totals(s.now.steady).asked
 
 // What keeps the cluster from serving all frames, or "".
 const char* limit_of(const State& s, const protocol::CameraReport& cameras, double computed_fps) {
-  constexpr double kServedShare = 0.9;
   constexpr double kSlowMs = 300;
   constexpr double kNotableShare = 0.3;
-  if (computed_fps + cameras.reused_fps >= kServedShare * cameras.asked_fps) return "";
+  if (computed_fps >= s.frame_load.needed_fps(s.now.steady)) return "";
   const bool is_late =
       static_cast<double>(s.lag.count()) > kSlowMs || std::ranges::any_of(s.offers, [](auto& one) {
         return one.second.offers() > 0 && one.second.round_trip_ms() > kSlowMs;
       });
   if (is_late) return s.frame_load.backlog_share() > kNotableShare ? "hub" : "link";
-  return cameras.skipping > 0 && s.frame_load.idle_share() > kNotableShare ? "decoding" : "workers";
+  if (cameras.skipping > 0 && s.frame_load.idle_share() > kNotableShare) return "decoding";
+  return computed_fps < s.frame_load.steadily_needed_fps(s.now.steady) ? "workers" : "";
 }
 
 json frames_json(const State& s) {

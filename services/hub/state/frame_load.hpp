@@ -1,6 +1,7 @@
 // How many camera frames the cluster is asked for and computes, and how busy its parts are.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <string>
 
@@ -20,6 +21,10 @@ class FrameLoad {
   // Of all gateways and publishers.
   [[nodiscard]] protocol::CameraReport totals(Milliseconds now) const;
   [[nodiscard]] double computed_fps(Milliseconds now) const { return computed_.per_second(now); }
+  // The rate to compute so that nearly all frames get a result.
+  [[nodiscard]] double needed_fps(Milliseconds now) const;
+  // Its minimum over the period that computed_fps() averages. That average trails a new camera.
+  [[nodiscard]] double steadily_needed_fps(Milliseconds now) const;
   // The share of the last seconds in which workers had no task.
   [[nodiscard]] double idle_share() const { return idle_share_; }
   // The share of the last seconds in which messages waited for the hub's thread.
@@ -37,6 +42,7 @@ class FrameLoad {
   RateMeter published_;
   RateMeter computed_;
   std::map<std::string, Report> reports_;
+  std::deque<std::pair<Milliseconds, double>> needs_;  // needed_fps(), once per second.
   double idle_share_ = 1;
   double backlog_share_ = 0;
   Milliseconds late_until_{0};

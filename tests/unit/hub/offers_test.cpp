@@ -99,8 +99,7 @@ TEST_F(Offers, TheStatusSaysWhatLimitsTheFrames) {
   EXPECT_EQ(frames_after({10, 0, 1}, {})["limited_by"], "decoding");
   EXPECT_EQ(frames_after({10, 0, 0}, {Milliseconds(900), false})["limited_by"], "link");
   EXPECT_EQ(frames_after({10, 0, 0}, {Milliseconds(900), true})["limited_by"], "hub");
-  watch(6, 12);
-  w.request(protocol::CameraReport{30, 1, 6});
+  watch(6, 14, [&] { w.request(protocol::CameraReport{30, 1, 6}); });
   const auto frames = w.query("status")["frames"];
   EXPECT_EQ(frames["limited_by"], "workers");
   EXPECT_EQ(frames["asked_fps"], 30);
@@ -108,6 +107,24 @@ TEST_F(Offers, TheStatusSaysWhatLimitsTheFrames) {
   EXPECT_NEAR(frames["computed_fps"], 3, 0.31);
   pass(11'000);
   EXPECT_FALSE(w.query("status").contains("frames"));
+}
+
+TEST_F(Offers, ANewCameraIsNoShortageOfWorkers) {
+  double asked_fps = 0.5;
+  std::set<std::string> limits;
+  const auto report = [&] {
+    w.request(protocol::CameraReport{asked_fps});
+    limits.insert(w.query("status")["frames"].value("limited_by", ""));
+  };
+  for (int i = 0; i < 6; ++i) {
+    report();
+    offer("door");
+    for (const std::string& source : take_permits()) submit(source);
+    pass(2000);
+  }
+  asked_fps = 2.5;
+  watch(6, 14, report);
+  EXPECT_THAT(limits, testing::ElementsAre(""));
 }
 
 TEST_F(Offers, ALateHubSparesTheSlowestWorker) {
