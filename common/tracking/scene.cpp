@@ -86,11 +86,20 @@ Detection Scene::detection_of(const Sighting& sighting, std::string label) {
 
 Scene::Events Scene::update(Json& result, double time_s, double skipped_s) {
   std::vector<Json*> found;
+  std::set<TrackId> held;
   if (result.contains("detections")) {
-    for (Json& one : result["detections"]) found.push_back(&one);
+    for (Json& one : result["detections"]) {
+      if (one.contains("reused")) {
+        held.insert(one.value("track", TrackId{0}));
+      } else {
+        found.push_back(&one);
+      }
+    }
   } else if (result.contains("top") && !result["top"].empty()) {
     found.push_back(&result["top"].at(0));
   }
+  const Sighting frame = sighting_of(Json::object(), result);
+  const Json crops = result.contains("crops") ? result["crops"] : Json();
   std::vector<Sighting> sightings;
   std::vector<Detection> detections;
   for (const Json* one : found) {
@@ -101,18 +110,60 @@ Scene::Events Scene::update(Json& result, double time_s, double skipped_s) {
   // A restored object that is gone has left by now, and not when the snapshot was taken.
   if (!has_frames_) stamp_visible(result);
   has_frames_ = true;
-  const std::vector<TrackId> ids = tracker_.update(detections, time_s, skipped_s);
+  const std::vector<TrackId> ids = tracker_.update(detections, time_s, skipped_s, held);
   if (tracker_.gap_s() > kMaxCrossingGapS) {
     for (auto& [id, object] : objects_) object.sides.clear();
   }
   for (std::size_t i = ids.size(); i-- > 0;) {  // The best box of a track comes last.
     if (ids[i] == 0) continue;
     const Track& track = *std::ranges::lower_bound(tracker_.tracks(), ids[i], {}, &Track::id);
-    objects_[track.id].latest = sightings[i];
+    Object& object = objects_[track.id];
+    object.latest = sightings[i];
+    if (const auto& box = object.latest.box; box && found[i]->contains("then")) {
+      object.readings.add((*found[i])["then"], *box, object.latest.score, crops);
+    }
     (*found[i])["track"] = track.id;
     if (track.is_confirmed) (*found[i])["track_label"] = track.label;
   }
+  for (auto& [id, object] : objects_) {
+    if (!held.contains(id)) continue;
+    object.latest.time_s = frame.time_s;
+    object.latest.captured_unix_ms = frame.captured_unix_ms;
+  }
+  show_readings(result);
   return reconcile();
+}
+
+void Scene::show_readings(Json& result) const {
+  if (!result.contains("detections")) return;
+  for (Json& found : result["detections"]) {
+    const auto object = objects_.find(found.value("track", TrackId{0}));
+    if (object == objects_.end()) continue;
+    Json then = object->second.readings.best(object->second.latest.box.value_or(Box()));
+    found.erase("then");
+    if (!then.is_null()) found["then"] = std::move(then);
+  }
+}
+
+void Scene::forget_readings() {
+  for (auto& [id, object] : objects_) object.readings = {};
+}
+
+Scene::Outlook Scene::outlook(double time_s) const {
+  Outlook outlook;
+  if (!has_frames_) return outlook;
+  for (const Track& track : tracker_.tracks()) {
+    const Object& object = objects_.at(track.id);
+    if (!object.latest.box) continue;
+    const double aspect = object.latest.image[0] / object.latest.image[1];
+    const Box box = track.expected_box(time_s);
+    const Box expected{box.x1 / aspect, box.y1, box.x2 / aspect, box.y2};
+    if (!track.is_confirmed || !track.is_stationary() || track.misses > 0) {
+      outlook.unsettled.push_back(expected);
+    }
+    if (object.readings.suffice(*object.latest.box)) outlook.known.push_back(expected);
+  }
+  return outlook;
 }
 
 Scene::Events Scene::hold(const Json& result, double time_s) {
@@ -151,7 +202,10 @@ Scene::Events Scene::reconcile() {
   for (const Track& track : tracker_.tracks()) {
     Object& object = objects_[track.id];
     if (track.is_confirmed) {
-      if (object.label != track.label) move_to({}, track.id, object, events);
+      if (object.label != track.label) {
+        move_to({}, track.id, object, events);
+        if (!object.label.empty()) object.readings.renew();  // Other second models may apply now.
+      }
       object.label = track.label;
       move_to(places_of(track, object), track.id, object, events);
       const bool was_stationary = std::exchange(object.is_stationary, track.is_stationary());
@@ -221,6 +275,9 @@ Json Scene::event_of(const char* kind, TrackId id, const Object& object) {
                 {"id", options_.id_prefix + std::to_string(++events_)},
                 {"track", id},
                 {"label", object.label}});
+  if (Json then = object.readings.best(object.latest.box.value_or(Box())); !then.is_null()) {
+    event["then"] = std::move(then);
+  }
   return event;
 }
 

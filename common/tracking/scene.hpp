@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
+#include "common/tracking/readings.hpp"
 #include "common/tracking/regions.hpp"
 #include "common/tracking/tracker.hpp"
 
@@ -26,16 +27,25 @@ class Scene {
     std::function<bool(const Json&)> is_weak = {};  // See Detection::is_weak.
     std::string view = {};  // Objects from a snapshot of another view leave at once.
   };
+  // Where the tracks are expected in a frame, in fractions of its width and height.
+  struct Outlook {
+    std::vector<Box> unsettled;  // They are unconfirmed, moving or missed.
+    std::vector<Box> known;      // They need no more results of second models.
+  };
 
   explicit Scene(Options options) : options_(std::move(options)), tracker_(options_.confirm) {}
 
   // Adds `track` to the detections or the best class of a result, and `track_label` if the track is
-  // confirmed. Events copy the result's `time_s` and `captured_unix_ms`. Throws Json::exception for
-  // a malformed result, before anything has changed.
+  // confirmed. A detection's `then` becomes the best of its track. One that has `reused` is a copy
+  // from the previous result, and only holds its track. Events copy the result's `time_s` and
+  // `captured_unix_ms`. Throws Json::exception for a malformed result, before anything has changed.
   Events update(Json& result, double time_s, double skipped_s = 0);
   // These are as in Tracker. `result` has the times of the unchanged frame.
   Events hold(const Json& result, double time_s);
   [[nodiscard]] bool needs_frames() const { return tracker_.needs_frames(); }
+  [[nodiscard]] Outlook outlook(double time_s) const;
+  // The second models have changed.
+  void forget_readings();
   // The video has ended. Objects that its last frame shows do not leave.
   Events finish();
 
@@ -63,11 +73,13 @@ class Scene {
     // By line, its latest foot point that was clearly on one side.
     std::map<std::string, Point> sides;
     bool is_stationary = false;
+    Readings readings = {};
   };
 
   static Sighting sighting_of(const Json& found, const Json& result);
   static Json json_of(const Sighting& sighting);
   static Detection detection_of(const Sighting& sighting, std::string label);
+  void show_readings(Json& result) const;
   void stamp_visible(const Json& result);
   Events reconcile();
   [[nodiscard]] std::set<Place> places_of(const Track& track, const Object& object) const;

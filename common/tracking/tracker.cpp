@@ -93,6 +93,12 @@ void move(Track& track, const Detection& detection, double time_s) {
   track.misses = 0;
 }
 
+void stay(Track& track, double time_s) {
+  if (track.misses > 0) return;
+  track.seen_s = std::max(track.seen_s, time_s);
+  if (track.is_stationary()) track.motion.stop();
+}
+
 }  // namespace
 
 Track::Track(TrackId number, const Detection& first, double time_s)
@@ -107,8 +113,10 @@ Track::Track(TrackId number, const Detection& first, double time_s)
 
 bool Track::is_stationary() const { return !latest.is_class && seen_s - arrived_s >= kStationaryS; }
 
+Box Track::expected_box(double time_s) const { return prediction_of(*this, time_s).box(); }
+
 std::vector<TrackId> Tracker::update(std::span<const Detection> detections, double time_s,
-                                     double skipped_s) {
+                                     double skipped_s, const std::set<TrackId>& held) {
   begin_frame(time_s, skipped_s);
   const std::vector<std::size_t> originals = originals_of(detections);
   std::vector<MotionModel::Measurement> boxes;
@@ -116,6 +124,10 @@ std::vector<TrackId> Tracker::update(std::span<const Detection> detections, doub
   std::vector<double> costs;
   costs.reserve(tracks_.size() * detections.size());
   for (const Track& track : tracks_) {
+    if (held.contains(track.id)) {
+      costs.resize(costs.size() + detections.size());
+      continue;
+    }
     const MotionModel prediction = prediction_of(track, time_s);
     const double weight = track.is_confirmed ? 1 : kUnconfirmedWeight;
     for (std::size_t i = 0; i < detections.size(); ++i) {
@@ -142,7 +154,11 @@ std::vector<TrackId> Tracker::update(std::span<const Detection> detections, doub
     if (!detection.is_weak) vote(tracks_[*match], detection);
   }
   for (std::size_t i = 0; i < is_seen.size(); ++i) {
-    if (!is_seen[i] && tracks_[i].misses++ == 0) tracks_[i].missed_s = time_s;
+    if (held.contains(tracks_[i].id)) {
+      stay(tracks_[i], time_s);
+    } else if (!is_seen[i] && tracks_[i].misses++ == 0) {
+      tracks_[i].missed_s = time_s;
+    }
   }
   expire(time_s);
   return ids;
@@ -186,11 +202,7 @@ void Tracker::vote(Track& track, const Detection& detection) const {
 
 void Tracker::hold(double time_s) {
   if (!frame_s_) return;
-  for (Track& track : tracks_) {
-    if (track.misses > 0) continue;
-    track.seen_s = std::max(track.seen_s, time_s);
-    if (track.is_stationary()) track.motion.stop();
-  }
+  for (Track& track : tracks_) stay(track, time_s);
   expire(time_s);
 }
 

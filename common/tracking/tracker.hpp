@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -31,6 +32,7 @@ struct Track {
   Track(TrackId number, const Detection& first, double time_s);
   // It has stayed in one place for some seconds.
   [[nodiscard]] bool is_stationary() const;
+  [[nodiscard]] Box expected_box(double time_s) const;
 
   TrackId id;
   std::string label;  // By vote.
@@ -55,9 +57,10 @@ class Tracker {
   explicit Tracker(int confirm, TrackId next_id = 1) : confirm_(confirm), next_id_(next_id) {}
 
   // Takes a computed frame's detections, best first. Returns the track of each, or 0. `skipped_s`
-  // is the time of the latest earlier frame that did not need to be computed.
+  // is the time of the latest earlier frame that did not need to be computed. The `held` tracks are
+  // in a part of the frame that is unchanged and was not computed; they are neither hit nor missed.
   std::vector<TrackId> update(std::span<const Detection> detections, double time_s,
-                              double skipped_s = 0);
+                              double skipped_s = 0, const std::set<TrackId>& held = {});
   // A frame shows the same scene as the latest computed one.
   void hold(double time_s);
   // Continues a confirmed track of an earlier tracker. REQUIRES: no frame has been taken.
