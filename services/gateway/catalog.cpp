@@ -44,9 +44,13 @@ Error malformed(const std::string& model) {
   return {ErrorKind::corrupt, "the description of " + model + " is malformed; deploy it again"};
 }
 
-Result<Model> read_model(client::Client& client, const Json& reply) {
-  Model model;
-  model.name = reply.at("name");
+std::string deployment_of(const Json& reply) {
+  const Json parts =
+      Json::array({reply.at("files"), reply.value("windows", Json()), reply.value("then", Json())});
+  return digest_of(to_text(parts)).hex();
+}
+
+Status read_tensors(client::Client& client, const Json& reply, Model& model) {
   HYPS_TRY(const auto plan, partition::plan_from_json(to_text(reply.at("plan_json"))));
   HYPS_CHECK(partition::check(plan));
   model.inputs = whole_tensors(plan.partitions.front().outputs);
@@ -60,13 +64,22 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
     }
     model.inputs.push_back({input.at("name"), type, input.at("shape").get<cnn::Shape>()});
   }
+  return {};
+}
+
+Result<Model> read_model(client::Client& client, const Json& reply) {
+  Model model;
+  model.name = reply.at("name");
+  model.deployment = deployment_of(reply);
+  model.has_regions = reply.contains("windows") || reply.contains("then");
+  if (!model.has_regions) HYPS_CHECK(read_tensors(client, reply, model));
   const Json& files = reply.at("files");
   HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));
   model.labels = answer::parse_labels(labels);
   HYPS_TRY(const std::string yaml, download_settings(client, files));
   model.layout = setting_in(yaml, "detector");
-  model.letterboxes =
-      setting_in(yaml, "resize") == "letterbox" && setting_in(yaml, "layout") == "nchw";
+  model.letterboxes = !model.has_regions && setting_in(yaml, "resize") == "letterbox" &&
+                      setting_in(yaml, "layout") == "nchw";
   model.task = setting_in(yaml, "task");
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
     parse_json(shape).get_to(model.keypoints);
@@ -89,8 +102,9 @@ Result<bool> is_detector(client::Client& client, const std::string& name) {
 Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
   HYPS_TRY(const Json reply, client_.query("model", name, kQueryTimeout));
   try {
-    Entry entry{reply.at("files"), text_in(reply, "revision"), nullptr, {}, runtime::now().steady};
-    if (entry.files == old.files) entry.model = std::move(old.model);
+    Entry entry{text_in(reply, "revision"), nullptr, {}, runtime::now().steady};
+    if (old.model && old.model->deployment == deployment_of(reply))
+      entry.model = std::move(old.model);
     if (!entry.model && !reply.at("plan_json").is_null()) {
       HYPS_TRY(Model model, read_model(client_, reply));
       entry.model = std::make_shared<Model>(std::move(model));

@@ -27,8 +27,7 @@ class Catalog {
 
  private:
   struct Entry {
-    Json files;            // They identify the deployment.
-    std::string revision;  // So does this, in the list of models. A hub before 0.4.0 has none.
+    std::string revision;  // It identifies the files in the list of models, since 0.4.0.
     std::shared_ptr<const Model> model;
     Status availability;
     Milliseconds fetched_at{0};

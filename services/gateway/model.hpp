@@ -17,6 +17,8 @@ struct Model {
   std::string task;    // Empty for the default.
   std::vector<int> keypoints;
   bool letterboxes = false;
+  bool has_regions = false;     // It has windows or second models, and no `inputs` or `outputs`.
+  std::string deployment = {};  // It changes with the model's files, windows and second models.
 };
 
 }  // namespace hyps::gateway

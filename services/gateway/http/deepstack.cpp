@@ -47,19 +47,24 @@ Json detection_reply(const Json& result, double min_confidence) {
                            {"y_min", pixel(1)},
                            {"x_max", pixel(2)},
                            {"y_max", pixel(3)}});
+    if (found.contains("then")) predictions.back()["then"] = found["then"];
   }
   const Json& ms = result.at("latency_ms");
-  return {{"success", true},
-          {"predictions", predictions},
-          {"count", predictions.size()},
-          {"message", ""},
-          {"command", "detect"},
-          {"moduleId", result.at("model")},
-          {"executionProvider", "CPU"},
-          {"canUseGPU", false},
-          {"inferenceMs", ms},
-          {"processMs", ms},
-          {"analysisRoundTripMs", ms}};
+  Json reply{{"success", true},
+             {"predictions", predictions},
+             {"count", predictions.size()},
+             {"message", ""},
+             {"command", "detect"},
+             {"moduleId", result.at("model")},
+             {"executionProvider", "CPU"},
+             {"canUseGPU", false},
+             {"inferenceMs", ms},
+             {"processMs", ms},
+             {"analysisRoundTripMs", ms}};
+  for (const char* key : {"windows", "crops"}) {
+    if (result.contains(key)) reply[key] = result[key];
+  }
+  return reply;
 }
 
 }  // namespace hyps::gateway

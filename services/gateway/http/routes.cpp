@@ -69,9 +69,15 @@ Result<http::Reply> Api::kserve(const Call& call, std::vector<std::string> path)
   const bool has_version = path.size() >= 5 && path[3] == "versions" && path[4] == "1";
   path.erase(path.begin(), path.begin() + (has_version ? 5 : 3));
   const std::string action = fmt::format("{} /{}", call.request.method, fmt::join(path, "/"));
+  if (action == "GET /ready") return json_reply({{"name", model->name}, {"ready", true}});
+  if (model->has_regions) {
+    return invalid(
+        fmt::format("{0} has windows or second models, and so no raw tensors; POST an image to "
+                    "/v1/models/{0}/infer, or deploy the model under another name without them",
+                    model->name));
+  }
   if (action == "GET /") return json_reply(model_metadata(*model));
   if (action == "GET /config") return json_reply(model_configuration(*model));
-  if (action == "GET /ready") return json_reply({{"name", model->name}, {"ready", true}});
   if (action != "POST /infer") return no_route(call.request);
 
   std::unique_lock parsing(parser_mutex_);

@@ -237,6 +237,16 @@ TEST(DeepStack, ReturnsAtMostTwentyPredictions) {
   EXPECT_EQ(detection_reply(result, 0.5)["predictions"].size(), 20U);
 }
 
+TEST(DeepStack, PassesOnTheResultsOfSecondModels) {
+  Json result = person_at(50, 50);
+  result["detections"][0]["then"]["reader"]["text"] = "AB123";
+  result["crops"]["reader"]["omitted"] = 2;
+  Json reply = detection_reply(result, 0.5);
+  EXPECT_EQ(reply["predictions"][0]["then"]["reader"]["text"], "AB123");
+  EXPECT_EQ(reply["crops"], result["crops"]);
+  EXPECT_FALSE(reply.contains("windows"));
+}
+
 TEST(DeepStack, FormsKeepAnyBytesAndRefuseTruncation) {
   const std::string type = "multipart/form-data; boundary=\"xy\"";
   Random random(1);
