@@ -35,6 +35,7 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
     records.hub_takes_offers = hub.has(protocol::capability::kOffers);
     records.hub_keeps_events = hub.has(protocol::capability::kEvents);
     records.hub_keeps_event_pictures = reply->value("event_pictures", false);
+    records.max_image_bytes = reply->value("max_image_bytes", std::int64_t{0});
     reply->at("home_assistant").get_to(records.sensors);
     records.home_assistant_births = reply->value("home_assistant_births", std::uint64_t{0});
     for (const auto& [key, text] : reply->at("records").items()) {

@@ -23,6 +23,7 @@ struct Records {
   bool hub_takes_offers = false;
   bool hub_keeps_events = false;
   bool hub_keeps_event_pictures = false;
+  std::int64_t max_image_bytes = 0;
   std::uint64_t home_assistant_births = 0;  // On a custom topic.
 };
 

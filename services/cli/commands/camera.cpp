@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <iostream>
+#include <limits>
 
 #include "common/base/printable.hpp"
 #include "common/runtime/process.hpp"
@@ -23,11 +24,14 @@ namespace {
 using Cameras = std::map<std::string, gateway::Camera>;
 using CameraStates = std::map<std::string, nlohmann::json>;
 
+constexpr int kNoSize = std::numeric_limits<int>::min();
+
 struct CameraOptions {
   gateway::Camera camera;
   RegionOptions regions;
   std::vector<std::string> thresholds;
   std::string motion;  // "on", "off", or empty for the default.
+  int size = kNoSize;
   bool no_wait = false;
 };
 
@@ -120,6 +124,8 @@ Result<gateway::Camera> camera_of(const CameraOptions& options) {
   HYPS_CHECK(video::check_password(camera.url));
   HYPS_TRY(const video::Kind kind, video::kind_of(camera.url));
   camera.asks_for_mjpeg = kind == video::Kind::device;
+  camera.has_fixed_size = options.size != kNoSize;
+  if (camera.has_fixed_size) camera.max_side = options.size;
   if (camera.display_name.empty()) camera.display_name = camera.name;
   HYPS_CHECK(options.regions.read(camera.zones, camera.lines));
   for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
@@ -245,9 +251,9 @@ void add_camera(Cli& cli) {
   adding.option("--display-name", &camera.display_name,
                 "Name on the dashboard and in Home Assistant");
   adding.option("--rotate", &camera.rotation, "Clockwise rotation: 0, 90, 180 or 270");
-  adding
-      .option("--size", &camera.max_side, "Scale frames down to at most this many pixels per side")
-      .show_default();
+  adding.option("--size", &options->size,
+                "Scale frames down to at most this many pixels per side [1280; up to 4096 for a "
+                "model with --windows or --then]");
   options->regions.declare(adding);
   camera.confirm = tracking::kDefaultConfirm;
   adding

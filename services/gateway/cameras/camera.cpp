@@ -47,6 +47,7 @@ void to_json(Json& json, const Camera& camera) {
   if (camera.asks_for_mjpeg) json["mjpeg"] = true;
   if (!camera.lines.empty()) json["lines"] = camera.lines;
   if (camera.confirm != 1) json["confirm"] = camera.confirm;
+  if (camera.has_fixed_size) json["fixed_size"] = true;
 }
 
 void from_json(const Json& json, Camera& camera) {
@@ -58,6 +59,7 @@ void from_json(const Json& json, Camera& camera) {
   camera.asks_for_mjpeg = json.value("mjpeg", false);
   camera.lines = json.value("lines", camera.lines);
   camera.confirm = json.value("confirm", camera.confirm);
+  camera.has_fixed_size = json.value("fixed_size", false);
 }
 
 Status check(const Camera& camera) {
@@ -74,7 +76,7 @@ Status check(const Camera& camera) {
   if (camera.rotation % 90 != 0 || camera.rotation < 0 || camera.rotation > 270) {
     return invalid("--rotate must be 0, 90, 180 or 270");
   }
-  if (camera.max_side < 32 || camera.max_side > 4096) {
+  if (camera.max_side < 32 || camera.max_side > kMaxFrameSide) {
     return invalid("--size must be from 32 to 4096");
   }
   if (!is_fraction(camera.sensitivity)) return invalid("--sensitivity must be from 0 to 1");
@@ -102,6 +104,7 @@ Json public_json(const Camera& camera) {
   Json json = camera;
   json["url"] = video::redacted(camera.url);
   json.erase("mjpeg");
+  json.erase("fixed_size");
   return json;
 }
 

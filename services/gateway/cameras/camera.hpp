@@ -11,6 +11,8 @@
 namespace hyps::gateway {
 
 inline constexpr const char* kCameraRecords = "camera/";
+inline constexpr int kDefaultFrameSide = 1280;
+inline constexpr int kMaxFrameSide = 4096;
 
 struct Camera {
   std::string name;
@@ -20,7 +22,7 @@ struct Camera {
   std::string gateway;  // Empty for any.
   double fps = 5;
   int rotation = 0;
-  int max_side = 1280;
+  int max_side = kDefaultFrameSide;
   tracking::Zones zones;                     // They refer to the rotated frame.
   std::map<std::string, double> thresholds;  // By label, in lower case.
   std::string revision;                      // Changes with every `hyps camera add`.
@@ -30,11 +32,12 @@ struct Camera {
   // field of view, and with it the meaning of the zones.
   bool asks_for_mjpeg = false;
   tracking::Lines lines = {};
-  int confirm = 1;  // The frames needed to confirm an object. It is 1 before 0.4.0.
+  int confirm = 1;              // The frames needed to confirm an object. It is 1 before 0.4.0.
+  bool has_fixed_size = false;  // `max_side` was asked for, so it holds for every model.
   bool operator==(const Camera&) const = default;
 };
-// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines` and
-// `confirm` only if they differ from the above.
+// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines`,
+// `confirm` and `fixed_size` only if they differ from the above.
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <cmath>
-#include <condition_variable>
 #include <cstdlib>
 
 #include "common/base/random.hpp"
@@ -31,7 +30,6 @@ video::Source source_of(const Camera& camera) {
           .is_live = true,
           .fps = camera.fps,
           .rotation = camera.rotation,
-          .max_side = camera.max_side,
           .asks_for_mjpeg = camera.asks_for_mjpeg,
           .is_sandboxed = folder != nullptr && std::string_view(folder) == "/run/hyps-gateway"};
 }
@@ -89,12 +87,14 @@ void Feed::on_outcome(Json outcome) {
       sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
   if (!sent) return step(Monitor::Outcome{std::move(outcome)});
   outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
-  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s, sent->skipped_s});
+  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s, sent->skipped_s,
+                        sent->areas});
 }
 
 void Feed::on_permit(const protocol::FramePermit& permit) {
   const std::lock_guard lock(mutex_);
   budget_.on_permit(permit.idle_share, permit.mean_fps);
+  sampler_.set_focus(monitor_.focus(captured_s_));
   execute(sampler_.on_permit(steady_now()));
 }
 
@@ -110,8 +110,10 @@ void Feed::rediscover() {
   step(Monitor::Rediscover{});
 }
 
-void Feed::tick(Monitor::Tick tick, protocol::CameraReport& report) {
+void Feed::tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report) {
   const std::lock_guard lock(mutex_);
+  max_side_ = max_side;
+  ticked_.notify_all();
   if (!tick.cluster_problem.empty()) budget_.on_outage();
   tick.decoding = budget_.decoding();
   step(tick);
@@ -142,8 +144,9 @@ void Feed::step(const Monitor::Event& event) {
 void Feed::supervise(const std::stop_token& stop) {
   {
     const std::string scene = recorder_.scene_of(camera_.name, stop);
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     monitor_.restore(scene);
+    if (!ticked_.wait(lock, stop, [this] { return max_side_ > 0; })) return;
   }
   video::Source source = source_of(camera_);
   Milliseconds delay = kFirstRetry;
@@ -169,6 +172,7 @@ void Feed::supervise(const std::stop_token& stop) {
 Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   budget_.start();
+  source.max_side = max_side_;
   source.only_key_frames = has_only_key_frames(budget_.decoding());
   source.only_reference_frames = budget_.decoding() == Decoding::reference_frames;
   lock.unlock();
@@ -200,6 +204,7 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
       if (budget_.is_lagging()) budget_.on_probe(decoder.is_idle(), now);
       probe_at = now + (budget_.is_lagging() ? kProbePeriod : kStopCheckPeriod);
     }
+    if (source.max_side != max_side_) return {};
     if (budget_.needs_restart()) {
       runtime::log_info("camera.decoding",
                         {{"camera", camera_.name}, {"frames", to_string(budget_.decoding())}});
@@ -229,6 +234,8 @@ void Feed::on_frame(video::Frame frame, double cpu_s, bool has_budget) {
   const auto hub = !is_online || client_.is_queued(last_job_) ? Sampler::Hub::unreachable
                    : hub_takes_offers_                        ? Sampler::Hub::with_offers
                                                               : Sampler::Hub::without_offers;
+  captured_s_ = frame.captured_s;
+  sampler_.set_focus(monitor_.focus(captured_s_));
   const Sampler::Effects effects =
       sampler_.on_frame(frame, hub, steady_now(), monitor_.needs_frames());
   if (has_budget) budget_.on_frame(frame, effects.is_wanted && is_online, cpu_s, steady_now());

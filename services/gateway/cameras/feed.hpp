@@ -2,6 +2,7 @@
 // camera's pure cores. Thread-safe.
 #pragma once
 
+#include <condition_variable>
 #include <mutex>
 #include <thread>
 
@@ -25,7 +26,8 @@ class Feed {
   void on_reconnect();
   void rediscover();
   // Publishes the camera's state, and adds its rates to the report. Call it once per second.
-  void tick(Monitor::Tick tick, protocol::CameraReport& report);
+  // Decoding begins at the first call, and restarts if `max_side` changes.
+  void tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report);
   [[nodiscard]] int cost();
   [[nodiscard]] Json health();
 
@@ -48,11 +50,14 @@ class Feed {
   const Camera camera_;
   const Milliseconds timeout_;
   const std::atomic<bool>& hub_takes_offers_;
-  std::mutex mutex_;  // Guards the next four.
+  std::mutex mutex_;  // Guards the next six.
   Monitor monitor_;
   Sampler sampler_;
   DecodeBudget budget_;
   JobId last_job_;
+  double captured_s_ = 0;  // Of the newest frame.
+  int max_side_ = 0;
+  std::condition_variable_any ticked_;
   std::jthread thread_;
 };
 

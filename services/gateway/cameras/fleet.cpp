@@ -7,6 +7,7 @@
 #include "common/base/text.hpp"
 #include "common/protocol/codec.hpp"
 #include "common/runtime/process.hpp"
+#include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -15,6 +16,27 @@ constexpr Milliseconds kHeartbeatTimeout{6000};
 constexpr Milliseconds kSettlingTime{1500};  // To hear from every gateway.
 constexpr Milliseconds kReportPeriod{1900};  // Also for heartbeats.
 constexpr Milliseconds kModelCheckPeriod{5000};
+
+Monitor::Tick tick_for(const Camera& camera, const Model& model,
+                       const std::string& watched_labels) {
+  std::string wanted = watched_labels;
+  for (const auto& threshold : camera.thresholds) wanted += "," + threshold.first;
+  Monitor::Tick tick;
+  if (const auto missing = home_assistant::missing_labels(wanted, model.labels); !missing.empty()) {
+    tick.warnings.push_back(
+        fmt::format("{} has no label '{}'; check --threshold and home_assistant_labels",
+                    camera.model, fmt::join(missing, "', '")));
+  }
+  if (!camera.zones.empty() && model.layout.empty()) {
+    tick.warnings.push_back("zones have no effect, because " + camera.model + " is not a detector");
+  }
+  if (!camera.lines.empty() && model.layout.empty()) {
+    tick.warnings.push_back("lines have no effect, because " + camera.model + " is not a detector");
+  }
+  if (model.letterboxes) tick.letterbox = model.inputs.front().shape;
+  tick.deployment = model.deployment;
+  return tick;
+}
 
 }  // namespace
 
@@ -99,9 +121,8 @@ void Fleet::update(const Records& records) {
   hub_takes_offers_ = records.hub_takes_offers;
   recorder_.configure(records.hub_keeps_events, records.hub_keeps_event_pictures);
   reconcile(records);
-  const std::string labels = records.sensors.prefix.empty() ? "" : records.sensors.labels;
   protocol::CameraReport report{.worker = WorkerId(options_.id)};
-  for (auto& [name, feed] : feeds_) feed.tick(check_model(feed.camera(), labels), report);
+  tick_feeds(records, report);
   const bool is_urgent = std::exchange(saturated_, report.saturated) != report.saturated;
   if (feeds_.empty() || !hub_takes_offers_) return;
   if (!is_urgent && runtime::now().steady < report_at_) return;
@@ -150,26 +171,25 @@ void Fleet::reconcile(const Records& records) {
   if (records.revision.empty() || records.revision != records_.revision) records_ = records;
 }
 
-Monitor::Tick Fleet::check_model(const Camera& camera, const std::string& watched_labels) {
-  const auto model = catalog_.available(camera.model, kModelCheckPeriod);
-  if (!model) return {model.error().message};
-  std::string wanted = watched_labels;
-  for (const auto& threshold : camera.thresholds) wanted += "," + threshold.first;
-  Monitor::Tick tick;
-  if (const auto missing = home_assistant::missing_labels(wanted, (*model)->labels);
-      !missing.empty()) {
-    tick.warnings.push_back(
-        fmt::format("{} has no label '{}'; check --threshold and home_assistant_labels",
-                    camera.model, fmt::join(missing, "', '")));
+void Fleet::tick_feeds(const Records& records, protocol::CameraReport& report) {
+  const std::string labels = records.sensors.prefix.empty() ? "" : records.sensors.labels;
+  std::erase_if(large_cameras_, [this](const std::string& name) { return !feeds_.contains(name); });
+  std::map<std::string, Monitor::Tick> ticks;
+  for (auto& [name, feed] : feeds_) {
+    const auto model = catalog_.available(feed.camera().model, kModelCheckPeriod);
+    ticks[name] =
+        model ? tick_for(feed.camera(), **model, labels) : Monitor::Tick{model.error().message};
+    // An outage changes no camera's size.
+    if (model) large_cameras_.erase(name);
+    if (model && (*model)->has_regions) large_cameras_.insert(name);
   }
-  if (!camera.zones.empty() && (*model)->layout.empty()) {
-    tick.warnings.push_back("zones have no effect, because " + camera.model + " is not a detector");
+  for (auto& [name, feed] : feeds_) {
+    const int side =
+        large_cameras_.contains(name)
+            ? large_frame_side(feed.camera(), large_cameras_.size(), records.max_image_bytes)
+            : feed.camera().max_side;
+    feed.tick(std::move(ticks[name]), side, report);
   }
-  if (!camera.lines.empty() && (*model)->layout.empty()) {
-    tick.warnings.push_back("lines have no effect, because " + camera.model + " is not a detector");
-  }
-  if ((*model)->letterboxes) tick.letterbox = (*model)->inputs.front().shape;
-  return tick;
 }
 
 }  // namespace hyps::gateway

@@ -33,7 +33,7 @@ class Fleet {
   };
   void take_heartbeat(const std::string& sender, const Json& json);
   void reconcile(const Records& records);
-  Monitor::Tick check_model(const Camera& camera, const std::string& watched_labels);
+  void tick_feeds(const Records& records, protocol::CameraReport& report);
 
   client::Client& client_;
   Catalog& catalog_;
@@ -42,6 +42,7 @@ class Fleet {
   std::atomic<bool> hub_takes_offers_ = false;
   Milliseconds report_at_{0};
   std::uint32_t saturated_ = 0;
+  std::set<std::string> large_cameras_;  // Their models have windows or second models.
   std::mutex mutex_;  // Guards the rest. Only update() changes feeds_, so it reads that freely.
   std::map<std::string, Heartbeat> heartbeats_;  // By the name in the topic.
   Costs costs_;  // The latest that any gateway has reported. They outlast a camera's move.

@@ -5,12 +5,14 @@
 #include <cmath>
 
 #include "common/video/address.hpp"
+#include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {
 namespace {
 
 constexpr Milliseconds kResultTimeout{30'000};
 constexpr Milliseconds kRateWindow{10'000};
+constexpr std::size_t kMaxStoredEventBytes = 4096;  // The hub refuses more.
 
 home_assistant::Device device_of(const Camera& camera) {
   home_assistant::Device device{"@camera/" + camera.name, camera.display_name, camera.model};
@@ -42,6 +44,16 @@ Json confirmed(Json result) {
     result["detections"].push_back(std::move(found));
   }
   return result;
+}
+
+Areas untracked_weak_boxes(const Camera& camera, const Json& result) {
+  Areas boxes;
+  if (!result.contains("crops")) return boxes;
+  for (const Json& found : result.at("detections")) {
+    if (found.contains("track") || reaches_threshold(camera, found)) continue;
+    boxes.push_back(fractions_of(found.at("box"), result));
+  }
+  return boxes;
 }
 
 // Suggests a smaller input if at least a quarter of this one is padding.
@@ -108,6 +120,13 @@ std::optional<protocol::PutEvents> Monitor::take_history() {
   return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), std::move(*scene)};
 }
 
+Sampler::Focus Monitor::focus(double captured_s) const {
+  if (windows_ == 0 && !result_.contains("crops")) return {};
+  Sampler::Focus focus{windows_, scene_.outlook(captured_s)};
+  focus.tracks.known.insert(focus.tracks.known.end(), ignored_.begin(), ignored_.end());
+  return focus;
+}
+
 Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
                                  const home_assistant::Settings& sensors) {
   const auto is_kept = [&](const auto& zone) { return after.zones.contains(zone.first); };
@@ -156,9 +175,15 @@ void Monitor::on(const Outcome& outcome) {
 }
 
 void Monitor::take_result(Json result, const Outcome& outcome) {
+  windows_ = count_windows(result);
+  if (result_.contains("picture") && result_["picture"] == result.value("picture", Json())) {
+    hold_skipped(camera_, detections_, outcome.areas, result);
+  }
   // A frame that has been forgotten cannot be placed in time.
   auto events = outcome.captured_s ? scene_.update(result, *outcome.captured_s, outcome.skipped_s)
                                    : tracking::Scene::Events();
+  detections_ = windows_ > 0 ? result.at("detections") : Json();
+  ignored_ = untracked_weak_boxes(camera_, result);
   result_ = filtered(camera_, std::move(result));
   if (!settings_.prefix.empty()) {
     sensor_state_ = home_assistant::state_of(camera_.confirm > 1 ? confirmed(result_) : result_);
@@ -176,8 +201,8 @@ void Monitor::publish_events(tracking::Scene::Events events) {
     event["camera"] = camera_.name;
     const bool is_of_latest = event["captured_unix_ms"] == result_["captured_unix_ms"];
     const Blob frame = event["event"] == "leave" ? Blob() : is_of_latest ? frame_ : previous_frame_;
-    unrecorded_.push_back({to_text(event), frame});
-    effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(unrecorded_.back().json)});
+    unrecorded_.push_back({to_text(tracking::abridged(event, kMaxStoredEventBytes)), frame});
+    effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_text(event))});
     if (frame.empty()) continue;
     event_frame_ = frame;
     is_event_frame_new_ = true;
@@ -202,6 +227,10 @@ void Monitor::on(const Rediscover& /*event*/) {
 void Monitor::on(const Tick& tick) {
   cluster_problem_ = tick.cluster_problem;
   decoding_ = tick.decoding;
+  if (!tick.deployment.empty()) {
+    const std::string earlier = std::exchange(deployment_, tick.deployment);
+    if (!earlier.empty() && earlier != deployment_) scene_.forget_readings();
+  }
   const std::string why = problem();
   Json state = public_json(camera_);
   state["runs_on"] = gateway_;

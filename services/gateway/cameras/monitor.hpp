@@ -13,6 +13,7 @@
 #include "common/transport/bus.hpp"
 #include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
+#include "services/gateway/cameras/sampler.hpp"
 
 namespace hyps::gateway {
 
@@ -31,7 +32,8 @@ class Monitor {
     Json json;
     Blob jpeg = {};  // The analysed frame, if it is still known.
     std::optional<double> captured_s = {};
-    double skipped_s = 0;  // See Sampler::Sent.
+    double skipped_s = 0;  // See Sampler::Sent for these two.
+    Areas areas = {};
   };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
@@ -39,6 +41,7 @@ class Monitor {
     std::vector<std::string> warnings = {};
     Decoding decoding = Decoding::all_frames;
     std::vector<std::int64_t> letterbox = {};  // The model's input shape, if it pads images.
+    std::string deployment = {};  // See Model. It is empty while the model is unavailable.
   };
   using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
@@ -52,6 +55,7 @@ class Monitor {
   // What the steps since the last call have added to the history. Events have their whole frames.
   std::optional<protocol::PutEvents> take_history();
   [[nodiscard]] bool needs_frames() const { return scene_.needs_frames(); }
+  [[nodiscard]] Sampler::Focus focus(double captured_s) const;
   void add_to(protocol::CameraReport& report) const;
   // The keys `state` and `problem` of the camera's state.
   [[nodiscard]] Json health() const;
@@ -87,7 +91,11 @@ class Monitor {
   std::string job_problem_;
   std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
   std::deque<Milliseconds> result_times_;
-  Json result_;  // The latest, filtered.
+  Json result_;      // The latest, filtered.
+  Json detections_;  // Those of the latest result, unfiltered.
+  int windows_ = 0;
+  Areas ignored_;  // Detections that are too weak for a track, and so need no crops.
+  std::string deployment_;
   RateMeter frames_;
   RateMeter computed_;
   RateMeter reused_;

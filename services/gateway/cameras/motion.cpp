@@ -2,28 +2,50 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <numeric>
 
 namespace hyps::gateway {
 namespace {
 
+using tracking::Box;
 using tracking::Point;
 
 constexpr int kThumbnailRows = 100;
 constexpr int kMaxCellSide = 256;  // A column of a cell then sums to less than 2^16.
 
-// An object's box can end a little beyond the pixels that it changes.
-bool is_near_a_zone(const Camera& camera, const Point& point) {
-  constexpr double kMargin = 0.05;
-  // An object must be followed on both sides of a line.
-  return camera.zones.empty() || !camera.lines.empty() ||
-         std::ranges::any_of(camera.zones, [&](const auto& zone) {
-           return std::ranges::all_of(std::array{0U, 1U}, [&](std::size_t axis) {
-             const auto [low, high] =
-                 std::ranges::minmax(zone.second, {}, [&](const Point& p) { return p[axis]; });
-             return point[axis] > low[axis] - kMargin && point[axis] < high[axis] + kMargin;
-           });
-         });
+bool are_comparable(const Thumbnail& a, const Thumbnail& b) {
+  return a.width == b.width && a.height == b.height && a.cell_side == b.cell_side;
+}
+
+// The centres of the watched cells that differ by more than 25 grey levels, by default.
+std::vector<Point> changed_cells(const Camera& camera, const Thumbnail& before,
+                                 const Thumbnail& after, double enough) {
+  const double min_levels = 40 - 30 * camera.sensitivity;
+  const Areas watched = watched_areas(camera);
+  std::vector<Point> centres;
+  auto old = before.cells.begin();
+  auto cell = after.cells.begin();
+  for (int y = 0; y < after.height && static_cast<double>(centres.size()) < enough; ++y) {
+    for (int x = 0; x < after.width; ++x) {
+      if (std::abs(*cell++ - *old++) <= min_levels) continue;
+      const Point centre{(x + 0.5) / after.width, (y + 0.5) / after.height};
+      const auto has_centre = [&](const Box& area) {
+        return centre[0] > area.x1 && centre[0] < area.x2 && centre[1] > area.y1 &&
+               centre[1] < area.y2;
+      };
+      if (std::ranges::any_of(watched, has_centre)) centres.push_back(centre);
+    }
+  }
+  return centres;
+}
+
+constexpr Box kNowhere{1, 1, 0, 0};
+
+// Extends the box over a point, and a margin around that.
+void cover(Box& box, const Point& point, const Point& margin) {
+  box = {std::min(box.x1, point[0] - margin[0]), std::min(box.y1, point[1] - margin[1]),
+         std::max(box.x2, point[0] + margin[0]), std::max(box.y2, point[1] + margin[1])};
 }
 
 }  // namespace
@@ -31,7 +53,7 @@ bool is_near_a_zone(const Camera& camera, const Point& point) {
 Thumbnail thumbnail_of(const image::YuvImage& frame) {
   const int shorter = std::min(frame.width, frame.height);
   const int side = std::clamp((shorter + kThumbnailRows / 2) / kThumbnailRows, 1, kMaxCellSide);
-  Thumbnail thumbnail{frame.width / side, frame.height / side, {}};
+  Thumbnail thumbnail{frame.width / side, frame.height / side, {}, side};
   const auto* row = reinterpret_cast<const std::uint8_t*>(frame.bytes.data());
   std::vector<std::uint16_t> columns(static_cast<std::size_t>(frame.width));
   for (int y = 0; y < thumbnail.height; ++y) {
@@ -47,22 +69,44 @@ Thumbnail thumbnail_of(const image::YuvImage& frame) {
   return thumbnail;
 }
 
-bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after) {
-  if (before.width != after.width || before.height != after.height) return true;
-  // By default, 0.2 % of the cells must change by more than 25 grey levels.
-  const double min_levels = 40 - 30 * camera.sensitivity;
-  const double min_share = 0.002 * std::pow(10, 1 - 2 * camera.sensitivity);
-  double missing = min_share * static_cast<double>(after.cells.size());
-  auto old = before.cells.begin();
-  auto cell = after.cells.begin();
-  for (int y = 0; y < after.height; ++y) {
-    for (int x = 0; x < after.width; ++x) {
-      if (std::abs(*cell++ - *old++) <= min_levels) continue;
-      const Point centre{(x + 0.5) / after.width, (y + 0.5) / after.height};
-      if (is_near_a_zone(camera, centre) && --missing <= 0) return true;
-    }
+bool overlaps(const Areas& areas, const Box& box) {
+  return std::ranges::any_of(areas, [&](const Box& area) { return intersection(area, box) > 0; });
+}
+
+Areas watched_areas(const Camera& camera) {
+  // An object must be followed on both sides of a line.
+  if (camera.zones.empty() || !camera.lines.empty()) return {Box{0, 0, 1, 1}};
+  // An object's box can end a little beyond the pixels that it changes.
+  constexpr Point kMargin{0.05, 0.05};
+  Areas areas;
+  for (const auto& [name, polygon] : camera.zones) {
+    Box& area = areas.emplace_back(kNowhere);
+    for (const Point& point : polygon) cover(area, point, kMargin);
   }
-  return false;
+  return areas;
+}
+
+bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after,
+                 int windows) {
+  if (!are_comparable(before, after)) return true;
+  // By default, 0.2 % of a window's cells must change.
+  const double min_share = 0.002 * std::pow(10, 1 - 2 * camera.sensitivity) / std::max(windows, 1);
+  const double enough = min_share * static_cast<double>(after.cells.size());
+  return static_cast<double>(changed_cells(camera, before, after, enough).size()) >= enough;
+}
+
+Areas changed_areas(const Camera& camera, const Thumbnail& before, const Thumbnail& after) {
+  if (!are_comparable(before, after)) return watched_areas(camera);
+  constexpr double kTilesPerSide = 8;
+  std::map<Point, Box> tiles;
+  for (const Point& centre : changed_cells(camera, before, after, HUGE_VAL)) {
+    const Point tile{std::floor(centre[0] * kTilesPerSide), std::floor(centre[1] * kTilesPerSide)};
+    cover(tiles.try_emplace(tile, kNowhere).first->second, centre,
+          {1.0 / after.width, 1.0 / after.height});
+  }
+  Areas areas;
+  for (const auto& [tile, box] : tiles) areas.push_back(box);
+  return areas;
 }
 
 }  // namespace hyps::gateway

@@ -1,4 +1,4 @@
-// Decides whether two frames of a camera show the same scene. Pure functions.
+// Decides whether and where two frames of a camera differ. Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,21 @@ struct Thumbnail {
   int width = 0;
   int height = 0;
   std::vector<std::uint8_t> cells;
+  int cell_side = 0;  // In pixels.
 };
 Thumbnail thumbnail_of(const image::YuvImage& frame);
 
-// Changes outside the camera's zones do not count, unless it has lines.
-bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after);
+using Areas = std::vector<tracking::Box>;  // In fractions of the frame's width and height.
+bool overlaps(const Areas& areas, const tracking::Box& box);
+
+// The surroundings of the camera's zones, or the whole frame if it has lines or no zones. Changes
+// elsewhere do not count.
+Areas watched_areas(const Camera& camera);
+
+// A model with several windows finds smaller objects, so a smaller change counts.
+bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after,
+                 int windows = 1);
+// At most 64 boxes that cover every changed cell.
+Areas changed_areas(const Camera& camera, const Thumbnail& before, const Thumbnail& after);
 
 }  // namespace hyps::gateway

@@ -1,6 +1,9 @@
 #include "services/gateway/cameras/sampler.hpp"
 
 #include <algorithm>
+#include <cmath>
+
+#include "common/regions/hints.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -11,6 +14,25 @@ constexpr Milliseconds kResendInterval{5000};
 constexpr Milliseconds kPendingLifetime{30'000};
 constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 
+image::Rect pixels_of(const tracking::Box& box, const image::YuvImage& frame) {
+  const auto pixel = [](double fraction, int side) {
+    return static_cast<int>(std::lround(std::clamp(fraction, 0.0, 1.0) * side));
+  };
+  const int x = pixel(box.x1, frame.width);
+  const int y = pixel(box.y1, frame.height);
+  return {x, y, pixel(box.x2, frame.width) - x, pixel(box.y2, frame.height) - y};
+}
+
+// Leaves out what is outside the frame.
+std::vector<image::Rect> pixels_of(const Areas& areas, const image::YuvImage& frame) {
+  std::vector<image::Rect> rects;
+  for (const tracking::Box& area : areas) {
+    const image::Rect rect = pixels_of(area, frame);
+    if (rect.width > 0 && rect.height > 0) rects.push_back(rect);
+  }
+  return rects;
+}
+
 }  // namespace
 
 Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed) {
@@ -20,7 +42,7 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
   if (camera_.motion) thumbnail_ = thumbnail_of(frame_.image);
   const bool is_new = (is_needed && pending_.empty()) || shows_change();
   Effects effects{
-      .is_wanted = is_new || now - submitted_at_ >= kRefreshInterval,
+      .is_wanted = is_new || now - refreshed_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
   if (!effects.is_wanted) {
     skipped_s_ = frame_.captured_s;
@@ -59,6 +81,7 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_v
   } else {
     // The next frame was compared with this one, which now gets no result.
     if (!found->is_refresh && found + 1 != pending_.end()) found[1].is_refresh = false;
+    if (focus_.windows > 0 && !found->is_partial) refreshed_at_ = now - kRefreshInterval;
     pending_.erase(found);
   }
   return sent;
@@ -73,7 +96,21 @@ void Sampler::reset() {
 bool Sampler::shows_change() const {
   if (!camera_.motion || (pending_.empty() && !reference_)) return true;
   return has_changed(camera_, pending_.empty() ? *reference_ : pending_.back().thumbnail,
-                     thumbnail_);
+                     thumbnail_, focus_.windows);
+}
+
+// Any of the pending frames may be the last to get a result before this one.
+Areas Sampler::active_areas() const {
+  const Areas watched = watched_areas(camera_);
+  Areas areas;
+  std::ranges::copy_if(focus_.tracks.unsettled, std::back_inserter(areas),
+                       [&](const tracking::Box& box) { return overlaps(watched, box); });
+  const auto add_changes = [&](const Thumbnail& before) {
+    std::ranges::copy(changed_areas(camera_, before, thumbnail_), std::back_inserter(areas));
+  };
+  if (reference_) add_changes(*reference_);
+  for (const Pending& one : pending_) add_changes(one.thumbnail);
+  return areas;
 }
 
 // A hub before 0.4.0 shows that it is busy only by superseding frames, or by not replying.
@@ -85,15 +122,25 @@ bool Sampler::may_send_without_permit(Milliseconds now) const {
 std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   auto jpeg = image::to_jpeg(frame_.image);
   if (!jpeg) return std::nullopt;
+  const bool is_partial =
+      focus_.windows > 0 && camera_.motion && reference_ && now - refreshed_at_ < kRefreshInterval;
+  Areas areas = is_partial ? active_areas() : watched_areas(camera_);
+  regions::Hints hints;
+  if (focus_.windows > 0) hints.areas = pixels_of(areas, frame_.image);
+  for (const image::Rect& box : pixels_of(focus_.tracks.known, frame_.image)) {
+    hints.known.push_back({box});
+  }
+  if (hints != regions::Hints()) *jpeg = regions::with_hints(*jpeg, hints);
   const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)),
                   Blob::of(std::move(*jpeg)),
                   frame_.time_s,
                   frame_.captured_unix_ms,
                   frame_.captured_s,
-                  skipped_s_};
+                  skipped_s_,
+                  std::move(areas)};
   const bool is_refresh = !shows_change();
-  pending_.push_back({sent, thumbnail_, is_refresh, now});
-  submitted_at_ = now;
+  pending_.push_back({sent, thumbnail_, is_refresh, now, is_partial});
+  if (!is_partial) refreshed_at_ = now;
   return sent;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
+#include "common/tracking/scene.hpp"
 #include "common/video/frame_parser.hpp"
 #include "services/gateway/cameras/motion.hpp"
 
@@ -21,6 +22,12 @@ class Sampler {
     std::int64_t captured_unix_ms = 0;
     double captured_s = 0;
     double skipped_s = 0;  // When the latest earlier frame that was not wanted was captured.
+    Areas areas = {};      // The windows that overlap none of these are skipped.
+  };
+  // What the results so far say about the newest frame.
+  struct Focus {
+    int windows = 0;  // The model's.
+    tracking::Scene::Outlook tracks = {};
   };
   struct Effects {
     bool is_wanted = false;                  // The frame should be computed.
@@ -33,6 +40,7 @@ class Sampler {
   Sampler(Camera camera, std::string job_prefix)
       : camera_(std::move(camera)), job_prefix_(std::move(job_prefix)) {}
 
+  void set_focus(Focus focus) { focus_ = std::move(focus); }
   // `is_needed` asks for the frame even if it shows no change, unless another is being computed.
   Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
   Effects on_permit(Milliseconds now);
@@ -47,9 +55,11 @@ class Sampler {
     Thumbnail thumbnail;
     bool is_refresh = false;  // It shows the same scene as the frame before it.
     Milliseconds at{0};
+    bool is_partial = false;  // It skips windows that show no change.
   };
   [[nodiscard]] bool shows_change() const;
   [[nodiscard]] bool may_send_without_permit(Milliseconds now) const;
+  [[nodiscard]] Areas active_areas() const;
   std::optional<Sent> submit(Milliseconds now);
 
   const Camera camera_;
@@ -58,11 +68,12 @@ class Sampler {
 
   video::Frame frame_;  // The newest.
   Thumbnail thumbnail_;
+  Focus focus_;
   Milliseconds frame_at_{0};
   double skipped_s_ = 0;
   std::optional<Thumbnail> reference_;  // The frame that has the latest result.
   std::deque<Pending> pending_;
-  Milliseconds submitted_at_{0};
+  Milliseconds refreshed_at_{0};  // When the latest frame that is not partial was sent.
   std::optional<Milliseconds> offered_at_;
   Milliseconds paused_until_{0};
 };
