@@ -153,7 +153,8 @@ def run(page: Path, sandbox: Sandbox) -> None:
 
 
 def shape_of(line: str) -> str:
-    """What stays the same from run to run."""
+    """What stays the same from run to run. A partition's state follows the next heartbeat."""
+    line = re.sub(r" (assigned|loaded) +(?=\d)", " STATE ", line)
     return " ".join(re.sub(r"\b[0-9a-f]{16}\b|[\d.,:-]*\d", "#", line).split())
 
 
