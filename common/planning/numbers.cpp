@@ -44,11 +44,11 @@ Crew crew_for(const std::vector<Partition>& parts, const std::vector<Device>& de
   const auto speeds = speeds_of(devices);
   Crew crew;
   for (const Device& device : devices) {
-    const ByteTimes byte = byte_times(device, link);
+    const double speed = speeds.at(device.id);
+    const ByteTimes byte = effective_byte_times(device, speed, link);
     crew.hop_s.push_back(transfer_s(device, 0, link));  // to it, and away from it
     crew.sending_s.push_back(byte.sending_s);
     crew.arriving_s.push_back(byte.arriving_s);
-    const double speed = speeds.at(device.id);
     std::vector<double> part_s;
     for (const Partition& part : parts) {
       const bool may = !device.quarantined && (device.safe_zone || !part.safe_zone);

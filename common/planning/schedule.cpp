@@ -182,7 +182,7 @@ std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& pl
         worker == placement.worker_of.end() ? speeds.end() : speeds.find(worker->second);
     if (speed == speeds.end()) return {};
     const Device& device = *device_of.at(worker->second);
-    const ByteTimes byte = byte_times(device, link);
+    const ByteTimes byte = effective_byte_times(device, speed->second, link);
     const double trip_s = device.round_trip_s / 2;
     const double hop_s = link.latency_s + trip_s;
     std::vector<const Sent*> inputs;

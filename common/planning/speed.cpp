@@ -1,5 +1,6 @@
 #include "common/planning/speed.hpp"
 
+#include <algorithm>
 #include <optional>
 
 #include "common/partition/shortcuts.hpp"
@@ -10,6 +11,8 @@ namespace hyps::planning {
 namespace {
 
 constexpr double kFlopsPerWeightByte = 4;  // that a device does while it reads a byte of weights
+// The CPU time that a worker needs to hash, copy and send a byte, as the flops of its benchmark.
+constexpr double kFlopsPerMovedByte = 300;
 
 // The time of its nodes; of a slice or tile the part that it has of their operations.
 std::optional<double> profiled_s(const partition::Partition& part, const Device& device) {
@@ -26,6 +29,12 @@ std::optional<double> profiled_s(const partition::Partition& part, const Device&
 
 }  // namespace
 
+ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link) {
+  const ByteTimes wire = byte_times(device, link);
+  const double cpu_s = kFlopsPerMovedByte * device.model_speed / flops_per_s;
+  return {std::max(wire.sending_s, cpu_s), std::max(wire.arriving_s, cpu_s)};
+}
+
 double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte) {
   const bool reads = part.kind == partition::Kind::ingest || partition::reads_picture(part);
   return reads ? device.picture_bytes * byte.arriving_s : 0;
@@ -33,7 +42,9 @@ double fetching_s(const partition::Partition& part, const Device& device, const 
 
 // Weights count for more than their reading: a tile turns those of its convolutions for a few rows.
 double work_of(const partition::Partition& part) {
-  if (part.kind == partition::Kind::ingest) return kFlopsPerIngestedByte * bytes_moved(part);
+  if (part.kind == partition::Kind::ingest) {
+    return std::min(kFlopsPerPicture, kFlopsPerIngestedByte * bytes_moved(part));
+  }
   const double reading = partition::reads_picture(part) ? kFlopsPerPicture : 0;
   const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : 10;
   return reading + static_cast<double>(part.cost.flops) +

@@ -11,8 +11,11 @@ inline constexpr double kPictureOnItsWay = 0.25;
 // That a device does while it decodes and resizes a photo to a byte.
 inline constexpr double kFlopsPerIngestedByte = 1000;
 
-// And while a tile decodes one, of which it resizes some rows: a megapixel or so.
+// The cost of decoding a photo of about a megapixel, in a tile or for a large input.
 inline constexpr double kFlopsPerPicture = 1e9;
+
+// The times of the device's link, or of its processor if that sends and receives more slowly.
+ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link);
 
 // How long the picture, as it was sent, is on its way to the device; 0 for who does not read it.
 double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte);

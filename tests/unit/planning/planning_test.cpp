@@ -486,10 +486,16 @@ TEST(Latency, slices_on_different_devices_run_at_the_same_time) {
   const auto plan = plan_for(graph, "m", devices);
   ASSERT_TRUE(plan.ok()) << plan.error().message;
   ASSERT_EQ(count_of(*plan, Kind::horizontal), 2U);
-  const Link instant{1e18, 0};
-  const double both = predict_latency_s(*plan, place(*plan, devices, {}, {}), devices, instant);
-  const std::vector<Device> one{device("a", 512, true)};
-  const double alone = predict_latency_s(*plan, place(*plan, one, {}, {}), one, instant);
+  // From the start of the first slice to the end of the second.
+  const auto slices_s = [&](const std::vector<Device>& on) {
+    auto slots = schedule_of(*plan, place(*plan, on, {}, {}), on, Link{1e18, 0});
+    std::erase_if(slots, [&](const Slot& slot) {
+      return plan->find(slot.partition)->kind != Kind::horizontal;
+    });
+    return std::max(slots[0].end_s, slots[1].end_s) - std::min(slots[0].begin_s, slots[1].begin_s);
+  };
+  const double both = slices_s(devices);
+  const double alone = slices_s({device("a", 512, true)});
   EXPECT_NEAR(alone, 2 * both, alone * 0.03);
 }
 
@@ -506,7 +512,8 @@ TEST(Latency, unmeasured_devices_are_assumed_as_fast_per_core_as_measured_ones) 
   Device known = device("known", 64, false, 2);
   Placement placement;
   placement.worker_of[PartitionName("a")] = fresh.id;
-  EXPECT_NEAR(predict_latency_s(plan, placement, {fresh, known}, Link{1e18}), 1, 0.02);
+  const Slot slot = schedule_of(plan, placement, {fresh, known}, Link()).at(0);
+  EXPECT_NEAR(slot.end_s - slot.begin_s, 1, 0.02);
 }
 
 // Four tiles with the same 10 MB of weights and a map of 1 MB each, on one device.

@@ -7,6 +7,7 @@
 
 #include "common/partition/banding.hpp"
 #include "common/planning/planning.hpp"
+#include "common/zoo/builder.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
@@ -143,6 +144,55 @@ TEST(TiledPlan, CellsOfAGridAreAsLargeAsTheirDevicesAreFast) {
 
 TEST(TiledPlan, DevicesThatAreFasterThanTheirLinksDoNot) {
   EXPECT_EQ(tiles_in(plan_on({.gflops = 10'000})), 0);
+}
+
+std::vector<Device> on_gigabit(std::vector<Device> devices) {
+  for (Device& device : devices) device.sending_rate = device.arriving_rate = 125e6;
+  return devices;
+}
+
+// Like YOLO11n, it has a large input, and most of its work lies behind a skip connection.
+cnn::Graph detector_with_a_light_stem() {
+  zoo::Builder net("detector", 1, 640);
+  zoo::Map x = net.input();
+  for (const std::int64_t channels : {16, 32, 64}) {
+    const zoo::Conv spec{.channels = channels, .kernel = 3, .stride = 2, .pad = 1};
+    x = net.conv_norm_relu("stem" + std::to_string(channels), x, spec);
+  }
+  const zoo::Map skipped = x;
+  for (int i = 0; i < 12; ++i) {
+    x = net.conv_norm_relu("body" + std::to_string(i), x, {.channels = 64, .kernel = 3, .pad = 1});
+  }
+  const zoo::Map pooled = net.global_average_pool("pool", x);
+  return net.finish(net.multiply("gate", skipped, pooled)).value();
+}
+
+TEST(TiledPlan, ALightStemIsNotWorthItsTransfersOnGigabit) {
+  const auto plan = plan_for(detector_with_a_light_stem(), "detector", on_gigabit(devices_of({})));
+  ASSERT_TRUE(plan.ok()) << plan.error().message;
+  EXPECT_TRUE(partition::is_fusable(*plan));
+}
+
+TEST(Latency, ASlowProcessorLimitsATransferOnAFastLink) {
+  partition::Plan plan;
+  plan.partitions.resize(2);
+  plan.partitions[0].name = PartitionName("v01");
+  plan.partitions[0].outputs = {{"x", cnn::DType::f32, {2'500'000}}};  // 80 ms on the link
+  plan.partitions[1].name = PartitionName("v02");
+  plan.partitions[1].inputs = plan.partitions[0].outputs;
+  const Placement placement{
+      {{PartitionName("v01"), WorkerId("w0")}, {PartitionName("v02"), WorkerId("w1")}}, {}};
+  const auto arrival_s = [&](double sender_gflops, double receiver_gflops, double model_speed) {
+    auto devices = on_gigabit(devices_of({.count = 2}));
+    devices[0].gflops = sender_gflops;
+    devices[1].gflops = receiver_gflops;
+    for (Device& device : devices) device.model_speed = model_speed;
+    return schedule_of(plan, placement, devices, Link()).back().arrived_s;
+  };
+  EXPECT_NEAR(arrival_s(100, 100, 1), 0.08, 0.005);
+  EXPECT_NEAR(arrival_s(10, 100, 1), 0.3, 0.005);
+  EXPECT_NEAR(arrival_s(100, 10, 1), 0.3, 0.005);
+  EXPECT_NEAR(arrival_s(100, 100, 0.1), 0.08, 0.005) << "a slow model does not slow transfers";
 }
 
 TEST(TiledPlan, WorkersOfOneMachineHaveNothingToShare) {
