@@ -73,6 +73,10 @@ bool is_by_winograd(const cnn::Shape& weights, const cnn::Shape& output) {
          pixels_of(output) >= kLeastPixels;
 }
 
+bool is_recurrent(const cnn::Node& node) {
+  return node.op == "LSTM" || node.op == "GRU" || node.op == "RNN";
+}
+
 // Each is computed by kernels of its own, so its time follows a rule of its own.
 struct KindOf {
   const cnn::Graph& graph;
@@ -119,8 +123,9 @@ struct KindOf {
   std::string operator()(const cnn::LayerNormKernel&) const { return "layer norm"; }
   std::string operator()(const cnn::ViewKernel&) const { return {}; }
   std::string operator()(const cnn::ReferenceKernel&) const {
-    const std::string& op = graph.nodes[operation.node].op;
-    return op == "ArgMax" ? "argmax" : "reference " + op;
+    const cnn::Node& node = graph.nodes[operation.node];
+    if (is_recurrent(node)) return "recurrent";
+    return node.op == "ArgMax" ? "argmax" : "reference " + node.op;
   }
 
   [[nodiscard]] const cnn::Shape& shape(std::size_t input) const {
@@ -164,6 +169,12 @@ bool adds_residual(const Group& group) {
   });
 }
 
+// A sequence has its neurons on the last axis. They count as channels, and its steps as pixels.
+cnn::Shape as_map(const cnn::Shape& sequence) {
+  if (sequence.empty() || sequence.back() == 0) return sequence;
+  return {1, sequence.back(), cnn::element_count(sequence) / sequence.back()};
+}
+
 Layer layer_of(const cnn::Graph& graph, const Group& group, std::string kind) {
   const engine::Operation& head = group.head;
   Layer layer;
@@ -188,20 +199,26 @@ Layer layer_of(const cnn::Graph& graph, const Group& group, std::string kind) {
   }
   const cnn::Value& output = graph.value(group.outputs().front());
   map_bytes += static_cast<double>(output.bytes());
+  cnn::Shape result = output.shape;
+  if (is_recurrent(graph.nodes[head.node])) {
+    input = as_map(input);
+    result = as_map(result);
+  }
   const cnn::Window* window = window_of(head.kernel);
   const auto sum = [](const std::vector<std::int64_t>& values) {
     double all = 0;
     for (const std::int64_t value : values) all += static_cast<double>(value);
     return all;
   };
-  const bool has_bias = head.inputs.size() > 2 || group.scaling.has_value();
+  const bool has_bias = head.inputs.size() > (is_recurrent(graph.nodes[head.node]) ? 3U : 2U) ||
+                        group.scaling.has_value();
   layer.features = {static_cast<double>(cnn::cost_of(graph, graph.nodes[head.node]).flops),
                     map_bytes,
                     weight_bytes,
                     channels_of(input),
-                    channels_of(output.shape),
+                    channels_of(result),
                     pixels_of(input),
-                    pixels_of(output.shape),
+                    pixels_of(result),
                     window == nullptr ? 1 : product(window->kernel),
                     window == nullptr ? 1 : product(window->strides),
                     window == nullptr ? 0 : sum(window->pads_begin) + sum(window->pads_end),

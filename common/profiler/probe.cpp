@@ -21,13 +21,23 @@ constexpr int kMostLayers = 7;
 class Author {
  public:
   explicit Author(std::uint64_t number)
-      : random_(number * 7919 + 1), side_(choose_side()), net_("probe", number + 1, side_) {}
+      : number_(number),
+        random_(number * 7919 + 1),
+        side_(choose_side()),
+        net_("probe", number + 1, side_) {}
 
   Result<cnn::Graph> write() {
     begin();
     const auto layers = random_.between(2, kMostLayers);
     for (std::int64_t i = 0; i < layers; ++i) add_layer();
-    if (one_in(2)) end();
+    // Seven is coprime with the periods of the background load and of the cross-validation.
+    if (number_ % 7 == 3) {
+      decode();
+    } else if (number_ % 7 == 5) {
+      recur();
+    } else if (one_in(2)) {
+      end();
+    }
     return net_.finish(x_);
   }
 
@@ -189,6 +199,38 @@ class Author {
     x_ = net_.shuffle(name(), net_.concat(name(), {first, changed}), 2, side_);
   }
 
+  // A decoder's transposed convolutions.
+  void decode() {
+    for (int i = 0; i < 2; ++i) {
+      zoo::Conv spec;
+      spec.stride = side_ > 112 || one_in(5) ? 1 : 2;
+      spec.kernel = spec.stride == 1 ? 3 : any_of<4>({2, 2, 3, 4});
+      spec.pad = spec.kernel > 2 ? 1 : 0;
+      const auto window = static_cast<double>(x_.channels * spec.kernel * spec.kernel);
+      const double products = window * area();
+      side_ = (side_ - 1) * spec.stride + spec.kernel - 2 * spec.pad;
+      spec.channels = channels(products, window);
+      x_ = net_.conv_transpose(name(), x_, spec);
+      follow();
+    }
+    x_ = net_.global_average_pool(name(), x_);
+  }
+
+  // Recurrent layers, on a sequence that a fully connected layer makes.
+  void recur() {
+    const std::int64_t steps = between(4, 64);
+    const std::int64_t features = between(16, 256);
+    x_ = net_.global_average_pool(name(), x_);
+    x_ = net_.flatten(name(), x_, 1);
+    x_ = net_.fully_connected(name(), x_, steps * features);
+    x_ = net_.reshape(name(), x_, {steps, 1, features});
+    x_.channels = features;
+    for (int i = 0; i < 2; ++i) {
+      const auto cell = static_cast<zoo::Cell>(random_.below(3));
+      x_ = net_.recurrent(name(), x_, {cell, between(16, 384), one_in(2)});
+    }
+  }
+
   // A classifier's end, or a map of classes.
   void end() {
     if (one_in(4)) {
@@ -212,6 +254,7 @@ class Author {
     if (one_in(2)) x_ = net_.arg_max(name(), x_);
   }
 
+  std::uint64_t number_;
   Random random_;
   std::int64_t side_;  // of the map now
   zoo::Builder net_;

@@ -29,10 +29,11 @@ std::vector<float> uniform(std::size_t count, float middle, float reach, std::ui
 
 }  // namespace
 
-Builder::Builder(std::string name, std::uint64_t seed, std::int64_t side) : random_(seed) {
+Builder::Builder(std::string name, std::uint64_t seed, std::int64_t side, std::int64_t rows)
+    : random_(seed) {
   graph_.name = std::move(name);
   graph_.opset = 13;
-  graph_.inputs = {{"input", cnn::DType::f32, {1, 3, side, side}}};
+  graph_.inputs = {{"input", cnn::DType::f32, {1, 3, rows > 0 ? rows : side, side}}};
 }
 
 Map Builder::conv(const std::string& name, const Map& x, const Conv& spec, Gain gain) {
@@ -72,7 +73,8 @@ Map Builder::conv_transpose(const std::string& name, const Map& x, const Conv& s
                                Gain::linear));
   conv.inputs.push_back(weight(name + ".bias", {spec.channels}, -0.05F, 0.05F));
   conv.attributes = {{"kernel_shape", Integers(2, spec.kernel)},
-                     {"strides", Integers(2, spec.stride)}};
+                     {"strides", Integers(2, spec.stride)},
+                     {"pads", Integers(4, spec.pad)}};
   return node(std::move(conv), spec.channels);
 }
 
@@ -124,6 +126,12 @@ Map Builder::pool(const char* op, const std::string& name, const Map& x, const P
                        {"strides", Integers(2, spec.stride)},
                        {"pads", Integers(4, spec.pad)},
                        {"ceil_mode", std::int64_t{spec.ceil ? 1 : 0}}};
+  return node(std::move(window), x.channels);
+}
+
+Map Builder::max_pool_rows(const std::string& name, const Map& x) {
+  cnn::Node window{"MaxPool", name, {x.name}, {}, {}};
+  window.attributes = {{"kernel_shape", Integers{2, 1}}, {"strides", Integers{2, 1}}};
   return node(std::move(window), x.channels);
 }
 
@@ -198,6 +206,24 @@ Map Builder::fully_connected(const std::string& name, const Map& x, std::int64_t
   gemm.inputs.push_back(weight(name + ".weight", {neurons, x.channels}, x.channels, gain));
   gemm.inputs.push_back(weight(name + ".bias", {neurons}, -0.05F, 0.05F));
   return node(std::move(gemm), neurons);
+}
+
+Map Builder::recurrent(const std::string& name, const Map& x, const Recurrent& spec) {
+  const auto [op, gates] = spec.cell == Cell::lstm  ? std::pair("LSTM", 4)
+                           : spec.cell == Cell::gru ? std::pair("GRU", 3)
+                                                    : std::pair("RNN", 1);
+  const std::int64_t directions = spec.bidirectional ? 2 : 1;
+  const std::int64_t rows = gates * spec.units;
+  const std::int64_t fan_in = x.channels + spec.units;
+  cnn::Node layer{op, name, {x.name}, {}, {{"hidden_size", spec.units}}};
+  layer.attributes["direction"] = std::string(spec.bidirectional ? "bidirectional" : "forward");
+  layer.inputs.push_back(
+      weight(name + ".weight", {directions, rows, x.channels}, fan_in, Gain::linear));
+  layer.inputs.push_back(
+      weight(name + ".recurrence", {directions, rows, spec.units}, fan_in, Gain::linear));
+  layer.inputs.push_back(weight(name + ".bias", {directions, 2 * rows}, -0.05F, 0.05F));
+  const Map y = node(std::move(layer), directions * spec.units);
+  return reshape(name + ".joined", y, {-1, 1, y.channels});
 }
 
 Map Builder::softmax(const std::string& name, const Map& x) {

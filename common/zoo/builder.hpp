@@ -42,13 +42,21 @@ struct Pool {
   bool ceil = false;
 };
 
+enum class Cell { rnn, gru, lstm };
+
+struct Recurrent {
+  Cell cell = Cell::lstm;
+  std::int64_t units = 0;
+  bool bidirectional = false;
+};
+
 // Whether a ReLU follows, which halves the variance the weights then make up for.
 enum class Gain { relu, linear };
 
 class Builder {
  public:
-  // With the input "input", [1,3,side,side].
-  Builder(std::string name, std::uint64_t seed, std::int64_t side);
+  // With the input "input", [1,3,rows,side]. It is square by default.
+  Builder(std::string name, std::uint64_t seed, std::int64_t side, std::int64_t rows = 0);
 
   [[nodiscard]] Map input() const { return {"input", 3}; }
   Map conv(const std::string& name, const Map& x, const Conv& spec, Gain gain = Gain::relu);
@@ -63,6 +71,7 @@ class Builder {
   Map sigmoid(const std::string& name, const Map& x);
   Map max_pool(const std::string& name, const Map& x, const Pool& spec);
   Map average_pool(const std::string& name, const Map& x, const Pool& spec);  // pads count
+  Map max_pool_rows(const std::string& name, const Map& x);  // Halves the rows only.
   Map global_average_pool(const std::string& name, const Map& x);
   Map add(const std::string& name, const Map& a, const Map& b);
   Map multiply(const std::string& name, const Map& x,
@@ -78,6 +87,10 @@ class Builder {
   Map flatten(const std::string& name, const Map& x, std::int64_t area);
   Map fully_connected(const std::string& name, const Map& x, std::int64_t neurons,
                       Gain gain = Gain::relu);
+  // [steps,1,C] → [steps,1,units], or twice the units for both directions.
+  Map recurrent(const std::string& name, const Map& x, const Recurrent& spec);
+  Map reshape(const std::string& name, const Map& x, const cnn::Shape& shape);
+  Map transpose(const std::string& name, const Map& x, const std::vector<std::int64_t>& order);
   Map softmax(const std::string& name, const Map& x);  // over the channels
   Map arg_max(const std::string& name, const Map& x);  // likewise; gives integers
 
@@ -88,8 +101,6 @@ class Builder {
   std::string weight(const std::string& name, cnn::Shape shape, float low, float high);
   std::string weight(const std::string& name, cnn::Shape shape, std::int64_t fan_in, Gain gain);
   Map pool(const char* op, const std::string& name, const Map& x, const Pool& spec);
-  Map reshape(const std::string& name, const Map& x, const cnn::Shape& shape);
-  Map transpose(const std::string& name, const Map& x, const std::vector<std::int64_t>& order);
   std::string integers(const std::string& name, const std::vector<std::int64_t>& values);
   std::string constant(const std::string& name, float value);
 

@@ -7,6 +7,7 @@ namespace hyps::zoo {
 
 // Each adds its layers to the builder and returns its output.
 Map alexnet(Builder& net);
+Map crnn(Builder& net);
 Map densenet121(Builder& net);
 Map googlenet(Builder& net);
 Map inception_v3(Builder& net);

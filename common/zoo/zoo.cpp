@@ -15,9 +15,11 @@ struct Topology {
   std::string_view name;
   Map (*build)(Builder&);
   std::int64_t side = 224;  // of the picture
+  std::int64_t rows = 0;    // If it is not square.
 };
 
-constexpr std::array<Topology, 14> topologies{{{"alexnet", alexnet},
+constexpr std::array<Topology, 15> topologies{{{"alexnet", alexnet},
+                                               {"crnn", crnn, 128, 32},
                                                {"densenet121", densenet121},
                                                {"googlenet", googlenet},
                                                {"inception_v3", inception_v3, 299},
@@ -43,7 +45,7 @@ std::vector<std::string> names() {
 Result<cnn::Graph> make(const std::string& name, std::uint64_t seed) {
   for (const Topology& topology : topologies) {
     if (topology.name != name) continue;
-    Builder net(name, seed, topology.side);
+    Builder net(name, seed, topology.side, topology.rows);
     const Map output = topology.build(net);
     return net.finish(output);
   }

@@ -17,12 +17,20 @@ using namespace hyps;
 using profile::Profile;
 using profile::Sample;
 
+constexpr std::string_view kTransposed = "convolution transposed";
+
 // Wang (2020), with load, by the best regression.
 struct Kind {
   std::string_view name;  // of ours, all that begin so
-  double r2;
+  double r2;              // 0 if the paper gives none.
+
+  [[nodiscard]] bool covers(const Sample& sample) const {
+    return sample.kind.starts_with(name) && (name == kTransposed || sample.kind != kTransposed);
+  }
 };
-constexpr std::array<Kind, 7> kKinds{{{"convolution", 0.976},
+constexpr std::array<Kind, 9> kKinds{{{"convolution", 0.976},
+                                      {kTransposed, 0},
+                                      {"recurrent", 0},
                                       {"pooling", 0.996},
                                       {"fully connected", 0.966},
                                       {"batch norm", 0.998},
@@ -35,7 +43,8 @@ struct Setting {
   int probes = 800;
   int threads = 1;
   std::vector<std::string> networks{"alexnet",  "googlenet", "inception_v3",  "mobilenet_v2",
-                                    "resnet18", "resnet50",  "squeezenet1_1", "vgg16"};
+                                    "resnet18", "resnet50",  "squeezenet1_1", "vgg16",
+                                    "crnn",     "unet"};
   bool layers = false;
 };
 
@@ -70,7 +79,7 @@ std::map<std::string_view, double> r2_of_unseen(const std::vector<Sample>& sampl
     const auto& waiting = profile.kinds.at(profile::kWaiting).regression;
     for (const Sample& sample : unseen) {
       const auto fit = profile.kinds.find(sample.kind);
-      if (!sample.kind.starts_with(kind.name) || fit == profile.kinds.end()) continue;
+      if (!kind.covers(sample) || fit == profile.kinds.end()) continue;
       measured.push_back(sample.processor_s * sample.waiting);
       predicted.push_back(fit->second.regression(sample.features) *
                           std::max(1.0, waiting(sample.features)));
@@ -97,7 +106,7 @@ std::map<std::string_view, double> best_r2(const std::vector<Sample>& samples,
       layer = 0;
     }
     for (const Kind& kind : kKinds) {
-      if (!sample.kind.starts_with(kind.name)) continue;
+      if (!kind.covers(sample)) continue;
       times[kind.name].first.push_back(sample.processor_s * sample.waiting);
       times[kind.name].second.push_back(again.at(layer).processor_s * again.at(layer).waiting);
     }
@@ -115,11 +124,12 @@ void compare_layers(const std::vector<Sample>& samples, const profile::Device& d
   const auto without = r2_of_unseen(without_load(samples));
   const auto best = best_r2(samples, device);
   for (const Kind& kind : kKinds) {
-    report.add({.name = fmt::format("R² of {}, unseen shapes and loads", kind.name),
-                .unit = "",
-                .a = {"with load", once(with.at(kind.name))},
-                .b = bench::Side{"without", once(without.at(kind.name))},
-                .aim = bench::median_at_least(kind.r2)});
+    report.add(
+        {.name = fmt::format("R² of {}, unseen shapes and loads", kind.name),
+         .unit = "",
+         .a = {"with load", once(with.at(kind.name))},
+         .b = bench::Side{"without", once(without.at(kind.name))},
+         .aim = kind.r2 > 0 ? std::optional(bench::median_at_least(kind.r2)) : std::nullopt});
     report.add({.name = fmt::format("R² of {}, by measuring again", kind.name),
                 .unit = "",
                 .a = {"estimate", once(best.at(kind.name))}});
@@ -191,7 +201,7 @@ int main(int argc, char** argv) {
   arguments.option("--probes", &setting.probes, "Networks of a few layers to measure")
       .show_default();
   arguments.option("--threads", &setting.threads, "Of the engine").show_default();
-  arguments.option("--networks", &setting.networks, "As hyps make-model names them [eight]")
+  arguments.option("--networks", &setting.networks, "As hyps make-model names them [ten]")
       .separated_by(',');
   arguments.flag("--layers", &setting.layers, "Print each layer of them");
   if (const auto exit_code = arguments.parse(argc, argv)) return *exit_code;

@@ -44,6 +44,32 @@ TEST(Layers, AreWhatIsComputedInOneGo) {
   EXPECT_EQ(feature((*layers)[2], "bias"), 0);
 }
 
+std::vector<Layer> layers_of_kind(const std::string& network, const std::string& kind) {
+  std::vector<Layer> layers = layers_of(zoo::make(network, 1).value()).value();
+  std::erase_if(layers, [&](const Layer& layer) { return layer.kind != kind; });
+  return layers;
+}
+
+TEST(Layers, OfADecoderHaveTheirWindows) {
+  const auto layers = layers_of_kind("unet", "convolution transposed");
+  ASSERT_EQ(layers.size(), 4U);
+  EXPECT_EQ(feature(layers[0], "inputs"), 512);
+  EXPECT_EQ(feature(layers[0], "outputs"), 256);
+  EXPECT_EQ(feature(layers[0], "pixels_out"), 32 * 32);
+  EXPECT_EQ(feature(layers[0], "kernel"), 4);
+  EXPECT_EQ(feature(layers[0], "stride"), 4);
+}
+
+TEST(Layers, ThatAreRecurrentHaveNeuronsAndSteps) {
+  const auto layers = layers_of_kind("crnn", "recurrent");
+  ASSERT_EQ(layers.size(), 2U);
+  EXPECT_EQ(feature(layers[0], "inputs"), 512);
+  EXPECT_EQ(feature(layers[0], "outputs"), 256);
+  EXPECT_EQ(feature(layers[0], "pixels_in"), 31);
+  EXPECT_EQ(feature(layers[0], "pixels_out"), 2 * 31) << "both directions";
+  EXPECT_EQ(feature(layers[0], "operations"), 2.0 * 4 * 2 * 31 * 256 * (512 + 256));
+}
+
 TEST(Layers, OfEveryNetworkAreKnown) {
   for (const std::string& name : zoo::names()) {
     const auto graph = zoo::make(name, 1);
@@ -69,7 +95,7 @@ TEST(Probes, HaveEveryKindOfLayer) {
   for (const char* kind :
        {"convolution", "convolution 1x1", "convolution 3x3", "convolution depthwise",
         "convolution of a picture", "pooling", "fully connected", "batch norm", "activation",
-        "softmax", "argmax", "sum", "copy"}) {
+        "softmax", "argmax", "sum", "copy", "convolution transposed", "recurrent"}) {
     EXPECT_GE(kinds[kind], 5) << kind;
   }
 }

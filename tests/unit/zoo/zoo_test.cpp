@@ -36,6 +36,7 @@ std::int64_t parameters(const cnn::Graph& graph) {
     if (counts) {
       sum += elements(graph, node, 1, 2);
     }
+    if (node.op == "LSTM") sum += elements(graph, node, 1, 3);
   }
   return sum;
 }
@@ -56,6 +57,8 @@ TEST(Zoo, ParameterCountsAreTorchvisions) {
       {"se_resnet50", 28'088'024},
       {"shufflenet", 2'278'604},
       {"unet", 7'763'041},
+      // The sum over the paper's layers, with three input channels.
+      {"crnn", 8'723'877},
       // YOLO9000's table does not say; this is what its published weights file holds.
       {"yolov2", 50'962'889}};
   EXPECT_EQ(names().size(), expected.size());
@@ -66,6 +69,7 @@ TEST(Zoo, ParameterCountsAreTorchvisions) {
 
 TEST(Zoo, EveryClassifierMapsAnImageToAThousandLogits) {
   const std::map<std::string, std::pair<std::int64_t, cnn::Shape>> others{
+      {"crnn", {128, {31, 1, 37}}},
       {"inception_v3", {299, {1, 1000}}},
       {"inception_v4", {299, {1, 1000}}},
       {"unet", {256, {1, 1, 256, 256}}},
@@ -75,7 +79,7 @@ TEST(Zoo, EveryClassifierMapsAnImageToAThousandLogits) {
     const auto other = others.find(name);
     const std::int64_t side = other == others.end() ? 224 : other->second.first;
     ASSERT_EQ(graph.inputs.size(), 1U);
-    EXPECT_EQ(graph.inputs[0].shape, (cnn::Shape{1, 3, side, side})) << name;
+    EXPECT_EQ(graph.inputs[0].shape, (cnn::Shape{1, 3, name == "crnn" ? 32 : side, side})) << name;
     ASSERT_EQ(graph.outputs.size(), 1U);
     const cnn::Shape output = other == others.end() ? cnn::Shape{1, 1000} : other->second.second;
     EXPECT_EQ(graph.outputs[0].shape, output) << name;
