@@ -33,6 +33,7 @@ target_sources(bench_scale PRIVATE scale/broker.cpp scale/site.cpp scale/member.
                ${PROJECT_SOURCE_DIR}/tests/unit/hub/fake_worker.cpp)
 hyps_bench(figures CLUSTER hyps_partition)
 hyps_bench(end_edge CLUSTER hyps_planning)
+hyps_bench(cuts hyps_planning hyps_zoo)
 hyps_bench(changing CLUSTER hyps_partition)
 hyps_bench(start hyps_worker hyps_manager hyps_zoo hyps_partition)
 hyps_bench(restart CLUSTER GTest::gtest)

@@ -6,28 +6,25 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/planning/planning.hpp"
-#include "common/planning/refine.hpp"
 #include "tests/bench/support/cluster.hpp"
+#include "tests/bench/support/end_edge.hpp"
 #include "tests/bench/support/job_times.hpp"
 #include "tests/bench/support/testbed.hpp"
 
 namespace {
 
 using namespace hyps;
+using bench::Air;
+using bench::kAirs;
 using nlohmann::json;
 
-struct Air {
-  const char* name;
-  double up;  // Mbit/s
-  double down;
-};
-constexpr std::array<Air, 3> kAirs{{{"3G", 1.1, 4.6}, {"4G", 8.8, 29.1}, {"WiFi", 18.88, 54.97}}};
-
 // Broker and hub, which every map passes, stand beside one of the two: the link is the other one's.
-enum class Hub { edge, end };
-constexpr std::array<Hub, 2> kHubs{Hub::edge, Hub::end};
-const char* name_of(Hub hub) { return hub == Hub::edge ? "edge" : "end"; }
+// `guarded` is `end` with an edge device that is planned as if it were outside the safe zone.
+enum class Hub { edge, end, guarded };
+constexpr std::array<Hub, 3> kHubs{Hub::edge, Hub::end, Hub::guarded};
+const char* name_of(Hub hub) {
+  return hub == Hub::edge ? "edge" : hub == Hub::end ? "end" : "end-with-untrusted-edge";
+}
 
 struct Link {
   int device = 1;
@@ -46,9 +43,6 @@ constexpr int kMostTries = 40;
 constexpr int kLearning = 7;  // pictures
 const std::vector<std::string> kMeasured{"auto", "end-edge",     "device",
                                          "edge", "neurosurgeon", "dads"};
-const std::vector<std::string> kNetworks{"alexnet",      "googlenet",    "inception_v3",
-                                         "inception_v4", "mobilenet_v2", "resnet18",
-                                         "se_resnet50",  "vgg16"};
 
 // A photograph where the reference files are there (HYPS_ASSETS); else a drawing, which is smaller
 // and whose maps come to less on their way.
@@ -61,8 +55,8 @@ std::string usual_picture() {
 struct Settings {
   bench::Options common;
   bench::Devices devices;
-  std::vector<std::string> predict = kNetworks;
-  std::vector<std::string> measure = kNetworks;
+  std::vector<std::string> predict = bench::end_edge_networks();
+  std::vector<std::string> measure = bench::end_edge_networks();
   std::string picture = usual_picture();
 };
 
@@ -101,29 +95,15 @@ std::string key_of(partition::Plan plan) {
   return partition::to_json(plan);
 }
 
-struct Predicted {
-  partition::Plan plan;
-  double ms = 0;
-};
-using ByStrategy = std::map<std::string, Predicted>;
+using ByStrategy = std::map<std::string, bench::Predicted>;
 
-ByStrategy predict(const cnn::Graph& graph, std::vector<planning::Device> devices) {
+ByStrategy predict_all(const cnn::Graph& graph, std::vector<planning::Device> devices) {
   planning::take_map_parts(graph, devices);
   ByStrategy all;
   for (const std::string& name : planning::strategy_names()) {
     const bool is_in_tiles = name.starts_with("ftp") || name == "modnn";
     if (is_in_tiles) continue;  // bench_tiles has those
-    auto plan = planning::plan_for(graph, graph.name, devices, partition::Objective::latency,
-                                   planning::strategy_named(name));
-    if (!plan.ok()) continue;         // it does not fit
-    partition::Plan refined = *plan;  // as the manager does it
-    planning::refine(graph, refined, devices);
-    const auto placement = planning::place(refined, devices, {}, {});
-    if (!placement.unplaced.empty()) continue;
-    const double ms = planning::predict_latency_s(refined, placement, devices, {}) * 1e3;
-    // The manager would place what is not named while the link is still fast.
-    for (auto& part : plan->partitions) part.worker = placement.worker_of.at(part.name);
-    all[name] = {std::move(*plan), ms};
+    if (auto predicted = bench::predict(graph, name, devices)) all[name] = std::move(*predicted);
   }
   return all;
 }
@@ -144,8 +124,9 @@ class Experiment {
     for (const Hub hub : kHubs) {
       for (const Air& air : kAirs) {
         const Link link = link_of(air, hub);
-        cases.push_back(
-            {air, hub, link, predict(graph, devices_over(link, cluster_, picture_.size()))});
+        auto devices = devices_over(link, cluster_, picture_.size());
+        devices.at(1).safe_zone = hub != Hub::guarded;
+        cases.push_back({air, hub, link, predict_all(graph, std::move(devices))});
       }
     }
     const bool is_measured =

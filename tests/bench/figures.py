@@ -295,9 +295,35 @@ def end_edge():
         return number(value(row)) + (f" ({number(value(row, 'b'))})" if row["ratio"] != 1 else "")
 
     head = [plot_link(link, "end_edge", f"end-edge-hub-at-end-{link}-measured") for link in links]
+    untrusted = [f"{case['network']} {number(ms['auto'])} ({number(ms['neurosurgeon'])})"
+                 for case in result("end_edge")["notes"]["latencies"]
+                 if case["air"] == "WiFi" and "untrusted" in case["hub"]
+                 and (ms := case.get("measured_ms"))]
     return (table(["Network", *head],
                   ([name, *(cell(column[name]) for column in columns)] for name in columns[0]))
-            + sources("bench_end_edge"))
+            + (f"\nWith an untrusted edge on WiFi, against Neurosurgeon: {', '.join(untrusted)}.\n"
+               if untrusted else "") + sources("bench_end_edge"))
+
+
+def cuts():
+    found = rows("cuts")
+
+    def wins(gains):
+        gains = {name: gain for name, gain in gains.items() if gain > 1.03}
+        if not gains:
+            return "never"
+        best = max(gains, key=gains.get)
+        return f"{len(gains)} times, up to {gains[best]:.1f}x ({best.split(': ')[1].split(',')[0]})"
+
+    body = []
+    for setting in dict.fromkeys(name.split(":")[0] for name in found):
+        cases = {name: row for name, row in found.items() if name.startswith(setting)}
+        second = {name: 1 / row["ratio"] for name, row in cases.items() if row["more"]["cuts"] > 1}
+        branch = {name: row["more"].get("outside_branches_ms", 0) / value(row)
+                  for name, row in cases.items()}
+        body.append([f"{setting}, {len(cases)} cases", wins(second), wins(branch)])
+    return (table(["Setting", "A second cut wins", "A cut inside a branch wins"], body)
+            + sources("bench_cuts"))
 
 
 def profile():
@@ -313,7 +339,7 @@ def profile():
 
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, estimates, accuracy, recovery, memory, footprint,
-    hybrid, tile_speedups, tiles, end_edge, profile)}
+    hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
 
 
 def generate(other_blocks):

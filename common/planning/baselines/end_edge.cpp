@@ -3,6 +3,7 @@
 
 #include "common/planning/baselines/papers.hpp"
 #include "common/planning/baselines/tiers.hpp"
+#include "common/planning/refine.hpp"
 #include "common/planning/search/share_out.hpp"
 #include "common/planning/speed.hpp"
 
@@ -120,8 +121,17 @@ Result<Plan> plan_by_cut(const Order& order, OnEdge (*choose)(const Tiers&)) {
 
 }  // namespace
 
+// The search over segments can underestimate a cut inside a branch (README.md, "Layer segments").
+// A minimum cut does not, but it ignores forbidden links and the total memory.
 Result<Plan> plan_end_edge(const Order& order) {
-  return plan_on_tiers(order, {0, 2}, {.slices = Slices::alternating});
+  HYPS_TRY(Plan plan, plan_on_tiers(order, {0, 2}, {.slices = Slices::alternating}));
+  if (order.objective != partition::Objective::latency || order.wishes.bind()) return plan;
+  auto cut = plan_by_cut(order, least_sum);
+  const auto seconds = [&](Plan any) {
+    refine(order.graph, any, order.devices);
+    return predict_latency_s(any, place(any, order.devices, {}, {}), order.devices, {});
+  };
+  return cut.ok() && seconds(*cut) < seconds(plan) ? std::move(*cut) : std::move(plan);
 }
 
 Result<Plan> plan_device(const Order& order) {
