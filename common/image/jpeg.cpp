@@ -199,8 +199,11 @@ class JpegDecoder final : public Decoder {
       JDIMENSION first = left_ - std::min(left_, kMargin);
       const JDIMENSION end = left_ + static_cast<JDIMENSION>(size.width) + kMargin;
       JDIMENSION count = std::min(end, info.output_width) - first;
-      jpeg_crop_scanline(&info, &first, &count);
-      left_ -= first;
+      // With larger factors, libjpeg-turbo 2.1 gives wrong pixels when it both crops and scales.
+      if (std::max(info.max_h_samp_factor, info.max_v_samp_factor) <= 2) {
+        jpeg_crop_scanline(&info, &first, &count);
+        left_ -= first;
+      }
       if (top_ > 0) jpeg_skip_scanlines(&info, top_);
     });
   }

@@ -10,7 +10,7 @@ namespace {
 
 constexpr double kSameObject = 0.5;  // The overlap above which two boxes show one object.
 
-struct Object {
+struct Object {  // NOLINT(bugprone-exception-escape): moving a Json does not throw.
   Json detection;
   Box box;
   Box view;  // The region that saw it, or the box around all that saw its pieces.

@@ -2,11 +2,14 @@
 #include "common/image/region.hpp"
 
 #include <gmock/gmock.h>
+#include <jpeglib.h>
 
 #include <climits>
 #include <cmath>
+#include <cstdlib>
 
 #include "common/base/random.hpp"
+#include "common/image/decoders.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {
@@ -111,6 +114,84 @@ TEST(Region, OfAJpegIsScaledOnlyIfItsEdgesStayInPlace) {
   }
   EXPECT_EQ(error_in({201, 200, 320, 240}), 0);
   EXPECT_EQ(error_in({200, 201, 320, 240}), 0);
+}
+
+// Has restart markers, as the JPEGs of many cameras do.
+Blob subsampled_jpeg(Image image, int across, int down) {
+  jpeg_compress_struct info{};
+  jpeg_error_mgr errors{};
+  info.err = jpeg_std_error(&errors);
+  jpeg_create_compress(&info);
+  unsigned char* bytes = nullptr;
+  unsigned long size = 0;
+  jpeg_mem_dest(&info, &bytes, &size);
+  info.image_width = static_cast<JDIMENSION>(image.width);
+  info.image_height = static_cast<JDIMENSION>(image.height);
+  info.input_components = 3;
+  info.in_color_space = JCS_RGB;
+  jpeg_set_defaults(&info);
+  info.comp_info[0].h_samp_factor = across;
+  info.comp_info[0].v_samp_factor = down;
+  info.restart_interval = 3;
+  jpeg_start_compress(&info, TRUE);
+  for (int y = 0; y < image.height; ++y) {
+    JSAMPROW row = image.rgb.data() + 3 * y * image.width;
+    jpeg_write_scanlines(&info, &row, 1);
+  }
+  jpeg_finish_compress(&info);
+  jpeg_destroy_compress(&info);
+  Blob file = Blob::of(std::string(bytes, bytes + size));
+  std::free(bytes);
+  return file;
+}
+
+// Both the region and the result have the pixels of the reduced image.
+Image decoded_at_scale(const Blob& file, const Rect& region, int scale) {
+  const auto decoder = open(file).value();
+  decoder->crop({region.x * scale, region.y * scale, region.width * scale, region.height * scale});
+  decoder->reduce_towards({region.width, region.height});
+  EXPECT_EQ(decoder->size.width, region.width);
+  Image image{region.width, region.height, {}};
+  const auto append = [&](const std::uint8_t* row) {
+    image.rgb.insert(image.rgb.end(), row, row + 3 * region.width);
+  };
+  EXPECT_TRUE(decoder->read(append, kNoLimit).ok());
+  return image;
+}
+
+TEST(Region, OfAJpegIsExactWithEverySubsamplingAndScale) {
+  Random random(2);
+  const auto below = [&](int n) { return static_cast<int>(random.below(n)); };
+  for (const auto& [across, down] :
+       {std::pair{1, 1}, {2, 1}, {1, 2}, {2, 2}, {3, 1}, {4, 1}, {1, 4}, {4, 2}, {2, 4}}) {
+    for (const int scale : {1, 2, 4, 8}) {
+      const Blob file = subsampled_jpeg(testing::noise(61 * scale, 45 * scale, 9), across, down);
+      const Image whole = decoded_at_scale(file, {0, 0, 61, 45}, scale);
+      for (int y = 0; y < 45; ++y) {
+        const int x = below(61);
+        const Rect region{x, y, 1 + below(61 - x), 1 + below(45 - y)};
+        ASSERT_TRUE(decoded_at_scale(file, region, scale).rgb == cut_out(whole, region).rgb)
+            << across << "x" << down << " at 1/" << scale << " from " << x << "," << y;
+      }
+    }
+  }
+}
+
+TEST(Region, OfADamagedJpegIsAnErrorOrRepeatable) {
+  Random random(3);
+  const Blob intact = subsampled_jpeg(testing::noise(96, 80, 9), 2, 2);
+  int refused = 0;
+  for (int i = 0; i < 1000; ++i) {
+    std::string bytes(intact.text());
+    bytes[random.below(i % 2 == 0 ? 700 : bytes.size())] = static_cast<char>(random.next());
+    const auto run = [&] {
+      return preprocess_region(Blob::of(bytes), {40, 36, 30, 30}, region_settings(), kRegionInput);
+    };
+    const auto made = run();
+    refused += made.ok() ? 0 : 1;
+    EXPECT_TRUE(!made.ok() || made->tensor.data == run()->tensor.data);
+  }
+  EXPECT_GT(refused, 0);
 }
 
 TEST(Region, DoesNotReadTheRowsBelowIt) {
