@@ -6,6 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
+#include "common/partition/regions.hpp"
 
 namespace hyps::bundle {
 
@@ -78,7 +79,8 @@ Result<std::string> read_text(const std::filesystem::path& file) {
   return std::string(text.text());
 }
 
-Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manifest& manifest) {
+Result<answer::Reader> read_reader(const std::filesystem::path& dir,
+                                   const std::vector<cnn::Value>& outputs) {
   answer::Reader reader;
   HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
   reader.labels = answer::parse_labels(labels);
@@ -87,11 +89,35 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir, const Manif
     if (std::filesystem::exists(dir / newer)) name = newer;
   }
   HYPS_TRY(const std::string yaml, read_text(dir / name));
-  HYPS_TRY(answer::Said said,
-           answer::parse_detector(yaml, partition::joined_bands(manifest.inputs)));
+  HYPS_TRY(answer::Said said, answer::parse_detector(yaml, outputs));
   reader.detector = std::move(said.detector);
   reader.task = said.task;
   return reader;
+}
+
+// A join has a reader if it gets a network's outputs. They follow the result so far and the list of
+// regions, and precede the placement.
+Result<Step> read_step_with_reader(const std::filesystem::path& dir, const Manifest& manifest) {
+  HYPS_TRY(Step step, read_step(dir / kStepFile));
+  if (manifest.inputs.size() <= 3) return step;
+  std::vector<cnn::Value> outputs(manifest.inputs.begin() + 2, manifest.inputs.end() - 1);
+  for (cnn::Value& output : outputs) output.name = partition::network_output_name(output.name);
+  HYPS_TRY(step.reader, read_reader(dir, outputs));
+  return step;
+}
+
+Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bundle) {
+  const auto file = dir / "model.onnx";
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  graph.precision = bundle.manifest.precision;
+  const std::size_t outputs = bundle.manifest.outputs.size();
+  if (graph.inputs.size() != 1 || (outputs != 1 && outputs != graph.outputs.size() + 1)) {
+    return Error{ErrorKind::corrupt, "manifest.json and model.onnx disagree on inputs or outputs"};
+  }
+  HYPS_TRY(bundle.reading, read_settings(dir));
+  HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
+  bundle.content = std::move(graph);
+  return {};
 }
 
 Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kind, bool keep_fp16) {
@@ -101,10 +127,17 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
     return Error{ErrorKind::corrupt,
                  "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
   }
-  if (kind == "ingest") {
+  if (std::filesystem::exists(dir / kStepFile)) {
+    HYPS_TRY(bundle.content, read_step_with_reader(dir, bundle.manifest));
+    if (bundle.manifest.outputs.size() != (kind == "report" ? 1 : 2)) {
+      return Error{ErrorKind::corrupt, "manifest.json and step.json disagree on outputs"};
+    }
+  } else if (kind == "region") {
+    HYPS_CHECK(read_region(dir, keep_fp16, bundle));
+  } else if (kind == "ingest") {
     HYPS_TRY(bundle.content, read_settings(dir));
   } else if (kind == "report") {
-    HYPS_TRY(bundle.content, read_reader(dir, bundle.manifest));
+    HYPS_TRY(bundle.content, read_reader(dir, partition::joined_bands(bundle.manifest.inputs)));
   } else if (kind == "vertical" || kind == "horizontal" || kind == "tile") {
     HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
     if (bundle.manifest.network_input) {

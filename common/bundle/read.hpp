@@ -9,6 +9,7 @@
 #include "common/answer/answer.hpp"
 #include "common/base/result.hpp"
 #include "common/bundle/manifest.hpp"
+#include "common/bundle/step.hpp"
 #include "common/cnn/graph.hpp"
 #include "common/image/image.hpp"
 
@@ -16,12 +17,13 @@ namespace hyps::bundle {
 
 struct Bundle {
   Manifest manifest;
-  // Of vertical and horizontal partitions and tiles; ingest; report.
-  std::variant<cnn::Graph, image::Preprocess, answer::Reader> content;
-  // Of a tile that makes the first input of its graph of the picture that it is given.
+  // Of a partition with layers; ingest; report; any other partition of a plan with regions.
+  std::variant<cnn::Graph, image::Preprocess, answer::Reader, Step> content;
+  // Of a region, or a tile that makes the first input of its graph of the picture that it is given.
   std::optional<image::Preprocess> reading = {};
   // If the tile can reuse overlaps, this second graph takes them as further inputs.
   std::optional<cnn::Graph> reusing = {};
+  answer::Reader reader = {};  // Of a region.
 };
 
 // `kind` as in partition::to_string(Kind); a manifest that says otherwise is an error. The folder

@@ -14,11 +14,6 @@
 
 namespace hyps::bundle {
 
-namespace {
-
-using partition::Kind;
-using partition::Partition;
-
 Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) {
   auto said = answer::parse_detector(extras.preprocess, graph.outputs);
   if (!said) return said.error().about("preprocess.yaml");
@@ -48,6 +43,11 @@ Status write_report(const cnn::Graph& graph, const Extras& extras,
   // The hub stores no empty files.
   return extras.labels.empty() ? Status() : write_file(dir / "labels.txt", extras.labels);
 }
+
+namespace {
+
+using partition::Kind;
+using partition::Partition;
 
 // Settings are checked here, so that a bad file is refused at deployment and not at the first
 // image; and made complete, since the ingest partition's reader sees no model.

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 
+#include "common/answer/answer.hpp"
 #include "common/base/result.hpp"
 #include "common/bundle/manifest.hpp"
 #include "common/cnn/graph.hpp"
@@ -18,6 +19,12 @@ struct Extras {
                            // usual
   bool half_weights = false;  // weights that are halves take half the room (onnx::Precision)
 };
+
+// Errors: invalid, if the settings are wrong or do not go with the graph.
+Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras);
+// Writes the files from which that reader is read again.
+Status write_report(const cnn::Graph& graph, const Extras& extras,
+                    const std::filesystem::path& dir);
 
 // Whether these need the `picture` capability; the plan needs partition::add_picture()
 // then. Errors: invalid, if they are wrong or do not go with the graph.

@@ -16,8 +16,10 @@ namespace hyps::image {
 
 inline constexpr std::size_t kMaxYaml = 64 * 1024;
 
-// What common/answer reads of the file; everything else is a Preprocess.
-inline constexpr std::array kAnswerKeys{"detector",
+// What common/answer and the command line read of the file; everything else is a Preprocess.
+inline constexpr std::array kAnswerKeys{"windows",
+                                        "input",
+                                        "detector",
                                         "score",
                                         "iou",
                                         "anchors",

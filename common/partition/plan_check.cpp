@@ -8,6 +8,7 @@
 #include "common/partition/bands.hpp"
 #include "common/partition/plan.hpp"
 #include "common/partition/printable.hpp"
+#include "common/partition/regions.hpp"
 
 namespace hyps::partition {
 
@@ -150,7 +151,8 @@ class EdgeCheck {
 
  private:
   Status check_input(const Partition& partition, const cnn::Value& input) const {
-    const bool reads = partition.kind == Kind::tile && input.name == kImageTensor;
+    const bool reads = (partition.kind == Kind::tile || partition.kind == Kind::region) &&
+                       input.name == kImageTensor;
     if (partition.kind == Kind::ingest || reads) return {};
     const auto made = made_.find(input.name);
     if (made == made_.end()) {
@@ -302,6 +304,7 @@ Status check(const Plan& plan) {
   HYPS_CHECK(check_ends(plan));
   HYPS_CHECK(check_siblings(plan.partitions));
   HYPS_CHECK(check_overlaps(plan.partitions));
+  HYPS_CHECK(check_regions(plan));
   return check_safe_zone(plan);
 }
 

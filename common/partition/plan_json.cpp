@@ -49,6 +49,7 @@ Json to_json(const Partition& partition) {
                      {"index", partition.slice_index},
                      {"count", partition.slice_count}};
   }
+  if (partition.kind == Kind::region) json["max_regions"] = partition.max_regions;
   if (partition.replication != Replication{}) {
     json["replication"] = replication_json(partition.replication);
   }
@@ -246,10 +247,11 @@ Result<Partition> read_partition(const Json& json, std::size_t index) {
   Reader reader(json, where);
   Partition partition;
   partition.name = PartitionName(reader.text("name"));
-  const auto kind =
-      one_of<Kind>(reader.text("kind"), to_string,
-                   {Kind::ingest, Kind::vertical, Kind::horizontal, Kind::tile, Kind::report});
-  if (!kind) reader.fail("kind", "is none of ingest, vertical, horizontal, tile, report");
+  const auto kind = one_of<Kind>(reader.text("kind"), to_string,
+                                 {Kind::ingest, Kind::vertical, Kind::horizontal, Kind::tile,
+                                  Kind::region, Kind::join, Kind::report});
+  if (!kind)
+    reader.fail("kind", "is none of ingest, vertical, horizontal, tile, region, join, report");
   partition.kind = kind.value_or(Kind::vertical);
   partition.safe_zone = reader.boolean("safe_zone");
   partition.layers = reader.texts("layers");
@@ -258,6 +260,7 @@ Result<Partition> read_partition(const Json& json, std::size_t index) {
     const Json* slice = reader.object("slice");
     if (slice != nullptr) reader.take(read_slice(*slice, where, partition));
   }
+  if (partition.kind == Kind::region) partition.max_regions = reader.small("max_regions");
   if (const Json* given = reader.has("replication") ? reader.object("replication") : nullptr) {
     auto replication = read_replication(*given, where + ", replication");
     if (replication.ok()) partition.replication = *replication;

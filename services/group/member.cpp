@@ -75,6 +75,7 @@ worker::ShellOptions shell_options(const MemberOptions& options, const std::stri
   worker::ShellOptions shell;
   // The network runs on another cluster, so it cannot be fused with decoding.
   std::erase(shell.core.capabilities.names, protocol::capability::kFusion);
+  std::erase(shell.core.capabilities.names, protocol::capability::kRegions);
   protocol::WorkerInfo& info = shell.core.info;
   info.id = WorkerId(options.id);
   info.incarnation = random_number() | 1U;

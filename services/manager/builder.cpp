@@ -10,7 +10,6 @@
 #include "common/base/file.hpp"
 #include "common/bundle/write.hpp"
 #include "common/image/placement.hpp"
-#include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/levels.hpp"
 #include "common/partition/partition.hpp"
@@ -19,7 +18,7 @@
 #include "common/planning/refine.hpp"
 #include "common/profile/node_times.hpp"
 #include "common/protocol/client.hpp"
-#include "services/manager/given_inputs.hpp"
+#include "services/manager/model_folder.hpp"
 #include "services/manager/routes.hpp"
 
 namespace hyps::manager {
@@ -34,21 +33,6 @@ BuildFailure failure(const Error& error) {
   const bool passing = error.kind == ErrorKind::io || error.kind == ErrorKind::overloaded ||
                        error.kind == ErrorKind::corrupt;
   return {passing ? Cause::passing : Cause::model, error.message};
-}
-
-Result<std::string> read_text(const std::filesystem::path& file) {
-  std::error_code error;
-  if (!std::filesystem::exists(file, error)) return std::string();
-  HYPS_TRY(const Blob text, read_file(file, kMaxTextBytes));
-  return std::string(text.text());
-}
-
-Result<cnn::Graph> load_model(const std::filesystem::path& files, bool half_weights) {
-  if (half_weights) {
-    return onnx::load_keeping_fp16(files / "model.onnx");  // The client has fixed its inputs.
-  }
-  HYPS_TRY(const onnx::GivenInputs given, read_given_inputs(files));
-  return onnx::load(files / "model.onnx", given);
 }
 
 Result<partition::Plan> given_plan(const cnn::Graph& graph, const std::string& json) {
@@ -167,18 +151,6 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_pictu
   return devices;
 }
 
-Result<bundle::Extras> read_inputs(const BuildOrder& order) {
-  bundle::Extras inputs;
-  inputs.half_weights = order.options.half_weights;
-  HYPS_TRY(inputs.labels, read_text(order.files / "labels.txt"));
-  HYPS_TRY(inputs.preprocess, read_text(order.files / "reading.yaml"));
-  if (inputs.preprocess.empty()) {
-    HYPS_TRY(inputs.preprocess, read_text(order.files / "preprocess.yaml"));
-  }
-  if (order.options.scaled_jpeg) inputs.preprocess += "\njpeg: scaled\n";
-  return inputs;
-}
-
 constexpr const char* kAnyModel = "model";
 
 bool is_manifest_of(const cnn::Graph& graph, const partition::Plan& plan, const BuildOrder& order) {
@@ -206,6 +178,23 @@ partition::Plan as_told(const cnn::Graph& graph, const partition::Plan& plan,
   return told;
 }
 
+// Such a plan does not depend on the workers.
+Result<Built> build_pipeline(const BuildOrder& order) {
+  partition::Replication replication;
+  if (order.repairs) {
+    HYPS_TRY(const partition::Plan old, partition::plan_from_json(order.wanted_plan_json));
+    replication = old.partitions[1].replication;
+  } else if (!order.wanted_replication.empty()) {
+    HYPS_TRY(replication, partition::replication_from_json(order.wanted_replication));
+  }
+  HYPS_TRY(const bundle::Pipeline pipeline, read_pipeline(order.files, order.options));
+  HYPS_TRY(const auto plan, bundle::plan_pipeline(pipeline, order.model.text, replication));
+  HYPS_CHECK(bundle::write_pipeline(pipeline, plan, order.bundles));
+  Built built{partition::to_json(plan), {}};
+  for (const partition::Partition& part : plan.partitions) built.partitions.push_back(part.name);
+  return built;
+}
+
 }  // namespace
 
 BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
@@ -213,18 +202,20 @@ BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
   if (order.options.any_zone) {
     for (planning::Device& device : order.devices) device.safe_zone = true;
   }
-  auto graph = load_model(order.files, order.options.half_weights);
-  if (!graph) return failure(graph.error());
-  if (order.options.fp16) graph->precision = cnn::Precision::fp16;
-  const auto inputs = read_inputs(order);
-  if (!inputs) return failure(inputs.error());
-  const auto has_picture = bundle::wants_picture(*graph, *inputs);
+  if (order.options.has_regions()) {
+    auto built = build_pipeline(order);
+    return built ? BuildResult(std::move(*built)) : failure(built.error());
+  }
+  const auto model = read_stage(order.files, order.options);
+  if (!model) return failure(model.error());
+  const auto& [graph, extras, crops] = *model;
+  const auto has_picture = bundle::wants_picture(graph, extras);
   if (!has_picture) return failure(has_picture.error());
-  const auto devices = devices_of(*graph, *has_picture, order);
-  auto planned = plan_of(*graph, order, devices);
+  const auto devices = devices_of(graph, *has_picture, order);
+  auto planned = plan_of(graph, order, devices);
   if (auto* failed = std::get_if<BuildFailure>(&planned)) return std::move(*failed);
   auto& plan = std::get<partition::Plan>(planned);
-  if (!order.repairs) add_what_is_new(*graph, *has_picture, order.hub, devices, plan);
+  if (!order.repairs) add_what_is_new(graph, *has_picture, order.hub, devices, plan);
   if (!order.running.plan_json.empty()) {
     if (auto why = is_no_better(plan, order, devices)) {
       return BuildFailure{Cause::running, std::move(*why)};
@@ -233,11 +224,10 @@ BuildResult build(const BuildOrder& given, const std::atomic<bool>& cancelled) {
     if (partition::to_json(plan) == order.running.plan_json) ++plan.threshold.value;
   }
   Built built{partition::to_json(plan), {}};
-  const partition::Plan told = as_told(*graph, plan, order);
+  const partition::Plan told = as_told(graph, plan, order);
   for (const partition::Partition& part : plan.partitions) {
     if (cancelled) return BuildFailure{Cause::passing, "the manager is stopping"};
-    const Status status =
-        bundle::write(*graph, told, part, *inputs, order.bundles / part.name.text);
+    const Status status = bundle::write(graph, told, part, extras, order.bundles / part.name.text);
     if (!status) return failure(status.error().about(part.name.text));
     built.partitions.push_back(part.name);
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/partition/regions.hpp"
+
 namespace hyps::manager {
 
 using protocol::ModelRecord;
@@ -306,6 +308,7 @@ bool Core::load_calls_for_new_plan(const ModelRecord& model) {
 
 void Core::improve(const ModelRecord& model) {
   const bool may_move = !hub_.has_successor(model.name) && !model.routes.empty() &&
+                        !model.options.has_regions() &&
                         (model.wanted_plan_json.empty() || model.options.has_constraints()) &&
                         hub_.capabilities().has(protocol::capability::kLiveReplanning);
   if (preparing_ || !may_move) return;
@@ -442,8 +445,11 @@ Core::Usage Core::usage_of(const ModelRecord& model, const partition::Plan& plan
 
 void Core::place(const ModelRecord& model, const partition::Plan& plan, const Usage& others) {
   const Routing current = current_routing(model);
-  const auto devices =
+  auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), hub_.devices_with(model.name));
+  if (partition::has_regions(plan)) {
+    for (auto& device : devices) device.safe_zone = device.safe_zone && device.features.regions;
+  }
   Routing wanted = route(plan, current.routes, devices, others.essential, max_epoch_ + 1);
   add_helpers(plan, late_of(model), current.routes, devices, others.with_helpers,
               epoch_after(wanted), wanted);
@@ -459,6 +465,10 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan, const Us
   for (const protocol::SourceWorker& own : hub_.source_workers()) {
     if (own.plan != model.plan) continue;
     add_whole_layers(plan, own.worker, current.routes, devices, held, epoch_after(wanted), wanted);
+  }
+  for (const planning::Device& device : devices) {
+    if (!partition::has_regions(plan)) break;
+    add_whole_layers(plan, device.id, current.routes, devices, held, epoch_after(wanted), wanted);
   }
   complete_fused(plan, current.routes, devices, epoch_after(wanted), wanted);
   if (same_routes(wanted.routes, current.routes) && wanted.problem == current.problem) return;

@@ -53,8 +53,10 @@ Status run_on(Runner& runner, std::vector<std::vector<NamedBlob>>& tensors) {
   std::vector<std::vector<Blob>> batch;
   for (const auto& known : tensors) {
     HYPS_TRY(batch.emplace_back(), in_order(known, runner.inputs()));
-    if (const auto more = in_order(known, runner.optional_inputs())) {
-      batch.back().insert(batch.back().end(), more->begin(), more->end());
+    for (const cnn::Value& value : runner.optional_inputs()) {
+      const auto found = std::ranges::find(known, value.name, &NamedBlob::name);
+      if (found == known.end()) break;
+      batch.back().push_back(found->data);
     }
   }
   HYPS_TRY(const auto results, runner.run_many(batch));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/partition/regions.hpp"
+
 namespace hyps::worker {
 
 using protocol::TaskKey;
@@ -273,8 +275,15 @@ void Core::on(const Computed& event) {
   if (!key) return;  // nobody wants it any more
   Task& task = *tasks_.find(*key);
   task.state = TaskState::sending;
-  task.inputs.clear();
   task.outputs = event.outputs;
+  const std::optional<int> number = protocol::number_of(key->partition);
+  bool has_regions = number.has_value();
+  for (Output& output : task.outputs) {
+    has_regions = has_regions || partition::is_region_list(output.ref.tensor);
+    if (number) output.ref.tensor = protocol::numbered(output.ref.tensor, *number);
+  }
+  if (has_regions) tasks_.keep_image(*key, now_.steady);
+  task.inputs.clear();
   task.compute_us = event.compute_us;
   log(Log::Level::debug, "computed",
       {{"job", key->job.text},
@@ -540,8 +549,10 @@ Core::Batch Core::batch_of(const Partition& partition) {
   std::sort(batch.begin(), batch.end(),
             [](const auto& a, const auto& b) { return a.second->id < b.second->id; });
   // Fused and unfused tasks of a partition cannot share a batch.
-  const PartitionName name = batch.front().first.partition;
-  std::erase_if(batch, [&](const auto& entry) { return entry.first.partition != name; });
+  const bool is_fused = protocol::is_fused(batch.front().first.partition);
+  std::erase_if(batch, [&](const auto& entry) {
+    return protocol::is_fused(entry.first.partition) != is_fused;
+  });
   if (const std::size_t most = most_in_batch(partition); batch.size() > most) batch.resize(most);
   batch.resize(partition.batching.size(ages_of(batch), config_.batch_latency));
   return batch;
@@ -583,6 +594,9 @@ void Core::start_computing(Partition& partition, const Batch& batch) {
     Compute::Item item{task->id, {}, key.job};
     for (const protocol::TensorRef& ref : task->wanted) {
       item.inputs.push_back({ref.tensor, task->inputs.at(ref.tensor).data});
+    }
+    if (const auto number = protocol::number_of(key.partition)) {
+      item.inputs.push_back({hyps::partition::kNumberTensor, Blob::of(std::to_string(*number))});
     }
     compute.items.push_back(std::move(item));
     input_bytes += task->input_bytes();

@@ -11,13 +11,13 @@
 #include "common/onnx/onnx.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/plan.hpp"
+#include "services/worker/region_runners.hpp"
 
 namespace hyps::worker {
 
 namespace {
 
 constexpr std::size_t kAlignment = 16;  // of any element type
-constexpr int kTopLabels = 5;
 
 class ManifestRunner : public Runner {
  public:
@@ -37,16 +37,6 @@ class ManifestRunner : public Runner {
   const bundle::Manifest manifest_;
 };
 
-Result<cnn::Tensor> tensor_of(const cnn::Value& value, const Blob& bytes) {
-  if (std::cmp_not_equal(bytes.size(), value.bytes())) {
-    return Error{ErrorKind::invalid,
-                 "input '" + value.name + "' has " + std::to_string(bytes.size()) + " bytes; " +
-                     cnn::to_string(value.shape) + " needs " + std::to_string(value.bytes())};
-  }
-  const bool aligned = reinterpret_cast<std::uintptr_t>(bytes.data()) % kAlignment == 0;
-  return cnn::Tensor{value.type, value.shape, aligned ? bytes : Blob::copy_of(bytes.bytes())};
-}
-
 // REQUIRES: as many as `values`.
 Result<std::vector<cnn::Tensor>> tensors_of(const std::vector<cnn::Value>& values,
                                             const std::vector<Blob>& given) {
@@ -63,11 +53,6 @@ std::vector<Blob> data_of(const std::vector<cnn::Tensor>& tensors) {
   blobs.reserve(tensors.size());
   for (const cnn::Tensor& tensor : tensors) blobs.push_back(tensor.data);
   return blobs;
-}
-
-// The inputs were checked before: what the engine says then is not their fault.
-Error not_of_the_inputs(const Error& error) {
-  return error.kind == ErrorKind::invalid ? Error{ErrorKind::io, error.message} : error;
 }
 
 // How a tile makes what it needs of the picture.
@@ -271,6 +256,20 @@ class ReportRunner final : public ManifestRunner {
 
 }  // namespace
 
+Result<cnn::Tensor> tensor_of(const cnn::Value& value, const Blob& bytes) {
+  if (std::cmp_not_equal(bytes.size(), value.bytes())) {
+    return Error{ErrorKind::invalid,
+                 "input '" + value.name + "' has " + std::to_string(bytes.size()) + " bytes; " +
+                     cnn::to_string(value.shape) + " needs " + std::to_string(value.bytes())};
+  }
+  const bool aligned = reinterpret_cast<std::uintptr_t>(bytes.data()) % kAlignment == 0;
+  return cnn::Tensor{value.type, value.shape, aligned ? bytes : Blob::copy_of(bytes.bytes())};
+}
+
+Error not_of_the_inputs(const Error& error) {
+  return error.kind == ErrorKind::invalid ? Error{ErrorKind::io, error.message} : error;
+}
+
 Result<std::vector<std::vector<Blob>>> Runner::run_many(
     const std::vector<std::vector<Blob>>& batch) {
   std::vector<std::vector<Blob>> outputs;
@@ -292,8 +291,11 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             image_bytes);
   } else if (auto* reader = std::get_if<answer::Reader>(&bundle.content)) {
     runner = std::make_unique<ReportRunner>(std::move(bundle.manifest), std::move(*reader));
+  } else if (auto* step = std::get_if<bundle::Step>(&bundle.content)) {
+    runner = open_step(std::move(bundle.manifest), std::move(*step));
   } else {
-    auto opened = open_graphs(std::move(bundle), engine, packing, image_bytes);
+    const auto open = kind == "region" ? open_region : open_graphs;
+    auto opened = open(std::move(bundle), engine, packing, image_bytes);
     if (!opened) return opened.error().about("bundle " + dir.string());
     runner = std::move(*opened);
   }

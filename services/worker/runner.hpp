@@ -32,7 +32,7 @@ class Runner {
   virtual void prefetch() {}
   [[nodiscard]] virtual const std::vector<cnn::Value>& inputs() const = 0;
   [[nodiscard]] virtual const std::vector<cnn::Value>& outputs() const = 0;
-  // A run may be given all of these after inputs(), and is then faster.
+  // A run may be given these after inputs(): a tile all or none, and a join any first ones.
   [[nodiscard]] virtual std::vector<cnn::Value> optional_inputs() const { return {}; }
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/partition/plan.hpp"
+
 namespace hyps::worker {
 
 using protocol::TaskKey;
@@ -63,6 +65,14 @@ void Tasks::forget(const TaskKey& key, Milliseconds now) {
   if (task == nullptr) return kept_.drop(key);
   kept_.keep(key, task->outputs, now);
   erase(key);
+}
+
+void Tasks::keep_image(const TaskKey& key, Milliseconds now) {
+  const auto& inputs = tasks_.at(key).inputs;
+  const auto image = inputs.find(partition::kImageTensor);
+  if (image == inputs.end()) return;
+  const auto& [data, digest] = image->second;
+  kept_.keep({key.job, key.plan, {}}, {{{image->first, data.size(), digest}, data}}, now);
 }
 
 Task* Tasks::open(const TaskKey& key, Epoch epoch, Milliseconds now) {

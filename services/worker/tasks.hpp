@@ -57,6 +57,8 @@ class Tasks {
   // The same, when nobody needs its results; they are kept where there is room. Told again: nobody
   // will go on with them.
   void forget(const protocol::TaskKey& key, Milliseconds now);
+  // Keeps the task's image in the same way, because more of its regions may follow.
+  void keep_image(const protocol::TaskKey& key, Milliseconds now);
   // Of what is kept, what others need the room of goes.
   void trim_kept(Milliseconds now) { kept_.trim(free_bytes(), now); }
   // Results of tasks that were erased or begun anew, still being sent: to be stopped.

@@ -5,7 +5,9 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
+#include "common/image/yaml.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/protocol/linked_files.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
@@ -47,7 +49,10 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
       .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
       .fp16 = given.files.precision == "fp16",
       .int8 = given.files.precision == "int8",
-      .scaled_jpeg = model.preprocess.scales_jpeg};
+      .scaled_jpeg = model.preprocess.scales_jpeg,
+      .windows = given.pipeline.windows_of(model),
+      .then = given.pipeline.then,
+      .max_crops = given.pipeline.max_crops};
   // The manager plans again only what was planned for the real workers.
   if (cut.workers > 0 || !cut.plan_file.empty()) return options;
   if (cut.strategy != "auto") options.strategy = cut.strategy;
@@ -55,6 +60,32 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
   options.forbidden = cut.forbidden;
   options.tiers = cut.tiers;
   return options;
+}
+
+Status check_with_pipeline(const DeployOptions& options, const Model& model) {
+  if (options.cut.given() || !options.cut.objective.empty()) {
+    return invalid(
+        "with windows or --then, each worker runs whole networks; omit the options for "
+        "partitioning and --objective");
+  }
+  if (!options.known.empty()) {
+    return invalid("spot checks cannot follow windows or crops; use --replicas instead of --known");
+  }
+  return check_pipeline_options(options.pipeline, model);
+}
+
+Status add_pipeline_files(const protocol::ModelOptions& options,
+                          const std::filesystem::path& scratch, Files& files) {
+  const auto file = scratch / protocol::kRegionsFile;
+  HYPS_CHECK(write_file(file, protocol::encode_options(options)));
+  files.emplace_back(file, protocol::kRegionsFile);
+  // An earlier manager would ignore the options, but it refuses this key.
+  for (const auto& [path, name] : files) {
+    if (name != "preprocess.yaml" && name != "reading.yaml") continue;
+    HYPS_TRY(const std::string yaml, read_text_file(path, image::kMaxYaml));
+    HYPS_CHECK(write_file(path, yaml + "windows: needs hyps 0.4.0 on the manager\n"));
+  }
+  return {};
 }
 
 Status test_before_upload(const Model& model, ModelFiles files) {
@@ -114,6 +145,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const std::string& precision = options.files.precision;
   const bool is_verified = replication.replicas > 1 || !options.known.empty();
   if (precision != "fp32" && is_verified) return cannot_be_verified(precision);
+  const bool has_regions = options.pipeline.apply_to(model);
+  if (has_regions) HYPS_CHECK(check_with_pipeline(options, model));
   const std::string name = options.name.empty() ? model.name : options.name;
   if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
     return Error{
@@ -143,9 +176,11 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     HYPS_TRY(plan_json, wanted_plan(cut));
   }
   HYPS_TRY(const bool takes_options, hub_takes_options(*client, options.durability));
+  if (has_regions) HYPS_CHECK(check_cluster_has_regions(*client));
   // An earlier manager would decode in full, and the known outputs would then accuse its workers.
   if (!options.known.empty()) model.preprocess.scales_jpeg = false;
-  HYPS_CHECK(ask_no_more_than_known(*client, model));
+  // Workers of earlier releases never get regions, so they limit nothing.
+  if (!has_regions) HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
   warn_of_missing_labels(model);
@@ -154,6 +189,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   if (model.reader.detector) keep_default_detector(*client, name);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
+  if (has_regions)
+    HYPS_CHECK(add_pipeline_files(model_options(options, model), scratch.path(), paths));
   if (options.keep == "newest") {
     const auto file = scratch.path() / protocol::kKeepNewestFile;
     HYPS_CHECK(write_file(file, options.keep));

@@ -8,11 +8,13 @@
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/deployment.hpp"
 #include "services/cli/models/model_files.hpp"
+#include "services/cli/models/pipeline_options.hpp"
 
 namespace hyps::cli {
 
 struct DeployOptions {
   ModelFiles files;
+  PipelineOptions pipeline;
   CutOptions cut;
   std::string name;
   partition::Replication replication{partition::Replication::Mode::majority, 1, 0};

@@ -142,6 +142,29 @@ Status ask_no_more_than_known(Client& client, Model& model) {
   return {};
 }
 
+Status check_cluster_has_regions(Client& client) {
+  const auto has_regions = [](const json& node) {
+    return protocol::Capabilities{node.value("capabilities", std::vector<std::string>())}.has(
+        protocol::capability::kRegions);
+  };
+  HYPS_TRY(const json status, client.query("status"));
+  HYPS_TRY(const json reply, client.query("workers"));
+  std::string old;
+  bool has_new = false;
+  for (const json& worker : reply.at("workers")) {
+    if (worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
+    if (!has_regions(worker)) old += (old.empty() ? "" : ", ") + worker.value("id", "");
+    has_new = has_new || has_regions(worker);
+  }
+  if (!has_regions(status) || (!has_new && !old.empty())) {
+    return Error{ErrorKind::unsupported,
+                 fmt::format("windows and --then need hyps 0.4.0; upgrade {} first",
+                             has_regions(status) ? old : "the hub")};
+  }
+  if (!old.empty()) fmt::print(stderr, "these workers need hyps 0.4.0 to take part: {}\n", old);
+  return {};
+}
+
 Result<bool> hub_takes_options(Client& client, const std::string& durability) {
   HYPS_TRY(const json status, client.query("status"));
   const protocol::Capabilities hub{status.value("capabilities", std::vector<std::string>())};

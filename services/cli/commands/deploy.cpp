@@ -47,6 +47,7 @@ void add_deploy(Cli& cli) {
   verb.option("--name", &options->name, "Name of the model in the cluster [the file name]");
   options->files.add_options(verb);
   options->files.add_input(verb);
+  options->pipeline.add_options(verb, "this deployed model");
   options->cut.add_options(verb, false);
   verb.option("--replicas", &options->replication.replicas,
               "Number of workers that compute each partition")
@@ -78,6 +79,7 @@ void add_deploy(Cli& cli) {
   verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");
   verb.flag("--no-test", &options->no_test,
             "Do not run a test input through the model before the upload");
+  verb.group("Windows and second models", {"--windows", "--then", "--max-crops"});
   verb.group("Redundancy", {"--replicas", "--quorum", "--replica-mode", "--known"});
   verb.group("Research and manual partitioning",
              {"--threshold", "--memory", "--workers", "--cut-after", "--slices", "--tiles",

@@ -37,7 +37,8 @@ std::string source_of_setting(const std::string& key, const Model& model) {
 
 Inspection inspect_settings(const Model& model) {
   const std::string yaml = fmt::format(
-      "task: {}\n{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
+      "task: {}\n{}{}{}", answer::to_string(answer::task_of(model.reader, model.graph.outputs)),
+      model.windows.empty() ? "" : "windows: " + model.windows + "\n",
       answer::to_yaml(model.reader), image::to_yaml(model.preprocess));
   Inspection settings;
   for (const std::string& line : split(yaml, '\n')) {

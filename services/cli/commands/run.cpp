@@ -17,6 +17,7 @@
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
+#include "services/cli/models/pipeline_options.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -31,6 +32,7 @@ constexpr std::size_t kMaxPayloadBytes = 256U << 20U;
 
 struct RunOptions {
   ModelFiles files;
+  PipelineOptions pipeline;
   std::string output;
   int threads = 0;
   std::string engine = "auto";
@@ -73,8 +75,12 @@ Error nothing_to_run_on() {
 Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
   HYPS_TRY(const Model model, load_model(options.files));
   if (model.payload.empty()) return nothing_to_run_on();
-  HYPS_TRY(const auto made, load_inputs(model.payload, model));
   warn_of_missing_fp16(model.graph, engine);
+  if (options.pipeline.apply_to(model)) {
+    if (options.output.empty()) return run_pipeline(options.pipeline, model, engine);
+    return invalid("windows and crops have no common tensors; use -o json instead of --output");
+  }
+  HYPS_TRY(const auto made, load_inputs(model.payload, model));
   FolderResult result;
   HYPS_TRY(result.outputs, run_whole(model.graph, made.tensors, engine));
   result.output_values = model.graph.outputs;
@@ -97,6 +103,9 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
   if (options.files.precision != "fp32") {
     return invalid(
         "a folder of partitions has a fixed precision; pass --precision to `hyps partition`");
+  }
+  if (!options.pipeline.windows.empty() || !options.pipeline.then.empty()) {
+    return invalid("--windows and --then need an ONNX file instead of a folder of partitions");
   }
   if (inputs.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
@@ -216,6 +225,7 @@ void add_run(Cli& cli) {
   verb.option("--draw", &options->draw,
               "Write an annotated JPEG copy of the image into this folder");
   options->files.add_options(verb);
+  options->pipeline.add_options(verb, "this ONNX file");
   options->files.as_sent = true;
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }

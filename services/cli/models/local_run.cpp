@@ -9,6 +9,8 @@
 #include "common/base/file.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/partition.hpp"
+#include "common/partition/regions.hpp"
+#include "common/protocol/refs.hpp"
 #include "services/worker/runner.hpp"
 
 namespace hyps::cli {
@@ -31,15 +33,27 @@ Result<std::vector<Blob>> collect(const Blobs& tensors, const std::vector<cnn::V
 
 Status run_bundle(const std::filesystem::path& folder, const partition::Partition& part,
                   engine::Engine& engine, Blobs& tensors) {
-  HYPS_TRY(const auto inputs, collect(tensors, part.inputs));
   auto runner =
       worker::open_bundle(folder / part.name.text, partition::to_string(part.kind), engine);
   if (!runner) return runner.error().about(part.name.text);
-  auto outputs = (*runner)->run(inputs);
-  if (!outputs) return outputs.error().about(part.name.text);
-  for (std::size_t i = 0; i < part.outputs.size(); ++i) {
-    tensors[part.outputs[i].name] = (*outputs)[i];
-  }
+  const auto run = [&](std::optional<int> number) -> Status {
+    if (number) tensors[partition::kNumberTensor] = Blob::of(std::to_string(*number));
+    HYPS_TRY(auto inputs, collect(tensors, (*runner)->inputs()));
+    for (const cnn::Value& value : (*runner)->optional_inputs()) {
+      if (!partition::uses_regions(part) || !tensors.contains(value.name)) break;
+      inputs.push_back(tensors.at(value.name));
+    }
+    auto outputs = (*runner)->run(inputs);
+    if (!outputs) return outputs.error().about(part.name.text);
+    for (std::size_t i = 0; i < part.outputs.size(); ++i) {
+      const std::string& name = part.outputs[i].name;
+      tensors[number ? protocol::numbered(name, *number) : name] = (*outputs)[i];
+    }
+    return {};
+  };
+  if (part.kind != partition::Kind::region) return run(std::nullopt);
+  const std::size_t rows = tensors.at(part.inputs.back().name).size() / partition::kRegionRowBytes;
+  for (std::size_t row = 1; row < rows; ++row) HYPS_CHECK(run(static_cast<int>(row - 1)));
   return {};
 }
 
@@ -99,6 +113,8 @@ Result<FolderResult> run_folder(const std::filesystem::path& folder, const Blob&
     HYPS_CHECK(run_bundle(folder, part, engine, tensors));
   }
   FolderResult result;
+  result.answer = std::string(tensors.at(partition::kAnswerTensor).text());
+  if (partition::has_regions(plan)) return result;
   result.output_values = plan.partitions.back().inputs;
   std::erase_if(result.output_values,
                 [](const cnn::Value& value) { return value.name == partition::kPictureTensor; });
@@ -108,7 +124,6 @@ Result<FolderResult> run_folder(const std::filesystem::path& folder, const Blob&
   }
   result.outputs = partition::join_bands(result.output_values, outputs);
   result.output_values = partition::joined_bands(result.output_values);
-  result.answer = std::string(tensors.at(partition::kAnswerTensor).text());
   return result;
 }
 

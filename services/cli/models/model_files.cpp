@@ -17,9 +17,11 @@
 #include "common/base/yaml_spaces.hpp"
 #include "common/cnn/round_weights.hpp"
 #include "common/image/payload.hpp"
+#include "common/image/yaml.hpp"
 #include "common/onnx/metadata.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/planning/planning.hpp"
+#include "common/regions/regions.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/other_size.hpp"
@@ -210,6 +212,26 @@ Status read_yaml_file(const std::string& given, const std::string& stem, Model& 
   return {};
 }
 
+// The keys that stand for options, which override them.
+Status read_option_keys(Model& model) {
+  return image::parse_yaml(model.yaml, [&](const YAML::Node& root) -> Status {
+    if (const YAML::Node node = root["windows"]; node.IsDefined() && node.Scalar() != "none") {
+      model.windows = node.Scalar();
+      if (model.windows.empty())
+        return image::wrong("windows", node, "a grid such as 3x2, auto or none");
+      HYPS_CHECK(regions::max_regions(model.windows));
+    }
+    if (const YAML::Node node = root["input"]; node.IsDefined() && model.given.empty()) {
+      const auto inputs = parse_inputs({node.Scalar()});
+      if (!inputs || inputs->given.shape.empty()) {
+        return image::wrong("input", node, "a shape such as 1x3x224x224");
+      }
+      model.given = inputs->given;
+    }
+    return {};
+  });
+}
+
 }  // namespace
 
 std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
@@ -275,6 +297,8 @@ Result<Model> load_network(const ModelFiles& files) {
   const std::filesystem::path stem = model.file.parent_path() / model.file.stem();
   HYPS_CHECK(read_labels_file(files.labels, stem, model));
   HYPS_CHECK(read_yaml_file(files.preprocess, stem, model));
+  if (const Status read = read_option_keys(model); !read)
+    return read.error().about(model.yaml_path);
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   if (files.precision == "int8") model.rounding = onnx::Rounding::all;
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));

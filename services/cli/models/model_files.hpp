@@ -47,7 +47,8 @@ struct Model {
   answer::Reader reader;  // its labels, and how a detector's outputs are read
   std::string yaml_name;  // the file beside the model that says how pictures and outputs are read
   std::string yaml_path;
-  std::string yaml;  // Its text.
+  std::string yaml;     // Its text.
+  std::string windows;  // As the YAML says; empty for none.
   std::string labels_path;
   answer::Metadata metadata;
   std::string family;  // Whose defaults apply to the keys that the YAML leaves out.

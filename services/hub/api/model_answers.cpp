@@ -41,7 +41,7 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
     if (job.summary().plan != plan) continue;
     for (const Task& task : job.tasks()) {
       if (!task.is(Task::State::idle) && !task.is(Task::State::stored))
-        ++counts[job.is_fused() ? 1 : task.index()];
+        ++counts[job.is_fused() ? 1 : task.plan().declared_index(task.index())];
     }
   }
   return counts;
@@ -128,6 +128,11 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"durability", model.options.durable ? "full" : "none"},
               {"available", is_available(s, model)},
               {"submit", true}};
+  if (!model.options.windows.empty()) out["windows"] = model.options.windows;
+  if (!model.options.then.empty()) {
+    out["then"] = model.options.then;
+    out["max_crops"] = model.options.max_crops;
+  }
   if (fits_nowhere(last)) out["fits_nowhere"] = true;
   if (&last != &model) out["replaces"] = model.plan.text;
   return out;

@@ -8,6 +8,7 @@
 #include "services/hub/api/advice.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"
+#include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/verification/spot_checker.hpp"
@@ -79,7 +80,8 @@ std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   const bool loads = model.state == "waiting" && model.problem.empty();
   std::string problem = loads ? "workers are loading the model" : model.problem;
   for (const std::string& more :
-       {damage_of(s, model), spot_check_problem(s, model.name), queue_problem(s, model.name)}) {
+       {damage_of(s, model), link_problem(s, model), spot_check_problem(s, model.name),
+        queue_problem(s, model.name)}) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
   }
   return problem;

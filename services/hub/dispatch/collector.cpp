@@ -45,9 +45,10 @@ bool are_the_outputs(const partition::Partition& partition,
 std::vector<TimelineEvent> stored_events(const Task& task) {
   const Attempt& attempt = task.attempts().front();
   const Milliseconds accepted_at = task.job().accepted_at();
-  const PartitionName main_stage = protocol::main_stage_of(task.key().partition);
+  const std::vector<PartitionName> stages = task.stages();
+  const PartitionName& main_stage = stages[stages.size() / 2];
   std::vector<TimelineEvent> events;
-  for (const PartitionName& stage : protocol::stages_of(task.key().partition)) {
+  for (const PartitionName& stage : stages) {
     TimelineEvent event{.event = "stored", .partition = stage.text, .worker = attempt.worker.text};
     if (attempt.sent) event.sent_at = (*attempt.sent - accepted_at).count();
     if (attempt.told) event.computed_at = (*attempt.told - accepted_at).count();

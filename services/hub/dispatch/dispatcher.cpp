@@ -17,7 +17,7 @@ struct Dispatcher::Occupancy {
     }
   }
   void add(const Job& job, bool is_unsent) {
-    ++jobs;
+    jobs += weight_of(job);
     if (!job.is_frame()) return;
     ++frames[job.summary().source];
     unsent += is_unsent ? 1 : 0;
@@ -121,7 +121,8 @@ void Dispatcher::send_permits(const PlanState& plan, OfferQueue& offers, Occupan
   const std::int64_t capacity =
       is_fused
           ? count_workers_free_in(s_, plan, offers.round_trip_ms() + kMarginMs) - running.unsent
-          : max_running_jobs(s_, plan) - running.jobs;
+          : (max_running_jobs(s_, plan) - running.jobs + initial_weight(plan) - 1) /
+                initial_weight(plan);
   const auto is_eligible = [&](const std::string& source) {
     return !waiting.contains(offers.cameras().at(source).frame) &&
            (is_fused || running.frames[source] < max_running_frames(plan));

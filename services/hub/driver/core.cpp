@@ -309,6 +309,7 @@ void Core::tick() {
   update_demands(s);
   path_.outputs.tick();
   promote_successors(s, path_.migration);
+  follow_second_models(s);
   path_.migration.tick();
   s.io.tick();
   path_.publisher.tick();

@@ -135,7 +135,8 @@ void Lifecycle::requeue(Task& task, const WorkerId& worker, const std::string& w
            {"partition", name.text},
            {"worker", worker.text},
            {"why", why}});
-  record_recovery(task.job(), protocol::main_stage_of(name).text, worker, why);
+  const std::vector<PartitionName> stages = task.stages();
+  record_recovery(task.job(), stages[stages.size() / 2].text, worker, why);
   if (task.failures() >= s_.config.max_attempts || task.losses() > s_.config.max_losses) {
     fail(task.job(), fmt::format("{} did not succeed in {} tries; last error: {}", name.text,
                                  task.failures() + task.losses(), why));

@@ -6,6 +6,7 @@
 
 #include "common/messaging/topics.hpp"
 #include "services/hub/files/files.hpp"
+#include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -98,8 +99,12 @@ void update_demands(State& s) {
   }
 }
 
-void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOptions& options,
+void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& options,
                const Io::OnStatus& done) {
+  if (const Status status = check_links(s, deploy.model, options); !status) return done(status);
+  auto files = with_linked_files(s, std::move(deploy.files), options);
+  if (!files) return done(files.error());
+  deploy.files = std::move(*files);
   if (const Status status = check_deploy(s, deploy); !status.ok()) return done(status);
   const auto is_same = [&](const protocol::ModelRecord& known) {
     return known.files == deploy.files && known.options == options &&
@@ -120,10 +125,38 @@ void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOp
   record.state = "waiting";
   record.problem = protocol::kWaitsForPlan;
   const Place place = place_of_next(s, record.name);
+  s.models.begin_deployment();
   s.io.persist(batch_of(place, record), [&s, place, record, done](const Status& status) {
-    if (status.ok()) on_deployed(s, place, record);
+    s.models.end_deployment();
+    // The model may have been removed meanwhile, which deletes this record too.
+    const bool has_place = place == Place::model || s.models.contains(record.name);
+    if (status.ok() && has_place) on_deployed(s, place, record);
     done(status);
   });
+}
+
+std::string link_problem(const State& s, const protocol::ModelRecord& model) {
+  if (model.options.then.empty() || model.state == "failed") return {};
+  const auto files = with_linked_files(s, model.files, model.options);
+  const Status status = files ? check_files(s, *files) : files.error();
+  if (status) return {};
+  return "it keeps an earlier version of a second model: " + status.error().message;
+}
+
+void follow_second_models(State& s) {
+  // A deployment that is being written must not be overtaken by its predecessor.
+  if (s.models.is_deploying()) return;
+  for (const auto& [name, model] : s.models) {
+    const protocol::ModelRecord& last = last_deployed(s, model);
+    if (last.options.then.empty() || last.state == "failed") continue;
+    const auto files = with_linked_files(s, last.files, last.options);
+    if (!files || *files == last.files) continue;
+    if (!check_files(s, *files)) continue;
+    const protocol::Deploy again{
+        0, name, *files, {}, last.wanted_replication, last.wanted_objective};
+    s.io.log(Log::Level::info, "model.relinked", {{"model", name.text}});
+    return on_deploy(s, again, last.options, [](const Status&) {});
+  }
 }
 
 void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const Peer& peer,
@@ -131,6 +164,9 @@ void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const
   if (s.models.find(remove.model) == nullptr) {
     return s.io.refuse(peer, remove.request,
                        {ErrorKind::not_found, "no model is called '" + remove.model.text + "'"});
+  }
+  if (const Status unused = check_unused(s, remove.model); !unused) {
+    return s.io.refuse(peer, remove.request, unused.error());
   }
   if (s.jobs.count(remove.model).total() > 0) {
     return s.io.refuse(peer, remove.request,

@@ -7,11 +7,15 @@
 namespace hyps::hub {
 
 // Calls `done` once the model is written, or with the reason why it is refused.
-void on_deploy(State& s, const protocol::Deploy& deploy, const protocol::ModelOptions& options,
+void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& options,
                const Io::OnStatus& done);
 void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const Peer& peer,
                const protocol::Remove& remove);
 
+// Called on every tick. Deploys a model again once one of its second models has been replaced.
+void follow_second_models(State& s);
+// Why that is not possible, or an empty string.
+std::string link_problem(const State& s, const protocol::ModelRecord& model);
 // Called on every tick. Tells the managers when a stream starts or ends.
 void update_demands(State& s);
 

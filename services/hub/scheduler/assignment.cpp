@@ -134,11 +134,21 @@ std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,
 bool is_on_worker(const State& s, const Task& task, const Tensor& input, const Worker& worker) {
   if (input.ref.bytes <= static_cast<std::uint64_t>(s.config.share_inputs_above)) return false;
   if (input.holder == Maker{worker.info.id, worker.info.incarnation}) return true;
+  if (has_image(task, input, worker)) return true;
   return std::ranges::any_of(task.job().tasks(), [&](const Task& other) {
     const Attempt* attempt =
         other.is(Task::State::dispatched) ? other.with(worker.info.id) : nullptr;
     return &other != &task && attempt != nullptr && !attempt->done &&
            has_tensor(other.partition().inputs, input.ref.tensor);
+  });
+}
+
+bool has_image(const Task& task, const Tensor& input, const Worker& worker) {
+  if (!task.plan().has_regions() || input.ref.tensor != partition::kImageTensor) return false;
+  return std::ranges::any_of(task.job().tasks(), [&](const Task& other) {
+    const bool was_there = other.with(worker.info.id) != nullptr ||
+                           (other.maker() && other.maker()->worker == worker.info.id);
+    return was_there && &other != &task && has_tensor(other.partition().inputs, input.ref.tensor);
   });
 }
 

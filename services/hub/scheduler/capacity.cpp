@@ -111,6 +111,10 @@ bool has_credit(const State& s, const Task& task, const Worker& worker) {
 // while the next arrives.
 std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
   if (has_fixed_tiles(plan.plan)) return 1;
+  if (plan.has_regions()) {
+    const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
+    return s.config.worker_credits * std::max<std::int64_t>(1, workers);
+  }
   if (plan.plan.objective != partition::Objective::throughput && !shares_work(plan)) {
     return s.config.jobs_in_flight;
   }
@@ -130,13 +134,30 @@ std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
 }
 
 bool may_start(const State& s, const PlanState& plan, std::int64_t running, std::int64_t limit) {
-  if (running < limit) return true;
+  if (running < limit || plan.has_regions()) return running < limit;
   std::int64_t bytes = 0;
   for (const auto& partition : plan.plan.partitions) bytes += total_bytes(partition.outputs);
   return running < kMaxRunningJobs && (running + 1) * bytes <= s.config.bytes_in_flight;
 }
 
+std::int64_t initial_weight(const PlanState& plan) {
+  return plan.has_regions() ? plan.plan.partitions[1].max_regions : 1;
+}
+
+std::int64_t weight_of(const Job& job) {
+  const PlanState& plan = *job.plan();
+  if (!plan.has_regions() || !job.count_regions(plan.fanouts.front())) return initial_weight(plan);
+  return std::max<std::int64_t>(1, std::ranges::count_if(job.tasks(), [&](const Task& task) {
+                                  return plan.fanout_of(task.index()) != nullptr &&
+                                         task.is_needed() && !task.is(Task::State::stored);
+                                }));
+}
+
 std::int64_t max_running_frames(const PlanState& plan) {
+  if (plan.has_regions()) {
+    const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
+    return 1 + workers / initial_weight(plan);
+  }
   if (plan.plan.objective != partition::Objective::throughput && !plan.fused) return 1;
   std::set<WorkerId> workers;
   std::set<WorkerId> with_copies;

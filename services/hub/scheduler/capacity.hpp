@@ -24,4 +24,8 @@ bool may_start(const State& s, const PlanState& plan, std::int64_t running, std:
 // to occupy its workers.
 std::int64_t max_running_frames(const PlanState& plan);
 
+// A job counts towards max_running_jobs() once or, if it has regions, once for each unfinished one.
+std::int64_t weight_of(const Job& job);
+std::int64_t initial_weight(const PlanState& plan);
+
 }  // namespace hyps::hub

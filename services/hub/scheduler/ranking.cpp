@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "services/hub/scheduler/assignment.hpp"
 #include "services/hub/scheduler/objections.hpp"
 
 namespace hyps::hub {
@@ -44,7 +45,7 @@ const protocol::Route* preferred_route(const State& s, const Task& task) {
 Candidate assess(const State& s, const PlanState& plan, std::size_t index,
                  const protocol::Route& route) {
   const Worker& worker = s.workers.at(route.worker);
-  const PartitionName& name = plan.plan.partitions[index].name;
+  const PartitionName& name = plan.plan.partitions[plan.declared_index(index)].name;
   Candidate candidate{.route = &route,
                       .compute_ms = plan.costs.compute_ms(index, worker.device, s.now.steady)};
   if (const auto failed = failed_at(worker, {plan.id, name}, s.now.steady)) {
@@ -166,6 +167,7 @@ double transfer_ms(const Task& task, const Worker& worker) {
   for (const auto& input : task.partition().inputs) {
     if (is_producer(input.name)) continue;
     const Tensor* stored = lookup(task.job().tensors(), input.name);
+    if (stored != nullptr && has_image(task, *stored, worker)) continue;
     bytes += stored != nullptr ? static_cast<double>(stored->ref.bytes)
                                : static_cast<double>(input.bytes());
   }

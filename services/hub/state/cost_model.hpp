@@ -14,6 +14,8 @@ class CostModel {
  public:
   CostModel() = default;
   explicit CostModel(const std::vector<partition::Partition>& partitions);
+  // Appends a partition that shares the costs of this one.
+  void add_alias(std::size_t index) { slots_.push_back(index); }
 
   // With cameras, the sample expires sooner, because the load of decoding changes quickly, and
   // trying a slow worker again costs only one frame.
@@ -32,7 +34,9 @@ class CostModel {
   [[nodiscard]] std::optional<double> turnaround_ms(std::size_t index,
                                                     const planning::Device& device,
                                                     Milliseconds now) const;
-  [[nodiscard]] bool is_measured(std::size_t index) const { return !costs_[index].samples.empty(); }
+  [[nodiscard]] bool is_measured(std::size_t index) const {
+    return !costs_[slots_[index]].samples.empty();
+  }
 
  private:
   struct Sample {
@@ -48,6 +52,7 @@ class CostModel {
     std::map<WorkerId, Sample> samples = {};
   };
   std::vector<Cost> costs_;
+  std::vector<std::size_t> slots_;  // For each partition, its index in `costs_`.
 };
 
 }  // namespace hyps::hub

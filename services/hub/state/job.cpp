@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/partition/regions.hpp"
 #include "services/hub/state/invariant.hpp"
 
 namespace hyps::hub {
@@ -60,8 +61,22 @@ bool Job::has_resident(const std::vector<cnn::Value>& tensors) const {
   });
 }
 
+std::optional<std::size_t> Job::count_regions(const PlanState::Fanout& fanout) const {
+  const Tensor* list = lookup(tensors_, plan_->plan.partitions[fanout.region].inputs.back().name);
+  if (list == nullptr) return std::nullopt;
+  const std::size_t rows = list->ref.bytes / partition::kRegionRowBytes;
+  return std::clamp<std::size_t>(rows, 1, fanout.joins.size()) - 1;
+}
+
+void Job::count_partitions() {
+  std::size_t count = plan_->declared().size();
+  for (const auto& fanout : plan_->fanouts) count += count_regions(fanout).value_or(1) - 1;
+  record_.summary.partitions = static_cast<std::int64_t>(count);
+}
+
 std::span<Task> Job::tasks() {
   if (plan_ == nullptr) return {};
+  if (plan_->has_regions()) return tasks_;
   return is_fused_ ? std::span(tasks_).last(1) : std::span(tasks_).first(plan_->declared().size());
 }
 
@@ -89,7 +104,7 @@ void Job::become_running(const PlanState& plan) {
   set_state(JobState::running, {JobState::waiting, JobState::running});
   plan_ = &plan;
   record_.summary.plan = plan.id;
-  record_.summary.partitions = std::ssize(plan.declared());
+  count_partitions();
   record_.summary.stored = 0;
   is_fused_ = false;
   hold_.reset();
@@ -174,9 +189,28 @@ Task::Task(Job& job, std::size_t index)
   if (index != plan_->fused && has_outputs()) set_state(State::stored);
 }
 
+const partition::Partition& Task::partition() const {
+  for (const PlanState::Fanout& fanout : plan_->fanouts) {
+    if (index_ != fanout.region + 1) continue;
+    return fanout.joins[job_->count_regions(fanout).value_or(fanout.joins.size() - 1)];
+  }
+  return reuses_ ? plan_->reusing.at(index_) : plan_->plan.partitions[index_];
+}
+
+std::vector<PartitionName> Task::stages() const {
+  return index_ == plan_->fused ? protocol::stages_of(key_.partition) : std::vector{key_.partition};
+}
+
+bool Task::is_needed() const {
+  if (const PlanState::Fanout* fanout = plan_->fanout_of(index_)) {
+    return index_ >= fanout->first &&
+           index_ - fanout->first < job_->count_regions(*fanout).value_or(0);
+  }
+  return job_->is_fused() == (index_ == plan_->fused);
+}
+
 bool Task::is_ready() const {
-  return is(State::idle) && job_->is(JobState::running) &&
-         job_->is_fused() == (index_ == plan_->fused) && has_inputs();
+  return is(State::idle) && job_->is(JobState::running) && is_needed() && has_inputs();
 }
 
 bool Task::has_inputs() const { return job_->has_all(partition().inputs); }
@@ -210,6 +244,7 @@ void Task::set_state(State state) {
   if (is(State::stored)) job_->record_.summary.stored -= partitions;
   state_ = state;
   if (is(State::stored)) job_->record_.summary.stored += partitions;
+  if (plan_->has_regions()) job_->count_partitions();
   check_invariants();
 }
 

@@ -150,6 +150,8 @@ class Job {
   [[nodiscard]] const Tensors& tensors() const { return tensors_; }
   [[nodiscard]] bool has_all(const std::vector<cnn::Value>& tensors) const;
   [[nodiscard]] bool has_resident(const std::vector<cnn::Value>& tensors) const;
+  // How many of the fanout's tasks the job needs. That is unknown until their list is stored.
+  [[nodiscard]] std::optional<std::size_t> count_regions(const PlanState::Fanout& fanout) const;
 
   [[nodiscard]] const PlanState* plan() const { return plan_; }  // Null until the job runs.
   // One task for each partition or, if the job is fused, one for all of them.
@@ -199,6 +201,7 @@ class Job {
   // The job has succeeded if there is no error.
   void become_closing(std::string error, JobId superseded_by, std::uint64_t sequence, Now now);
   JobRecord become_finished();
+  void count_partitions();
   void set_state(JobState state, std::initializer_list<JobState> from);
 
   JobRecord record_;

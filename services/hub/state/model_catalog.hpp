@@ -45,6 +45,11 @@ class ModelCatalog : public Table<ModelName, protocol::ModelRecord> {
   std::vector<protocol::FileRef> remove_successor(const ModelName& name);
   std::vector<protocol::FileRef> remove(const ModelName& name);
 
+  // These enclose the write of a deployment.
+  void begin_deployment() { ++deployments_; }
+  void end_deployment() { --deployments_; }
+  [[nodiscard]] bool is_deploying() const { return deployments_ > 0; }
+
   void restore_totals(const ModelName& name, const Totals& totals) { usage_[name].totals = totals; }
   void count_outcome(const ModelName& name, JobState outcome);
   Demand& demand(const ModelName& name) { return usage_[name].demand; }
@@ -55,6 +60,7 @@ class ModelCatalog : public Table<ModelName, protocol::ModelRecord> {
  private:
   std::map<ModelName, protocol::ModelRecord> successors_;
   std::map<ModelName, ModelUsage> usage_;
+  int deployments_ = 0;
 };
 
 }  // namespace hyps::hub

@@ -4,8 +4,54 @@
 #include <nlohmann/json.hpp>
 
 #include "common/partition/overlaps.hpp"
+#include "common/partition/regions.hpp"
 
 namespace hyps::hub {
+
+namespace {
+
+// Appends the numbered tasks of each region partition, and sets the order of dispatch.
+void add_fanouts(partition::Plan& plan, PlanState& state) {
+  const std::size_t declared = plan.partitions.size();
+  state.order = {0};
+  for (std::size_t index = 1; index < declared; index += 2) {
+    const partition::Partition region = plan.partitions[index];
+    PlanState::Fanout fanout{index, plan.partitions.size(), {plan.partitions[index + 1]}};
+    auto& inputs = fanout.joins.front().inputs;
+    inputs.resize(inputs.size() - region.outputs.size());
+    for (int number = 0; number < region.max_regions; ++number) {
+      partition::Partition task = region;
+      partition::Partition join = fanout.joins.back();
+      task.name.text = protocol::numbered(region.name.text, number);
+      task.layers.clear();
+      for (cnn::Value& output : task.outputs) {
+        output.name = protocol::numbered(output.name, number);
+        state.producer[output.name] = plan.partitions.size();
+        join.inputs.push_back(output);
+      }
+      state.order.push_back(plan.partitions.size());
+      plan.partitions.push_back(std::move(task));
+      fanout.joins.push_back(std::move(join));
+    }
+    state.order.push_back(index + 1);
+    state.fanouts.push_back(std::move(fanout));
+  }
+}
+
+}  // namespace
+
+PartitionName declared_name(const PartitionName& task) {
+  return PartitionName(task.text.substr(0, task.text.find('[')));
+}
+
+const PlanState::Fanout* PlanState::fanout_of(std::size_t index) const {
+  for (const Fanout& fanout : fanouts) {
+    const bool is_numbered =
+        index >= fanout.first && index - fanout.first + 1 < fanout.joins.size();
+    if (is_numbered || index == fanout.region) return &fanout;
+  }
+  return nullptr;
+}
 
 const cnn::Value* find_output(const PlanState& plan, const std::string& tensor) {
   const auto producer = plan.producer.find(tensor);
@@ -25,7 +71,7 @@ std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& 
 
 const std::vector<protocol::Route>& PlanState::routes_of(const PartitionName& name) const {
   static const std::vector<protocol::Route> none;
-  const auto* found = lookup(routes, name);
+  const auto* found = lookup(routes, has_regions() ? declared_name(name) : name);
   return found == nullptr ? none : *found;
 }
 
@@ -85,6 +131,10 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
   state.order = partition::dispatch_order(plan);
   state.runs.resize(plan.partitions.size());
   state.costs = CostModel(plan.partitions);
+  if (partition::has_regions(plan)) add_fanouts(plan, state);
+  for (std::size_t i = state.runs.size(); i < plan.partitions.size(); ++i) {
+    state.costs.add_alias(state.declared_index(i));
+  }
   state.plan = std::move(plan);
   state.set_routes(record.routes);
   return state;
@@ -119,6 +169,8 @@ void PlanTable::note_traffic(const protocol::TaskKey& task, const std::string& t
   constexpr std::uint64_t kMinBytes = 64U << 10U;  // Smaller ones are never compressed.
   PlanState* plan = lookup(rows_, task.plan);
   if (plan == nullptr || traffic.bytes < kMinBytes) return;
+  // The many tasks of a region partition all read the same image.
+  if (protocol::number_of(task.partition).value_or(0) > 0) return;
   plan->traffic[{task.partition, tensor, way}] = traffic;
 }
 

@@ -27,6 +27,15 @@ enum class Way : std::uint8_t { result, input };
 
 // A plan in use: of a model, or of a job that began with it.
 struct PlanState {
+  // The numbered tasks of a region partition are appended to plan.partitions. They share its
+  // routes, costs and counts.
+  struct Fanout {
+    std::size_t region = 0;  // The declared partition, which never runs itself.
+    std::size_t first = 0;   // Its task 0.
+    // The partition after it, with the inputs that it has for each number of regions.
+    std::vector<partition::Partition> joins;
+  };
+
   PlanId id;
   ModelName model;
   std::string json;
@@ -42,6 +51,7 @@ struct PlanState {
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
   std::optional<std::size_t> fused;
+  std::vector<Fanout> fanouts;  // One for each region partition.
   std::map<std::tuple<PartitionName, std::string, Way>, Traffic> traffic;
   // An old plan's: since when a partition has no worker that is there (jobs/migration.hpp).
   std::optional<Milliseconds> stands_since;
@@ -49,11 +59,23 @@ struct PlanState {
 
   // The partitions of the plan as it was deployed.
   [[nodiscard]] std::span<const partition::Partition> declared() const {
-    return std::span(plan.partitions).first(fused.value_or(plan.partitions.size()));
+    return std::span(plan.partitions)
+        .first(has_regions() ? fanouts.front().first : fused.value_or(plan.partitions.size()));
+  }
+  [[nodiscard]] bool has_regions() const { return !fanouts.empty(); }
+  // The fanout of a region partition or of one of its numbered tasks, or null.
+  [[nodiscard]] const Fanout* fanout_of(std::size_t index) const;
+  // Maps a numbered task to its partition, and any other index to itself.
+  [[nodiscard]] std::size_t declared_index(std::size_t index) const {
+    const Fanout* fanout = fanout_of(index);
+    return fanout == nullptr ? index : fanout->region;
   }
   [[nodiscard]] const std::vector<protocol::Route>& routes_of(const PartitionName& name) const;
   void set_routes(const std::vector<protocol::Route>& all);
 };
+
+// The name without the number of a numbered task.
+PartitionName declared_name(const PartitionName& task);
 
 // The tensor as a partition of the plan produces it, or null.
 const cnn::Value* find_output(const PlanState& plan, const std::string& tensor);
@@ -79,7 +101,10 @@ class PlanTable : public Table<PlanId, PlanState> {
   Milliseconds note_routed(const PlanId& id, Milliseconds now);
 
   CostModel& costs(const PlanId& id) { return rows_.at(id).costs; }
-  void count_run(const PlanId& id, std::size_t index) { ++rows_.at(id).runs[index]; }
+  void count_run(const PlanId& id, std::size_t index) {
+    PlanState& plan = rows_.at(id);
+    ++plan.runs[plan.declared_index(index)];
+  }
   void note_traffic(const protocol::TaskKey& task, const std::string& tensor, Way way,
                     const Traffic& traffic);
 };

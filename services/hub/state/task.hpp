@@ -36,10 +36,11 @@ class Task {
   [[nodiscard]] const PlanState& plan() const { return *plan_; }
   [[nodiscard]] std::size_t index() const { return index_; }  // In the plan's partitions.
   [[nodiscard]] const protocol::TaskKey& key() const { return key_; }
-  // The partition as the task runs it: a tile's inputs include the overlaps that it reuses.
-  [[nodiscard]] const partition::Partition& partition() const {
-    return reuses_ ? plan_->reusing.at(index_) : plan_->plan.partitions[index_];
-  }
+  // The partition as the task runs it: a tile's inputs include the overlaps that it reuses, and a
+  // join's are the outputs of this job's regions, or of all possible ones until those are known.
+  [[nodiscard]] const partition::Partition& partition() const;
+  // The names under which it appears in a timeline.
+  [[nodiscard]] std::vector<PartitionName> stages() const;
   [[nodiscard]] bool is_replicated() const { return partition().replication.votes(); }
   [[nodiscard]] const std::vector<protocol::Route>& routes() const {
     return plan_->routes_of(key_.partition);
@@ -50,6 +51,8 @@ class Task {
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] bool is(State state) const { return state_ == state; }
+  // False for the tasks of the job's other form, and for those beyond its number of regions.
+  [[nodiscard]] bool is_needed() const;
   // Whether the running job needs this task, no worker has it, and its inputs are stored.
   [[nodiscard]] bool is_ready() const;
   [[nodiscard]] bool is_due(Milliseconds now) const { return not_before_ <= now; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/partition/regions.hpp"
+
 namespace hyps::hub {
 
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
@@ -11,6 +13,9 @@ bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& par
 bool knows_how(const Worker& worker, const partition::Partition& partition) {
   if (partition.name.text.find('+') != std::string::npos) {
     return worker.capabilities.has(protocol::capability::kFusion);
+  }
+  if (partition::uses_regions(partition)) {
+    return worker.capabilities.has(protocol::capability::kRegions);
   }
   return worker.capabilities.has(protocol::capability::kPicture) ||
          !partition::has_picture(partition);

@@ -108,11 +108,12 @@ void WorkerRegistry::note_failure(const WorkerId& id, const protocol::TaskKey& t
   if (worker == nullptr) return;
   std::erase_if(worker->failed_at,
                 [&](const auto& at) { return now - at.second >= kFailureMemory; });
-  worker->failed_at[{task.plan, task.partition}] = now;
+  worker->failed_at[{task.plan, declared_name(task.partition)}] = now;
 }
 
 void WorkerRegistry::note_success(const WorkerId& id, const protocol::TaskKey& task) {
-  if (Worker* worker = lookup(rows_, id)) worker->failed_at.erase({task.plan, task.partition});
+  if (Worker* worker = lookup(rows_, id))
+    worker->failed_at.erase({task.plan, declared_name(task.partition)});
 }
 
 void WorkerRegistry::mark_straggler(const WorkerId& id, const protocol::TaskKey& task) {

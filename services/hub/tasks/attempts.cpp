@@ -55,7 +55,7 @@ Attempt Attempts::begin(Task& task, const protocol::Route& route, const WorkerId
   if (!taken_from.empty())
     started.detail = "taken from " + taken_from.text + ", where it was queued";
   if (task.reuses()) started.detail += taken_from.empty() ? "reuses overlaps" : "; reuses overlaps";
-  for (const PartitionName& stage : protocol::stages_of(task.key().partition)) {
+  for (const PartitionName& stage : task.stages()) {
     started.partition = stage.text;
     lifecycle_.record(task.job(), started);
   }
@@ -160,6 +160,13 @@ void Attempts::recompute(Job& job, const std::string& tensor, const std::string&
   const std::size_t* index = lookup(job.plan()->producer, tensor);
   if (index == nullptr)
     return lifecycle_.fail(job, "the stored input is damaged; send it again: " + why);
+  Task& producer = job.task(*index);
+  // Another list of regions would give the numbers of the later tasks another meaning.
+  if (job.plan()->has_regions() && job.plan()->fanout_of(*index) == nullptr &&
+      producer.is(Task::State::stored)) {
+    return redo(producer, fmt::format("its stored output {} is damaged: {}", tensor, why),
+                Cause::unsent);
+  }
   job.mark_recomputed();
   // Its readers are revoked, because the input cannot be resent to them or to other replicas.
   for (Task& reader : job.tasks()) {
@@ -171,7 +178,6 @@ void Attempts::recompute(Job& job, const std::string& tensor, const std::string&
   }
   if (!job.is(JobState::running)) return;
   store_.discard(job, {tensor});
-  Task& producer = job.task(*index);
   if (producer.is(Task::State::stored)) producer.reset();
   lifecycle_.record_recovery(job, producer.key().partition.text, {},
                              fmt::format("its stored output {} is damaged: {}", tensor, why));

@@ -178,8 +178,8 @@ void Delivery::on_stream_began(const TensorComing& event) {
     return;
   }
   for (const Task& reader : task->job().tasks()) {
-    if (reader.is(Task::State::idle) && reader.is_due(s_.now.steady) && !reader.is_replicated() &&
-        has_tensor(reader.partition().inputs, event.tensor) &&
+    if (reader.is(Task::State::idle) && reader.is_needed() && reader.is_due(s_.now.steady) &&
+        !reader.is_replicated() && has_tensor(reader.partition().inputs, event.tensor) &&
         tensors_.find_relay(reader.key(), event.tensor) == nullptr &&
         lacks_nothing_else(s_, reader, event.tensor)) {
       relay(event, reader);

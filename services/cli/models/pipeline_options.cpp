@@ -1,0 +1,85 @@
+#include "services/cli/models/pipeline_options.hpp"
+
+#include "common/base/file.hpp"
+#include "common/partition/regions.hpp"
+#include "common/protocol/model_options.hpp"
+#include "services/cli/local/scratch_folder.hpp"
+
+namespace hyps::cli {
+
+namespace {
+
+bundle::Stage stage_of(const Model& model) {
+  return {model.graph, {model.labels_text, reading_of(model), model.half_weights}};
+}
+
+Result<bundle::Stage> load_second_model(regions::Crops crops) {
+  ModelFiles files;
+  files.model = crops.model;
+  if (!std::filesystem::exists(files.model)) return invalid("there is no such ONNX file");
+  HYPS_TRY(const Model model, load_model(files));
+  if (!model.windows.empty()) {
+    return invalid("crops cannot have windows; remove that key from " + model.yaml_name);
+  }
+  tell_assumed(model);
+  bundle::Stage stage = stage_of(model);
+  crops.model = model.name;
+  stage.crops = std::move(crops);
+  return stage;
+}
+
+}  // namespace
+
+void PipelineOptions::add_options(const Arguments& verb, const std::string& second) {
+  max_crops = protocol::ModelOptions().max_crops;
+  verb.option("--windows", &windows,
+              "Also run the detector on overlapping windows of the image, to find small objects: "
+              "COLUMNSxROWS such as 3x2, auto or none [as in the model's YAML]");
+  verb.option("--then", &then,
+              "MODEL[:LABEL,...]: run " + second +
+                  " on each detected object, or on those with these labels (repeatable)")
+      .one_at_a_time();
+  verb.option("--max-crops", &max_crops, "Most objects of an image that each --then model sees")
+      .between(1, partition::kMaxRegions)
+      .show_default();
+}
+
+std::string PipelineOptions::windows_of(const Model& model) const {
+  if (windows.empty()) return model.windows;
+  return windows == "none" ? "" : windows;
+}
+
+Status check_pipeline_options(const PipelineOptions& options, const Model& model) {
+  bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
+  // The first model stands in for each of the others.
+  for (const std::string& then : options.then) {
+    pipeline.stages.emplace_back(stage_of(model)).crops =
+        bundle::parse_then(then, options.max_crops);
+    const std::string& name = pipeline.stages.back().crops.model;
+    if (is_valid_name(name) && !name.ends_with(".onnx")) continue;
+    return invalid("--then " + name + " is not the name of a deployed model; deploy that first");
+  }
+  HYPS_CHECK(bundle::plan_pipeline(pipeline, model.name, {}));
+  return {};
+}
+
+Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& model,
+                                  engine::Engine& engine) {
+  constexpr std::size_t kMaxImageBytes = 256U << 20U;
+  bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
+  tell_assumed(model);
+  for (const std::string& then : options.then) {
+    const regions::Crops crops = bundle::parse_then(then, options.max_crops);
+    auto stage = load_second_model(crops);
+    if (!stage) return stage.error().about("--then " + crops.model);
+    pipeline.stages.push_back(std::move(*stage));
+  }
+  HYPS_TRY(const partition::Plan plan, bundle::plan_pipeline(pipeline, model.name, {}));
+  const ScratchFolder scratch("hyps-run");
+  HYPS_CHECK(bundle::write_pipeline(pipeline, plan, scratch.path()));
+  HYPS_CHECK(write_file(scratch.path() / "plan.json", partition::to_json(plan)));
+  HYPS_TRY(const Blob image, read_file(model.payload, kMaxImageBytes));
+  return run_folder(scratch.path(), image, engine);
+}
+
+}  // namespace hyps::cli

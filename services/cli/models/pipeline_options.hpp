@@ -1,0 +1,31 @@
+// The options --windows, --then and --max-crops, and running such a model in this process.
+#pragma once
+
+#include "common/bundle/pipeline.hpp"
+#include "services/cli/models/local_run.hpp"
+#include "services/cli/models/model_files.hpp"
+
+namespace hyps::cli {
+
+struct PipelineOptions {
+  std::string windows;  // Empty: as the model's YAML says.
+  std::vector<std::string> then;
+  int max_crops = 0;
+
+  // `second` says what MODEL is for this command.
+  void add_options(const Arguments& verb, const std::string& second);
+  // As in regions::Windows.
+  [[nodiscard]] std::string windows_of(const Model& model) const;
+  [[nodiscard]] bool apply_to(const Model& model) const {
+    return !then.empty() || !windows_of(model).empty();
+  }
+};
+
+// Checks all that does not depend on the second models themselves.
+Status check_pipeline_options(const PipelineOptions& options, const Model& model);
+
+// Runs the bundles that a cluster would run. Each second model is a file.
+Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& model,
+                                  engine::Engine& engine);
+
+}  // namespace hyps::cli

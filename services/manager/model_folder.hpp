@@ -1,0 +1,17 @@
+// Reads a model from the folder into which its files were fetched (README.md, "A model's files").
+#pragma once
+
+#include <filesystem>
+
+#include "common/bundle/pipeline.hpp"
+#include "common/protocol/model_options.hpp"
+
+namespace hyps::manager {
+
+Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
+                                 const protocol::ModelOptions& options);
+// Also reads its second models, whose files it moves into folders of their own.
+Result<bundle::Pipeline> read_pipeline(const std::filesystem::path& folder,
+                                       const protocol::ModelOptions& options);
+
+}  // namespace hyps::manager

@@ -1,0 +1,207 @@
+#include "services/worker/region_runners.hpp"
+
+#include <charconv>
+#include <nlohmann/json.hpp>
+
+#include "common/image/payload.hpp"
+#include "common/image/region.hpp"
+#include "common/partition/regions.hpp"
+#include "common/protocol/refs.hpp"
+
+namespace hyps::worker {
+
+namespace {
+
+// A classifier's raw scores would be most of the bytes that a crop causes.
+Result<Blob> region_result(const std::vector<cnn::Value>& outputs,
+                           const std::vector<cnn::Tensor>& tensors, const answer::Reader& reader,
+                           const image::Placement& placement) {
+  HYPS_TRY(std::string text, answer::report(outputs, tensors, reader, kTopLabels, placement));
+  if (answer::task_of(reader, outputs) == answer::Task::tensors) return Blob::of(std::move(text));
+  auto result = nlohmann::ordered_json::parse(text);
+  result.erase("outputs");
+  return Blob::of(result.dump());
+}
+
+class RegionRunner final : public Runner {
+ public:
+  RegionRunner(bundle::Bundle bundle, std::unique_ptr<engine::Executable> executable,
+               std::int64_t image_bytes)
+      : inputs_(std::move(bundle.manifest.inputs)),
+        outputs_(std::move(bundle.manifest.outputs)),
+        network_input_(std::get<cnn::Graph>(bundle.content).inputs.front()),
+        network_outputs_(std::get<cnn::Graph>(bundle.content).outputs),
+        settings_(bundle.reading.value_or(image::Preprocess())),
+        reader_(std::move(bundle.reader)),
+        executable_(std::move(executable)),
+        image_bytes_(image_bytes) {
+    inputs_.push_back({partition::kNumberTensor, cnn::DType::u8, {}});
+  }
+
+  Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
+    HYPS_TRY(auto outputs, run_many({given}));
+    return std::move(outputs.front());
+  }
+  Result<std::vector<std::vector<Blob>>> run_many(
+      const std::vector<std::vector<Blob>>& batch) override {
+    std::vector<std::vector<cnn::Tensor>> inputs;
+    std::vector<image::Placement> placements;
+    for (const std::vector<Blob>& given : batch) {
+      HYPS_TRY(image::Prepared region, decode(given));
+      inputs.push_back({std::move(region.tensor)});
+      placements.push_back(region.placement);
+    }
+    const auto tensors = executable_->run_many(inputs);
+    if (!tensors) return not_of_the_inputs(tensors.error());
+    std::vector<std::vector<Blob>> outputs;
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      HYPS_TRY(outputs.emplace_back(), outputs_of((*tensors)[i], placements[i]));
+    }
+    return outputs;
+  }
+
+  [[nodiscard]] engine::Footprint footprint() const override {
+    engine::Footprint bytes = executable_->footprint();
+    // The network's input and outputs are not among the task's, so nothing else accounts for them.
+    auto own = static_cast<std::size_t>(network_input_.bytes());
+    for (const cnn::Value& output : network_outputs_)
+      own += static_cast<std::size_t>(output.bytes());
+    bytes.activations += own;
+    bytes.further_image += own;
+    return bytes;
+  }
+  [[nodiscard]] bool gains_from_batches() const override {
+    return executable_->gains_from_batches();
+  }
+  void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
+  void prefetch() override { executable_->prefetch(); }
+  [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
+  [[nodiscard]] const std::vector<cnn::Value>& outputs() const override { return outputs_; }
+
+ private:
+  [[nodiscard]] Result<image::Prepared> decode(const std::vector<Blob>& given) const {
+    if (given.size() != 3) return invalid("a region needs an image, a list and a number");
+    const std::string_view digits = given[2].text();
+    int number = -1;
+    std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    HYPS_TRY(const image::Rect region, regions::region_at(given[1], number));
+    return image::preprocess_region(image::without_base64(given[0]), region, settings_,
+                                    network_input_, image_bytes_);
+  }
+
+  [[nodiscard]] Result<std::vector<Blob>> outputs_of(const std::vector<cnn::Tensor>& tensors,
+                                                     const image::Placement& placement) const {
+    std::vector<Blob> outputs;
+    if (outputs_.size() == 1) {
+      HYPS_TRY(outputs.emplace_back(),
+               region_result(network_outputs_, tensors, reader_, placement));
+      return outputs;
+    }
+    for (const cnn::Tensor& tensor : tensors) outputs.push_back(tensor.data);
+    outputs.push_back(image::to_tensor(placement).data);
+    return outputs;
+  }
+
+  std::vector<cnn::Value> inputs_;
+  const std::vector<cnn::Value> outputs_;
+  const cnn::Value network_input_;
+  const std::vector<cnn::Value> network_outputs_;
+  const image::Preprocess settings_;
+  const answer::Reader reader_;
+  const std::unique_ptr<engine::Executable> executable_;
+  const std::int64_t image_bytes_;
+};
+
+class StepRunner final : public Runner {
+ public:
+  StepRunner(bundle::Manifest manifest, bundle::Step step)
+      : inputs_(std::move(manifest.inputs)),
+        outputs_(std::move(manifest.outputs)),
+        step_(std::move(step)) {
+    if (inputs_.size() <= kProgressTensors) return;
+    joined_.assign(inputs_.begin() + kProgressTensors, inputs_.end());
+    inputs_.resize(kProgressTensors);
+  }
+
+  Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
+    if (step_.selects_windows && given.size() == 1) {
+      return blobs_of(
+          regions::select_windows(image::without_base64(given[0]), *step_.selects_windows));
+    }
+    HYPS_TRY(const Blob found, join(given));
+    if (step_.selects_crops) return blobs_of(regions::select_crops(found, *step_.selects_crops));
+    HYPS_TRY(Blob result, regions::finish(found));
+    return std::vector{std::move(result)};
+  }
+
+  [[nodiscard]] engine::Footprint footprint() const override { return {sizeof(*this), 0, 0, 0}; }
+  [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
+  [[nodiscard]] const std::vector<cnn::Value>& outputs() const override { return outputs_; }
+  [[nodiscard]] std::vector<cnn::Value> optional_inputs() const override {
+    std::vector<cnn::Value> all;
+    for (int number = 0; number < step_.max_regions; ++number) {
+      for (const cnn::Value& value : joined_) {
+        all.emplace_back(value).name = protocol::numbered(value.name, number);
+      }
+    }
+    return all;
+  }
+
+ private:
+  static constexpr std::size_t kProgressTensors = 2;
+
+  static Result<std::vector<Blob>> blobs_of(const Result<regions::Progress>& progress) {
+    if (!progress) return progress.error();
+    return std::vector{progress->found, progress->regions};
+  }
+
+  [[nodiscard]] Result<Blob> join(std::span<const Blob> given) const {
+    if (joined_.empty() || given.size() < kProgressTensors ||
+        (given.size() - kProgressTensors) % joined_.size() != 0) {
+      return invalid("a join needs all outputs of each region");
+    }
+    std::vector<Blob> results;
+    for (std::size_t at = kProgressTensors; at < given.size(); at += joined_.size()) {
+      HYPS_TRY(results.emplace_back(), result_of(given.subspan(at, joined_.size())));
+    }
+    const regions::Progress progress{given[0], given[1]};
+    if (step_.attaches) return regions::attach_crops(progress, results, *step_.attaches);
+    return regions::merge_windows(progress, results,
+                                  step_.merges_windows.value_or(regions::Merging()));
+  }
+
+  [[nodiscard]] Result<Blob> result_of(std::span<const Blob> region) const {
+    if (!step_.reader) return region.front();
+    std::vector<cnn::Value> outputs = joined_;
+    std::vector<cnn::Tensor> tensors;
+    for (std::size_t i = 0; i < outputs.size(); ++i) {
+      outputs[i].name = partition::network_output_name(outputs[i].name);
+      HYPS_TRY(tensors.emplace_back(), tensor_of(outputs[i], region[i]));
+    }
+    const image::Placement placement = image::placement_of(tensors.back());
+    outputs.pop_back();
+    tensors.pop_back();
+    return region_result(outputs, tensors, *step_.reader, placement);
+  }
+
+  std::vector<cnn::Value> inputs_;
+  const std::vector<cnn::Value> outputs_;
+  std::vector<cnn::Value> joined_;  // The outputs of each numbered task.
+  const bundle::Step step_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
+                                            const engine::Packing& packing,
+                                            std::int64_t image_bytes) {
+  HYPS_TRY(auto executable, engine.compile(std::get<cnn::Graph>(bundle.content), packing));
+  return std::unique_ptr<Runner>(
+      std::make_unique<RegionRunner>(std::move(bundle), std::move(executable), image_bytes));
+}
+
+std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step) {
+  return std::make_unique<StepRunner>(std::move(manifest), std::move(step));
+}
+
+}  // namespace hyps::worker

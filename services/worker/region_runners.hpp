@@ -1,0 +1,24 @@
+// The runners of a plan with windows or crops (common/partition/README.md, "Regions").
+#pragma once
+
+#include "common/bundle/read.hpp"
+#include "services/worker/runner.hpp"
+
+namespace hyps::worker {
+
+inline constexpr int kTopLabels = 5;
+
+// Checks the size of the bytes, and aligns them.
+Result<cnn::Tensor> tensor_of(const cnn::Value& value, const Blob& bytes);
+// An error of the engine, whose inputs were checked before, is not their fault.
+Error not_of_the_inputs(const Error& error);
+
+// Runs a network on the region of the image whose number it is given.
+Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
+                                            const engine::Packing& packing,
+                                            std::int64_t image_bytes);
+// Selects the windows, or joins the numbered outputs of a network. It takes those as optional
+// inputs, because their number varies.
+std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step);
+
+}  // namespace hyps::worker
