@@ -125,7 +125,8 @@ Status read_family(const YAML::Node& node, const std::vector<cnn::Value>& output
 
 Status check_no_detector_keys(const YAML::Node& root) {
   for (const std::string key : image::kAnswerKeys) {
-    if (const auto node = root[key]; node.IsDefined() && key != "task") {
+    if (key == "task" || key == "input" || key == "windows") continue;
+    if (const auto node = root[key]; node.IsDefined()) {
       return invalid(
           fmt::format("preprocess line {}: {} needs the key detector", node.Mark().line + 1, key));
     }
