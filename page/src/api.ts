@@ -72,6 +72,7 @@ export interface Result {
   segments?: Finding[];
   text?: string;
   embedding?: number[];
+  summary?: string;  // Replaces a result that is too large for the history of events.
 }
 
 export interface Job extends Result {

@@ -65,10 +65,13 @@ function spansOf({timeline}: WholeJob): Span[] {
   const spans: Span[] = [];
   for (const {event, ms, partition, worker = '', detail = ''} of timeline) {
     if (!partition) continue;
-    const open = spans.findLast(span => span.partition === partition && span.to === undefined && (!worker || span.worker === worker));
+    const open = spans.filter(span => span.partition === partition && span.to === undefined);
+    const own = open.findLast(span => !worker || span.worker === worker);
+    const queued = open.find(span => detail.startsWith(`taken from ${span.worker},`));  // A stolen task never ran there.
+    if (event === 'started' && queued) spans.splice(spans.indexOf(queued), 1);
     if (event === 'started') spans.push({partition, worker, from: ms});
-    if (event === 'stored' && open) open.to = ms;
-    if (event === 'recovered' && open) Object.assign(open, {to: ms, lost: detail || 'reassigned'});
+    if (event === 'stored') open.forEach(span => (span.to = ms));
+    if (event === 'recovered' && own) Object.assign(own, {to: ms, lost: detail || 'reassigned'});
   }
   return spans;
 }

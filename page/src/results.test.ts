@@ -23,9 +23,13 @@ test('tells an empty result from one that has only tensors', () => {
   assert.deepEqual([{text: ''}, {detections: []}, {top: []}, {}].map(resultText), ['no text', 'nothing found', 'nothing found', undefined]);
 });
 
+test('shows the summary of a result that the history has abridged', () => {
+  assert.deepEqual([{summary: 'AB123'}, {summary: ''}].map(resultText), ['AB123', 'too large to keep']);
+});
+
 test('gives a notice only for a model that skipped objects', () => {
   assert.deepEqual(cropNotices({crops: {plates: {limit: 32, omitted: 1}, colour: {limit: 32, omitted: 0}}}),
-                   ['plates skipped 1 object, because its limit is 32 crops per image (--max-crops).']);
+                   ['plates skipped 1 object, because its limit is 32 crops per image.']);
 });
 
 test('puts a worker’s numbered tasks into one row, and a lost task into its own', () => {
@@ -36,4 +40,14 @@ test('puts a worker’s numbered tasks into one row, and a lost task into its ow
   ].map(([event, ms, partition, worker]) => ({event, ms, partition, worker}));
   const rows = rowsOf({timeline} as WholeJob).map(({name, worker, lost, spans}) => [name, worker, lost, spans.map(({to}) => to)]);
   assert.deepEqual(rows, [['windows ×3', 'w1', undefined, [5, 4, 8]], ['windows[1]', 'w2', 'reassigned', [6]], ['report', 'w1', undefined, [undefined]]]);
+});
+
+test('shows a stolen task only where it ran, and ends a speculative copy with the first result', () => {
+  const timeline = [
+    {event: 'started', ms: 0, partition: 'windows[0]', worker: 'w1'},
+    {event: 'started', ms: 2, partition: 'windows[0]', worker: 'w2', detail: 'taken from w1, where it was queued'},
+    {event: 'started', ms: 7, partition: 'windows[0]', worker: 'w3'},
+    {event: 'stored', ms: 9, partition: 'windows[0]', worker: 'w3'},
+  ];
+  assert.deepEqual(rowsOf({timeline} as WholeJob).map(({worker, from, to}) => [worker, from, to]), [['w2', 2, 9], ['w3', 7, 9]]);
 });

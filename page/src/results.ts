@@ -5,7 +5,8 @@ import {finding, nameOf, plural} from './words';
 const quoted = (text: string) => (text ? `“${text}”` : 'no text');
 
 /** Returns nothing for a result that holds only tensors. */
-export function resultText({detections, segments, top, text, embedding}: Result): string | undefined {
+export function resultText({detections, segments, top, text, embedding, summary}: Result): string | undefined {
+  if (summary !== undefined) return summary || 'too large to keep';
   if (text !== undefined) return quoted(text);
   if (embedding) return `embedding of ${plural(embedding.length, 'value')}`;
   const found = detections ?? segments ?? top?.slice(0, 1);
@@ -30,4 +31,4 @@ export const nestedBoxes = ({then = {}}: Finding): Finding[] =>
 
 export const cropNotices = ({crops = {}}: Pick<Answer, 'crops'>) =>
   Object.entries(crops).filter(([, {omitted}]) => omitted > 0).map(([model, {limit, omitted}]) =>
-    `${model} skipped ${plural(omitted, 'object')}, because its limit is ${plural(limit, 'crop')} per image (--max-crops).`);
+    `${model} skipped ${plural(omitted, 'object')}, because its limit is ${plural(limit, 'crop')} per image.`);

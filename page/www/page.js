@@ -776,7 +776,8 @@
 
   // src/results.ts
   var quoted = (text) => text ? `“${text}”` : "no text";
-  function resultText({ detections, segments, top: top2, text, embedding }) {
+  function resultText({ detections, segments, top: top2, text, embedding, summary }) {
+    if (summary !== void 0) return summary || "too large to keep";
     if (text !== void 0) return quoted(text);
     if (embedding) return `embedding of ${plural(embedding.length, "value")}`;
     const found = detections ?? segments ?? top2?.slice(0, 1);
@@ -789,7 +790,7 @@
     return [nameOf(found), ...added].filter(Boolean).join(" · ");
   }
   var nestedBoxes = ({ then = {} }) => Object.values(then).flatMap(({ detections = [] }) => detections).flatMap((inner) => [inner, ...nestedBoxes(inner)]);
-  var cropNotices = ({ crops = {} }) => Object.entries(crops).filter(([, { omitted }]) => omitted > 0).map(([model, { limit, omitted }]) => `${model} skipped ${plural(omitted, "object")}, because its limit is ${plural(limit, "crop")} per image (--max-crops).`);
+  var cropNotices = ({ crops = {} }) => Object.entries(crops).filter(([, { omitted }]) => omitted > 0).map(([model, { limit, omitted }]) => `${model} skipped ${plural(omitted, "object")}, because its limit is ${plural(limit, "crop")} per image.`);
 
   // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
   var f3 = /* @__PURE__ */ Symbol.for("pv");
@@ -904,10 +905,13 @@
     const spans = [];
     for (const { event, ms, partition, worker = "", detail = "" } of timeline) {
       if (!partition) continue;
-      const open = spans.findLast((span) => span.partition === partition && span.to === void 0 && (!worker || span.worker === worker));
+      const open = spans.filter((span) => span.partition === partition && span.to === void 0);
+      const own = open.findLast((span) => !worker || span.worker === worker);
+      const queued = open.find((span) => detail.startsWith(`taken from ${span.worker},`));
+      if (event === "started" && queued) spans.splice(spans.indexOf(queued), 1);
       if (event === "started") spans.push({ partition, worker, from: ms });
-      if (event === "stored" && open) open.to = ms;
-      if (event === "recovered" && open) Object.assign(open, { to: ms, lost: detail || "reassigned" });
+      if (event === "stored") open.forEach((span) => span.to = ms);
+      if (event === "recovered" && own) Object.assign(own, { to: ms, lost: detail || "reassigned" });
     }
     return spans;
   }

@@ -127,6 +127,38 @@ test('Without show_pictures, a camera has a card and a hint', async context => {
   await page.close();
 });
 
+test('Windows and second models appear in the plan, results, timeline and events', async context => {
+  const cluster = new Cluster();
+  context.after(() => cluster.stop());
+  await cluster.up(2, {HYPS_SHOW_PICTURES: 'true', HYPS_STORE_EVENT_PICTURES: 'true'}, '--memory', '64M');
+  const street = join(cluster.folder, 'street.jpg');
+  await cluster.start('ffmpeg', ['-ss', '4', '-i', join(root, 'models/traffic.mp4'), '-frames:v', '1', street]).ended;
+  await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
+  await cluster.hyps('deploy', join(root, 'models/traffic.onnx'), '--windows', '2x2', '--then', 'shapes', '--max-crops', '1');
+  for (const [name, options] of [['regions', {}], ['regions-phone', {viewport: {width: 390, height: 800}, colorScheme: 'dark'}]]) {
+    const page = await open(cluster.gatewayUrl, options);
+    await page.getByLabel('Model', {exact: true}).selectOption('traffic');
+    await page.locator('.partition', {hasText: 'windows'}).getByText('up to 5 tasks per image').waitFor();
+    assert.deepEqual(await page.locator('.partition b').allTextContents(), ['ingest', 'windows', 'join01', 'shapes', 'report']);
+    assert.deepEqual(await page.locator('.flow').allTextContents(), ['windows', 'results', 'crops', 'results']);
+    await page.locator('input[type=file]').setInputFiles(street);
+    await page.locator('.sent .objects').getByText(/^(car|person) \d+ % \(shapes: \w+ \d+ %\)$/).waitFor();
+    await page.locator('.sent').getByText(/^shapes skipped \d+ objects?, because its limit is 1 crop per image/).waitFor();
+    await page.locator('.sent svg').getByText(/^(car|person) · \w+$/).waitFor();
+    const tasks = await page.locator('.sent .track span').evaluateAll(bars => bars.map(({title}) => title.split(':')[0]));
+    assert.deepEqual([...new Set(tasks)].filter(task => task.includes('[')).sort(), ['shapes[0]', ...[0, 1, 2, 3, 4].map(i => `windows[${i}]`)]);
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'it is wider than the screen');
+    await shoot(page, name);
+    assert.deepEqual(page.faults, []);
+    await page.close();
+  }
+  await cluster.hyps('camera', 'add', 'road', join(root, 'models/traffic.mp4'), '--model', 'traffic');
+  const page = await open(cluster.gatewayUrl);
+  await page.locator('.event:has(img)').getByText(/^shapes: \w+ \d+ %$/).first().waitFor();
+  await page.locator('.camera svg').getByText(/^(car|person) #\d+ · \w+$/).first().waitFor();
+  await shoot(page, 'regions-camera', false);
+});
+
 describe('Three control nodes', () => {
   const cluster = new Cluster();
   before(() => cluster.up(1, {}, '--control-nodes', '3'));

@@ -52,7 +52,8 @@ class Processes {
 
 export class Cluster extends Processes {
   async up(workers, environment = {}, ...options) {
-    const words = ['up', '--workers', String(workers), '--memory', '4M', '--dir', join(this.folder, 'up'), ...options];
+    const memory = options.includes('--memory') ? [] : ['--memory', '4M'];
+    const words = ['up', '--workers', String(workers), ...memory, '--dir', join(this.folder, 'up'), ...options];
     const up = this.start(program('hyps'), words, environment);
     await until('the cluster', () => {
       if (up.exitCode !== null) throw new Error(up.text);
