@@ -44,11 +44,8 @@ Error malformed(const std::string& model) {
   return {ErrorKind::corrupt, "the description of " + model + " is malformed; deploy it again"};
 }
 
-std::string deployment_of(const Json& reply) {
-  const Json parts =
-      Json::array({reply.at("files"), reply.value("windows", Json()), reply.value("then", Json())});
-  return digest_of(to_text(parts)).hex();
-}
+// The files include the settings for windows, and the second models' own files.
+std::string deployment_of(const Json& reply) { return digest_of(to_text(reply.at("files"))).hex(); }
 
 Status read_tensors(client::Client& client, const Json& reply, Model& model) {
   HYPS_TRY(const auto plan, partition::plan_from_json(to_text(reply.at("plan_json"))));
