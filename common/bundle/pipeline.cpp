@@ -171,9 +171,6 @@ Result<partition::Plan> plan_pipeline(const Pipeline& pipeline, const std::strin
   HYPS_CHECK(check_pipeline(pipeline));
   std::vector<partition::RegionNetwork> networks;
   for (const auto& [graph, extras, crops] : pipeline.stages) {
-    if (replication.replicas > 1 && graph.precision == cnn::Precision::fp16) {
-      return invalid("replicas cannot compare results in fp16; deploy " + crops.model + " in fp32");
-    }
     HYPS_TRY(const partition::Plan uncut, uncut_plan(graph));
     networks.push_back({crops.model, uncut.partitions[1], crops.limit});
   }

@@ -13,5 +13,9 @@ inline constexpr const char* kRegionsFile = "regions.json";
 inline std::string linked_prefix(std::size_t index) {
   return "then" + std::to_string(index + 1) + ".";
 }
+inline bool is_linked(const std::string& file) {
+  return file.size() > 6 && file.starts_with("then") && file[4] > '0' && file[4] <= '9' &&
+         file[5] == '.';
+}
 
 }  // namespace hyps::protocol

@@ -122,7 +122,10 @@ Result<Blob> attach_crops(const Progress& progress, std::span<const Blob> result
       if (result.size() > 1) result.erase("outputs");  // The task `tensors` has nothing else.
       (*objects[i])["then"][crops.model] = std::move(result);
     }
-    return to_blob(found);
+    Blob text = to_blob(found);
+    constexpr std::size_t kMaxBytes = 8U << 20U;  // Half of what the broker accepts.
+    if (text.size() <= kMaxBytes) return text;
+    return invalid("with " + crops.model + ", the result would exceed 8 MB; lower --max-crops");
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 
 namespace hyps::hub {
@@ -86,6 +87,9 @@ std::string damage_of(const State& s, const protocol::ModelRecord& model) {
   const auto* own = s.files.first_missing(model.files);
   const auto* plan = s.plans.find(model.plan);
   const auto* bundle = plan == nullptr ? nullptr : damaged_bundle(s, *plan);
+  if (own != nullptr && !model.options.then.empty() && protocol::is_linked(own->name)) {
+    return "a stored file of one of its second models is damaged; deploy that model again";
+  }
   if (own != nullptr) {
     return fmt::format(
         "its stored file {} is damaged: run `hyps deploy` again with the same files{}", own->name,

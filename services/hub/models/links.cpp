@@ -54,7 +54,8 @@ bool has_windows(const State& s, const ModelName& name) {
 
 }  // namespace
 
-Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options) {
+Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options,
+                   bool is_replicated) {
   if (options.then.size() >= partition::kMaxRegionNetworks) {
     return invalid(
         fmt::format("at most {} models can follow a detector", partition::kMaxRegionNetworks - 1));
@@ -70,6 +71,13 @@ Status check_links(const State& s, const ModelName& name, const protocol::ModelO
     if (const std::string chain = chain_between(s, second, name, visited); !chain.empty()) {
       return invalid(fmt::format("--then {} would form a cycle of models: {}, {}", second.text,
                                  name.text, chain));
+    }
+    for (const ModelName& reached : visited) {
+      const auto* model = s.models.find(reached);
+      if (!is_replicated || model == nullptr || !(model->options.fp16 || model->options.int8))
+        continue;
+      return invalid(fmt::format("replicas can compare only fp32; deploy {} without --precision",
+                                 reached.text));
     }
     if (has_windows(s, second)) {
       return invalid(fmt::format(

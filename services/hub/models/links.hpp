@@ -7,7 +7,8 @@ namespace hyps::hub {
 
 // Whether the model may be deployed with these options, given the models that it uses and those
 // that use it.
-Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options);
+Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options,
+                   bool is_replicated);
 Status check_unused(const State& s, const ModelName& name);
 
 // The model's own files, followed by those that its second models have now, with a prefix for each.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/messaging/topics.hpp"
+#include "common/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"
@@ -46,6 +47,22 @@ void on_deployed(State& s, Place place, const protocol::ModelRecord& record) {
   if (record.options.keep_newest) s.models.demand(record.name).assume_streaming(s.now.steady);
   s.io.log(Log::Level::info, "model.deployed", {{"model", record.name.text}});
   s.due.snapshot = s.due.status = s.due.plans = true;
+}
+
+std::vector<protocol::FileRef> own_files(std::vector<protocol::FileRef> files) {
+  std::erase_if(files, [](const auto& file) { return protocol::is_linked(file.name); });
+  return files;
+}
+
+// The model's files with its second models as they are now, or the reason why it cannot have those.
+Result<std::vector<protocol::FileRef>> relinked_files(const State& s,
+                                                      const protocol::ModelRecord& model,
+                                                      const std::vector<protocol::FileRef>& old) {
+  HYPS_TRY(auto files, with_linked_files(s, old, model.options));
+  if (files == old) return files;
+  HYPS_CHECK(check_links(s, model.name, model.options, !model.wanted_replication.empty()));
+  HYPS_CHECK(check_files(s, files));
+  return files;
 }
 
 // What runs is wanted after all.
@@ -101,7 +118,9 @@ void update_demands(State& s) {
 
 void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& options,
                const Io::OnStatus& done) {
-  if (const Status status = check_links(s, deploy.model, options); !status) return done(status);
+  if (const Status status = check_links(s, deploy.model, options, !deploy.replication.empty());
+      !status)
+    return done(status);
   auto files = with_linked_files(s, std::move(deploy.files), options);
   if (!files) return done(files.error());
   deploy.files = std::move(*files);
@@ -137,25 +156,30 @@ void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& 
 
 std::string link_problem(const State& s, const protocol::ModelRecord& model) {
   if (model.options.then.empty() || model.state == "failed") return {};
-  const auto files = with_linked_files(s, model.files, model.options);
-  const Status status = files ? check_files(s, *files) : files.error();
-  if (status) return {};
-  return "it keeps an earlier version of a second model: " + status.error().message;
+  const auto files = relinked_files(s, model, model.files);
+  return files ? "" : "it keeps an earlier version of a second model: " + files.error().message;
 }
 
 void follow_second_models(State& s) {
   // A deployment that is being written must not be overtaken by its predecessor.
   if (s.models.is_deploying()) return;
   for (const auto& [name, model] : s.models) {
-    const protocol::ModelRecord& last = last_deployed(s, model);
-    if (last.options.then.empty() || last.state == "failed") continue;
-    const auto files = with_linked_files(s, last.files, last.options);
-    if (!files || *files == last.files) continue;
-    if (!check_files(s, *files)) continue;
+    const protocol::ModelRecord* record = &last_deployed(s, model);
+    if (record->options.then.empty() && model.options.then.empty()) continue;
+    const auto* old = &record->files;
+    // A revision that has failed gets another try with other second models, if its files remain.
+    if (old->empty()) old = &s.models.usage(name).deployed_files;
+    if (record->files.empty() && (old->empty() || !check_files(s, own_files(*old)))) {
+      record = &model;
+      old = &model.files;
+    }
+    if (record->options.then.empty()) continue;
+    const auto files = relinked_files(s, *record, *old);
+    if (!files || *files == *old) continue;
     const protocol::Deploy again{
-        0, name, *files, {}, last.wanted_replication, last.wanted_objective};
+        0, name, *files, {}, record->wanted_replication, record->wanted_objective};
     s.io.log(Log::Level::info, "model.relinked", {{"model", name.text}});
-    return on_deploy(s, again, last.options, [](const Status&) {});
+    return on_deploy(s, again, record->options, [](const Status&) {});
   }
 }
 

@@ -11,6 +11,8 @@ const ModelUsage& ModelCatalog::usage(const ModelName& name) const {
 }
 
 std::vector<protocol::FileRef> ModelCatalog::put(Place place, const protocol::ModelRecord& record) {
+  if (record.plan.empty() && !record.files.empty())
+    usage_[record.name].deployed_files = record.files;
   return std::exchange((place == Place::model ? rows_ : successors_)[record.name], record).files;
 }
 

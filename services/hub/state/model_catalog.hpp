@@ -21,6 +21,8 @@ struct Totals {  // of a model, since it was first deployed
 struct ModelUsage {
   Totals totals;
   Demand demand;
+  // Those of its latest deployment, which a failed revision no longer lists. Not stored.
+  std::vector<protocol::FileRef> deployed_files;
   double mean_image_bytes = 0;
   double reported_image_bytes = 0;  // To managers, which plan by it.
   // The workers whose own sources have sent images, and when they last did.
