@@ -29,7 +29,8 @@ Result<std::string> choose_default_detector(const std::vector<std::string>& dete
                   fmt::join(detectors, ", ")));
 }
 
-Result<std::string> store_default_detector(client::Client& client, const std::string& next) {
+Result<std::string> store_default_detector(client::Client& client, const std::string& next,
+                                           const std::vector<std::string>& second_models) {
   HYPS_TRY(const Records records, fetch_records(client));
   Catalog catalog(client);
   HYPS_TRY(auto detectors, list_detectors(catalog));
@@ -39,6 +40,7 @@ Result<std::string> store_default_detector(client::Client& client, const std::st
     detectors.push_back(!stored.empty() && client.check_model(stored) ? stored : next);
   }
   auto name = choose_default_detector(detectors, stored);
+  if (name && std::ranges::count(second_models, *name) > 0) name = next;
   if (!name) return std::string();
   if (*name != stored) {
     HYPS_CHECK(client.request(protocol::PutRecord{0, kDefaultDetectorRecord, to_text(*name)}));

@@ -14,6 +14,8 @@ Result<std::string> choose_default_detector(const std::vector<std::string>& dete
 
 // Call it before deploying the detector `next`. It stores the current default, or `next` if there
 // is no detector yet, and returns that name. The name is empty if the default is ambiguous.
-Result<std::string> store_default_detector(client::Client& client, const std::string& next);
+// `next` replaces one of its own `second_models`, which had to be deployed before it.
+Result<std::string> store_default_detector(client::Client& client, const std::string& next,
+                                           const std::vector<std::string>& second_models = {});
 
 }  // namespace hyps::gateway

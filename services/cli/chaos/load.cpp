@@ -7,8 +7,34 @@
 
 namespace hyps::cli {
 
+namespace {
+
+// Processors can differ in the last digit of a rounded coordinate or score.
+bool are_near(const nlohmann::json& a, const nlohmann::json& b) {
+  const nlohmann::json leaves_a = a.flatten();
+  const nlohmann::json leaves_b = b.flatten();
+  return leaves_a.size() == leaves_b.size() &&
+         std::ranges::all_of(
+             leaves_a.get_ref<const nlohmann::json::object_t&>(), [&](const auto& leaf) {
+               const auto& [path, value] = leaf;
+               const auto other = leaves_b.find(path);
+               if (other == leaves_b.end()) return false;
+               if (!value.is_number() || !other->is_number()) return value == *other;
+               const bool is_score =
+                   path.ends_with("/score") || path.find("/embedding/") != path.npos;
+               return std::abs(value.template get<double>() - other->template get<double>()) <=
+                      (is_score ? 0.002 : 0.15);
+             });
+}
+
+}  // namespace
+
 bool same_answer(const nlohmann::json& a, const nlohmann::json& b) {
   const nlohmann::json none;
+  // A result of windows or crops has no digests.
+  if (a.value("outputs", none).empty()) {
+    return are_near(a.value("detections", none), b.value("detections", none));
+  }
   if (a.value("outputs", none) == b.value("outputs", none)) return true;
   const Blob made = Blob::of(a.dump());
   return voting::likeness_of_answers(made, Blob::of(b.dump())) == voting::Likeness::near;

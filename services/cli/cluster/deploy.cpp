@@ -115,8 +115,20 @@ void warn_of_missing_labels(const Model& model) {
   }
 }
 
-void keep_default_detector(Client& client, const std::string& name) {
-  const auto kept = gateway::store_default_detector(client, name);
+void warn_of_unused_replicas(Client& client, const std::string& second) {
+  const auto reply = client.query("partitions", second);
+  if (!reply) return;
+  for (const auto& partition : reply->value("partitions", nlohmann::json::array())) {
+    if (partition.value("replicas", 1) == 1) continue;
+    fmt::print(stderr, "the replicas of {} do not check crops; add --replicas to this model\n",
+               second);
+    return;
+  }
+}
+
+void keep_default_detector(Client& client, const std::string& name,
+                           const std::vector<std::string>& second_models) {
+  const auto kept = gateway::store_default_detector(client, name, second_models);
   if (kept && !kept->empty() && *kept != name) {
     fmt::print(stderr, "{} remains the default detector; this one serves /v1/vision/custom/{}\n",
                *kept, name);
@@ -186,7 +198,12 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   warn_of_missing_labels(model);
   if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
   if (is_fp16) HYPS_CHECK(check_fp16_on_cluster(*client, model, !options.no_test));
-  if (model.reader.detector) keep_default_detector(*client, name);
+  std::vector<std::string> second_models;
+  for (const std::string& then : options.pipeline.then) {
+    second_models.push_back(bundle::parse_then(then, 0).model);
+    if (replication.replicas == 1) warn_of_unused_replicas(*client, second_models.back());
+  }
+  if (model.reader.detector) keep_default_detector(*client, name, second_models);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
   if (has_regions)

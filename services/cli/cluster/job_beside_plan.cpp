@@ -4,6 +4,7 @@
 
 #include "common/base/file.hpp"
 #include "common/partition/plan.hpp"
+#include "common/partition/regions.hpp"
 #include "common/profile/node_times.hpp"
 #include "common/render/chart.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -34,7 +35,8 @@ Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
                                     const std::string& model_file) {
   const auto plan = plan_of_job(client, job);
   auto devices = workers_there(client, job.value("model", ""));
-  if (!plan || !devices) return std::string();
+  // The planner makes no predictions for windows and crops.
+  if (!plan || !devices || partition::has_regions(*plan)) return std::string();
   if (!model_file.empty()) {
     ModelFiles files;
     files.model = model_file;
@@ -55,7 +57,8 @@ Status draw_job(Client& client, const nlohmann::json& job, const std::string& fi
   planning::Placement placement;
   for (const auto& slot : measured) placement.worker_of[slot.partition] = slot.worker;
   std::vector<planning::Lane> lanes{{"measured", measured}};
-  if (const auto devices = workers_there(client, job.value("model", "")); devices.ok()) {
+  if (const auto devices = workers_there(client, job.value("model", ""));
+      devices.ok() && !partition::has_regions(plan)) {
     auto predicted = planning::schedule_of(plan, placement, *devices, {});
     if (!predicted.empty()) lanes.push_back({"predicted", std::move(predicted)});
   }

@@ -98,6 +98,11 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
                         const std::string& folder) {
   HYPS_TRY(const json reply, client.query("job", job));
   HYPS_TRY(const auto outputs, outputs_of(reply, job));
+  if (outputs.empty()) {
+    return invalid("job " + job +
+                   " ran on windows or crops, which keep no tensors; `hyps describe job " + job +
+                   " -o json` has its result");
+  }
   HYPS_CHECK(make_folder(folder));
   std::vector<std::string> tensors;
   for (const cnn::Value& output : outputs) tensors.push_back(output.name);

@@ -74,6 +74,7 @@ Result<cnn::Graph> graph_of(const std::string& model, ModelFiles files) {
   if (std::ranges::find(names, model) == names.end()) {
     files.model = model;
     HYPS_TRY(const Model loaded, load_model(files));
+    warn_of_unused_windows(loaded);
     HYPS_CHECK(check_no_payload(loaded));
     return loaded.graph;
   }

@@ -40,10 +40,7 @@ Status check_bundle_outputs(const PartitionOptions& options, const partition::Pl
 
 Result<int> run(const PartitionOptions& options) {
   HYPS_TRY(const Model model, load_model(options.files));
-  if (!model.windows.empty()) {
-    fmt::print(stderr, "{} sets windows, which a folder of partitions does not use\n",
-               model.yaml_name);
-  }
+  warn_of_unused_windows(model);
   HYPS_CHECK(check_no_payload(model));
   if (model.reader.detector) tell_assumed(model);
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));

@@ -357,6 +357,12 @@ void tell_assumed(const Model& model) {
   for (const std::string& warning : model.warnings) fmt::print(stderr, "{}\n", printable(warning));
 }
 
+void warn_of_unused_windows(const Model& model) {
+  if (model.windows.empty()) return;
+  fmt::print(stderr, "{} sets windows, which only `hyps deploy` and `hyps run` use\n",
+             model.yaml_name);
+}
+
 std::string reading_of(const Model& model) {
   return image::to_yaml(model.preprocess) + answer::to_yaml(model.reader);
 }

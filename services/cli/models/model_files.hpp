@@ -68,6 +68,8 @@ std::string guess_notice(const Model& model);
 inline constexpr const char* kGuessesFile = "guesses.txt";
 // Where pictures are to be read, and nobody has said how: says what is assumed.
 void tell_assumed(const Model& model);
+// For commands that concern only the network.
+void warn_of_unused_windows(const Model& model);
 // How pictures and outputs are read, whole, as the YAML beside a model.
 std::string reading_of(const Model& model);
 // Of verbs that run nothing. Error: invalid, if there is something to run on.

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "common/protocol/refs.hpp"
+
 namespace hyps::cli {
 
 namespace {
@@ -31,14 +33,14 @@ std::vector<planning::Slot> measured_slots(const json& timeline, const partition
     const std::string worker = event.value("worker", "");
     const double at_s = seconds_in(event, "ms");
     if (what == "started") given_s[{name, worker}] = at_s;
-    const partition::Partition* part = plan.find(PartitionName(name));
+    const partition::Partition* part = plan.find(protocol::main_stage_of(PartitionName(name)));
     const auto given = given_s.find({name, worker});
     if (what != "stored" || part == nullptr || given == given_s.end()) continue;
     const double in = bytes_in(part->inputs);
     const double out = bytes_in(part->outputs);
     const double busy_s = seconds_in(event, "compute_ms") + seconds_in(event, "load_ms");
     const double moving_s = std::max(0.0, at_s - given->second - busy_s);
-    planning::Slot slot{.partition = part->name, .worker = WorkerId(worker)};
+    planning::Slot slot{.partition = PartitionName(name), .worker = WorkerId(worker)};
     slot.given_s = given->second;
     slot.arrived_s = slot.begin_s =
         given->second + (in + out > 0 ? moving_s * in / (in + out) : moving_s / 2);
@@ -48,8 +50,9 @@ std::vector<planning::Slot> measured_slots(const json& timeline, const partition
   }
   std::vector<planning::Slot> slots;
   for (const auto& part : plan.partitions) {
-    const auto slot = stored.find(part.name.text);
-    if (slot != stored.end()) slots.push_back(slot->second);
+    for (const auto& [name, slot] : stored) {
+      if (protocol::main_stage_of(slot.partition) == part.name) slots.push_back(slot);
+    }
   }
   return slots;
 }

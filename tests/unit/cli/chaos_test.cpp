@@ -47,6 +47,19 @@ TEST_F(Load, TakesOtherBitsForRightOnlyIfClassAndScoreAreTheSame) {
   EXPECT_FALSE(same_answer(answer("x"), {{"state", "done"}}));
 }
 
+TEST(SameAnswer, ComparesTheDetectionsOfWindowsAndCrops) {
+  const auto result = [](double x, double score, const char* text) {
+    const nlohmann::json detection{
+        {"box", {x, 0, 50, 50}}, {"score", score}, {"then", {{"reader", {{"text", text}}}}}};
+    return nlohmann::json{{"outputs", nlohmann::json::array()},
+                          {"detections", nlohmann::json::array({detection})}};
+  };
+  EXPECT_TRUE(same_answer(result(10, 0.9, "AB"), result(10.1, 0.9001, "AB")));
+  EXPECT_FALSE(same_answer(result(10, 0.9, "AB"), result(11, 0.9, "AB")));
+  EXPECT_FALSE(same_answer(result(10, 0.9, "AB"), result(10, 0.8, "AB")));
+  EXPECT_FALSE(same_answer(result(10, 0.9, "AB"), result(10, 0.9, "A8")));
+}
+
 TEST_F(Load, CountsFailuresAndKeepsTheFirstReason) {
   load_.next("a", 0);
   load_.take_answer("a", {{"state", "failed"}, {"error", "too cold"}}, 1);
