@@ -46,11 +46,30 @@ def write_two_inputs(file: Path) -> None:
     write_model(file, nodes, {}, {"input_1": [1, 3, "height", "width"], "image_shape": [1, 2]}, [1, 5])
 
 
+def write_constant(file: Path, shape: List[object], output: numpy.ndarray) -> None:
+    nodes = [helper.make_node("ReduceMean", ["x"], ["mean"], keepdims=0),
+             helper.make_node("Mul", ["mean", "zero"], ["nothing"]),
+             helper.make_node("Add", ["nothing", "found"], ["output0"])]
+    weights = {"zero": numpy.zeros(1, numpy.float32), "found": output.astype(numpy.float32)}
+    write_model(file, nodes, weights, {"x": shape}, list(output.shape))
+
+
+def write_plate_models(folder: Path) -> None:
+    """The detector finds one plate in every image, and the reader reads AB."""
+    plates = numpy.zeros((1, 3 * BOXES, 15))
+    plates[0, 0] = 32, 32, 40, 12, 0.9, 12, 26, 52, 26, 52, 38, 12, 38, 0.9, 0
+    write_constant(folder / "plates.onnx", [1, 3, SIDE, SIDE], plates)
+    write_constant(folder / "reader.onnx", [1, 3, 32, "width"], numpy.eye(3)[None, [1, 0, 2, 0]])
+    (folder / "reader.labels.txt").write_text("A\nB\n")
+    shutil.copy(folder / "photo.jpg", folder / "cars.png")
+
+
 def write(folder: Path) -> None:
     models = Path(__file__).resolve().parent.parent.parent / "models"
     shutil.copy(models / "images/star.jpg", folder / "photo.jpg")
     for suffix in (".onnx", ".yaml", ".labels.txt"):
         shutil.copy(models / f"shapes{suffix}", folder / f"your-model{suffix}")
     write_detector(folder / "yolo11n.onnx")
+    write_plate_models(folder)
     write_two_inputs(folder / "yolov3.onnx")
     numpy.save(folder / "shape.npy", numpy.array([[416, 416]], numpy.float32))

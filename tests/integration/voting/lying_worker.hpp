@@ -82,10 +82,11 @@ class LyingEngine : public engine::Engine {
 // In a thread of this process, until it is destroyed.
 class LyingWorker {
  public:
-  LyingWorker(const Cluster& cluster, const std::string& id, Lie lie) {
+  LyingWorker(const Cluster& cluster, const std::string& id, Lie lie, bool safe_zone = false) {
     worker::ShellOptions options;
     options.core.info.id = WorkerId(id);
     options.core.info.incarnation = 4711;
+    options.core.info.safe_zone = safe_zone;
     options.core.info.memory_bytes = 8U << 20U;
     auto engine = std::make_unique<LyingEngine>(std::move(lie));
     options.core.info.isa = engine->isa();

@@ -1,0 +1,61 @@
+// Replicas vote on each window separately.
+#include <gtest/gtest.h>
+
+#include "common/base/json.hpp"
+#include "lying_worker.hpp"
+#include "tests/support/client.hpp"
+#include "tests/support/pictures.hpp"
+
+namespace hyps::test {
+namespace {
+
+TEST(Windows, AReplicaThatIsWrongOnOneWindowIsIdentified) {
+  Cluster cluster(workers(2, "64M"));
+  Client client(cluster.port());
+  cluster.start_all();
+  const auto runs = std::make_shared<int>(0);
+  const Lie on_second_window = [runs](std::span<float> values) {
+    if (++*runs == 2) wrong_values(values);
+  };
+  const LyingWorker faulty(cluster, "faulty", on_second_window, /*safe_zone=*/true);
+  ASSERT_TRUE(client.wait_workers_online(3));
+  const std::string model = source("models/traffic.onnx");
+  const std::string frame = cluster.folder() / "frame.jpg";
+  ASSERT_EQ(run_program(
+                {"ffmpeg", "-ss", "5", "-i", source("models/traffic.mp4"), "-frames:v", "1", frame})
+                .code,
+            0);
+  const Outcome deployed = cluster.hyps({"deploy", model, "--windows", "2x2", "--replicas", "3"});
+  ASSERT_EQ(deployed.code, 0) << deployed.errors;
+  // A replica that is still loading would miss the vote.
+  ASSERT_TRUE(client.wait_query("partitions", "", [](const json& reply) {
+    return reply.dump().find("assigned") == std::string::npos;
+  }));
+
+  client.ask("traffic", "job", read_file(frame, 1U << 20U).value());
+  ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
+  const json alone = parse_json(
+      cluster.hyps({"run", model, "--windows", "2x2", "--input", frame, "-o", "json"}).output);
+  EXPECT_FALSE(alone.at("detections").empty());
+  EXPECT_EQ(client.answer_of("job").at("detections"), alone.at("detections"));
+  EXPECT_GE(client.answer_of("job").at("votes"), 5);
+
+  std::set<std::string> disputed;
+  ASSERT_TRUE(client.wait_query("votes", "", [&](const json& votes) {
+    for (const json& verdict : votes.at("verdicts")) {
+      if (verdict.at("differ").empty()) continue;
+      EXPECT_EQ(verdict.at("differ"), json::array({"faulty"}));
+      disputed.insert(verdict.at("partition").get<std::string>());
+    }
+    return !disputed.empty();
+  }));
+  EXPECT_EQ(disputed.size(), 1U);
+  EXPECT_TRUE(disputed.begin()->starts_with("windows["));
+  const json votes = client.query("votes");
+  for (const json& worker : votes.at("workers")) {
+    EXPECT_EQ(worker.at("quarantined"), worker.at("worker") == "faulty") << worker;
+  }
+}
+
+}  // namespace
+}  // namespace hyps::test
