@@ -44,6 +44,8 @@ const Worker& WorkerRegistry::set_online(const protocol::WorkerInfo& info, Milli
   worker.online = worker.known = true;
   worker.detector.begin(now);
   estimate(worker);
+  // The worker gets its partitions now. Its Capabilities arrive later, and may be lost.
+  if (worker.device.features.regions) worker.capabilities.add(protocol::capability::kRegions);
   return worker;
 }
 
