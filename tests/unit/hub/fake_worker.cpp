@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/partition/overlaps.hpp"
+#include "common/partition/regions.hpp"
 #include "common/protocol/compat.hpp"
 
 namespace hyps::hub {
@@ -21,6 +22,17 @@ std::string answer_of(const partition::Partition& report, const std::map<std::st
   return nlohmann::json{{"outputs", outputs}, {"top", top}}.dump();
 }
 
+// A join reads the inputs of its job, and a numbered task has numbered outputs.
+partition::Partition region_task(partition::Partition task, const protocol::Run& run) {
+  task.inputs.clear();
+  for (const auto& input : run.inputs) task.inputs.push_back({input.tensor, cnn::DType::u8, {}});
+  task.name = run.task.partition;
+  if (const auto number = protocol::number_of(task.name)) {
+    for (cnn::Value& output : task.outputs) output.name = protocol::numbered(output.name, *number);
+  }
+  return task;
+}
+
 }  // namespace
 
 std::map<std::string, Blob> compute(const partition::Partition& partition,
@@ -31,7 +43,8 @@ std::map<std::string, Blob> compute(const partition::Partition& partition,
   }
   std::map<std::string, Blob> outputs;
   for (const auto& output : partition.outputs) {
-    const std::string text = output.name + ":" + digest_of(std::string_view(seen)).hex();
+    std::string text = output.name + ":" + digest_of(std::string_view(seen)).hex();
+    if (partition::is_region_list(output.name)) text.resize((1 + 3) * partition::kRegionRowBytes);
     const bool answer = output.name == partition::kAnswerTensor;
     outputs[output.name] = Blob::of(answer ? answer_of(partition, inputs, text) : text);
   }
@@ -179,7 +192,11 @@ std::vector<Event> FakeWorker::try_compute(const TaskKey& key, Held& held) {
   std::map<std::string, Blob> outputs;
   for (const PartitionName& stage : protocol::stages_of(key.partition)) {
     inputs.merge(outputs);
-    outputs = compute(partition::as_task(*plan_->find(stage), /*reuses=*/false), inputs);
+    const partition::Partition task = partition::as_task(*plan_->find(stage), /*reuses=*/false);
+    outputs = compute(partition::uses_regions(task) ? region_task(task, *held.run) : task, inputs);
+  }
+  if (partition::has_regions(*plan_) && inputs.contains(partition::kImageTensor)) {
+    kept_[{key.job, partition::kImageTensor}] = {{}, inputs.at(partition::kImageTensor)};
   }
   for (auto& [name, right] : outputs) {
     const Blob data = lie ? lie(right) : right;
