@@ -101,7 +101,8 @@ bool ClientBus::send_next() {
   if (!next) {
     auto bulk = lanes_.take_bulk();
     if (!bulk) return false;
-    const auto most = kSmallestChunk + world_.random.below(kLargestChunk - kSmallestChunk);
+    const auto most = kSmallestChunk + world_.random.below(kLargestChunk - kSmallestChunk) +
+                      world_.image_padding / 4;
     auto frame = bulk->source(std::min<std::size_t>(bulk->bytes, most));
     if (!frame) return true;
     if (frame->empty()) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/messaging/parcel.hpp"
 #include "faults.hpp"
 #include "model.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -19,12 +20,14 @@ constexpr std::int64_t kKeepFeatureMaps = 2;
 
 }  // namespace
 
-Cluster::Cluster(std::uint64_t seed, bool with_history) : world(seed, with_history) {
+Cluster::Cluster(std::uint64_t seed, bool with_history)
+    : world(seed, with_history), has_regions_(seed > kRegionSeeds) {
   trouble = world.random_ms(8000, 40'000);
   if (world.random.below(3) == 0) world.latency_ms = world.random.between(1, 200);
   if (world.random.below(6) == 0) {
     world.max_queued_messages = static_cast<std::size_t>(world.random.between(20, 200));
   }
+  if (has_regions_) draw_images();
   draw_voting();
   hub = std::make_unique<HubProcess>(world, network, ledger, hub_config());
   manager = std::make_unique<ManagerProcess>(world, network, any_plan());
@@ -32,6 +35,12 @@ Cluster::Cluster(std::uint64_t seed, bool with_history) : world(seed, with_histo
   const int jobs = static_cast<int>(world.random.between(3, 20));
   user = std::make_unique<UserProcess>(world, network, jobs, trouble);
   network.tap = [this](const bus::Message& message) { ledger.on_broker(message); };
+}
+
+// The image determines the numbers of regions. Workers keep only large images between tasks.
+void Cluster::draw_images() {
+  world.images = 16;
+  if (world.random.below(4) == 0) world.image_padding = bus::kSmallTensorBytes;
 }
 
 // Half of the clusters have replicas. At least a quorum is honest, and fewer than one lie.
@@ -57,7 +66,8 @@ std::size_t Cluster::any_plan() {
     if (kind == 4 || kind == 5) replication = {Mode::first, voting_.replicas, voting_.quorum};
     if (kind == 6) replication = {Mode::standby, 2, 1};
   }
-  return plan_index(world.random.below(kShapes), replication);
+  const bool has_regions = has_regions_ && world.random.below(8) > 0;
+  return plan_index(world.random.below(kShapes), replication, has_regions);
 }
 
 hub::Config Cluster::hub_config() {
@@ -97,7 +107,8 @@ void Cluster::add_worker(bool honest, bool mixed) {
   setup.safe = needed || world.random.below(2) == 0;
   // From one partition at a time to all of them at once.
   setup.memory_bytes = static_cast<std::uint64_t>(world.random.between(1000, 7000));
-  setup.buffer_bytes = static_cast<std::size_t>(world.random.between(4000, 100'000));
+  setup.buffer_bytes =
+      static_cast<std::size_t>(world.random.between(4000, 100'000)) + world.image_padding;
   if (mixed) setup.arithmetic = static_cast<int>(world.random.below(2));
   if (!honest) setup.lies = world.random.below(2) == 0 ? 100 : 30;
   setup.may_flip = voting_.replicas == 1;

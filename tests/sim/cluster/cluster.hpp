@@ -17,6 +17,9 @@
 
 namespace hyps::sim {
 
+// Clusters whose seeds are above this run models with windows and crops.
+inline constexpr std::uint64_t kRegionSeeds = 1'000'000'000;
+
 struct Outcome {
   std::string violation;  // empty: every promise was kept
   std::vector<std::string> history;
@@ -66,11 +69,13 @@ class Cluster {
     std::int64_t liars = 0;
   };
 
+  void draw_images();
   void draw_voting();
   void add_workers();
   void add_worker(bool honest, bool mixed);
   [[nodiscard]] hub::Config hub_config();
 
+  const bool has_regions_;
   Voting voting_;
 };
 

@@ -2,7 +2,7 @@
 // run one seed, or a hundred thousand.
 #include "cluster.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <cstdlib>
 #include <iostream>
@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::uint64_t kShards = 8;
 constexpr std::uint64_t kSeeds = 2000;
+constexpr std::uint64_t kSeedsPerRegionSeed = 10;
 constexpr std::size_t kShownLines = 40;
 constexpr int kShown = 10;  // failures of a shard in a long run
 
@@ -35,16 +36,28 @@ bool keeps_promises(std::uint64_t seed) {
   return false;
 }
 
-class Seeds : public testing::TestWithParam<std::uint64_t> {};
+class Seeds : public testing::TestWithParam<std::uint64_t> {
+ protected:
+  // Runs this shard's part of the `count` seeds that follow `base`.
+  void run_shard(std::uint64_t base, std::uint64_t count) const {
+    const int enough = seeds > kSeeds ? kShown : 1;
+    int broken = 0;
+    for (std::uint64_t i = 1 + GetParam(); i <= count && broken < enough; i += kShards) {
+      if (!keeps_promises(base + i)) ++broken;
+    }
+  }
+
+  const std::uint64_t seeds = number_from("HYPS_SEEDS").value_or(kSeeds);
+};
 
 TEST_P(Seeds, KeepEveryPromise) {
   if (number_from("HYPS_SEED")) GTEST_SKIP() << "only seed HYPS_SEED is wanted";
-  const std::uint64_t seeds = number_from("HYPS_SEEDS").value_or(kSeeds);
-  const int enough = seeds > kSeeds ? kShown : 1;
-  int broken = 0;
-  for (std::uint64_t seed = 1 + GetParam(); seed <= seeds && broken < enough; seed += kShards) {
-    if (!keeps_promises(seed)) ++broken;
-  }
+  run_shard(0, seeds);
+}
+
+TEST_P(Seeds, KeepEveryPromiseWithRegions) {
+  if (number_from("HYPS_SEED")) GTEST_SKIP() << "only seed HYPS_SEED is wanted";
+  run_shard(kRegionSeeds, seeds / kSeedsPerRegionSeed);
 }
 
 INSTANTIATE_TEST_SUITE_P(Shard, Seeds, testing::Range(std::uint64_t{0}, kShards));
@@ -72,6 +85,29 @@ TEST(OneSeed, HasJobsThatAreAnswered) {
   }
   EXPECT_GT(answered, 60U);
   EXPECT_GT(plan_changes, 3U);
+}
+
+TEST(OneSeed, HasWindowsAndCrops) {
+  // Patterns for one line each. A result lists the number of regions of each network.
+  std::vector<std::string> unseen{R"("regions":"1")",
+                                  R"("regions":"5")",
+                                  R"("regions":"[2-4] 0")",
+                                  R"("regions":"[2-4] 3")",
+                                  R"("regions":"[1-3] 0 [12]")",
+                                  R"("durability":"none".*"regions")",
+                                  R"(worker\.lied.*windows\[[1-4]\])",
+                                  R"(worker\.lied.*crops\[)"};
+  for (std::uint64_t i = 1; i <= 100 && !unseen.empty(); ++i) {
+    for (const std::string& line : simulate(kRegionSeeds + i, true).history) {
+      if (line.find("\"regions\"") == std::string::npos && line.find("lied") == std::string::npos) {
+        continue;
+      }
+      std::erase_if(unseen, [&](const std::string& pattern) {
+        return testing::Value(line, testing::ContainsRegex(pattern));
+      });
+    }
+  }
+  EXPECT_THAT(unseen, testing::IsEmpty());
 }
 
 }  // namespace

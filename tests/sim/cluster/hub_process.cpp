@@ -5,6 +5,7 @@
 
 #include "common/messaging/topics.hpp"
 #include "describe.hpp"
+#include "model.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/restore.hpp"
 

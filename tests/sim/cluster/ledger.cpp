@@ -272,14 +272,14 @@ void Ledger::check_zone(const hub::State& state, const WorkerId& worker,
 // Nobody is shown early what he must not see, or what replicas have not agreed on.
 void Ledger::check_relay(const hub::State& state, const hub::StartRelay& relay) {
   const partition::Plan* plan = find_plan(relay.task.plan);
-  const partition::Partition* taker = plan == nullptr ? nullptr : plan->find(relay.task.partition);
+  const partition::Partition* taker = unfused_partition_of(relay.task);
   if (taker == nullptr) return world_.violate("a result is relayed for a task of no plan");
   const auto* known = state.workers.find(relay.to);
   if (known == nullptr) return world_.violate("a result is relayed to nobody");
   if (taker->safe_zone && !known->info.safe_zone) {
     world_.violate(relay.tensor + " is relayed to " + relay.to.text + ", outside the safe zone");
   }
-  for (const auto& part : plan->partitions) {
+  for (const auto& part : tasks_of(*plan)) {
     const bool makes_it =
         std::any_of(part.outputs.begin(), part.outputs.end(),
                     [&](const auto& output) { return output.name == relay.tensor; });
@@ -292,13 +292,32 @@ void Ledger::check_relay(const hub::State& state, const hub::StartRelay& relay) 
 void Ledger::check_assign(const hub::State& state, const WorkerId& worker,
                           const protocol::Assign& assign) {
   const auto* known = state.workers.find(worker);
-  if (known == nullptr || known->info.safe_zone) return;
+  if (known == nullptr) return;
+  if (known->info.safe_zone) return check_complete(state, *known, assign);
   for (const auto& assigned : assign.partitions) {
     const partition::Plan* plan = find_plan(assigned.plan);
     const auto* part = plan == nullptr ? nullptr : plan->find(assigned.partition);
     if (part == nullptr || part->safe_zone) {
       world_.violate(assigned.partition.text + " is assigned to " + worker.text +
                      ", outside the safe zone");
+    }
+  }
+}
+
+// A worker unloads every partition that its latest Assign omits.
+void Ledger::check_complete(const hub::State& state, const hub::Worker& worker,
+                            const protocol::Assign& assign) {
+  for (const auto& entry : state.plans) {
+    const hub::PlanState& plan = entry.second;
+    for (const partition::Partition& part : plan.declared()) {
+      const auto is_it = [&](const protocol::AssignedPartition& assigned) {
+        return assigned.plan == plan.id && assigned.partition == part.name;
+      };
+      const bool is_due = hub::route_to(plan, part.name, worker.info.id) != nullptr &&
+                          std::cmp_less_equal(part.memory_bytes(), worker.info.memory_bytes);
+      if (!is_due || std::ranges::any_of(assign.partitions, is_it)) continue;
+      world_.violate(part.name.text + " is routed to " + worker.info.id.text +
+                     ", but not assigned");
     }
   }
 }
@@ -355,7 +374,7 @@ void Ledger::check_outcome(const std::string& id, const std::string& answer) {
   job.answer = answer;
   const json told = parse(answer);
   job.is_done = told.value("state", "") == "done";
-  if (job.is_done && told.value("top", "") != top_of(job.image)) {
+  if (job.is_done && !is_right_top(job.image, told.value("top", ""))) {
     world_.violate("job " + id + " has a wrong answer: " + answer);
   }
   const std::string next = told.value("superseded_by", "");

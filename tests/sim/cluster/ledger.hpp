@@ -73,6 +73,8 @@ class Ledger {
   void check_relay(const hub::State& state, const hub::StartRelay& relay);
   void check_assign(const hub::State& state, const WorkerId& worker,
                     const protocol::Assign& assign);
+  void check_complete(const hub::State& state, const hub::Worker& worker,
+                      const protocol::Assign& assign);
   void check_forget(const hub::State& state, const WorkerId& worker,
                     const protocol::Forget& forget);
   void check_accepted(const std::string& event);

@@ -7,7 +7,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/partition/regions.hpp"
 #include "common/seal/pseudonym.hpp"
+#include "floats.hpp"
+#include "region_model.hpp"
 
 namespace hyps::sim {
 
@@ -39,45 +42,6 @@ Piece piece_of(const std::string& name) {
   piece.index = std::stoul(name.substr(mark + 1));
   piece.count = std::stoul(name.substr(name.find('.', mark) + 1));
   return piece;
-}
-
-// A float's first byte holds its last bits, of which the arithmetic decides two; the last byte is
-// chosen so that it is a number between 2 and 16. Some are nothing beside those, as sums that
-// cancel out: of these the arithmetic decides the first digit.
-constexpr char kOfArithmetic = 3;
-constexpr char kExponent = 0x40;
-constexpr char kNothing = 0x38;  // 3e-5 to 1.2e-4
-constexpr char kFirstDigit = 0x40;
-
-template <typename Change>
-std::string each_float(std::string tensor, Change change) {
-  for (std::size_t at = 0; at + sizeof(float) <= tensor.size(); at += sizeof(float)) {
-    change(&tensor[at]);
-  }
-  return tensor;
-}
-
-// As if it had been made in arithmetic 0.
-std::string canonical(std::string tensor) {
-  return each_float(std::move(tensor), [](char* bytes) {
-    bytes[0] = static_cast<char>(bytes[0] & ~kOfArithmetic);
-    if (bytes[3] == kNothing) bytes[2] = static_cast<char>(bytes[2] & ~kFirstDigit);
-  });
-}
-
-std::string made_in(int arithmetic, std::string tensor) {
-  if (arithmetic == 0) return tensor;
-  return each_float(std::move(tensor), [&](char* bytes) {
-    bytes[0] = static_cast<char>(bytes[0] | arithmetic);
-    if (bytes[3] == kNothing) bytes[2] = static_cast<char>(bytes[2] | kFirstDigit);
-  });
-}
-
-std::string floats_of(std::string text) {
-  return canonical(each_float(std::move(text), [](char* bytes) {
-    const bool is_nothing = (bytes[3] & 14) == 0;
-    bytes[3] = is_nothing ? kNothing : static_cast<char>(kExponent | (bytes[3] & 1));
-  }));
 }
 
 bool is_floats(std::size_t tensor) { return tensor != 0 && tensor != kAnswer; }
@@ -158,11 +122,19 @@ std::string tensor_of(const std::string& image, const std::string& tensor) {
   return run(image, 0, piece_of(tensor));
 }
 
-std::string top_of(const std::string& image) {
-  return parse_json(tensor_of(image, partition::kAnswerTensor))["top"];
+bool is_right_top(const std::string& image, const std::string& top) {
+  const auto has_top = [&](const std::string& result) { return parse_json(result)["top"] == top; };
+  return has_top(tensor_of(image, partition::kAnswerTensor)) ||
+         std::ranges::any_of(region_tensors_of(image, partition::kAnswerTensor), has_top);
 }
 
 bool is_right(const std::string& image, const std::string& tensor, std::string_view data) {
+  if (tensor.starts_with('@')) {
+    const std::string text(data);
+    const std::string value = tensor.starts_with("@output") ? canonical(text) : text;
+    if (std::ranges::count(region_tensors_of(image, tensor), value) > 0) return true;
+    if (tensor != partition::kAnswerTensor) return false;
+  }
   const std::string right = tensor_of(image, tensor);
   if (!is_floats(piece_of(tensor).tensor)) return data == right;
   return canonical(std::string(data)) == right;
@@ -170,6 +142,7 @@ bool is_right(const std::string& image, const std::string& tensor, std::string_v
 
 std::map<std::string, Blob> compute(const Partition& partition,
                                     const std::map<std::string, Blob>& inputs, int arithmetic) {
+  if (partition::uses_regions(partition)) return compute_regions(partition, inputs, arithmetic);
   std::string text;
   for (const auto& input : partition.inputs) text += inputs.at(input.name).text();
   const std::size_t from = piece_of(partition.inputs.front().name).tensor;
@@ -220,15 +193,20 @@ const std::vector<Plan>& plans() {
         made.push_back(std::move(shape));
       }
     }
+    for (const auto& replication : replications()) {
+      for (Plan& shape : region_shapes(replication)) made.push_back(std::move(shape));
+    }
     return made;
   }();
   return all;
 }
 
-std::size_t plan_index(std::size_t shape, const partition::Replication& replication) {
+std::size_t plan_index(std::size_t shape, const partition::Replication& replication,
+                       bool has_regions) {
   const auto& all = replications();
   const auto found = std::find(all.begin(), all.end(), replication);
-  return static_cast<std::size_t>(found - all.begin()) * kShapes + shape;
+  const std::size_t first = has_regions ? all.size() : 0;
+  return (first + static_cast<std::size_t>(found - all.begin())) * kShapes + shape;
 }
 
 const Plan* find_plan(const PlanId& id) {
@@ -244,13 +222,27 @@ const Plan* find_plan(const PlanId& id) {
   return found == by_id.end() ? nullptr : found->second;
 }
 
+const std::vector<Partition>& tasks_of(const Plan& plan) {
+  static std::map<const Plan*, std::vector<Partition>> by_plan;
+  const auto [known, is_new] = by_plan.try_emplace(&plan);
+  if (is_new) known->second = numbered_tasks(plan);
+  return known->second;
+}
+
+const Partition* unfused_partition_of(const protocol::TaskKey& task) {
+  const Plan* found = find_plan(task.plan);
+  if (found == nullptr) return nullptr;
+  const std::vector<Partition>& tasks = tasks_of(*found);
+  const auto named = std::ranges::find(tasks, task.partition, &Partition::name);
+  return named == tasks.end() ? nullptr : &*named;
+}
+
 const Partition* partition_of(const protocol::TaskKey& task) {
   static const Partition fused = partition::fuse(plans().front());
   const Plan* found = find_plan(task.plan);
   if (found == nullptr) return nullptr;
-  return partition::is_fusable(*found) && task.partition == fused.name
-             ? &fused
-             : found->find(task.partition);
+  return partition::is_fusable(*found) && task.partition == fused.name ? &fused
+                                                                       : unfused_partition_of(task);
 }
 
 std::vector<NamedFile> model_files() { return {file("model.onnx", "the whole network")}; }
@@ -258,7 +250,8 @@ std::vector<NamedFile> model_files() { return {file("model.onnx", "the whole net
 std::vector<NamedFile> bundle_of(const Plan& plan, const Partition& part) {
   const std::string name = plan.id().text + "/" + part.name.text;
   std::vector<NamedFile> files{file("manifest.json", "manifest of " + name)};
-  if (part.kind == Kind::vertical) files.push_back(file("weights.bin", "weights of " + name));
+  if (part.kind == Kind::vertical || part.kind == Kind::region)
+    files.push_back(file("weights.bin", "weights of " + name));
   return files;
 }
 

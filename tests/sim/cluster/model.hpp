@@ -17,8 +17,8 @@ inline constexpr const char* kModel = "net";
 
 // "t2" whole, or a slice of it: "t2#0.2". REQUIRES: one of this network.
 std::string tensor_of(const std::string& image, const std::string& tensor);
-// The "top" of the answer.
-std::string top_of(const std::string& image);
+// Whether this is the "top" of the image's result, in this network or one of region_model.hpp.
+bool is_right_top(const std::string& image, const std::string& top);
 
 // Whether this is the tensor, in anybody's arithmetic.
 bool is_right(const std::string& image, const std::string& tensor, std::string_view data);
@@ -30,13 +30,14 @@ std::map<std::string, Blob> compute(const partition::Partition& partition,
                                     const std::map<std::string, Blob>& inputs, int arithmetic);
 
 // All of the same network: layer 2 in two slices; no slices; layer 3 in three slices. Each without
-// replicas, and with each of `replications()`.
+// replicas, and with each of `replications()`. The plans of region_model.hpp follow likewise.
 inline constexpr std::size_t kShapes = 4;
 const std::vector<partition::Plan>& plans();
 // The first one is none.
 const std::vector<partition::Replication>& replications();
 // REQUIRES: shape < kShapes, and one of those.
-std::size_t plan_index(std::size_t shape, const partition::Replication& replication);
+std::size_t plan_index(std::size_t shape, const partition::Replication& replication,
+                       bool has_regions);
 // By its id, or by what workers outside the safe zone are told.
 const partition::Plan* find_plan(const PlanId& id);
 inline constexpr const char* kAliasKey = "the same at each start";
@@ -48,6 +49,9 @@ struct NamedFile {
 std::vector<NamedFile> model_files();
 std::vector<NamedFile> bundle_of(const partition::Plan& plan, const partition::Partition& part);
 
+// The plan's tasks, other than a fused one. REQUIRES: it is one of plans().
+const std::vector<partition::Partition>& tasks_of(const partition::Plan& plan);
+const partition::Partition* unfused_partition_of(const protocol::TaskKey& task);
 // Finds fused tasks too. Returns nullptr for an unknown task.
 const partition::Partition* partition_of(const protocol::TaskKey& task);
 

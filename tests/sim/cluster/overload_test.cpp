@@ -79,13 +79,13 @@ class CameraProcess final : public Process {
 
 class Overload : public testing::TestWithParam<std::uint64_t> {
  protected:
-  Overload() {
+  explicit Overload(std::size_t plan = 0) {
     World& world = cluster_.world;
     world.latency_ms = 3;
     world.max_queued_messages = 20'000;
     cluster_.hub =
         std::make_unique<HubProcess>(world, cluster_.network, cluster_.ledger, hub::Config());
-    cluster_.manager = std::make_unique<ManagerProcess>(world, cluster_.network, 0);
+    cluster_.manager = std::make_unique<ManagerProcess>(world, cluster_.network, plan);
     cluster_.user = std::make_unique<UserProcess>(world, cluster_.network, 0, 0ms);
     cluster_.voters.clear();
     cluster_.workers.clear();
@@ -158,6 +158,25 @@ TEST_P(Overload, OffersKeepTheSurplusAwayFromTheHub) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seed, Overload, testing::Values(1, 2, 22));
+
+class OverloadWithRegions : public Overload {
+ protected:
+  OverloadWithRegions() : Overload(plan_index(1, {}, /*has_regions=*/true)) {}
+};
+
+TEST_P(OverloadWithRegions, OffersGiveTheCamerasEqualShares) {
+  CameraProcess cameras(cluster_.world, cluster_.network, true);
+  cameras.start();
+  run_for(120s);
+  const int total = total_of(cameras.results);
+  EXPECT_GT(total, 60);
+  EXPECT_GT(total, cameras.sent * 0.8);
+  EXPECT_EQ(cameras.results.size(), kCameraCount);
+  for (const auto& [camera, count] : cameras.results) EXPECT_GT(count, 0.8 * total / kCameraCount);
+  EXPECT_LT(cluster_.hub->state().lag, 1s);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seed, OverloadWithRegions, testing::Values(1, 2));
 
 }  // namespace
 }  // namespace hyps::sim

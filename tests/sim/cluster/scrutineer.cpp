@@ -11,11 +11,6 @@ namespace hyps::sim {
 
 namespace {
 
-const partition::Partition* find_partition(const protocol::TaskKey& task) {
-  const partition::Plan* plan = find_plan(task.plan);
-  return plan == nullptr ? nullptr : plan->find(task.partition);
-}
-
 const hub::Attempt* find_copy(const hub::State& state, const protocol::TaskKey& task,
                               const WorkerId& worker) {
   const auto* ballot = state.ballots.find(task);
@@ -72,7 +67,7 @@ std::optional<std::map<std::string, Blob>> Scrutineer::inputs_of(
 // All have voted and a quorum agrees: whoever has announced something else is to be named.
 void Scrutineer::note_verdict(const hub::State& state, const protocol::Verdict& verdict) {
   const auto* ballot = state.ballots.find(verdict.task);
-  const auto* part = find_partition(verdict.task);
+  const auto* part = unfused_partition_of(verdict.task);
   const bool agreed =
       verdict.outcome == static_cast<std::uint32_t>(protocol::Verdict::Outcome::agreed);
   if (!agreed || part == nullptr || ballot == nullptr) return;
@@ -177,7 +172,7 @@ void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
   const bool seen_before =
       here != nullptr && here->done;  // it is asked to show what it has made of it
   if (plan == nullptr || seen_before) return;
-  for (const auto& part : plan->partitions) {
+  for (const auto& part : tasks_of(*plan)) {
     for (const auto& output : part.outputs) {
       const bool shown = std::any_of(run.inputs.begin(), run.inputs.end(),
                                      [&](const auto& ref) { return ref.tensor == output.name; });
@@ -193,11 +188,12 @@ void Scrutineer::check_unseen(const hub::State& state, const WorkerId& worker,
 // nothing and has not failed at it lately, is there for.
 void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
                                const protocol::TaskAssignment::Step& run) {
-  const auto* part = find_partition(run.task);
+  const auto* part = unfused_partition_of(run.task);
   const auto* plan = state.plans.find(run.task.plan);
   if (part == nullptr || plan == nullptr) return;
   const bool standby = part->replication.replicas > 1 && !part->replication.votes();
-  const auto routes = plan->routes.find(part->name);
+  const PartitionName name = hub::declared_name(part->name);
+  const auto routes = plan->routes.find(name);
   const bool again = given_.contains({run.task, worker});
   if (!standby || again || routes == plan->routes.end()) return;
   for (const protocol::Route& route : routes->second) {
@@ -207,7 +203,7 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
                       known->credits.empty() && !known->straggles_with &&
                       state.tensors.expected_tasks(route.worker, run.task).empty();
     if (!idle || is_quarantined(state, route.worker)) continue;
-    if (hub::failed_at(*known, {plan->id, part->name}, state.now.steady)) continue;
+    if (hub::failed_at(*known, {plan->id, name}, state.now.steady)) continue;
     if (part->safe_zone && !known->info.safe_zone) continue;
     // The ranking may prefer a standby that is faster, or to which the camera belongs.
     const hub::Task& task = *state.jobs.find_task(run.task);
@@ -215,7 +211,7 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
     const auto finish_ms = [&](const auto& who) {
       return hub::transfer_ms(task, who) + hub::compute_ms(state, task, who);
     };
-    if (!hub::has_loaded(*known, plan->id, part->name) ||
+    if (!hub::has_loaded(*known, plan->id, name) ||
         chosen.sources.contains(task.job().summary().source) ||
         finish_ms(chosen) < finish_ms(*known)) {
       continue;

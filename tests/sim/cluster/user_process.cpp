@@ -33,11 +33,16 @@ UserProcess::UserProcess(World& world, Network& network, int jobs, Milliseconds 
   make_jobs(jobs, Milliseconds(0), period);
 }
 
+std::string UserProcess::any_image() {
+  return fmt::format("image {}", world_.random.below(world_.images)) +
+         std::string(world_.image_padding, '.');
+}
+
 void UserProcess::make_jobs(int count, Milliseconds from, Milliseconds to) {
   for (int i = 0; i < count; ++i) {
     Job job;
     job.id = fmt::format("{}{}", world_.random.below(5) == 0 ? "live" : "job", next_job_++);
-    job.image = fmt::format("image {}", world_.random.below(4));
+    job.image = any_image();
     job.quiet = !is_volatile(job.id) && world_.random.below(3) == 0;
     if (world_.random.below(3) == 0) job.response_topic = kAnswers;
     job.correlation = "of " + job.id;
@@ -146,7 +151,7 @@ void UserProcess::submit(const Job& job) {
                                  job.source,         job.source.empty() ? "" : "newest",
                                  job.response_topic, Blob::copy_of(job.image)};
   bus::StreamWriter writer(stream_++, {}, 0, "", protocol::encode(picture));
-  while (auto chunk = writer.next(50)) {
+  while (auto chunk = writer.next(50 + world_.image_padding / 4)) {
     (void)bus_->publish(
         {bus::outbox(kSelf), protocol::encode(std::move(*chunk)), false, {}, {}, {}});
   }
@@ -154,7 +159,7 @@ void UserProcess::submit(const Job& job) {
 
 void UserProcess::ask_anonymously() {
   say([] { return "sends an image without a job-id"; });
-  publish_input(fmt::format("image {}", world_.random.below(4)), {}, {}, "nobody");
+  publish_input(any_image(), {}, {}, "nobody");
 }
 
 void UserProcess::ask_wrongly(const Job& job) {
@@ -217,7 +222,7 @@ void UserProcess::take_answer(const bus::Message& message) {
     return;
   }
   job->state = State::answered;
-  if (state == "done" && answer["top"] != top_of(job->image)) {
+  if (state == "done" && !is_right_top(job->image, answer["top"])) {
     world_.violate("the user reads a wrong answer of " + job->id);
   }
 }

@@ -41,6 +41,7 @@ class UserProcess final : public Process {
   void on_start() override;
   void on_crash() override;
   void on_tick() override;
+  std::string any_image();
   void make_jobs(int count, Milliseconds from, Milliseconds to);
   void take_message(const bus::Message& message);
   void take_reply(const Blob& frame);

@@ -25,9 +25,8 @@ const partition::Partition* find_partition(const protocol::AssignedPartition& as
   return plan == nullptr ? nullptr : plan->find(assigned.partition);
 }
 
-bool is_secret(const std::string& tensor) {
-  return tensor == partition::kImageTensor || tensor == partition::kAnswerTensor;
-}
+// The image, the result, and all tensors of plans with regions.
+bool is_secret(const std::string& tensor) { return tensor.starts_with('@'); }
 
 }  // namespace
 
