@@ -27,6 +27,7 @@ hyps_bench(batch CLUSTER hyps_engine)
 hyps_bench(votes CLUSTER)
 hyps_bench(plans CLUSTER)
 hyps_bench(tiles CLUSTER hyps_render hyps_image)
+hyps_bench(regions CLUSTER)
 hyps_bench(choosing hyps_planning hyps_zoo)
 hyps_bench(scale hyps_hub hyps_manager hyps_group hyps_worker hyps_planning hyps_zoo hyps_store hyps_messaging)
 target_sources(bench_scale PRIVATE scale/broker.cpp scale/site.cpp scale/member.cpp scale/tree.cpp

@@ -108,10 +108,10 @@ class Laboratory {
   }
 
   void ask(const std::string& name, Measured& measured) {
-    const double before = moved_mb();
+    const double before = bench::hub_link_mb();
     const json answer = client_.ask(name, picture_);
     measured.ms.push_back(answer.at("latency_ms").get<double>());
-    measured.megabytes.push_back(moved_mb() - before);
+    measured.megabytes.push_back(bench::hub_link_mb() - before);
     measured.jobs.push_back(answer.at("job").get<std::string>());
   }
   ByWay alternate(const std::vector<std::string>& names, int rounds) {
@@ -226,19 +226,6 @@ class Laboratory {
   }
 
  private:
-  // All devices' links lead to the hub's, which this thread is beside.
-  static double moved_mb() {
-    std::ifstream file("/proc/thread-self/net/dev");
-    for (std::string line; std::getline(file, line);) {
-      const auto colon = line.find("eth0:");
-      if (colon == std::string::npos) continue;
-      std::istringstream fields(line.substr(colon + 5));
-      std::vector<double> numbers{std::istream_iterator<double>(fields), {}};
-      return (numbers.at(0) + numbers.at(8)) / 1e6;  // received and sent
-    }
-    bench::fail("the hub has no link");
-  }
-
   const bench::Devices devices_;
   TemporaryFolder folder_{"hyps-tiles"};
   std::filesystem::path file_;

@@ -49,6 +49,19 @@ inline std::string photo_file() {
   return file;
 }
 
+// All devices' links lead to the hub's, which this thread is beside.
+inline double hub_link_mb() {
+  std::ifstream file("/proc/thread-self/net/dev");
+  for (std::string line; std::getline(file, line);) {
+    const auto colon = line.find("eth0:");
+    if (colon == std::string::npos) continue;
+    std::istringstream fields(line.substr(colon + 5));
+    std::vector<double> numbers{std::istream_iterator<double>(fields), {}};
+    return (numbers.at(0) + numbers.at(8)) / 1e6;  // received and sent
+  }
+  fail("the hub has no link");
+}
+
 class Testbed {
  public:
   // Throws CannotRunHere, with the reason, where the machine cannot emulate devices.
