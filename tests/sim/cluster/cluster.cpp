@@ -30,10 +30,12 @@ Cluster::Cluster(std::uint64_t seed, bool with_history)
   if (has_regions_) draw_images();
   draw_voting();
   hub = std::make_unique<HubProcess>(world, network, ledger, hub_config());
-  manager = std::make_unique<ManagerProcess>(world, network, any_plan());
+  const std::size_t plan = any_plan();
+  manager = std::make_unique<ManagerProcess>(world, network, plan);
   add_workers();
   const int jobs = static_cast<int>(world.random.between(3, 20));
   user = std::make_unique<UserProcess>(world, network, jobs, trouble);
+  user->set_options_for(plan);
   network.tap = [this](const bus::Message& message) { ledger.on_broker(message); };
 }
 

@@ -9,7 +9,9 @@
 #include "common/base/json.hpp"
 #include "common/messaging/stream.hpp"
 #include "common/messaging/topics.hpp"
+#include "common/partition/regions.hpp"
 #include "common/protocol/codec.hpp"
+#include "common/protocol/model_options.hpp"
 #include "model.hpp"
 
 namespace hyps::sim {
@@ -76,7 +78,12 @@ void UserProcess::on_crash() {
 
 // ---- deploying ----------------------------------------------------------------------------------
 
+void UserProcess::set_options_for(std::size_t plan) {
+  has_windows_ = partition::has_regions(plans()[plan]);
+}
+
 void UserProcess::redeploy(std::size_t plan) {
+  set_options_for(plan);
   wanted_plan_json_ = partition::to_json(plans()[plan]);
   deployed_ = false;
   ++request_;
@@ -86,7 +93,11 @@ void UserProcess::redeploy(std::size_t plan) {
 void UserProcess::deploy() {
   protocol::Deploy order{request_, ModelName(kModel), {}, wanted_plan_json_};
   for (const auto& file : model_files()) order.files.push_back(file.ref);
-  (void)bus_->publish({bus::outbox(kSelf), protocol::encode(order), false, {}, {}, {}});
+  protocol::Message message = order;
+  if (has_windows_) {
+    message = protocol::DeployWithOptions{order, protocol::encode_options({.windows = "auto"})};
+  }
+  (void)bus_->publish({bus::outbox(kSelf), protocol::encode(message), false, {}, {}, {}});
 }
 
 void UserProcess::proceed_with_deploying() {

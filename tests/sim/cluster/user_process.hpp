@@ -18,6 +18,8 @@ class UserProcess final : public Process {
  public:
   UserProcess(World& world, Network& network, int jobs, Milliseconds period);
 
+  // Deploys the model with --windows if this plan has regions.
+  void set_options_for(std::size_t plan);
   // Deploys the same network with another plan.
   void redeploy(std::size_t plan);
   // A few last jobs; they and what is under way are waited for.
@@ -60,6 +62,7 @@ class UserProcess final : public Process {
   std::vector<Job> jobs_;
   int next_job_ = 0;
   std::string wanted_plan_json_;
+  bool has_windows_ = false;
   std::uint64_t request_ = 1;
   std::uint64_t stream_ = 1;
   bool deployed_ = false;
