@@ -141,8 +141,15 @@ def events():
     mota = only("cameras-events", "TUD-Campus, MOTA")
     return (f"With YOLOX-nano, a person who shows for 3 s on one of twelve still cameras is "
             f"noticed in {median(noticed)} trials, after {median(delay)}.\n"
-            f"The tracker's MOTA on TUD-Campus is {median(mota)}; its constants were chosen on "
+            f"The tracking accuracy (MOTA) on TUD-Campus is {median(mota)}; its constants were chosen on "
             "that sequence, among others.\n" + sources("bench_cameras-events"))
+
+
+def regions():
+    cases = rows("regions", "(.*(?:windows|objects))")
+    return table(["One 1080p frame", "One device", "Six", "Speedup"],
+                 [[name, median(row), median(row, "b"), number(row["ratio"])]
+                  for name, row in cases.items()]) + sources("bench_regions")
 
 
 def estimates():
@@ -160,7 +167,7 @@ def accuracy():
         return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
 
     (fp32, fp16), (full, scaled) = scores("accuracy-fp16"), scores("accuracy-jpeg")
-    return (f"On small samples of COCO, fp16 changes YOLOX-nano's mAP from {fp32} to {fp16}, and "
+    return (f"On small samples of COCO, fp16 changes YOLOX-nano's accuracy (mAP) from {fp32} to {fp16}, and "
             f"`jpeg: scaled` from {full} to {scaled}.\n"
             + sources("accuracy-fp16", "accuracy-jpeg"))
 
@@ -247,7 +254,7 @@ def hybrid():
          f"{median(cuts)}, against {median(cuts, 'b')} after convolutions"],
         [plot_link("12", "figures", "figure-12"),
          "On one device, 50 slices of fc6 take twice as long as 4.",
-         f"{median(fc6['50'])} against {median(fc6['4'])}, on six"],
+         f"{median(fc6['50'])} against {median(fc6['4'])}, on six devices"],
     ]) + sources("bench_figures")
 
 
@@ -338,7 +345,7 @@ def profile():
 
 
 BLOCKS = {block.__name__: block for block in (
-    headline, cameras, events, estimates, accuracy, recovery, memory, footprint,
+    headline, cameras, events, regions, estimates, accuracy, recovery, memory, footprint,
     hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
 
 

@@ -14,6 +14,7 @@ declare -A commands=(
   [bench_cameras-others]='--parts 1080p still --rounds 1'
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-publishers]='--parts disk'
+  [bench_regions]='--rounds 6'
   [bench_memory]='--rounds 3 --limits 48,128,512,1024'
   [bench_figures]='--rounds 3 --slices 4,16,50'
   [bench_tiles-100mbit]='--rounds 5 --parts speedup'
