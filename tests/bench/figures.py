@@ -141,8 +141,8 @@ def events():
     mota = only("cameras-events", "TUD-Campus, MOTA")
     return (f"With YOLOX-nano, a person who shows for 3 s on one of twelve still cameras is "
             f"noticed in {median(noticed)} trials, after {median(delay)}.\n"
-            f"The tracking accuracy (MOTA) on TUD-Campus is {median(mota)}; its constants were chosen on "
-            "that sequence, among others.\n" + sources("bench_cameras-events"))
+            f"The tracking accuracy (MOTA) on TUD-Campus is {median(mota)}; its constants were "
+            "chosen on that sequence, among others.\n" + sources("bench_cameras-events"))
 
 
 def regions():
@@ -167,8 +167,8 @@ def accuracy():
         return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
 
     (fp32, fp16), (full, scaled) = scores("accuracy-fp16"), scores("accuracy-jpeg")
-    return (f"On small samples of COCO, fp16 changes YOLOX-nano's accuracy (mAP) from {fp32} to {fp16}, and "
-            f"`jpeg: scaled` from {full} to {scaled}.\n"
+    return (f"On small samples of COCO, fp16 changes YOLOX-nano's accuracy (mAP) from {fp32} to "
+            f"{fp16}, and `jpeg: scaled` from {full} to {scaled}.\n"
             + sources("accuracy-fp16", "accuracy-jpeg"))
 
 

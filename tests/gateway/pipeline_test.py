@@ -113,7 +113,8 @@ class Pipelines(unittest.TestCase):
         self.wait_until_loaded()
         expected = self.infer("traffic")
         events = site.subscribe("hyps/traffic/events")
-        for victim, after in ("w2", "windows["), ("hub", "windows["), ("w1", "slow["), ("hub", "slow["):
+        for victim, after in [("w2", "windows["), ("hub", "windows["),
+                              ("w1", "slow["), ("hub", "slow[")]:
             job = f"{victim}-{after[:-1]}"
             with self.subTest(job):
                 self.wait_until_loaded()
@@ -157,7 +158,7 @@ class Pipelines(unittest.TestCase):
         save_model(site.home / "flat.onnx", [helper.make_node("Relu", ["x"], ["y"])],
                    [("x", 1, [1, 4])], [("y", 1, [1, 4])])
         site.hyps("deploy", "flat.onnx", "--name", "third")
-        eventually(lambda: "only input is an image" in site.json("describe", "model", "second")["problem"])
+        eventually(lambda: "only input is an image" in site.hyps("get", "status"))
         self.assertTrue(nested_labels(), "the earlier version keeps serving")
         (site.home / "third.labels.txt").write_text("".join(f"new{i}\n" for i in range(10)))
         site.hyps("deploy", "third.onnx")
