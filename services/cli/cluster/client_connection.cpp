@@ -120,6 +120,7 @@ Error not_initialized() {
 Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
                                                const std::vector<std::string>& watched) {
   const auto start = std::chrono::steady_clock::now();
+  auto deadline = start + timeout;
   for (;;) {
     HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
     HYPS_TRY(Client::Options options, client_options(broker));
@@ -135,7 +136,8 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
       const bool has_no_cluster = needs_init(cli.broker) && !client->is_hub_online() &&
                                   environment("HYPS_BROKER_USERNAME").empty();
       const bool is_electing = tracker->expects_leader();
-      const auto deadline = start + (is_electing ? std::max(timeout, kWaitForElection) : timeout);
+      // The longer deadline stays after the election, because connecting to its winner takes time.
+      if (is_electing) deadline = std::max(deadline, start + kWaitForElection);
       const auto found = find_broker(cli.broker);
       is_elsewhere = found.ok() && *found != broker;
       if (has_no_cluster) {
