@@ -141,7 +141,7 @@ std::string discovery_of(const Settings& settings, const Device& device,
 
 Json state_of(const Json& result) {
   if (const auto text = result.find("text"); text != result.end() && text->is_string()) {
-    return {{"answer", *text == "" ? Json("nothing") : *text},
+    return {{"answer", text->get_ref<const std::string&>().empty() ? Json("nothing") : *text},
             {"labels", Json::array()},
             {"job", result.value("job", Json())},
             {"score", result.value("score", Json())}};

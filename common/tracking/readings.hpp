@@ -25,7 +25,7 @@ class Readings {
   void renew() { complete_ = frames_ = 0; }
 
  private:
-  struct Candidate {
+  struct Candidate {    // NOLINT(bugprone-exception-escape): moving a Json does not throw.
     double votes = 0;   // The sum of the weights of all results with this summary.
     double weight = 0;  // The highest of them, which belongs to the next two.
     Json result;

@@ -7,6 +7,7 @@ docs/write.py does the same, and its --check fails if a page or a plot is out of
 """
 import json
 import re
+from collections.abc import Callable
 from pathlib import Path
 
 import plot
@@ -349,7 +350,7 @@ BLOCKS = {block.__name__: block for block in (
     hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
 
 
-def generate(other_blocks):
+def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
     """Returns the text of each page and plot. Unknown blocks stay as they are."""
     blocks = BLOCKS | other_blocks
 

@@ -21,7 +21,7 @@ grep -qxF "version = \"$("$bin/hyps" --version)\"" $client/pyproject.toml || {
 if command -v mypy >/dev/null && command -v flake8 >/dev/null; then
   mypy --python-executable "$python" --cache-dir /dev/null --config-file $client/pyproject.toml $client tests/python/client_test.py
   flake8 --max-line-length 100 $client tests/python
-  mypy --strict --cache-dir /dev/null docs
+  MYPYPATH=tests/bench mypy --strict --follow-imports silent --cache-dir /dev/null docs
   flake8 --max-line-length 160 docs tests/docs tests/k3s
 else
   echo "SKIPPED: types and style; mypy or flake8 is missing: deploy/install.sh test"

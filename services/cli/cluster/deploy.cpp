@@ -5,6 +5,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 #include "common/image/yaml.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/protocol/linked_files.hpp"
