@@ -44,8 +44,10 @@ std::int64_t bytes_of(const std::vector<cnn::Value>& values) {
 }
 
 std::string edge_label(const std::vector<cnn::Value>& values) {
-  const bool outside =
-      values.size() == 1 && (values[0].name == kImageTensor || values[0].name == kAnswerTensor);
+  // Images, results and lists of regions have no fixed size.
+  const bool outside = !values.empty() && std::ranges::all_of(values, [](const cnn::Value& value) {
+    return value.name.starts_with('@') && value.shape.empty();
+  });
   return outside ? "-" : format_bytes(bytes_of(values));
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/units.hpp"
 #include "common/cnn/limits.hpp"
+#include "common/partition/regions.hpp"
 #include "common/render/labels.hpp"
 #include "common/render/plan_views.hpp"
 
@@ -115,9 +116,11 @@ std::string to_table(const Plan& plan) {
                   plan.objective == Objective::throughput ? ", for throughput" : "");
   for (const Row& row : rows) text += line_of(row, widths);
   if (totals.largest != nullptr) {
-    text += fmt::format("\nLargest partition: {}, {}. Moved for one image: {}.\n",
-                        totals.largest->name.text, format_bytes(totals.largest->memory_bytes()),
-                        format_bytes(totals.moved_bytes));
+    text += fmt::format("\nLargest partition: {}, {}.", totals.largest->name.text,
+                        format_bytes(totals.largest->memory_bytes()));
+    text += has_regions(plan)
+                ? "\n"
+                : fmt::format(" Moved for one image: {}.\n", format_bytes(totals.moved_bytes));
   }
   return text;
 }

@@ -77,7 +77,9 @@ class Pipelines(unittest.TestCase):
         self.assertEqual({event["worker"] for event in stored}, {"w1", "w2"})
         run = TRAFFIC, "--windows", "3x3", "--then", f"{SHAPES}:car"
         self.assert_as_run(result, *run)
-        self.assertIn("windows", site.hyps("describe", "model", "traffic"))
+        described = site.hyps("describe", "model", "traffic")
+        self.assertRegex(described, r"windows +region .* - +- ")
+        self.assertNotIn("Moved for one image", described)
         site.hyps("describe", "job", result["job"], "--svg", "job.svg")
         self.assertIn("windows[9]", (site.home / "job.svg").read_text())
         self.assertIn("keep no tensors", site.hyps("get", "output", result["job"], code=4))
