@@ -233,7 +233,7 @@ def headline():
     (small, slow), *_, (large, fast) = vgg16_seconds().items()
     return (f"- Six emulated devices of 0.2 cores compute {value(first):.1f} frames/s of {model} "
             f"for {few} cameras, and {value(last):.1f} for {many} ({version('bench_cameras')}).\n"
-            f"- Other workers finish a crashed worker's tasks of a small model after "
+            f"- Others take over a crashed worker's part of a small model after "
             f"{crash:.2g} s ({version('recovery')}).\n"
             f"- VGG16 takes {slow:.2g} s per image in {small} of memory, and {fast:.2g} s in "
             f"{large} ({version('bench_memory')}).\n")
