@@ -72,9 +72,9 @@ void crowd(Bench& b) {
     if (frame == kWindow) first_mb = resident_mb(::getpid());
     began_ms = now_ms(false);
   }
+  const double growth_mb = resident_mb(::getpid()) - first_mb;  // Reporting maps more code.
   b.report->add({"tracker with 100 objects", "ms per frame", ms, {}, median_at_most(1)});
-  add_figure(b, "its growth over a million frames", "MB", resident_mb(::getpid()) - first_mb,
-             median_at_most(0.1));
+  add_figure(b, "its growth over a million frames", "MB", growth_mb, median_at_most(0.1));
 }
 
 // A gateway's cores for one camera, with a cluster that takes half a second for each frame.
