@@ -115,7 +115,7 @@ double rounded(double value, double steps) { return std::round(value * steps) / 
 
 constexpr double kPerPixel = 10;
 constexpr double kPerScore = 10000;
-constexpr double kPerComponent = 1000000;  // Of an embedding.
+constexpr double kPerComponent = 1000000;  // An embedding is rounded to six decimals.
 
 Json pixels_json(std::initializer_list<double> values) {
   Json list = Json::array();

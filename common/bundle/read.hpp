@@ -17,13 +17,14 @@ namespace hyps::bundle {
 
 struct Bundle {
   Manifest manifest;
-  // Of a partition with layers; ingest; report; any other partition of a plan with regions.
+  // A partition with layers has a graph, ingest has the preprocessing, and report has the reader.
+  // In a plan with regions, ingest, the joins and report have a step instead.
   std::variant<cnn::Graph, image::Preprocess, answer::Reader, Step> content;
-  // Of a region, or a tile that makes the first input of its graph of the picture that it is given.
+  // The preprocessing of a region, or of a tile that decodes the image itself.
   std::optional<image::Preprocess> reading = {};
   // If the tile can reuse overlaps, this second graph takes them as further inputs.
   std::optional<cnn::Graph> reusing = {};
-  answer::Reader reader = {};  // Of a region.
+  answer::Reader reader = {};  // Only a region has this.
 };
 
 // `kind` as in partition::to_string(Kind); a manifest that says otherwise is an error. The folder

@@ -17,7 +17,8 @@ struct Step {
   std::optional<regions::Merging> merges_windows = {};
   std::optional<regions::Crops> attaches = {};
   std::optional<regions::Crops> selects_crops = {};  // Without it, a join gives the job's result.
-  int max_regions = 0;                               // Of the network that it joins.
+  // The most regions whose results it can join.
+  int max_regions = 0;
   // Set if the step gets that network's outputs instead of its results. It has its own files.
   std::optional<answer::Reader> reader = {};
 };

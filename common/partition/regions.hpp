@@ -8,7 +8,7 @@
 
 namespace hyps::partition {
 
-inline constexpr int kMaxRegions = 100;       // Of one network, for one image.
+inline constexpr int kMaxRegions = 100;       // One network sees at most this many in an image.
 inline constexpr int kMaxRegionNetworks = 9;  // The first model and eight more.
 
 // A list of regions has one row as a header, and one for each region.

@@ -16,7 +16,7 @@ constexpr int kApp9 = 0xFFE9;
 constexpr int kApp15 = 0xFFEF;
 constexpr int kNoAreas = 0xFFFF;
 constexpr std::size_t kRectBytes = 8;
-constexpr std::size_t kMaxRects = 1000;  // Of each kind.
+constexpr std::size_t kMaxRects = 1000;  // Areas and known boxes each have this limit.
 
 // Returns 0 beyond the end.
 int word_at(std::string_view bytes, std::size_t at) {

@@ -55,7 +55,7 @@ class Feed {
   Sampler sampler_;
   DecodeBudget budget_;
   JobId last_job_;
-  double captured_s_ = 0;  // Of the newest frame.
+  double captured_s_ = 0;  // When the newest frame was captured.
   int max_side_ = 0;
   std::condition_variable_any ticked_;
   std::jthread thread_;

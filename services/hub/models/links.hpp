@@ -9,6 +9,7 @@ namespace hyps::hub {
 // that use it.
 Status check_links(const State& s, const ModelName& name, const protocol::ModelOptions& options,
                    bool is_replicated);
+// Fails if another model runs this one on its objects.
 Status check_unused(const State& s, const ModelName& name);
 
 // The model's own files, followed by those that its second models have now, with a prefix for each.

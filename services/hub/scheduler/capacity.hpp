@@ -26,6 +26,7 @@ std::int64_t max_running_frames(const PlanState& plan);
 
 // A job counts towards max_running_jobs() once or, if it has regions, once for each unfinished one.
 std::int64_t weight_of(const Job& job);
+// The weight of a job whose regions are not known yet.
 std::int64_t initial_weight(const PlanState& plan);
 
 }  // namespace hyps::hub

@@ -52,7 +52,7 @@ class WindowedCamera : public testing::Test {
     const regions::Hints hints = regions::hints_of(sent.jpeg);
     Json result = parse_json(R"({"state": "done", "picture": {"width": 400, "height": 200},
         "detections": [], "windows": {"skipped": []}, "crops": {}})");
-    std::map<int, int> shifts;  // Of each detected object's box.
+    std::map<int, int> shifts;  // How far each detected object's box is moved.
     for (const int x : coarse_) shifts[x] = 4;
     for (const int left : {0, 180}) {
       const auto is_inside = [&](const image::Rect& area) {
