@@ -216,7 +216,8 @@ class Operation(unittest.TestCase):
                 found = subprocess.run(["grep", "-rl", "confidential", machine.disk / "hub"],
                                        capture_output=True, text=True)
                 self.assertEqual(found.stdout, "")
-            self.assertEqual(sum(one["online"] for one in listed(site, "workers")), 3)
+            wait_until(lambda: sum(one["online"] for one in listed(site, "workers")) == 3,
+                       "all three workers")
 
             (first.disk / "hub/control/dissolve").touch()
             wait_until(lambda: not (first.disk / "hub/control").exists(), "a single hub")
