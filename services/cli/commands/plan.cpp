@@ -74,7 +74,7 @@ std::string schedule_text(const std::vector<planning::Slot>& slots) {
 
 std::string throughput_text(const partition::Plan& plan, const planning::Placement& placement,
                             const std::vector<Device>& devices) {
-  std::string text = fmt::format("\nPredicted for a stream: {:.2f} frames per second\n",
+  std::string text = fmt::format("\nPredicted under load: {:.2f} frames per second\n",
                                  1 / planning::predict_interval_s(plan, placement, devices, {}));
   for (const auto& part : plan.partitions) {
     const auto copies = placement.copies.find(part.name);

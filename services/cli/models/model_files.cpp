@@ -390,9 +390,9 @@ void CutOptions::add_options(const Arguments& verb, bool several_thresholds) {
       "tiles (conv1_1..pool1=2x3). With :reuse appended, tiles reuse their neighbours' overlaps");
   verb.option("--plan", &plan_file, "Use the plan in this JSON file").existing_path();
   verb.option("--objective", &objective,
-              "What to optimise: the latency of one image, the throughput of a stream, memory per "
-              "device, bytes transferred, or the number of devices [latency; a deployed model "
-              "switches to throughput under load]")
+              "What to optimise: the latency of one image, throughput, memory per device, bytes "
+              "transferred, or the number of devices [latency; a deployed model switches to "
+              "throughput under load]")
       .one_of(partition::objective_names());
   verb.option("--strategy", &strategy,
               "Partitioning method. auto picks the fastest; whole uses as few partitions as fit; "
