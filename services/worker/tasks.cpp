@@ -91,6 +91,7 @@ Task* Tasks::open(const TaskKey& key, Epoch epoch, Milliseconds now) {
 // ---- its step ---------------------------------------------------------------------------------
 
 Tasks::Outcome Tasks::on_step(const Step& step, Milliseconds now) {
+  unchain(step.task);  // The chained step is older, and might withhold outputs that this one wants.
   if (saturating_sum(step.inputs, buffers_.most()) > buffers_.most()) {
     ++counters_.refused;
     return Outcome::too_large;
@@ -135,8 +136,12 @@ Tasks::Outcome Tasks::take_step(Task& task, const Step& step, Milliseconds now) 
   return task.becomes_ready() ? Outcome::ready : Outcome::waiting;
 }
 
+void Tasks::unchain(const TaskKey& key) {
+  std::erase_if(chained_, [&](const Step& step) { return step.task == key; });
+}
+
 void Tasks::chain(const Step& step) {
-  std::erase_if(chained_, [&](const Step& known) { return known.task == step.task; });
+  unchain(step.task);
   if (chained_.size() < kMaxChained) chained_.push_back(step);
 }
 

@@ -94,6 +94,7 @@ class Tasks {
   static constexpr std::size_t kMaxInputs = 1024;  // of a task whose step is not here yet
 
   Task* open(const protocol::TaskKey& key, Epoch epoch, Milliseconds now);
+  void unchain(const protocol::TaskKey& key);
   Outcome take_step(Task& task, const Step& step, Milliseconds now);
   [[nodiscard]] static bool takes(const Task& task, const bus::TensorComing& input);
   // Whether it is wanted; then its task is open from now on.

@@ -200,6 +200,9 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
     candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
     candidate.finish_ms = std::max(backlog, transfer_ms(task, worker)) + candidate.compute_ms;
     if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
+    // This worker computes the task in any case, so another one would only duplicate it.
+    if (task.chained() != nullptr && task.chained()->worker == route.worker)
+      candidate.finish_ms = 0;
   }
   // Any other worker than the holder of a resident input would make the job restart.
   const auto lacks_input = [&](const Candidate& c) {

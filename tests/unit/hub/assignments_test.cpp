@@ -55,12 +55,14 @@ class Assignments : public testing::Test {
     }
     return names;
   }
-  // Leaves x resident on w1, which reports nothing more, and gives every partition to w2 as well.
-  void stall_after_ingest() {
-    send("none");
+  // w1 reports ingest and nothing more. Meanwhile, every partition is given to w2 as well.
+  void stall_after_ingest(const std::string& durability = "none") {
+    send(durability);
     while (w.computed("job", "ingest") == 0 && w.deliver_next()) {
     }
     std::erase_if(w.network, [](const World::Packet& packet) {
+      if (const auto* arrived = std::get_if<TensorArrived>(&packet.event))
+        return arrived->arrival.tensor != "x";
       const auto* from = std::get_if<FromPeer>(&packet.event);
       const auto* done =
           from == nullptr ? nullptr : std::get_if<protocol::TaskDone>(&from->message);
@@ -152,6 +154,13 @@ TEST_F(Assignments, TheReaderOfAKeptOutputGoesToItsHolderUntilThatStalls) {
   EXPECT_EQ(w.events("job", "started").back()["worker"], "w1") << "although w2 is preferred";
   expect_right_result();
   EXPECT_EQ(w.answers("job")[0]["recoveries"], 1);
+}
+
+TEST_F(Assignments, AChainedStepIsNotDuplicatedUntilItsWorkerStalls) {
+  stall_after_ingest("full");
+  EXPECT_EQ(w.events("job", "started").back()["partition"], "v01");
+  EXPECT_EQ(w.events("job", "started").back()["worker"], "w1");
+  expect_right_result();
 }
 
 TEST_F(Assignments, ReachAWorkerOfAnEarlierReleaseAsItsOwnMessages) {

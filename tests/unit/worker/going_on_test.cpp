@@ -68,6 +68,16 @@ TEST_F(WorkerGoingOn, LargeResultsLeaveAtOnceAndTheNextOnesWhenTheyAreWanted) {
   EXPECT_TRUE(effects_of<Compute>(effects).empty()) << "it is computed once";
 }
 
+// Another worker has computed v1 first, so the hub assigns v2 while it is still chained here.
+TEST_F(WorkerGoingOn, AnAssignmentReplacesTheChainedStep) {
+  const Compute first = begin(true);
+  world.run("v2", {ref("y", "result")});
+  world.tensor("v2", "y", "result");
+  const auto next = effects_of<Compute>(world.computed(first));
+  ASSERT_EQ(next.size(), 1U);
+  EXPECT_EQ(effects_of<SendTensor>(world.computed(next[0], "end")).size(), 1U);
+}
+
 TEST_F(WorkerGoingOn, ResultsDoNotWaitForWhatTakesLong) {
   world.computed(begin());
   EXPECT_EQ(published<TaskDone>(world.pass(5000)).size(), 1U);
