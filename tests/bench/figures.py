@@ -177,9 +177,10 @@ def recovery_seconds():
     """The median and the worst time for each failure."""
     single, control = script_rows("recovery"), script_rows("failover")
     cases = {
-        "Worker crashes": "kill -9, bundle in the cache: of all it computed",
-        "Worker crashes, with a standby": "kill -9, warm standby: of all it computed",
-        "Worker unplugged, with a standby": "cut link, warm standby: of all it computed",
+        "None": "kill -9, bundle in the cache: slowest result before",
+        "Worker crashes": "kill -9, bundle in the cache: slowest result after",
+        "Worker crashes, with a standby": "kill -9, warm standby: slowest result after",
+        "Worker unplugged, with a standby": "cut link, warm standby: slowest result after",
         "Broker restarts": "broker restart: the next answer",
         "Hub restarts": "hub restart, 10000 jobs stored: first result of an unfinished job",
     }
@@ -233,7 +234,7 @@ def headline():
     (small, slow), *_, (large, fast) = vgg16_seconds().items()
     return (f"- Six emulated devices of 0.2 cores compute {value(first):.1f} frames/s of {model} "
             f"for {few} cameras, and {value(last):.1f} for {many} ({version('bench_cameras')}).\n"
-            f"- Others take over a crashed worker's part of a small model after "
+            f"- When a worker crashes, the slowest result of a small model typically takes "
             f"{crash:.2g} s ({version('recovery')}).\n"
             f"- VGG16 takes {slow:.2g} s per image in {small} of memory, and {fast:.2g} s in "
             f"{large} ({version('bench_memory')}).\n")

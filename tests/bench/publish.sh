@@ -23,7 +23,7 @@ declare -A commands=(
   [bench_end_edge]='--rounds 3 --predict alexnet --measure alexnet,crnn,googlenet,unet'
   [bench_cuts]=''
   [bench_profile]='--rounds 3 --probes 600'
-  [recovery]='tests/chaos/recovery.sh 20 Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
+  [recovery]='tests/chaos/recovery.sh 20 *Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
   [failover]='tests/failover/run.py --rounds 5 kill_leader unplug_leader unplug_follower'
   [failover-memory]='tests/failover/memory.py'
 )

@@ -29,6 +29,7 @@ class Recovery : public ShapesCluster {
     return client_.pump(
         [&] {
           take_events();
+          time_results();
           keep_asking();
           return until();
         },
@@ -36,6 +37,18 @@ class Recovery : public ShapesCluster {
   }
   void work_for(int ms) {
     work_until([] { return false; }, ms);
+  }
+
+  // The longest time from sending an image to its result, among the images that are open now or
+  // are sent within `ms`.
+  double slowest_result_ms(int ms) {
+    slowest_ms_ = 0;
+    work_for(ms);
+    const auto end = Clock::now();
+    EXPECT_TRUE(work_until([&] {
+      return std::ranges::all_of(sent_, [&](const auto& job) { return job.second > end; });
+    })) << cluster_.log("hub");
+    return slowest_ms_;
   }
 
   static double ms_since(Clock::time_point begin) {
@@ -74,8 +87,17 @@ class Recovery : public ShapesCluster {
       const Picture& picture = pictures_[labels_.size() % pictures_.size()];
       const std::string job = "job" + std::to_string(labels_.size());
       labels_[job] = picture.label;
+      sent_[job] = Clock::now();
       client_.ask("shapes", job, picture.bytes);
     }
+  }
+  void time_results() {
+    const std::set<std::string> open = client_.unanswered();
+    std::erase_if(sent_, [&](const auto& job) {
+      if (open.contains(job.first)) return false;
+      slowest_ms_ = std::max(slowest_ms_, ms_since(job.second));
+      return true;
+    });
   }
   void take_events() {
     for (const json& event : client_.take_events()) {
@@ -85,7 +107,9 @@ class Recovery : public ShapesCluster {
     }
   }
 
-  std::map<std::string, std::string> labels_;  // by job
+  std::map<std::string, std::string> labels_;      // by job
+  std::map<std::string, Clock::time_point> sent_;  // by open job
+  double slowest_ms_ = 0;
 };
 
 }  // namespace hyps::test

@@ -1,13 +1,16 @@
-// A worker dies or falls silent: how long until others compute what it computed.
+// Measures how long results are delayed when a worker crashes or becomes silent.
 #include "recovery.hpp"
 #include "tests/support/proxy.hpp"
 
 namespace hyps::test {
 namespace {
 
+constexpr int kWatchCrash_ms = 500;
+constexpr int kWatchSilence_ms = 2000;
+
 class Workers : public Recovery {
  protected:
-  Workers() : Recovery(workers(4, "8M")) {}
+  explicit Workers(const std::string& memory = "8M") : Recovery(workers(4, memory)) {}
 
   // Its partitions are those it computed last; until then others have computed none of them.
   struct Victim {
@@ -31,32 +34,32 @@ class Workers : public Recovery {
                       [&](const auto& p) { return computed_by_.at(p) != victim.name; }));
   }
 
-  // The first of its partitions is computed by another worker, and the last.
-  void measure(const std::string& name, const std::function<void(const std::string&)>& fail,
+  // Times whole jobs, since another worker may compute a partition for a new job while the
+  // interrupted one still waits. `watch_ms` must exceed the time to detect the failure.
+  void measure(const std::string& name, int watch_ms,
+               const std::function<void(const std::string&)>& fail,
                const std::function<void(const std::string&)>& heal) {
-    Times first(name + ": first result of a replacement");
-    Times last(name + ": of all it computed");
+    Times before(name + ": slowest result before");
+    Times after(name + ": slowest result after");
     for (int i = 0; i < rounds() && !HasFailure(); ++i) {
       work_for(random_ms(200, 400));
+      before.add(slowest_result_ms(200));
       const Victim victim = choose();
       ASSERT_FALSE(victim.partitions.empty()) << cluster_.log("hub");
       fail(victim.name);
-      const auto begin = Clock::now();
-      ASSERT_TRUE(work_until([&] { return taken_over(victim) > 0; })) << cluster_.log("hub");
-      first.add(ms_since(begin));
+      after.add(slowest_result_ms(watch_ms));
       const auto all = static_cast<int>(victim.partitions.size());
       ASSERT_TRUE(work_until([&] { return taken_over(victim) == all; })) << cluster_.log("hub");
-      last.add(ms_since(begin));
       heal(victim.name);
       ASSERT_TRUE(client_.wait_workers_online(4));
       ASSERT_TRUE(wait_loaded());
     }
-    first.print();
-    last.print();
+    before.print();
+    after.print();
   }
   void measure_kills(const std::string& name) {
     measure(
-        name, [&](const std::string& worker) { cluster_.kill(worker); },
+        name, kWatchCrash_ms, [&](const std::string& worker) { cluster_.kill(worker); },
         [&](const std::string& worker) { cluster_.start(worker); });
   }
   void start_with(const std::vector<std::string>& replicas) {
@@ -87,7 +90,13 @@ TEST_F(Workers, KilledWithAWarmStandby) {
   measure_kills("kill -9, warm standby");
 }
 
-TEST_F(Workers, KilledWithTheBundleInTheCache) {
+// No worker has room for the whole model, so the victim's partitions must move.
+class SmallWorkers : public Workers {
+ protected:
+  SmallWorkers() : Workers("4M") {}
+};
+
+TEST_F(SmallWorkers, KilledWithTheBundleInTheCache) {
   start_with({});
   fill_caches();
   measure_kills("kill -9, bundle in the cache");
@@ -96,7 +105,8 @@ TEST_F(Workers, KilledWithTheBundleInTheCache) {
 TEST_F(Workers, Stopped) {
   start_with(standby_);
   measure(
-      "SIGSTOP, warm standby", [&](const std::string& worker) { cluster_.pause(worker); },
+      "SIGSTOP, warm standby", kWatchSilence_ms,
+      [&](const std::string& worker) { cluster_.pause(worker); },
       [&](const std::string& worker) { cluster_.resume(worker); });
 }
 
@@ -115,7 +125,7 @@ class CutOff : public Workers {
 TEST_F(CutOff, FromTheBroker) {
   start_with(standby_);
   measure(
-      "cut link, warm standby",
+      "cut link, warm standby", kWatchSilence_ms,
       [&](const std::string& worker) { proxies_.at(worker)->set(Proxy::Mode::hold); },
       [&](const std::string& worker) {
         proxies_.at(worker)->set(Proxy::Mode::pass);
