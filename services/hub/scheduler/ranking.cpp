@@ -188,6 +188,9 @@ bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double
 
 std::vector<Candidate> rank(const State& s, const Task& task) {
   const protocol::Route* preferred = preferred_route(s, task);
+  // The worker of a chained attempt computes the task in any case, so a copy would only duplicate
+  // it. A standby still yields to its primary.
+  const Attempt* chained = task.partition().replication.replicas > 1 ? nullptr : task.chained();
   std::vector<Candidate> candidates;
   for (const protocol::Route& route : task.routes()) {
     if (task.with(route.worker) != nullptr) continue;
@@ -200,9 +203,7 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
     candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
     candidate.finish_ms = std::max(backlog, transfer_ms(task, worker)) + candidate.compute_ms;
     if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
-    // This worker computes the task in any case, so another one would only duplicate it.
-    if (task.chained() != nullptr && task.chained()->worker == route.worker)
-      candidate.finish_ms = 0;
+    if (chained != nullptr && chained->worker == route.worker) candidate.finish_ms = 0;
   }
   // Any other worker than the holder of a resident input would make the job restart.
   const auto lacks_input = [&](const Candidate& c) {
