@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/partition/bands.hpp"
 #include "common/partition/shortcuts.hpp"
 #include "common/planning/wire.hpp"
 
@@ -43,7 +44,8 @@ double fetching_s(const partition::Partition& part, const Device& device, const 
 // Weights count for more than their reading: a tile turns those of its convolutions for a few rows.
 double work_of(const partition::Partition& part) {
   if (part.kind == partition::Kind::ingest) {
-    return std::min(kFlopsPerPicture, kFlopsPerIngestedByte * bytes_moved(part));
+    const double flops = kFlopsPerIngestedByte * bytes_moved(part);
+    return partition::gives_bands(part) ? flops : std::min(kFlopsPerPicture, flops);
   }
   const double reading = partition::reads_picture(part) ? kFlopsPerPicture : 0;
   const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : 10;

@@ -6,7 +6,10 @@
 #include <vector>
 
 #include "common/partition/banding.hpp"
+#include "common/partition/partition.hpp"
+#include "common/partition/shortcuts.hpp"
 #include "common/planning/planning.hpp"
+#include "common/planning/refine.hpp"
 #include "common/zoo/builder.hpp"
 #include "networks.hpp"
 
@@ -50,7 +53,7 @@ std::int64_t tiles_in(const partition::Plan& plan) {
 }
 
 double seconds(partition::Plan plan, const std::vector<Device>& devices) {
-  if (!plan.partitions[0].outputs.empty()) partition::add_bands(yolov2(), plan);
+  if (!plan.partitions[0].outputs.empty()) refine(yolov2(), plan, devices);  // As it is deployed.
   return predict_latency_s(plan, place(plan, devices, {}, {}), devices, Link());
 }
 
@@ -171,6 +174,22 @@ TEST(TiledPlan, ALightStemIsNotWorthItsTransfersOnGigabit) {
   const auto plan = plan_for(detector_with_a_light_stem(), "detector", on_gigabit(devices_of({})));
   ASSERT_TRUE(plan.ok()) << plan.error().message;
   EXPECT_TRUE(partition::is_fusable(*plan));
+}
+
+// Bands of a decoded image of 608 x 608 pixels took about twice as long on emulated devices.
+TEST(TiledPlan, TilesOfALargeInputClearlyGainFromDecodingIt) {
+  partition::Request request;
+  request.model_name = "yolov2";
+  request.tiles = {{"conv1", "pool3", 6}};
+  partition::Plan bands = partition::make_plan(yolov2(), request).value();
+  partition::add_bands(yolov2(), bands);
+  partition::Plan reading = bands;
+  ASSERT_TRUE(partition::let_tiles_read(yolov2(), reading));
+  const auto devices = on_gigabit(devices_of({}));
+  const auto start_of_the_rest_s = [&](const partition::Plan& plan) {
+    return schedule_of(plan, place(plan, devices, {}, {}), devices, Link()).at(7).begin_s;
+  };
+  EXPECT_GT(start_of_the_rest_s(bands), 1.5 * start_of_the_rest_s(reading));
 }
 
 TEST(Latency, ASlowProcessorLimitsATransferOnAFastLink) {
