@@ -220,7 +220,7 @@ def footprint():
     disk = only("cameras-publishers", r"\w+, disk writes per frame beside VGG16")
     return (f"- With 24 cameras, all processes on the first device use {median(first)}.\n"
             f"- A control node needs {etcd['1'][-1]} more than a single hub with one open job, "
-            f"and {etcd['12'][-1]} more with twelve.\n"
+            f"and {etcd['12'][-1]} more with twelve jobs.\n"
             f"- For a durable JPEG of {value(disk, 'b') / 1e3:.0f} KB, the hub writes "
             f"{value(disk) / 1e3:.0f} KB. One per second makes "
             f"{value(disk) * 86400 / 1e9:.0f} GB a day.\n"
@@ -230,12 +230,14 @@ def footprint():
 def headline():
     model, found = camera_rates()
     (few, first), *_, (many, last) = found.items()
-    crash = recovery_seconds()["Worker crashes"][0]
+    crash, silence = (recovery_seconds()[failure][0]
+                      for failure in ("Worker crashes", "Worker unplugged, with a standby"))
     (small, slow), *_, (large, fast) = vgg16_seconds().items()
     return (f"- Six emulated devices of 0.2 cores compute {value(first):.1f} frames/s of {model} "
-            f"for {few} cameras, and {value(last):.1f} for {many} ({version('bench_cameras')}).\n"
-            f"- When a worker crashes, the slowest result of a small model typically takes "
-            f"{crash:.2g} s ({version('recovery')}).\n"
+            f"in total for {few} cameras, and {value(last):.1f} for {many} "
+            f"({version('bench_cameras')}).\n"
+            f"- A small model's slowest result typically takes {crash:.2g} s when a worker's "
+            f"process crashes, and {silence:.2g} s when its link is cut ({version('recovery')}).\n"
             f"- VGG16 takes {slow:.2g} s per image in {small} of memory, and {fast:.2g} s in "
             f"{large} ({version('bench_memory')}).\n")
 
@@ -256,7 +258,7 @@ def hybrid():
          f"{median(cuts)}, against {median(cuts, 'b')} after convolutions"],
         [plot_link("12", "figures", "figure-12"),
          "On one device, 50 slices of fc6 take twice as long as 4.",
-         f"{median(fc6['50'])} against {median(fc6['4'])}, on six devices"],
+         f"On six devices, 50 take {median(fc6['50'])} and 4 take {median(fc6['4'])}."],
     ]) + sources("bench_figures")
 
 
@@ -286,13 +288,15 @@ def tiles():
          "23 MB of maps and weights"],
         [link(12, "12: traffic"), *measured("figure 12: {} on 6 .*"),
          "Sharing 13.8 MB, MoDNN 19.6"],
-        [link(13, "13: latency"), *measured("figure 13: {} on 6 .*"), "6.8 s, MoDNN 8.1"],
+        [link(13, "13: latency"), *measured("figure 13: {} on 6 .*"),
+         "DeepThings 6.8 s, MoDNN 8.1"],
         [link(14, "14: images/s"),
          *(number(series(bench, "deepthings-14-paper", name)[6]) for name in strategies),
-         "0.20, sharing 0.11, MoDNN 0.12"],
+         "DeepThings 0.20, sharing 0.11, MoDNN 0.12"],
     ]) + (f"\nFusing 4, 8 or 16 layers gives a speedup of {depth[4]:.1f}, {depth[8]:.1f} or "
           f"{depth[16]:.1f} ({link(15, 'figure 15')}). In a 5x5 grid, reusing overlaps leaves "
-          f"{operations:.0%} of the operations and {latency:.0%} of the latency (paper: 67%).\n"
+          f"{operations:.0%} of the operations and {latency:.0%} of the latency; "
+          "the paper reports 67% of the latency.\n"
           + sources(f"bench_{bench}"))
 
 
