@@ -103,6 +103,11 @@ void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
   for (const auto& [key, ballot] : ballots_) {
     if (!ballot.decided) consider(jobs_.find_task(key), lookup(ballot.copies, worker));
   }
+  // A worker that had already missed two heartbeats was not silenced by this task.
+  constexpr Milliseconds kTwoHeartbeats{2000};
+  if (oldest != nullptr &&
+      workers_.at(worker).detector.is_silent_for(oldest->given, kTwoHeartbeats))
+    running = nullptr;
   const bool was_isolated = oldest != nullptr && oldest->as_suspect;
   for_each_task([&](Task& task) {
     if (task.running_on(worker) != nullptr) revoke(task, worker, why, Cause::lost);

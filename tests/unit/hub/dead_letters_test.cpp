@@ -173,6 +173,29 @@ TEST_F(DeadLetters, JobsThatOnlyWaitAtTheWorkerAreNotBlamed) {
   EXPECT_EQ(state_of("behind2"), "done");
 }
 
+// As when the broker hangs: the workers time out one after another, and each inherits the task.
+TEST_F(DeadLetters, WorkersThatWereSilentBeforeTheyGotATaskDoNotCountAgainstIt) {
+  protocol::SetRoutes routes{w_.plan.id(), {}, ""};
+  for (const auto& part : w_.plan.partitions) {
+    for (const auto& id : w_.alive) routes.routes.push_back({part.name, WorkerId(id), 100});
+  }
+  w_.from_manager(routes);
+  w_.run_dry();
+  mute(true);
+  w_.infer("job");
+  w_.run_dry();
+  for (const auto& id : w_.alive) {
+    w_.step(w_.workers.at(id).heartbeat(w_.now.steady).back());
+    w_.advance(200);
+  }
+  for (int ms = 0; ms < 6000; ms += 100) w_.advance(100);
+  EXPECT_GE(w_.events("job", "recovered").size(), 3U);
+  EXPECT_EQ(state_of("job"), "running");
+  mute(false);
+  w_.settle();
+  EXPECT_EQ(state_of("job"), "done");
+}
+
 // The first guess may be wrong: the job behind is the one that kills. It is found all the same.
 TEST_F(DeadLetters, AWorkerThatWasOnlySilentIsNotCountedAsKilled) {
   mute(true);
