@@ -237,7 +237,8 @@ def headline():
             f"in total for {few} cameras, and {value(last):.1f} for {many} "
             f"({version('bench_cameras')}).\n"
             f"- A small model's slowest result typically takes {crash:.2g} s when a worker's "
-            f"process crashes, and {silence:.2g} s when its link is cut ({version('recovery')}).\n"
+            f"process crashes, and {silence:.2g} s when its link is cut and a standby takes over "
+            f"({version('recovery')}).\n"
             f"- VGG16 takes {slow:.2g} s per image in {small} of memory, and {fast:.2g} s in "
             f"{large} ({version('bench_memory')}).\n")
 
