@@ -19,10 +19,11 @@ from history import violations
 from machines import BIN, OBSERVER, ROOT, Site, isolate, run, wait_until
 
 sys.path.insert(0, str(ROOT / "deploy/clients/python"))
+sys.path.insert(0, str(ROOT / "tests/material"))
 import hyps  # noqa: E402
+from releases import NO_RELEASES, releases  # noqa: E402
 
 STAR = ROOT / "models/images/star.jpg"
-RELEASES = sorted(path.parent for path in ROOT.parent.glob("*/released/*/hub.tar.zst"))
 FLOATING = "10.77.0.50"
 
 
@@ -282,17 +283,18 @@ class Operation(unittest.TestCase):
             wait_until(lambda: not (first.disk / "hub/control").exists(), "a single hub")
             wait_until(lambda: not floating_address_holders(site), "no holder")
 
-    @unittest.skipUnless(RELEASES, "earlier releases are not beside the checkout")
     def test_released_stores_convert_and_old_workers_use_the_floating_address(self):
-        for release in RELEASES:
-            with self.subTest(release.name), Site(("hub", "manager", "voter")) as site:
+        if not releases():
+            self.skipTest(NO_RELEASES)
+        for release in releases():
+            with self.subTest(str(release)), Site(("hub", "manager", "voter")) as site:
                 first = site.machines[0]
-                run("tar", "-C", first.disk, "-xf", release / "hub.tar.zst")
+                run("tar", "-C", first.disk, "-xf", release.folder / "hub.tar.zst")
                 first.start()
                 before = {what: listed(site, what) for what in ("jobs", "models")}
                 site.heal()
                 start_keepalived(site)
-                old = self.start_elsewhere(site, release / "bin/hyps-worker", "id=old", "zone=safe",
+                old = self.start_elsewhere(site, release.bin / "hyps-worker", "id=old", "zone=safe",
                                            f"broker_host={FLOATING}")
                 wait_until(lambda: is_online(site, "old"), "the old worker")
                 first.unplug()

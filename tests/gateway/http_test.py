@@ -7,6 +7,7 @@ import signal
 import socket
 import ssl
 import subprocess
+import sys
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -18,6 +19,9 @@ from onnx import helper
 
 from installation import NAMES, ROOT, Installation, eventually, jpeg, save_model
 from sources import start_webcam
+
+sys.path.insert(0, str(ROOT / "tests/material"))
+from releases import NO_RELEASES, releases  # noqa: E402
 
 INFER = "/v1/models/det/infer"
 DETECT = "/v1/vision/detection"
@@ -309,16 +313,15 @@ class Http(unittest.TestCase):
         return is_connected
 
     def test_stays_up_beside_an_older_hub(self):
-        releases = sorted(ROOT.parent.glob("*/released/*/bin"))
-        if not releases:
-            self.skipTest("no earlier releases beside the checkout")
+        if not releases():
+            self.skipTest(NO_RELEASES)
         site = self.site
         site.environment["HYPS_METRICS_PORT"] = "0"
         site.broker("broker", site.port)
         site.service("gateway", http_port=site.http_port)
-        for folder in releases:
-            site.service("hub", folder=folder, data_folder=folder.parent.name)
-            if (folder / "hyps-gateway").exists():  # Hubs serve gateways since 0.3.0.
+        for release in releases():
+            site.service("hub", folder=release.bin, data_folder=release.folder.name)
+            if release.version >= (0, 3):  # Hubs serve gateways since then.
                 site.hyps("camera", "list")
                 eventually(lambda: site.call(INFER, jpeg())[0] == 404)  # No model is deployed.
             else:
