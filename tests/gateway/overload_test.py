@@ -2,15 +2,17 @@
 import os
 import signal
 import subprocess
+import sys
 import threading
 import time
 import unittest
 from pathlib import Path
 
 from installation import BIN, ROOT, Installation, children_of, eventually, jpeg
-from sources import start_rtsp, start_webcam
+from sources import make_frames, start_rtsp, start_tcp, start_webcam
 
-OLDER = sorted(path.parent for path in ROOT.parent.glob("*/released/*/bin/hyps-gateway"))
+sys.path.insert(0, str(ROOT / "tests/material"))
+from releases import NO_RELEASES, releases  # noqa: E402
 
 
 def niceness_of(pid):
@@ -102,16 +104,28 @@ class Overload(unittest.TestCase):
         self.assertEqual({round(b - a, 1) % 1 for a, b in zip(times, times[1:])}, {0})
         eventually(lambda: self.frames()["limited_by"] == "decoding")
 
-    @unittest.skipUnless(OLDER, "no earlier releases beside the checkout")
     def test_works_with_older_gateways_and_hubs(self):
+        with_gateways = releases(since=(0, 3))
+        if not with_gateways:
+            self.skipTest(NO_RELEASES)
         site = self.site
+        raw_url = start_tcp(site, make_frames(10))
+        beats = site.subscribe("hyps/gateway/old/beat")
         url = start_webcam(site).url + "/stream"
-        for folder in OLDER:
-            site.service("gateway", "old", folder=folder, http_port=0)
-            self.assertIn("older than 0.4.0", self.add(url, "--on", "old"))
+        for release in with_gateways:
+            site.service("gateway", "old", folder=release.bin, http_port=0)
+            beats.until(id="old")  # Until then, the other gateway reports it as offline.
+            added = self.add(url, "--on", "old")
             self.results.until(detections="Person")
-            self.assertIn("upgrade old", site.hyps("camera", "add", "pi", "tcp://127.0.0.1:1",
-                                                   code=4))
+            if release.version < (0, 4):
+                self.assertIn("older than 0.4.0", added)
+                self.assertIn("upgrade old", site.hyps("camera", "add", "pi", raw_url, code=4))
+            else:
+                self.assertNotIn("older than 0.4.0", added)
+                raw_results = site.subscribe("hyps/camera/pi/result")
+                site.hyps("camera", "add", "pi", raw_url, "--on", "old")
+                raw_results.until(detections="Person")
+                site.hyps("camera", "remove", "pi")
             self.add(url)
             for name in "abc":
                 site.hyps("camera", "add", name, url)
@@ -119,7 +133,7 @@ class Overload(unittest.TestCase):
                 eventually(lambda: len(children_of(site.processes[gateway].pid)) == 2)
             site.kill("old")
 
-            for hub in folder, BIN:
+            for hub in release.bin, BIN:
                 site.kill("hub")
                 site.service("hub", folder=hub, metrics_port=0)
                 self.state.until(state="online", runs_on="gateway")
