@@ -15,6 +15,7 @@ COPY deploy/install.sh /usr/local/share/hyps/install.sh
 ARG FFMPEG=no
 ARG ETCD=no
 RUN /usr/local/share/hyps/install.sh run \
+    && apt-get install --yes --quiet=2 --no-install-recommends libnss-mdns \
     && if [ "$FFMPEG" = yes ]; then apt-get install --yes --quiet=2 --no-install-recommends ffmpeg; fi \
     && if [ "$ETCD" = yes ]; then apt-get install --yes --quiet=2 --no-install-recommends etcd-server; fi \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/cache/debconf/*-old /var/log/* \
@@ -22,6 +23,7 @@ RUN /usr/local/share/hyps/install.sh run \
 COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf
 COPY deploy/package/guard-websockets /usr/local/lib/hyps/
 COPY docker/mosquitto /usr/local/sbin/
+COPY docker/nsswitch.conf /etc/nsswitch.conf
 COPY docker/health /usr/local/bin/hyps-health
 COPY models /usr/local/share/hyps/models
 COPY page/www /usr/local/share/hyps/page
