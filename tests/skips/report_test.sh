@@ -7,3 +7,14 @@ for log in 'page: SKIPPED: no npm' $'a.cpp:1: Skipped\nno npm\n\n[  SKIPPED ] Su
   if CI=true "$report" /dev/stdin <<<"$log" >/dev/null 2>&1; then exit 1; fi
 done
 [[ $(CI=true "$report" /dev/stdin <<<'SKIPPED: fuzzing; only with --all') == expected* ]]
+[[ $(CI='' "$report" /dev/stdin <<<$'1/2 Test: first\nOK\n2/2 Test: second\nOK (skipped=1)') == 'UNEXPECTED second;'* ]]
+
+# The sample files may be missing only beside the downloaded assets.
+assets=$(mktemp -d)
+trap 'rm -r "$assets"' EXIT
+for reason in 'HYPS_ASSETS has no folder cases beside it' 'no HYPS_ASSETS/../cases'; do
+  [[ $(CI='' HYPS_ASSETS=$assets "$report" /dev/stdin <<<"SKIPPED: $reason") == UNEXPECTED* ]]
+  touch "$assets/fingerprint.txt"
+  [[ $(CI=true HYPS_ASSETS=$assets "$report" /dev/stdin <<<"SKIPPED: $reason") == expected* ]]
+  rm "$assets/fingerprint.txt"
+done
