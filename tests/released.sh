@@ -2,13 +2,20 @@
 # Holds the programs of a folder against earlier releases: their stores, programs and commands go on working.
 #
 #   tests/released.sh build/release/bin     exit code 77: there is nothing to hold them against
+#
+# It calls released/check if a folder beside the checkout has one. Otherwise it tests the releases that
+# tests/material/build_release.py made.
 set -euo pipefail
 bin=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
-check=$(ls -d ../*/released/check 2>/dev/null | head -n 1 || true)
+check=$(compgen -G '../*/released/check' | head -n 1 || true)
 if [[ -z $check ]]; then
-  echo "SKIPPED: earlier releases; no folder beside the checkout has released/check"
-  exit 77
+  if ! compgen -G 'build/material/released/*/bin/hyps' >/dev/null; then
+    echo "SKIPPED: earlier releases; run tests/material/build_release.py"
+    exit 77
+  fi
+  cd tests/material
+  HYPS_BIN=$bin exec /usr/bin/python3 -B -m unittest compatibility_test
 fi
 for program in "${check%/check}"/*/bin/hyps; do
   "$program" --version >/dev/null 2>&1 && continue

@@ -5,6 +5,8 @@ from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILT = ROOT / "build/material/released"
+LISTED = {version: commit for commit, version in
+          map(str.split, Path(__file__).with_name("releases.txt").read_text().splitlines())}
 NO_RELEASES = "there are no earlier releases; run tests/material/build_release.py"
 
 

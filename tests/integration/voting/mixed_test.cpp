@@ -6,20 +6,26 @@
 namespace hyps::test {
 namespace {
 
-// The workers of earlier releases, where some are kept beside the checkout and start on this
-// Debian.
+constexpr const char* kNoReleases =
+    "no earlier release starts here; run tests/material/build_release.py";
+
+// The workers of earlier releases that start on this Debian: those beside the checkout, or else
+// those that tests/material/build_release.py made.
 std::vector<std::string> released_workers() {
   std::vector<std::string> found;
-  std::error_code unreadable;
-  for (const auto& beside : std::filesystem::directory_iterator(source_dir().parent_path())) {
-    const auto releases = beside.path() / "released";
-    for (const auto& release : std::filesystem::directory_iterator(releases, unreadable)) {
+  const auto search = [&](const std::filesystem::path& folder) {
+    std::error_code error;
+    for (const auto& release : std::filesystem::directory_iterator(folder / "released", error)) {
       const auto worker = release.path() / "bin" / "hyps-worker";
       const bool starts = std::filesystem::exists(worker) &&
                           run_program({worker.string(), "--print-config"}).code == 0;
       if (starts) found.push_back(worker.string());
     }
+  };
+  for (const auto& beside : std::filesystem::directory_iterator(source_dir().parent_path())) {
+    search(beside.path());
   }
+  if (found.empty()) search(source_dir() / "build/material");
   std::sort(found.begin(), found.end());
   if (found.empty()) found.emplace_back();  // The test then reports that it is skipped.
   return found;
@@ -81,8 +87,7 @@ INSTANTIATE_TEST_SUITE_P(Each, MixedReleases, testing::ValuesIn(released_workers
 
 TEST_P(MixedReleases, NobodyOfAnEarlierReleaseIsAccused) {
   const std::string worker = GetParam();
-  if (worker.empty())
-    GTEST_SKIP() << "no earlier release is beside the checkout, or none starts here";
+  if (worker.empty()) GTEST_SKIP() << kNoReleases;
   run_other("w3", "'" + worker + "'");
   cluster_.start_all();
   ASSERT_TRUE(client_.wait_workers_online(3));
@@ -91,8 +96,7 @@ TEST_P(MixedReleases, NobodyOfAnEarlierReleaseIsAccused) {
 
 TEST_P(MixedReleases, AStreamIsServedBesideEachServiceOfAnEarlierRelease) {
   const std::filesystem::path released = std::filesystem::path(GetParam()).parent_path();
-  if (released.empty())
-    GTEST_SKIP() << "no earlier release is beside the checkout, or none starts here";
+  if (released.empty()) GTEST_SKIP() << kNoReleases;
   for (const std::string old : {"worker", "manager", "hub"}) {
     SCOPED_TRACE(old);
     Cluster cluster(workers(3, "64M"));

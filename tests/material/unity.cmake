@@ -1,0 +1,25 @@
+# Release 0.1.0 compiles each of its 398 files by itself. This file makes it a unity build, as the
+# later releases are, except for the files whose local names collide.
+set(CMAKE_UNITY_BUILD ON)
+
+function(compile_separately folder)
+  list(TRANSFORM ARGN REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/${folder}/\\1.cpp")
+  file(GLOB_RECURSE files ${ARGN})
+  set_source_files_properties(${files} DIRECTORY ${folder} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
+function(avoid_collisions)
+  compile_separately(common/bus mqtt_pulse)
+  compile_separately(common/cnn ops/* infer_shapes npy)
+  compile_separately(common/engine arena builder)
+  compile_separately(common/image ingest)
+  compile_separately(common/npz read)
+  compile_separately(common/onnx model_file read_graph read_inputs topology)
+  compile_separately(common/partition divisions make_plan plan_check tiles)
+  compile_separately(common/planning plan_for)
+  compile_separately(common/protocol parcel)
+  compile_separately(common/runtime file_transfer)
+  compile_separately(common/zoo mobilenet_v2 resnet50 shufflenet vgg16)
+  compile_separately(services/hub job quick)
+endfunction()
+cmake_language(DEFER CALL avoid_collisions)
