@@ -11,22 +11,40 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 150 # Without the cache, it builds every earlier release first.
     # The tests boot machines and start their own container engine, which needs a real file system.
     container:
       image: node:20-bookworm
       options: --privileged --init
       volumes: [/tmp, /var/tmp]
+    env:
+      CI: "true" # An unexpected skip is a failure.
+      DOCKER_HOST: unix:///nonexistent
+      GIT_CONFIG_COUNT: "1"
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The linters select files by their history.
+          fetch-depth: 0 # The linters and the earlier releases need the history.
           persist-credentials: false
+      - name: Install packages
+        run: |
+          deploy/install.sh test
+          apt-get install --yes --no-install-recommends kubernetes-client python3-venv zstd
+      # Both scripts keep what is still right, so an older cache helps too.
+      - uses: actions/cache/restore@v4
+        id: material
+        with:
+          path: build/material
+          key: material-bookworm-${{ hashFiles('tests/material/*') }}
+          restore-keys: material-bookworm-
+      - run: tests/material/download.py
+      - run: tests/material/build_release.py
+      # The cache is saved before the tests, so that a failure does not discard the builds.
+      - uses: actions/cache/save@v4
+        if: steps.material.outputs.cache-hit != 'true'
+        with:
+          path: build/material
+          key: ${{ steps.material.outputs.cache-primary-key }}
       - run: .ci/run
-        env:
-          # The runner has no pretrained models and no earlier releases, so tests may be skipped.
-          CI: ""
-          DOCKER_HOST: unix:///nonexistent
-          GIT_CONFIG_COUNT: "1"
-          GIT_CONFIG_KEY_0: safe.directory
-          GIT_CONFIG_VALUE_0: "*"
