@@ -31,7 +31,8 @@ jobs:
       - name: Install packages
         run: |
           deploy/install.sh test
-          apt-get install --yes --no-install-recommends kubernetes-client python3-venv zstd
+          apt-get install --yes --no-install-recommends python3-venv zstd
+      - uses: azure/setup-kubectl@v4 # Debian 12's is too old for the test of the k3s manifests.
       # Both scripts keep what is still right, so an older cache helps too.
       - uses: actions/cache/restore@v4
         id: material
