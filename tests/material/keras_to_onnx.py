@@ -79,4 +79,5 @@ def convert(config, weights):
         nodes, "classifier",
         [helper.make_tensor_value_info(first["name"], TensorProto.FLOAT, [1, 3, side, side])],
         [helper.make_tensor_value_info("scores", TensorProto.FLOAT, [1, classes])], constants)
-    return helper.make_model(graph, ir_version=7, opset_imports=[helper.make_opsetid("", 13)])
+    # Before opset 14, ONNX's reference implementation mixes in the batch's own statistics.
+    return helper.make_model(graph, ir_version=7, opset_imports=[helper.make_opsetid("", 14)])
