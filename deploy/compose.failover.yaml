@@ -14,6 +14,7 @@ x-service: &service
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   logging:
+    driver: json-file # The engine's default, such as journald, may reject these options.
     options: {max-size: 10m, max-file: "3"}
 
 x-broker: &broker

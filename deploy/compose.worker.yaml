@@ -5,6 +5,7 @@
 # Set BROKER_BIND=0.0.0.0 in the first machine's deploy/.env, so that other machines can reach the broker.
 # WORKER_NAME is the prefix of the workers' names and must be unique to each machine.
 # Add WORKER_ZONE=safe for your own machines. Without it, the workers see no images and are rarely used.
+# Add AVAHI_FOLDER=/run/avahi-daemon if the broker or a camera has a name that ends in .local.
 
 x-worker: &worker
   image: ${HYPS_IMAGE:-hyps}
@@ -13,13 +14,14 @@ x-worker: &worker
   command: ["hyps-worker"]
   read_only: true
   tmpfs: [/tmp]
-  volumes: ["/var/lib/hyps/cache"]
+  volumes: ["/var/lib/hyps/cache", "${AVAHI_FOLDER:-/dev/null}:/run/avahi-daemon:ro"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [broker_password]
   mem_limit: ${WORKER_MEM_LIMIT:-512m}
   cpus: ${WORKER_CPUS:-1.0}
   logging:
+    driver: json-file # The engine's default, such as journald, may reject these options.
     options: {max-size: 10m, max-file: "3"}
   healthcheck: &health
     interval: 3s
@@ -35,6 +37,7 @@ x-environment: &environment
   HYPS_MEMORY: ${WORKER_MEMORY:-0}
   HYPS_ZONE: ${WORKER_ZONE:-open}
   HYPS_LOG_LEVEL: ${HYPS_LOG_LEVEL:-info}
+  TZ: ${TZ:-UTC}
 
 services:
   worker1:

@@ -17,7 +17,8 @@ x-service: &service
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   secrets: [broker_password]
-  logging:
+  logging: &logging
+    driver: json-file # The engine's default, such as journald, may reject these options.
     options: {max-size: 10m, max-file: "3"}
 
 x-environment: &environment
@@ -27,6 +28,11 @@ x-environment: &environment
   HYPS_BROKER_PASSWORD_FILE: /run/secrets/broker_password
   HYPS_LOG_LEVEL: ${HYPS_LOG_LEVEL:-info}
   HYPS_LOG_FORMAT: ${HYPS_LOG_FORMAT:-text}
+  TZ: ${TZ:-UTC}
+
+# With AVAHI_FOLDER=/run/avahi-daemon, cameras, bridges and a parent cluster can have names that end in .local.
+# That is not the default, because not every engine may mount this folder.
+x-avahi: &avahi ${AVAHI_FOLDER:-/dev/null}:/run/avahi-daemon:ro
 
 # The health checks run docker/health.
 x-health: &health
@@ -55,6 +61,7 @@ services:
     command: ["mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
     environment: *environment
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
+    volumes: [*avahi]
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${BROKER_PORT:-1883}:1883"
       - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"  # Docker uses the first free port.
@@ -94,7 +101,7 @@ services:
       HYPS_PARENT_PORT: ${PARENT_PORT:-1883}
       HYPS_PARENT_ID: ${PARENT_ID:-}
     mem_limit: ${MANAGER_MEM_LIMIT:-2g}
-    volumes: ["/var/lib/hyps/cache"]
+    volumes: ["/var/lib/hyps/cache", *avahi]
     depends_on:
       mosquitto: {condition: service_healthy}
       hub: {condition: service_healthy}
@@ -126,7 +133,7 @@ services:
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"  # Docker uses the first free port.
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
-    volumes: ["/var/lib/hyps/cache"]  # Models from the dashboard would otherwise pass through memory.
+    volumes: ["/var/lib/hyps/cache", *avahi]  # Models from the dashboard would otherwise pass through memory.
     cpu_shares: 8192
     depends_on:
       mosquitto: {condition: service_healthy}
@@ -166,6 +173,7 @@ services:
     image: prom/prometheus:v2.53.3
     profiles: [metrics]
     restart: unless-stopped
+    logging: *logging
     command: ["--config.file=/etc/hyps/prometheus.yaml", "--storage.tsdb.path=/prometheus"]
     mem_limit: 512m
     ports:
@@ -176,6 +184,7 @@ services:
     image: grafana/grafana:11.6.0
     profiles: [metrics]
     restart: unless-stopped
+    logging: *logging
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"  # Viewing requires no login.
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:-admin}

@@ -24,6 +24,12 @@
           changed_when: true
           when: not probe.record.package
 
+        # Releases before 0.5.0 did not install this service.
+        - name: Remove the service that copies the host's files
+          ansible.builtin.shell:
+            cmd: systemctl disable --now hyps-host-files && rm /etc/systemd/system/hyps-host-files.service
+            removes: /etc/systemd/system/hyps-host-files.service
+
         # Volumes of services that the machine no longer runs are not in its compose file.
         - name: Delete the volumes and the images
           ansible.builtin.shell: |

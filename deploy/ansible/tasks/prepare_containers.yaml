@@ -20,6 +20,23 @@
     backrefs: true
   when: probe.has_kernel_options and not probe.has_memory_cgroup
 
+- name: Install the service that copies the host's files
+  ansible.builtin.copy:
+    src: "{{ item.path | basename }}"
+    dest: "{{ item.path }}"
+    mode: "{{ item.mode }}"
+  loop:
+    - {path: /opt/hyps/copy-host-files, mode: "755"}
+    - {path: /etc/systemd/system/hyps-host-files.service, mode: "644"}
+  register: copier
+
+- name: Start that service
+  ansible.builtin.systemd:
+    name: hyps-host-files
+    state: "{{ 'restarted' if copier.changed else 'started' }}"
+    daemon_reload: "{{ copier.changed }}"
+    enabled: true
+
 - name: Copy the image
   when: artifact.stat.exists
   block:
