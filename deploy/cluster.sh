@@ -1,4 +1,4 @@
-#!/usr/bin/env bash
+#!/bin/sh
 # Sets up hyps on a cluster of Raspberry Pis over SSH. Run it on a PC.
 #
 #   deploy/cluster.sh up [OPTION...] HOST...        installs, extends or upgrades the cluster
@@ -17,34 +17,146 @@
 #   --package[=FILE]          installs the Debian package instead of containers
 #   --build                   builds from this clone again, after --image or --package=FILE
 #
-# Arguments after `--` go to ansible-playbook. Add `-- --ask-become-pass` if sudo needs a password.
-set -euo pipefail
+# If sudo needs a password on the machines, the script asks for it once. Without a terminal, add
+# `-- --ask-become-pass` and pipe it in. Other arguments after `--` go to ansible-playbook.
+set -eu
+unset CDPATH password # An inherited variable would export the password.
 root=$(cd "$(dirname "$0")/.." && pwd)
+system=$(uname -s)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
-fail() {
-  echo "cluster.sh: $*" >&2
-  exit 2
+say() { printf 'cluster.sh: %s\n' "$*" >&2; }
+fail() { # MESSAGE [CODE]
+  say "$1"
+  exit "${2:-2}"
 }
-
-require() { # COMMAND PACKAGE
-  command -v "$1" >/dev/null && return
-  command -v apt-get >/dev/null || fail "$1 is missing; install $2"
-  local sudo=sudo
-  [[ $EUID != 0 ]] || sudo='env'
-  echo "cluster.sh: installing $2"
-  $sudo apt-get update --quiet=2
-  $sudo apt-get install --yes --quiet=2 --no-install-recommends "$2" >/dev/null
-}
+has() { command -v "$1" >/dev/null; }
 
 quoted() { # TEXT, as a JSON string
-  local text=${1//\\/\\\\}
-  echo "\"${text//\"/\\\"}\""
+  printf '"%s"' "$(printf '%s\n' "$1" | sed 's/[\\"]/\\&/g')"
 }
-joined() { local IFS=, && echo "$*"; }
 name_of() { # HOST
-  local name=${1#*@}
-  echo "${name%:*}"
+  name=${1#*@}
+  printf '%s' "${name%:*}"
+}
+absolute() { # FILE, which need not exist
+  case $1 in
+    /*) printf '%s' "$1" ;;
+    *) printf '%s' "$PWD/${1#./}" ;;
+  esac
+}
+
+add_host() { # HOST
+  printf '%s' "$1" | tr '\n' ' ' | grep -Eq '^([[:alnum:]_.-]+@)?[[:alnum:]_][[:alnum:]_.-]*(:[0-9]+)?$' ||
+    fail "'$1' is not a host; write [USER@]NAME[:PORT]"
+  case "$names " in *" $(name_of "$1") "*) fail "$(name_of "$1") is listed twice" ;; esac
+  names="$names $(name_of "$1")"
+  case $1 in
+    *@*) echo "${1#*@} ansible_user=${1%@*}" ;;
+    *) echo "$1" ;;
+  esac >>"$work/inventory"
+}
+
+choose_package() { # true|false
+  [ "${package:-$1}" = "$1" ] || fail "choose either --image or --package"
+  package=$1
+}
+
+how_to_install() { # DEBIAN_PACKAGE FEDORA_PACKAGE OTHER_PACKAGE
+  if [ "$system" = Darwin ]; then
+    echo "run 'brew install $3' (https://brew.sh)"
+  elif has apt-get; then
+    echo "run 'sudo apt install $1'"
+  elif has dnf; then
+    echo "run 'sudo dnf install $2'"
+  else
+    echo "install the package $3"
+  fi
+}
+
+# Sets `own_ansible` to a folder with Debian's Ansible, unless this PC has 2.14 or later.
+find_ansible() {
+  own_ansible=''
+  version=$(LC_ALL=$locale ansible-playbook --version 2>/dev/null </dev/null | sed -n 1p)
+  if printf '%s\n' "$version" | grep -Eq 'core (2\.(1[4-9]|[2-9][0-9])|[3-9])\.'; then return; fi
+  advice="Ansible 2.14 or later is missing; $(how_to_install ansible-core ansible-core ansible)"
+  [ "$system" = Linux ] || fail "$advice"
+  has python3 || fail "Python 3 is missing; $(how_to_install python3 python3 python3)"
+  own_ansible=$root/build/ansible
+  "$root/deploy/cross/debian.py" unpack 12 "$own_ansible" ansible-core ||
+    fail "Ansible 2.14 or later is missing, and Debian's could not be unpacked"
+}
+
+ansible_playbook() { # ARGUMENT...
+  if [ -n "$own_ansible" ]; then
+    set -- "$own_ansible/usr/bin/python3" "$own_ansible/usr/bin/ansible-playbook" "$@"
+  else
+    set -- ansible-playbook "$@"
+  fi
+  LC_ALL=$locale ANSIBLE_CONFIG=$root/deploy/ansible/ansible.cfg PYTHONDONTWRITEBYTECODE=1 "$@"
+}
+
+play() { # PLAYBOOK [ARGUMENT...]
+  playbook=$root/deploy/ansible/$1.yaml
+  shift
+  set -- --inventory "$work/inventory" --extra-vars "@$work/variables.json" "$@"
+  if [ -n "${password:-}" ]; then
+    # printf is built into the shell, so the password appears in no command line.
+    printf '%s\n' "$password" | ansible_playbook "$@" --become-password-file - "$playbook"
+  else
+    ansible_playbook "$@" "$playbook"
+  fi
+}
+
+read_password() {
+  if [ -t 0 ]; then
+    terminal=$(stty -g)
+    stty -echo
+    printf 'Password for sudo on the machines: ' >&2
+  fi
+  IFS= read -r password || true
+  if [ -t 0 ]; then
+    stty "$terminal"
+    echo >&2
+  fi
+}
+
+# Prints the machines whose sudo lacks the right password. The next playbook reports other failures.
+locked_machines() { # [ARGUMENT...]
+  : >"$work/locked"
+  play sudo "$@" >/dev/null 2>&1 || true
+  cat "$work/locked"
+}
+
+unlock_sudo() { # [ARGUMENT...]
+  if [ "$password_source" = auto ]; then
+    locked=$(locked_machines "$@")
+    [ -n "$locked" ] || return 0
+    [ -t 0 ] || fail "sudo needs a password on $locked, but there is no terminal to ask in.
+Add \`-- --ask-become-pass\` and pipe the password in. Nothing was changed." 1
+  fi
+  read_password
+  locked=$(locked_machines "$@")
+  [ -z "$locked" ] || fail "sudo refused the password on $locked. All machines need the same password,
+and your user must be allowed to use sudo. Nothing was changed." 1
+}
+
+cannot_build="building needs Linux, and this PC runs $system. Run this command on a Linux PC or on one of
+the Pis, or pass --image or --package=FILE with a file that deploy/package.sh made there."
+require_builder() {
+  [ "$system" = Linux ] || fail "$cannot_build"
+  "$root/deploy/package.sh" --check || exit 2
+}
+
+# Builds a package or an image, unless the file is newer than its sources.
+build() { # ARCHITECTURE RELEASE FILE
+  if [ -e "$3" ] && [ -z "$(cd "$root" && find CMakeLists.txt common services page/www models docker \
+    deploy/cross deploy/package deploy/package.sh deploy/install.sh deploy/mosquitto.conf -newer "$3")" ]; then
+    return
+  fi
+  require_builder
+  case $3 in *.deb) image=no ;; *) image=yes ;; esac
+  IMAGE=$image "$root/deploy/package.sh" "$1" "$2"
 }
 
 action=${1:-}
@@ -54,17 +166,29 @@ case $action in
   *) usage >&2 && exit 2 ;;
 esac
 
-hosts=() open=() safe=() settings=() variables=()
-while (($#)); do
+terminal=''
+work=$(mktemp -d)
+trap 'rm -rf "$work"; [ -z "$terminal" ] || stty "$terminal"' EXIT
+trap 'exit 129' HUP
+trap 'exit 130' INT
+trap 'exit 143' TERM
+echo '[hyps]' >"$work/inventory"
+
+# The lists hold JSON, with a comma before each item.
+names='' open='' safe='' settings='' variables='' package=''
+unset source # Empty means --build, and unset leaves the choice to the cluster's record.
+while [ $# -gt 0 ]; do
   word=$1
   shift
   case $word in
     --open=* | --safe=* | --control-nodes=* | --set=* | --image=*)
       set -- "${word#*=}" "$@"
       word=${word%%=*}
-      ;&
+      ;;
+  esac
+  case $word in
     --open | --safe | --control-nodes | --set | --image)
-      [[ -n ${1:-} ]] || fail "$word needs a value"
+      [ -n "${1:-}" ] || fail "$word needs a value"
       value=$1
       shift
       ;;
@@ -72,82 +196,75 @@ while (($#)); do
   case $action:$word in
     *:--) break ;;
     *:-h | *:--help) usage && exit ;;
-    up:--open) open+=("$(quoted "$(name_of "$value")")") ;;
-    up:--safe) safe+=("$(quoted "$(name_of "$value")")") ;;
-    up:--control-nodes) variables+=("\"hyps_control_nodes\": $(quoted "$value")") ;;
-    up:--secure) variables+=('"hyps_secure": true') ;;
+    up:--open) open="$open,$(quoted "$(name_of "$value")")" ;;
+    up:--safe) safe="$safe,$(quoted "$(name_of "$value")")" ;;
+    up:--control-nodes) variables="$variables,\"hyps_control_nodes\": $(quoted "$value")" ;;
+    up:--secure) variables="$variables,\"hyps_secure\": true" ;;
     up:--set)
-      [[ $value == *=* ]] || fail "write --set SERVICE.KEY=VALUE"
-      settings+=("$(quoted "${value%%=*}"): $(quoted "${value#*=}")")
+      [ "${value#*=}" != "$value" ] || fail "write --set SERVICE.KEY=VALUE"
+      settings="$settings,$(quoted "${value%%=*}"): $(quoted "${value#*=}")"
       ;;
     up:--image)
-      [[ ! -f $value ]] || value=$(realpath "$value")
-      variables+=('"hyps_package": false')
+      choose_package false
       source=$value
+      [ ! -f "$value" ] || source=$(absolute "$value")
       ;;
-    up:--package) variables+=('"hyps_package": true') ;;
+    up:--package) choose_package true ;;
+    up:--package=) fail "--package= needs a value" ;;
     up:--package=*)
-      variables+=('"hyps_package": true')
-      source=$(realpath --canonicalize-missing "${word#*=}")
+      choose_package true
+      source=$(absolute "${word#*=}")
       ;;
     up:--build) source='' ;;
-    down:--delete-data) variables+=('"hyps_delete_data": true') ;;
+    down:--delete-data) variables="$variables,\"hyps_delete_data\": true" ;;
     *:-*) fail "'$action' has no option $word; see --help" ;;
-    *) hosts+=("$word") ;;
+    *) add_host "$word" ;;
   esac
 done
-((${#hosts[@]})) || fail "name the machines, for example: deploy/cluster.sh $action pi1 pi2 pi3"
-[[ ${variables[*]} != *'package": true'* || ${variables[*]} != *'package": false'* ]] ||
-  fail "choose either --image or --package"
-[[ ! -v source ]] || variables+=("\"hyps_source\": $(quoted "$source")")
+[ -n "$names" ] || fail "name the machines, for example: deploy/cluster.sh $action pi1 pi2 pi3"
+[ -z "$package" ] || variables="$variables,\"hyps_package\": $package"
+[ -z "${source+given}" ] || variables="$variables,\"hyps_source\": $(quoted "$source")"
+printf '{"hyps_open": [%s], "hyps_safe": [%s], "hyps_settings": {%s}, "hyps_output": %s%s}\n' \
+  "${open#,}" "${safe#,}" "${settings#,}" "$(quoted "$work")" "$variables" >"$work/variables.json"
 
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-declare -A listed=()
-echo '[hyps]' >"$work/inventory"
-for host in "${hosts[@]}"; do
-  [[ $host =~ ^(([[:alnum:]_.-]+)@)?([[:alnum:]_][[:alnum:]_.-]*(:[0-9]+)?)$ ]] ||
-    fail "'$host' is not a host; write [USER@]NAME[:PORT]"
-  echo "${BASH_REMATCH[3]}${BASH_REMATCH[2]:+ ansible_user=${BASH_REMATCH[2]}}" >>"$work/inventory"
-  [[ -z ${listed[$(name_of "$host")]:-} ]] || fail "$(name_of "$host") is listed twice"
-  listed[$(name_of "$host")]=yes
+# Ansible would ask for the password once per playbook, so the script takes over that option.
+password_source=auto
+for word; do
+  shift
+  case $word in
+    -K | --ask-become*) password_source=input && continue ;;
+    --become-pass*) password_source=ansible ;;
+  esac
+  set -- "$@" "$word"
 done
-variables+=("\"hyps_open\": [$(joined "${open[@]}")]" "\"hyps_safe\": [$(joined "${safe[@]}")]"
-  "\"hyps_settings\": {$(joined "${settings[@]}")}" "\"hyps_output\": $(quoted "$work")")
-echo "{$(joined "${variables[@]}")}" >"$work/variables.json"
 
-require ssh openssh-client
-require ansible-playbook ansible-core
-require mosquitto_pub mosquitto-clients
+if [ "$action" = up ] && [ -z "${source:-}" ]; then
+  if [ -n "${source+given}" ]; then
+    require_builder
+  elif [ "$system" != Linux ]; then
+    say "$cannot_build Checking whether the cluster remembers one."
+  fi
+fi
+has ssh || fail "ssh is missing; $(how_to_install openssh-client openssh-clients openssh)"
+# Ansible insists on a UTF-8 locale, and macOS may lack the neutral one.
+if [ "$system" = Darwin ]; then locale=en_US.UTF-8; else locale=C.UTF-8; fi
+find_ansible
+[ "$password_source" = ansible ] || unlock_sudo "$@"
 
-ansible_arguments=("$@")
-play() { # PLAYBOOK
-  # Ansible insists on a UTF-8 locale.
-  LC_ALL=C.UTF-8 ANSIBLE_CONFIG=$root/deploy/ansible/ansible.cfg PYTHONDONTWRITEBYTECODE=1 \
-    ansible-playbook --inventory "$work/inventory" --extra-vars "@$work/variables.json" \
-    "${ansible_arguments[@]}" "$root/deploy/ansible/$1.yaml"
-}
-
-# Builds a package or an image, unless the file is newer than its sources.
-build() { # ARCHITECTURE RELEASE FILE
-  local sources=(CMakeLists.txt common services page/www models docker deploy/package deploy/install.sh deploy/mosquitto.conf)
-  if [[ -e $3 && -z $(cd "$root" && find "${sources[@]}" -newer "$3" -print -quit) ]]; then return; fi
-  local image=yes
-  [[ $3 != *.deb ]] || image=no
-  IMAGE=$image "$root/deploy/package.sh" "$1" "$2"
-}
-
-# The build runs between two playbooks, where it can show its progress and ask for a password.
-if [[ $action == up && -z ${source:-} ]]; then
-  play check || exit 1
-  mapfile -t builds <"$work/builds"
-  for line in "${builds[@]}"; do
-    read -r architecture release file <<<"$line"
-    build "$architecture" "$release" "$file"
-  done
+# The build runs between two playbooks, where it can show its progress.
+if [ "$action" = up ] && [ -z "${source:-}" ]; then
+  play check "$@" || exit 1
+  while read -r architecture release file <&3 || [ -n "$file" ]; do
+    build "$architecture" "$release" "$file" 3<&-
+  done 3<"$work/builds"
 fi
 
 code=0
-play "$action" || code=1
-[[ ! -e $work/report ]] || cat "$work/report"
+play "$action" "$@" || code=1
+if [ -e "$work/report" ]; then
+  cat "$work/report"
+  if grep -q mosquitto_pub "$work/report" && ! has mosquitto_pub; then
+    say "for these two commands, $(how_to_install mosquitto-clients mosquitto mosquitto)"
+  fi
+fi
 exit $code

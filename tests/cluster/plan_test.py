@@ -1,9 +1,15 @@
 #!/usr/bin/python3 -B
 """Tests the decisions of deploy/cluster.sh without machines."""
+import json
+import os
+import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
+
+from terminal import run_in_terminal
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "deploy/ansible/filter_plugins"))
@@ -150,6 +156,164 @@ class Usage(unittest.TestCase):
                                   capture_output=True, text=True)
             self.assertEqual(done.returncode, 2, words)
             self.assertIn(text, done.stderr)
+
+
+class Compose(unittest.TestCase):
+    def test_log_options_name_their_driver(self):
+        for file in *ROOT.glob("deploy/compose*.yaml"), *ROOT.glob("deploy/ansible/templates/*"):
+            text = file.read_text()
+            self.assertEqual(text.count("max-size"), text.count("driver: json-file"), file)
+
+
+PASSWORD = " it's \\n $secret "
+# It logs each call. The machines need the password $NEEDED, and the builds $BUILDS.
+ANSIBLE = f"""#!{sys.executable} -IS
+import json, os, sys
+words, variables = sys.argv[1:], os.environ
+if words == ["--version"]:
+    sys.exit(print("ansible-playbook " + variables["VERSION"]))
+options = json.load(open(words[3][1:]))
+playbook = os.path.basename(words[-1])[:-5]
+given = sys.stdin.read()[:-1] if "-" in words else ""
+print(json.dumps(dict(name=playbook, words=words, options=options, password=given,
+                      inventory=open(words[1]).read(), environment=dict(variables))),
+      file=open(variables["LOG"], "a"))
+name, text = dict(sudo=("locked", "" if variables["NEEDED"] in ("", given) else "pi1"),
+                  check=("builds", variables["BUILDS"])).get(playbook, ("report", "mosquitto_pub"))
+print(text, end="", file=open(options["hyps_output"] + "/" + name, "w"))
+"""
+BUILDER = """#!/bin/sh
+[ "$1" != --check ] || exit "${UNFIT:-0}"
+echo "{\\"name\\": \\"build $* $IMAGE\\"}" >>"$LOG"
+"""
+
+
+class Script(unittest.TestCase):
+    """Runs the script in a pretended clone, on a PC that has only a few POSIX tools."""
+    SHELL = ["dash"]
+
+    def setUp(self):
+        self.clone = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="a clone ")))
+        self.write("deploy/cluster.sh", (ROOT / "deploy/cluster.sh").read_text())
+        self.write("deploy/package.sh", BUILDER)
+        self.write("bin/ansible-playbook", ANSIBLE)
+        self.write("bin/uname", '#!/bin/sh\necho "$SYSTEM"\n')
+        for tool in "cat dirname find grep mktemp rm sed stty tr true".split():
+            (self.clone / "bin" / tool).symlink_to(shutil.which(tool))
+        self.write("bin/ssh", "")
+        self.write("bin/python3", "")
+        (self.clone / "tmp").mkdir()
+        self.environment = {
+            "PATH": f"{self.clone}/bin", "LOG": f"{self.clone}/log", "TMPDIR": f"{self.clone}/tmp",
+            "SYSTEM": "Linux", "VERSION": "[core 2.14.18]", "NEEDED": "", "password": "exported",
+            "BUILDS": f"arm64 13 {self.clone}/hyps.image.tar.gz"}
+
+    def write(self, path, text):
+        (self.clone / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.clone / path).write_text(text)
+        (self.clone / path).chmod(0o755)
+
+    def run_script(self, *words, code=0, typed=None, piped="", **variables):
+        """Returns what the script prints, and sets `calls` and their `names`."""
+        self.write("log", "")
+        command = [shutil.which(self.SHELL[0]), *self.SHELL[1:], "deploy/cluster.sh", *words]
+        options = {"cwd": self.clone, "env": self.environment | variables}
+        if typed is None:
+            done = subprocess.run(command, input=piped, text=True, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, **options)
+        else:
+            done = run_in_terminal(command, typed, **options)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertEqual(list((self.clone / "tmp").iterdir()), [])
+        self.calls = [json.loads(line) for line in (self.clone / "log").read_text().splitlines()]
+        self.names = [call["name"] for call in self.calls]
+        return done.stdout
+
+    def test_options_reach_ansible(self):
+        self.run_script("up", "--open=me@pi2:22", "--safe", "pi1", "--control-nodes=3", "--secure",
+                        "--set", 'hub.a=\\n "b" * c=d', "--set=hub.b=", "--package=./a b.deb",
+                        "pi1", "me@pi2:22", "--", "-e", "a b")
+        self.assertEqual(self.names, ["sudo", "up"])
+        call = self.calls[-1]
+        self.assertEqual(call["options"] | {"hyps_output": ""}, {
+            "hyps_open": ["pi2"], "hyps_safe": ["pi1"], "hyps_control_nodes": "3",
+            "hyps_secure": True, "hyps_settings": {"hub.a": '\\n "b" * c=d', "hub.b": ""},
+            "hyps_package": True, "hyps_source": f"{self.clone}/a b.deb", "hyps_output": ""})
+        self.assertEqual(call["inventory"], "[hyps]\npi1\npi2:22 ansible_user=me\n")
+        self.assertEqual(call["words"][4:-1], ["-e", "a b"])
+        self.assertIn("is not a host", self.run_script("up", "pi1\npi2", code=2))
+
+    def test_only_missing_and_outdated_files_are_built(self):
+        builds = f"arm64 12 {self.clone}/12.deb\narm64 13 {self.clone}/13.deb"
+        self.write("13.deb", "")
+        self.run_script("up", "pi1", BUILDS=builds)
+        self.assertEqual(self.names, ["sudo", "check", "build arm64 12 no", "up"])
+        self.write("deploy/cross/debian.py", "")
+        os.utime(self.clone / "deploy/cross/debian.py", (2**32, 2**32))
+        self.run_script("up", "pi1", BUILDS=builds)
+        self.assertIn("build arm64 13 no", self.names)
+        self.run_script("up", "--build", "pi1", code=2, UNFIT="1")
+        self.assertEqual(self.names, [])
+
+    def test_the_password_is_asked_for_once_and_before_the_build(self):
+        for words in ("up pi1", "up pi1 -- -K", "up pi1 -- --ask-become-pass -v", "status pi1",
+                      "down pi1"):
+            said = self.run_script(*words.split(), typed=PASSWORD, NEEDED=PASSWORD)
+            self.assertEqual(said.count("Password"), 1)
+            self.assertNotIn("secret", said)
+            self.assertEqual(self.calls[-1]["password"], PASSWORD)
+            self.assertNotRegex(str(self.calls[-1]["words"]), "secret|-K|--ask")
+            self.assertEqual(str(self.calls[-1]["environment"]).count("secret"), 1)  # NEEDED
+        self.assertNotIn("Password", self.run_script("up", "pi1", typed=PASSWORD))
+
+    def test_a_wrong_or_missing_password_stops_the_script(self):
+        self.environment["NEEDED"] = PASSWORD
+        for typed in "wrong", "":
+            self.assertIn("refused the password on pi1",
+                          self.run_script("up", "pi1", typed=typed, code=1))
+            self.assertEqual(self.names, ["sudo", "sudo"])
+        self.assertIn("no terminal", self.run_script("up", "pi1", code=1))
+        self.run_script("up", "pi1", "--", "-K", piped=PASSWORD)
+        self.run_script("status", "pi1", "--", "--become-password-file", "file")
+        self.assertEqual(self.names, ["status"])
+
+    def test_a_mac_installs_an_image_but_does_not_build(self):
+        self.environment["SYSTEM"] = "Darwin"
+        self.write("image.tar", "")
+        said = self.run_script("up", "--image", "image.tar", "pi1")
+        self.assertEqual(self.calls[-1]["options"]["hyps_source"], f"{self.clone}/image.tar")
+        self.assertIn("brew install mosquitto", said)
+        self.assertNotIn("needs Linux", said)
+        self.run_script("up", "pi1", BUILDS="")  # The cluster remembers its image.
+        self.assertIn("pass --image", self.run_script("up", "pi1", code=2))
+        self.assertEqual(self.names, ["sudo", "check"])
+        self.assertIn("needs Linux", self.run_script("up", "--build", "pi1", code=2))
+        self.assertEqual(self.names, [])
+        (self.clone / "bin/ansible-playbook").unlink()
+        self.assertIn("brew install ansible", self.run_script("status", "pi1", code=2))
+
+    def test_each_linux_gets_its_own_advice(self):
+        (self.clone / "bin/ssh").unlink()
+        for manager, advice in (("pacman", "the package openssh"),
+                                ("dnf", "dnf install openssh-clients"),
+                                ("apt-get", "apt install openssh-client")):
+            self.write(f"bin/{manager}", "")
+            self.assertIn(advice, self.run_script("status", "pi1", code=2))
+
+    def test_debians_ansible_replaces_an_old_one(self):
+        self.write("deploy/cross/debian.py", '#!/bin/sh\necho "$1 $2 $4"\n')
+        self.write("build/ansible/usr/bin/python3", '#!/bin/sh\nexec "$@"\n')
+        self.write("build/ansible/usr/bin/ansible-playbook", ANSIBLE)
+        for version, is_old in (("2.10.8", True), ("[core 2.12.0]", True), ("[core 2.20.1]", False),
+                                ("[core 3.0.0]", False)):
+            said = self.run_script("status", "pi1", VERSION=version)
+            self.assertEqual("unpack 12 ansible-core" in said, is_old)
+            self.assertEqual(self.names, ["sudo", "status"])
+
+
+class ScriptUnderBash(Script):
+    """The sh of macOS and Fedora is bash."""
+    SHELL = ["bash", "--posix"]
 
 
 if __name__ == "__main__":

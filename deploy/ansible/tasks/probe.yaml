@@ -26,7 +26,7 @@
       error: >-
         {{ 'is unreachable. Check its name, its cable and your SSH key: ' ~ login.msg | trim
            if login.unreachable | default(false) else
-           'cannot run Python as root. If sudo needs a password, add `-- --ask-become-pass`: '
+           'cannot run Python as root. Check that it has python3, and that your user may use sudo: '
            ~ (examined.stderr | default(examined.module_stderr) | default('', true) or examined.msg) | trim }}
   when: examined.rc | default(1) != 0
 
