@@ -31,14 +31,14 @@ case $system$release in
       libpng16-16t64 libzip5 libspdlog1.15 libfmt10 libyaml-cpp0.8
       libheif-plugin-libde265 libssl3t64
     )
-    test_versioned=(libclang-rt-19-dev docker-cli)
+    test_versioned=(libclang-rt-19-dev libomp-19-dev docker-cli)
     ;;
   *)
     versioned=(
       librocksdb7.8 libdnnl2 libxnnpack0 libonnx1 libprotobuf32
       libpng16-16 libzip4 libspdlog1.10 libfmt9 libyaml-cpp0.7 libssl3
     )
-    test_versioned=(libclang-rt-14-dev)
+    test_versioned=(libclang-rt-14-dev libomp-14-dev)
     ;;
 esac
 run=(
