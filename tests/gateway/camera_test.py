@@ -191,7 +191,7 @@ class RealSources(unittest.TestCase):
         webcam.image = snapshot
         url = webcam.url.replace("//", "//me:p%40door@") + "/now.jpg"
         results = self.watch("snapshots", url, "--fps", "0.3")
-        while len(taken) < 4:
+        for _ in range(4):
             result = results.next()
             age = result["captured_unix_ms"] / 1000 - taken[result["picture"]["width"] - 100]
             self.assertLess(age, 2)

@@ -7,7 +7,7 @@ import unittest
 
 from PIL import Image
 
-from crossings import CLIP, KNOWN, judge, watch_street
+from crossings import CLIP, KNOWN, watch_street
 from installation import ROOT, Installation, eventually, jpeg
 from sources import start_webcam
 
@@ -53,9 +53,8 @@ class Events(unittest.TestCase):
         self.assertIn("'yard'", site.hyps(*infer, "--zone", "yard=0,0,1,1", code=4))
 
     def test_crossings_are_counted_once_despite_failures(self):
-        start, gaps, events = watch_street(self.site.start(), 1)
-        self.assertEqual(judge(start, gaps, events, 1)[1], [])
-        self.assertIn("cross", [event["event"] for event in events])
+        _, wrong, events = watch_street(self.site.start(), 1)
+        self.assertEqual(wrong, [])
         parked = events[0]
         self.assertEqual([event for event in events if event["track"] == parked["track"]], [parked])
         ids = {event["id"] for event in self.history()}

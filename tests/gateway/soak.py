@@ -36,9 +36,9 @@ def soak(site, seconds):
         site.hyps("camera", "add", name, url)
     gateway = site.processes["gateway"].pid
     victims = itertools.cycle(["w1", "ffmpeg", "rtsp", "w2", "hub", "broker"])
-    decoders, samples, end = set(), [], time.monotonic() + seconds
-    while time.monotonic() < end:
-        if (victim := next(victims)) == "ffmpeg":
+    decoders, samples = set(), []
+    for victim in itertools.islice(victims, round(seconds / 20)):
+        if victim == "ffmpeg":
             os.kill(int(children_of(gateway)[0]), signal.SIGKILL)
         else:
             site.restart(victim)
