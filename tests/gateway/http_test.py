@@ -1,6 +1,7 @@
 import ast
 import contextlib
 import json
+import os
 import re
 import select
 import signal
@@ -81,9 +82,11 @@ class Http(unittest.TestCase):
             return site.call("/v1/vision/custom/list", "")[1]["models"]
         eventually(lambda: detectors() == ["det", "other"])
         requests = site.subscribe("hyps/c/+/out")
-        time.sleep(1.2)  # The gateway caches the list for a second.
+        time.sleep(1.2)  # The list and its entries expire after a second, on any machine.
         self.assertEqual(detectors(), ["det", "other"])
-        time.sleep(0.2)
+        # The gateway's queries arrive in order, so none is missing once this one is there.
+        self.assertEqual(site.call("/v2/models/marker")[0], 404)
+        eventually(lambda: b"marker" in b"".join(requests.messages.queue))
         sent = b"".join(requests.messages.queue)
         self.assertIn(b"models", sent)
         self.assertNotIn(b"other", sent)
@@ -164,13 +167,20 @@ class Http(unittest.TestCase):
         self.fails(413, "exceeds", INFER, iter([bytes(600_000)] * 3))
         self.fails(400, "malformed", INFER, b"", {"X": "x" * 20000})
         self.assertIn(b" 400 ", self.open_socket(b"nonsense\r\n\r\n").recv(100))
-        for start in b"GET /", b"POST %s HTTP/1.1\r\nContent-Length: 999\r\n\r\n" % INFER.encode():
-            self.assertIn(b" 408 ", self.open_socket(start).recv(100))
+        stalled = [self.open_socket(b"GET /"),
+                   self.open_socket(b"POST %s HTTP/1.1\r\nContent-Length: 999\r\n\r\n"
+                                    % INFER.encode())]
         trickle = self.open_socket(b"GET /")
-        with self.assertRaises(ConnectionError):
-            for _ in range(600):
-                trickle.send(b"x")
-                time.sleep(0.1)
+
+        def is_cut_off():
+            try:
+                trickle.sendall(b"x")
+            except ConnectionError:
+                return True
+            return False
+        eventually(is_cut_off)
+        for connection in stalled:
+            self.assertIn(b" 408 ", connection.recv(100))
 
     def test_overload_and_deadline(self):
         site = self.site.start(max_requests=1, max_connections=8, deadline_ms=300)
@@ -219,8 +229,10 @@ class Http(unittest.TestCase):
 
     def test_readiness_follows_a_frozen_hub(self):
         site = self.site.start()
+        eventually(lambda: site.call("/v2/health/ready")[0] == 200)
         site.processes["hub"].send_signal(signal.SIGSTOP)
-        time.sleep(0.6)  # The last answer expires.
+        os.waitpid(site.processes["hub"].pid, os.WUNTRACED)
+        time.sleep(0.6)  # The last answer expires after half a second, on any machine.
         self.assertEqual(site.call("/v2/health/ready")[0], 503)
         site.processes["hub"].send_signal(signal.SIGCONT)
         eventually(lambda: site.call("/v2/health/ready")[0] == 200)
@@ -232,7 +244,6 @@ class Http(unittest.TestCase):
         def client():
             while not is_done:
                 statuses.append(site.call(INFER, jpeg())[0])
-                time.sleep(0.01)
 
         with ThreadPoolExecutor(4) as pool:
             clients = [pool.submit(client) for _ in range(4)]
