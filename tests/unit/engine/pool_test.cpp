@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <chrono>
+#include <fstream>
 #include <stdexcept>
+#include <string>
 #include <thread>
 
 #include "common/engine/engine.hpp"
@@ -30,45 +33,68 @@ TEST(Pool, EveryPieceRunsOnceOnALaneOfItsOwn) {
   }
 }
 
-// Each piece waits for the other to begin: a helper that slept through its call would hang this.
+// Calls `on_lane` on the caller and on the helper. Each piece waits for the other to begin, so this
+// hangs if the helper is not woken.
+void run_on_both_lanes(Pool& pool, const std::function<void(int lane)>& on_lane) {
+  std::atomic<int> begun{0};
+  pool.run(2, [&](int, int lane) {
+    on_lane(lane);
+    begun.fetch_add(1);
+    while (begun.load() < 2) std::this_thread::yield();
+  });
+}
+
+pid_t helper_thread_of(Pool& pool) {
+  pid_t helper = 0;
+  run_on_both_lanes(pool, [&](int lane) {
+    if (lane == 1) helper = ::gettid();
+  });
+  return helper;
+}
+
+bool falls_asleep(pid_t thread) {
+  for (int tries = 0; tries < 30'000; ++tries) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    std::string status;
+    std::getline(std::ifstream("/proc/self/task/" + std::to_string(thread) + "/stat"), status);
+    if (status.find(") S ") != std::string::npos) return true;
+  }
+  return false;
+}
+
 TEST(Pool, HelpersThatFellAsleepAreWoken) {
   Pool pool(2);
+  const pid_t helper = helper_thread_of(pool);
   for (int round = 0; round < 20; ++round) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(3));
-    std::atomic<int> begun{0};
-    pool.run(2, [&](int, int) {
-      begun.fetch_add(1);
-      while (begun.load() < 2) std::this_thread::yield();
-    });
-    EXPECT_EQ(begun.load(), 2);
+    ASSERT_TRUE(falls_asleep(helper));
+    EXPECT_EQ(helper_thread_of(pool), helper);
   }
 }
 
-// It would wait there until the caller has done its pieces, too. On a busy machine the caller may
-// be moved to and fro while it looks where it is.
+// There, the helper would have to wait until the caller has computed its own pieces.
 TEST(Pool, AHelperIsNotWokenOnTheCallersProcessor) {
   if (usable_cpus() < 2) GTEST_SKIP() << "there is no other processor";
+  constexpr int kRounds = 20;
   Pool pool(2);
+  const pid_t helper = helper_thread_of(pool);
+  cpu_set_t all;
+  ASSERT_EQ(::sched_getaffinity(0, sizeof all, &all), 0);
   int rounds = 0;
-  int apart = 0;
-  for (int round = 0; round < 20; ++round) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(3));  // now it sleeps
-    const int before = ::sched_getcpu();
-    std::atomic<int> begun{0};
-    std::atomic<bool> is_apart{true};
-    pool.run(2, [&](int, int lane) {
-      cpu_set_t allowed;
-      if (lane == 1 && ::sched_getaffinity(0, sizeof allowed, &allowed) == 0) {
-        is_apart = !CPU_ISSET(static_cast<std::size_t>(before), &allowed);
-      }
-      begun.fetch_add(1);
-      while (begun.load() < 2) std::this_thread::yield();
+  for (int tries = 0; tries < 1000 && rounds < kRounds; ++tries) {
+    ASSERT_EQ(::sched_setaffinity(helper, sizeof all, &all), 0);
+    ASSERT_TRUE(falls_asleep(helper));
+    const int cpu_before = ::sched_getcpu();
+    int cpu_in_piece = -1;
+    run_on_both_lanes(pool, [&](int lane) {
+      if (lane == 0) cpu_in_piece = ::sched_getcpu();
     });
-    if (::sched_getcpu() != before) continue;  // the caller was moved
+    if (cpu_in_piece != cpu_before) continue;  // The kernel moved the caller, so try again.
     ++rounds;
-    if (is_apart) ++apart;
+    cpu_set_t allowed;
+    ASSERT_EQ(::sched_getaffinity(helper, sizeof allowed, &allowed), 0);
+    EXPECT_FALSE(CPU_ISSET(static_cast<std::size_t>(cpu_before), &allowed)) << "round " << rounds;
   }
-  EXPECT_GE(2 * apart, rounds);
+  EXPECT_EQ(rounds, kRounds);
 }
 
 TEST(Pool, TwoCallersShareItWithoutWaitingForEachOther) {
