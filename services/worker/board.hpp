@@ -23,9 +23,10 @@ class BoardWatch {
   [[nodiscard]] std::string problem(const std::string& other, Milliseconds now) const;
 
  private:
-  [[nodiscard]] long number_in(const std::string& file, int base = 10) const;
+  [[nodiscard]] long number_in(const std::string& file) const;
 
   const engine::FileReader read_;
+  const long throttling_millidegrees_;
   std::optional<std::string> voltage_alarm_;  // The file of the Pi's driver.
   Milliseconds next_look_{0};
   Milliseconds under_voltage_until_{0};

@@ -18,6 +18,8 @@ class Board : public ::testing::Test {
   std::string problem_after(Milliseconds time, const std::string& other = "") {
     if (!watch_) {
       watch_.emplace([this](const std::string& path) {
+        // Older kernels log a backtrace when this file is read, and current ones lack it.
+        EXPECT_FALSE(path.ends_with("get_throttled"));
         return files_.contains(path) ? std::optional(files_[path]) : std::nullopt;
       });
     }
@@ -46,13 +48,18 @@ TEST_F(Board, AShortDipInTheVoltageIsReportedForTenMinutes) {
   EXPECT_EQ(problem_after(step_), "");
 }
 
-TEST_F(Board, ItThrottlesFromEightyDegreesOrAtItsSoftLimit) {
+TEST_F(Board, ItThrottlesFromEightyDegrees) {
+  files_["/proc/cpuinfo"] = "Model\t\t: Raspberry Pi 3 Model B Rev 1.2\n";
+  EXPECT_EQ(problem_after(step_), "");
   files_[kHeat] = "80000\n";
   EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
-  files_[kHeat] = "61000\n";
-  std::string& flags = files_["/sys/devices/platform/soc/soc:firmware/get_throttled"] = "80000\n";
-  EXPECT_EQ(problem_after(BoardWatch::kMemory), "") << "the high bits describe the past";
-  flags = "80008\n";
+}
+
+TEST_F(Board, APi3BPlusThrottlesFromSixtyDegrees) {
+  files_["/proc/cpuinfo"] = "Model\t\t: Raspberry Pi 3 Model B Plus Rev 1.3\n";
+  files_[kHeat] = "59500\n";
+  EXPECT_EQ(problem_after(step_), "");
+  files_[kHeat] = "60000\n";
   EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
 }
 
