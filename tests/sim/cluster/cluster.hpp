@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,13 @@ namespace hyps::sim {
 
 // Clusters whose seeds are above this run models with windows and crops.
 inline constexpr std::uint64_t kRegionSeeds = 1'000'000'000;
+
+// The value of an environment variable, such as HYPS_SEED.
+inline std::optional<std::uint64_t> number_from(const char* variable) {
+  const char* text = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe)
+  if (text == nullptr) return std::nullopt;
+  return std::strtoull(text, nullptr, 10);
+}
 
 struct Outcome {
   std::string violation;  // empty: every promise was kept

@@ -4,7 +4,6 @@
 
 #include <gmock/gmock.h>
 
-#include <cstdlib>
 #include <iostream>
 
 namespace hyps::sim {
@@ -15,12 +14,6 @@ constexpr std::uint64_t kSeeds = 2000;
 constexpr std::uint64_t kSeedsPerRegionSeed = 10;
 constexpr std::size_t kShownLines = 40;
 constexpr int kShown = 10;  // failures of a shard in a long run
-
-std::optional<std::uint64_t> number_from(const char* variable) {
-  const char* text = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe)
-  if (text == nullptr) return std::nullopt;
-  return std::strtoull(text, nullptr, 10);
-}
 
 bool keeps_promises(std::uint64_t seed) {
   const Outcome outcome = simulate(seed, false);

@@ -77,6 +77,11 @@ class CameraProcess final : public Process {
   std::shared_ptr<ClientBus> bus_;
 };
 
+// The tests must pass with any seed. HYPS_OVERLOAD_SEEDS tries more of them.
+auto seeds(std::uint64_t count) {
+  return testing::Range(std::uint64_t{1}, 1 + number_from("HYPS_OVERLOAD_SEEDS").value_or(count));
+}
+
 class Overload : public testing::TestWithParam<std::uint64_t> {
  protected:
   explicit Overload(std::size_t plan = 0) {
@@ -146,6 +151,8 @@ TEST_P(Overload, ResultsContinueAndNoWorkIsRepeatedWhileTheHubFallsBehind) {
 }
 
 TEST_P(Overload, OffersKeepTheSurplusAwayFromTheHub) {
+  // The hub supersedes frames that take twice as long as it predicts from the reported times.
+  for (const auto& worker : cluster_.workers) worker->report_true_times();
   CameraProcess cameras(cluster_.world, cluster_.network, true);
   cameras.start();
   run_for(60s);
@@ -157,7 +164,7 @@ TEST_P(Overload, OffersKeepTheSurplusAwayFromTheHub) {
   EXPECT_LT(cluster_.hub->state().lag, 1s);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seed, Overload, testing::Values(1, 2, 22));
+INSTANTIATE_TEST_SUITE_P(Seed, Overload, seeds(3));
 
 class OverloadWithRegions : public Overload {
  protected:
@@ -176,7 +183,7 @@ TEST_P(OverloadWithRegions, OffersGiveTheCamerasEqualShares) {
   EXPECT_LT(cluster_.hub->state().lag, 1s);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seed, OverloadWithRegions, testing::Values(1, 2));
+INSTANTIATE_TEST_SUITE_P(Seed, OverloadWithRegions, seeds(2));
 
 }  // namespace
 }  // namespace hyps::sim

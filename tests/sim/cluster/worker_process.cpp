@@ -256,8 +256,8 @@ void WorkerProcess::add_work(Work work) {
 
 void WorkerProcess::begin_work() {
   const bool quick = std::holds_alternative<worker::Unload>(life_->work.front());
-  const Milliseconds time = quick ? Milliseconds(0) : world_.random_ms(2, 60) * slowness_;
-  later(time, [this] {
+  work_time_ = quick ? Milliseconds(0) : world_.random_ms(2, 60) * slowness_;
+  later(work_time_, [this] {
     const Work done = life_->work.front();
     std::visit([this](const auto& work) { do_work(work); }, done);
     life_->work.pop_front();
@@ -307,6 +307,9 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   for (const auto& input : item.inputs) inputs[input.name] = input.data;
   const auto together = static_cast<std::uint32_t>(batch.items.size());
   worker::Computed done{item.task, {}, 500 + 1000 / together, together};
+  if (reports_true_times_) {
+    done.compute_us = static_cast<std::uint64_t>(work_time_.count()) * 1000 / together;
+  }
   for (std::size_t i = 0; i + 1 < stages.size(); ++i) {
     inputs = sim::compute(*life_->loaded.at(stages[i]).partition, inputs, setup_.arithmetic);
   }

@@ -35,6 +35,8 @@ class WorkerProcess final : public Process {
   WorkerProcess(World& world, Network& network, WorkerSetup setup);
 
   void set_slowness(int factor) { slowness_ = factor; }
+  // By default, it reports about a millisecond per task, however long the task took.
+  void report_true_times() { reports_true_times_ = true; }
   void wipe_cache() { cache_.clear(); }
   // What its link and neighbours leave it from now on: told, as the shell does.
   void set_condition(const protocol::Condition& condition);
@@ -95,6 +97,8 @@ class WorkerProcess final : public Process {
   Liar liar_;
   FileCache cache_;  // survives the process
   int slowness_ = 1;
+  bool reports_true_times_ = false;
+  Milliseconds work_time_{0};  // Of the work in progress.
   protocol::Condition condition_;
   std::shared_ptr<Life> life_;
 };
