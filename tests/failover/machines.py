@@ -140,9 +140,12 @@ class Machine:
 
     def slow_syncs(self, milliseconds):
         """Delays the syncs of the hub and of etcd until the process `strace` is stopped."""
+        pids = self.pids("hub")
         self.spawn("strace", "strace", "-f", "-o", "/dev/null", "-e", "trace=fsync,fdatasync", "-e",
                    f"inject=fsync,fdatasync:delay_enter={milliseconds}ms",
-                   *(f"--attach={pid}" for pid in self.pids("hub")))
+                   *(f"--attach={pid}" for pid in pids))
+        wait_until(lambda: all("TracerPid:\t0\n" not in Path(f"/proc/{pid}/status").read_text()
+                               for pid in pids), "strace to attach")
 
     def pids(self, name):
         listed = subprocess.run(["pgrep", "--session", str(self.processes[name].pid)],

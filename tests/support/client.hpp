@@ -53,6 +53,12 @@ class Client {
   void listen(int ms) {
     pump([] { return false; }, ms);
   }
+  // Listens, and then waits for a reply of the hub, which arrives after all that it sent earlier.
+  // Call this before checking that the hub has not sent something.
+  [[nodiscard]] bool listen_and_catch_up(int ms) {
+    listen(ms);
+    return query("status").is_object();
+  }
   bool pump(const std::function<bool()>& until, int timeout_ms);
 
   [[nodiscard]] std::set<std::string> unanswered() const;

@@ -24,7 +24,10 @@ class Machine : public Scenario {
   void jump(const std::string& name) {
     for (const int shift_s : {kDay_s, 0, -kDay_s, 0}) {
       set_fault(name, "clock", shift_s);
+      const std::string first = "job" + std::to_string(labels_.size());
       ask_for(1000);
+      // At least one job must run entirely with this clock.
+      ASSERT_TRUE(client_.pump([&] { return client_.answers().contains(first); }, 90'000));
     }
     expect_all_answered();
     expect_still_answering();
@@ -73,6 +76,9 @@ TEST_F(Machine, DiskOfTheHubFailsToSync) {
   client_.listen(20);
   set_fault("hub", "fsync", EIO);
   ask_for(2000);
+  ASSERT_TRUE(client_.wait_query("status", "", [](const json& status) {
+    return !status.value("accepting", true);
+  })) << "the hub has not noticed the fault";
   set_fault("hub", "fsync", 0);
   expect_takes_jobs_again();
   ask_refused_again();

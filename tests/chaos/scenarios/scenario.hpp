@@ -19,10 +19,9 @@ class Scenario : public ShapesCluster {
       client_.ask("shapes", job, picture.bytes);
     }
   }
-  // Jobs keep coming for so long.
+  // Sends one job per 100 ms. A slow machine takes longer, and sends as many jobs.
   void ask_for(int ms) {
-    const auto end = Clock::now() + std::chrono::milliseconds(ms);
-    while (Clock::now() < end) {
+    for (int elapsed_ms = 0; elapsed_ms < ms; elapsed_ms += 100) {
       ask_many(1);
       client_.listen(100);
     }
@@ -56,7 +55,7 @@ class Scenario : public ShapesCluster {
     ASSERT_TRUE(client_.wait_answered(90'000))
         << *client_.unanswered().begin() << " has no answer; hub:\n"
         << cluster_.log("hub");
-    client_.listen(1200);  // what is announced again
+    ASSERT_TRUE(client_.listen_and_catch_up(1200));  // Results may be published again.
     for (const auto& [job, label] : labels_) {
       const auto& answers = client_.answers().at(job);
       const json& first = answers.front().body;

@@ -9,7 +9,8 @@
 namespace hyps::test {
 namespace {
 
-constexpr int kJobEvery_ms = 100;
+constexpr int kJobsPerKill = 10;
+constexpr std::chrono::milliseconds kJobPeriod{100};
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   const char* given = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe)
@@ -76,20 +77,21 @@ TEST_F(Soak, NothingIsLostDoubledOrWrong) {
   std::printf("HYPS_SEED=%llu\n", static_cast<unsigned long long>(seed_));
   start_and_deploy();
   const auto seconds = number_from("HYPS_SOAK_SECONDS", 120);
-  const auto begin = Clock::now();
-  auto next_kill = begin;
-  while (Clock::now() - begin < std::chrono::seconds(seconds)) {
-    ask();
-    client_.listen(kJobEvery_ms);
-    if (Clock::now() < next_kill) continue;
-    next_kill = Clock::now() + std::chrono::seconds(1);
+  // Kills and jobs are counted, so a slow machine takes longer instead of testing less.
+  for (std::uint64_t second = 0; second < seconds; ++second) {
+    const auto begin = Clock::now();
     kill_somebody();
+    for (int job = 1; job <= kJobsPerKill; ++job) {
+      ask();
+      const auto left_ms = (begin + job * kJobPeriod - Clock::now()) / std::chrono::milliseconds(1);
+      client_.listen(std::max(1, static_cast<int>(left_ms)));
+    }
   }
   revive();
   EXPECT_TRUE(client_.wait_answered(120'000))
       << client_.unanswered().size() << " jobs have no answer; hub:\n"
       << cluster_.log("hub");
-  client_.listen(1500);
+  EXPECT_TRUE(client_.listen_and_catch_up(1500));
   compare();
 }
 

@@ -104,10 +104,11 @@ TEST_P(PulseContract, none_is_heard_after_it_is_gone) {
   ASSERT_TRUE(send_until_heard(*sender, heard, "1"));
   listener.reset();
   const std::size_t before = heard.messages.size();
-  for (int i = 0; i < 10; ++i) {
-    (void)sender->send("a/1/beat", Blob::copy_of(std::string_view("2")));
-  }
-  std::this_thread::sleep_for(50ms);
+  Heard later;
+  const auto next_listener = make("n");
+  next_listener->start("a/+/beat", later.handler());
+  ASSERT_TRUE(send_until_heard(*sender, later, "2"));
+  ASSERT_TRUE(send_until_heard(*sender, later, "3"));  // Every subscriber has had "2" by now.
   EXPECT_EQ(heard.messages.size(), before);
 }
 

@@ -73,7 +73,7 @@ TEST_F(Backup, IsMadeUnderLoadAndDisturbsNothing) {
   for (const auto& [job, label] : labels_) EXPECT_EQ(label_of(job), label) << job;
   start_from(backups() / "load" / "2");
   ASSERT_TRUE(client_.wait_workers_online(2));
-  client_.listen(1500);  // what it had not announced then
+  ASSERT_TRUE(client_.listen_and_catch_up(1500));  // The backup may hold unpublished results.
   for (const auto& [job, answers] : client_.answers()) {
     for (const Answer& answer : answers) {
       EXPECT_EQ(answer.body.value("state", ""), "done") << answer.text;

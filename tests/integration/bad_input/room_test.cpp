@@ -25,7 +25,11 @@ TEST_F(SmallWorkers, APlanThatFitsNoWorkerWaitsForOneThatIsLargeEnough) {
   EXPECT_THAT(waiting.value("problem", ""), testing::HasSubstr("h01.0")) << "what does not fit";
   EXPECT_THAT(waiting.value("problem", ""), testing::HasSubstr("1.0 MB")) << "what there is";
   for (const Picture& picture : pictures_) client_.ask("shapes", picture.file, picture.bytes);
-  client_.listen(500);
+  ASSERT_TRUE(client_.wait_query("status", "", [&](const json& status) {
+    return status.value("jobs_waiting", 0) + status.value("jobs_running", 0) ==
+           std::ssize(pictures_);
+  }));
+  ASSERT_TRUE(client_.listen_and_catch_up(500));
   EXPECT_EQ(client_.unanswered().size(), pictures_.size());
   EXPECT_EQ(client_.query("status").at("jobs_done"), 0);
 

@@ -33,7 +33,7 @@ class Kill : public testing::Test {
   }
 
   void TearDown() override {
-    client_.listen(1500);  // announcements of old answers, if there are any
+    EXPECT_TRUE(client_.listen_and_catch_up(1500));  // Results may be published again.
     for (const auto& [job, expected] : asked_) check_answers(client_, job, expected);
     EXPECT_EQ(figures_.jobs, kRounds * kJobsPerRound);
     EXPECT_GT(caught_, 0) << "no kill came while jobs were under way";

@@ -1,5 +1,5 @@
-// A camera that takes three pictures for each that the cluster computes. HYPS_CAMERA_SECONDS=120:
-// for so long.
+// A camera that takes three pictures for each that the cluster computes. HYPS_CAMERA_ROUNDS
+// sets how often it does so.
 #include <cstdlib>
 
 #include "tests/support/shapes_cluster.hpp"
@@ -11,9 +11,9 @@ class Camera : public ShapesCluster {
  protected:
   Camera() : ShapesCluster(workers(1, "32M")) {}
 
-  static std::chrono::seconds time() {
-    const char* given = std::getenv("HYPS_CAMERA_SECONDS");  // NOLINT(concurrency-mt-unsafe)
-    return std::chrono::seconds(given == nullptr ? 3 : std::atoi(given));
+  static std::size_t rounds() {
+    const char* given = std::getenv("HYPS_CAMERA_ROUNDS");  // NOLINT(concurrency-mt-unsafe)
+    return given == nullptr ? 100 : std::stoul(given);
   }
   // A network that takes longer for a picture than the picture for its way.
   void deploy_slow_model() {
@@ -43,8 +43,7 @@ TEST_F(Camera, IsAnsweredEveryPictureAndTheLastOneIsComputed) {
   ASSERT_TRUE(client_.wait_workers_online(1));
   deploy_slow_model();
   std::string last;
-  const auto end = Clock::now() + time();
-  for (std::size_t computed = 1; Clock::now() < end; ++computed) {
+  for (std::size_t computed = 1; computed <= rounds(); ++computed) {
     for (int i = 0; i < 3; ++i) last = take_picture();
     ASSERT_TRUE(client_.pump([&] { return count("done") >= computed; }, 60'000))
         << cluster_.log("hub");

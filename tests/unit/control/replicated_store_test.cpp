@@ -70,6 +70,27 @@ class Replicated : public testing::Test {
     ASSERT_TRUE(store.sync());
   }
 
+  // Checks that a sync stays blocked although `copied` has stored the image, until `needed` is up.
+  static void expect_sync_to_wait(ReplicatedStore& store, const UnpluggableReplica& copied,
+                                  UnpluggableReplica& needed) {
+    ASSERT_TRUE(store.write(put("image/1", "pixels")));
+    std::atomic<bool> has_begun = false;
+    auto synced = std::async(std::launch::async, [&] {
+      has_begun = true;
+      return store.sync();
+    });
+    const auto is_under_way = [&] {
+      return has_begun && std::ranges::any_of(contents_of(*copied.disk), [](const auto& record) {
+               return record.second == "pixels";
+             });
+    };
+    for (int i = 0; i < 3000 && !is_under_way(); ++i) std::this_thread::sleep_for(Milliseconds(10));
+    EXPECT_TRUE(is_under_way());
+    EXPECT_EQ(synced.wait_for(Milliseconds(100)), std::future_status::timeout);
+    needed.is_up = true;
+    EXPECT_TRUE(synced.get());
+  }
+
   const Contents replicated_{{"job", "small"},
                              {"marker", ""},
                              {"plan", std::string(kMaxLedgerValueBytes + 1, 'p')},
@@ -114,9 +135,13 @@ TEST_F(Replicated, AFollowersCorruptOrMissingCopyIsRewrittenWithoutARead) {
   const Contents intact = contents_of(*nodes_[1]->disk);
   store::Batch damage = put("f/model/0", "rotten");
   damage.delete_prefixes = {"b/plan/"};
+  // The scrubber may repair the damage at once, so its effect is checked on a copy.
+  const auto copy = store::make_memory_store();
+  for (const auto& [key, value] : intact) ASSERT_TRUE(copy->write(put(key, value)));
+  ASSERT_TRUE(copy->write(damage));
+  ASSERT_EQ(contents_of(*copy).size(), intact.size() - 1);
   ASSERT_TRUE(nodes_[1]->disk->write(damage));
   const auto is_repaired = [&] { return contents_of(*nodes_[1]->disk) == intact; };
-  ASSERT_FALSE(is_repaired());
   for (int i = 0; i < 2000 && !is_repaired(); ++i) std::this_thread::sleep_for(Milliseconds(10));
   EXPECT_TRUE(is_repaired());
 }
@@ -132,22 +157,12 @@ TEST_F(Replicated, AnIdleLeaderEndsItsTermOnceALaterOneWritesToItsNode) {
 
 TEST_F(Replicated, ASyncWaitsForASecondCopy) {
   nodes_[1]->is_up = nodes_[2]->is_up = false;
-  const auto store = lead(0);
-  ASSERT_TRUE(store->write(put("image/1", "pixels")));
-  auto synced = std::async([&] { return store->sync(); });
-  EXPECT_EQ(synced.wait_for(Milliseconds(100)), std::future_status::timeout);
-  nodes_[2]->is_up = true;
-  EXPECT_TRUE(synced.get());
+  expect_sync_to_wait(*lead(0), *nodes_[0], *nodes_[2]);
 }
 
 TEST_F(Replicated, ASingleCopyIsTheLeadersOwn) {
   nodes_[0]->is_up = false;
-  const auto store = lead(0, 1);
-  ASSERT_TRUE(store->write(put("image/1", "pixels")));
-  auto synced = std::async([&] { return store->sync(); });
-  EXPECT_EQ(synced.wait_for(Milliseconds(100)), std::future_status::timeout);
-  nodes_[0]->is_up = true;
-  EXPECT_TRUE(synced.get());
+  expect_sync_to_wait(*lead(0, 1), *nodes_[1], *nodes_[0]);
 }
 
 TEST_F(Replicated, NodesCatchUpDespiteALostValueAndReportTheirSpace) {
