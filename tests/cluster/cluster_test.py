@@ -3,10 +3,12 @@
 import json
 import os
 import re
+import shlex
 import subprocess
 import tempfile
 import time
 import unittest
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +17,7 @@ import paho.mqtt.client as mqtt
 from pis import MEMORY_KB, ROOT, Pis, cluster_sh, make_system, output_of, run, wait_until
 from history import Recorder
 from machines import OBSERVER, isolate
+from terminal import run_in_terminal
 
 OLD_IMAGE = os.environ.get("HYPS_OLD_IMAGE")
 ASSETS = os.environ.get("HYPS_ASSETS")
@@ -110,7 +113,7 @@ class Cluster(unittest.TestCase):
         for text in "pi2 runs a 32-bit", "pi3 has only 1 MB", "pi4 has the same host name as pi1":
             self.assertIn(text, report)
         (self.pis[0].root / "etc/sudoers.d/pi").write_text("pi ALL=(ALL) ALL\n")
-        self.assertRegex(cluster_sh("up", "pi1", code=1), "pi1 cannot run .* --ask-become-pass")
+        self.assertRegex(cluster_sh("up", "pi1", code=1), "(?s)password on pi1.*--ask-become-pass")
         for pi in self.pis:
             self.assertFalse((pi.root / "opt/hyps").exists())
             self.assertFalse((pi.root / "usr/bin/docker").exists())
@@ -274,6 +277,96 @@ class Cluster(unittest.TestCase):
         cluster_sh("down", "--delete-data", *FOUR)
         for pi in self.pis:
             self.assertFalse(list(pi.root.glob("*/hyps")) + list(pi.root.glob("var/lib/hyps")))
+
+
+class Home(unittest.TestCase):
+    """pi1 has the defaults of Raspberry Pi OS and DietPi. pi2 is the rest of a home network."""
+    PASSWORD = " it's {{ $ecret }} \\ü"
+
+    def setUp(self):
+        self.pi, self.home = self.enterContext(Pis(Path(os.environ["HYPS_SYSTEM"]), 2))
+        self.pi.install("avahi-daemon libnss-mdns")
+        self.pi.ssh("sudo systemctl start avahi-daemon && "
+                    "sudo ln -sf /usr/share/zoneinfo/Asia/Tokyo /etc/localtime")
+        self.pi.write("etc/docker/daemon.json", '{"log-driver": "journald"}')
+        self.pi.write("etc/sudoers.d/pi", "Defaults timestamp_type=global\npi ALL=(ALL) ALL\n")
+        subprocess.run(["chroot", self.pi.root, "chpasswd"], input=f"pi:{self.PASSWORD}".encode(),
+                       check=True)
+        self.pi.write("etc/hyps/mosquitto.d/home.conf", "".join(
+            f"connection {name}\naddress {host}\nrestart_timeout 2\ntopic {name} out\n"
+            f"notification_topic bridge/{name}\n"
+            for name, host in (("mdns", "pi2.local"), ("dns", "home.example"))))
+
+        self.home.write("etc/mosquitto/conf.d/open.conf", "listener 1883\nallow_anonymous true\n")
+        run("ffmpeg", "-v", "error", "-ss", 3, "-i", ROOT / "models/traffic.mp4", "-frames:v", 1,
+            self.home.root / "srv/street.jpg")
+        self.home.install("avahi-daemon dnsmasq-base mosquitto")
+        self.home.ssh(
+            "sudo systemctl start avahi-daemon mosquitto && "
+            "sudo systemd-run --quiet python3 -m http.server --directory /srv 80 && "
+            f"sudo dnsmasq --no-resolv --host-record=home.example,{self.home.address}")
+
+    def sudo(self, command):
+        return self.pi.ssh(f"printf '%s\\n' {shlex.quote(self.PASSWORD)} | sudo -Sp '' {command}")
+
+    def cluster_sh(self, *words, password=PASSWORD, code=0):
+        done = run_in_terminal([ROOT / "deploy/cluster.sh", *words], password)
+        self.assertEqual(done.returncode, code, done.stdout)
+        self.assertEqual(len(re.findall(r"(?im)^[^:\n]*password[^:\n]*: \r$", done.stdout)), 1)
+        self.assertNotIn("ecret", done.stdout)
+        return done.stdout
+
+    def wait_for_bridge(self, name):
+        state = f"mosquitto_sub -h pi2 -t bridge/{name} -C 1 -W 2 2>/dev/null || :"
+        wait_until(lambda: shell(f"sleep 1; {state}") == "1\n", f"the bridge {name}")
+
+    def use_dns_server(self, address):
+        """Replaces the file, as NetworkManager does."""
+        self.pi.write("etc/resolv.new", f"nameserver {address}\n")
+        (self.pi.root / "etc/resolv.new").replace(self.pi.root / "etc/resolv.conf")
+
+    def assert_is_tokyo_time(self, text):
+        shown = datetime.fromisoformat(re.search(r"[\d-]{10}.[\d:]{8}", text)[0] + "+09:00")
+        self.assertLess(abs(datetime.now(timezone.utc) - shown), timedelta(minutes=20))
+
+    def test_password_logs_names_time_zone_and_usb_camera(self):
+        pi = self.pi
+        self.sudo("true")  # The cached password must not hide a wrong one.
+        self.assertIn("refused the password on pi1",
+                      self.cluster_sh("up", "pi1", password="wrong", code=1))
+        self.assertFalse((pi.root / "opt/hyps").exists())
+        self.use_dns_server(pi.address)  # No server runs there.
+        self.cluster_sh("up", "pi1")
+        pi.cut_power()
+        pi.boot()
+        self.assertEqual(pi.ssh("docker info --format {{.LoggingDriver}}"), "journald\n")
+        self.wait_for_bridge("mdns")
+        self.assertIn("pi1 runs: ", self.cluster_sh("status", "pi1", "--", "--ask-become-pass"))
+
+        self.sudo("systemctl restart avahi-daemon")
+        pi.ssh("hyps --broker pi1.local deploy /usr/local/share/hyps/models/traffic.onnx "
+               "--keep newest")
+        pi.ssh("hyps camera add street http://pi2.local/street.jpg --model traffic --fps 2")
+        wait_until(lambda: "enter" in pi.ssh("hyps get events"), "an event")
+        self.assert_is_tokyo_time(pi.ssh("hyps get events"))
+        self.assert_is_tokyo_time(pi.ssh("docker logs --tail 1 hyps-hub 2>&1"))
+
+        self.use_dns_server(self.home.address)
+        self.wait_for_bridge("dns")
+        pi.ssh("hyps camera add street http://home.example/street.jpg --model traffic --fps 2")
+
+        # This is the device /dev/zero, so a gateway that may open it finds no video.
+        recipe, = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/containers.md").read_text(), re.S)
+        pi.write("opt/hyps/compose.override.yaml", recipe)
+        device = re.search(r"/dev/v4l/[^:]*", recipe)[0]
+        self.sudo(f"sh -ec 'mkdir -p /dev/v4l/by-id; mknod -m 660 /dev/video7 c 1 5; "
+                  f"chgrp video /dev/video7; ln -s /dev/video7 {device}'")
+        self.cluster_sh("up", "pi1", "--", "-K")
+        self.assertIn("no usable video", pi.ssh(
+            "hyps camera add usb /dev/video0 --model traffic --size 640 --on pi1 2>&1 || :"))
+
+        self.cluster_sh("down", "--delete-data", "pi1")
+        self.assertFalse(pi.ssh("docker ps -aq; systemctl list-unit-files -q 'hyps-*' || :"))
 
 
 def main():

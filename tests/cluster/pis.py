@@ -23,11 +23,12 @@ def make_system(folder, package):
     """A system with SSH. apt finds Docker and the package's dependencies without a network."""
     wanted = ("docker.io, docker-cli, docker-compose, docker-registry, apparmor, curl, ffmpeg, "
               "ca-certificates, etcd-server, mosquitto-clients, "
+              "avahi-daemon, libnss-mdns, dnsmasq-base, "
               + output_of("dpkg-deb", "-f", package, "Depends"))
     download = ("apt-get update -qq && apt-get satisfy -qq --download-only "
                 f"--no-install-recommends '{wanted.strip()}' >/dev/null")
     run("mmdebstrap", "--quiet", "--variant=apt",
-        "--include=systemd-sysv,dbus,openssh-server,sudo,python3,iproute2,hostname",
+        "--include=systemd-sysv,dbus,openssh-server,sudo,python3,iproute2,hostname,tzdata",
         f'--customize-hook=chroot "$1" sh -c "{download}"',
         '--customize-hook=cd "$1" && mkdir srv/debs && mv var/cache/apt/archives/*.deb srv/debs',
         "trixie", folder)
@@ -84,6 +85,10 @@ class Pi:
     def ssh(self, command):
         return output_of("ssh", self.name, command)
 
+    def install(self, packages):
+        self.ssh("sudo apt-get update -qq && sudo DEBIAN_FRONTEND=noninteractive "
+                 f"apt-get install -qq --no-install-recommends {packages}")
+
     def plug(self, is_connected):
         port = ["master", "switch"] if is_connected else ["nomaster"]
         run("ip", "link", "set", self.name, *port)
@@ -109,7 +114,8 @@ class Pi:
                 ["sh", "-ec", enter + 'exec "$@"', "sh", "systemd-nspawn", "--boot",
                  "--register=no", "--keep-unit", "--resolv-conf=off", "--link-journal=no",
                  f"--network-namespace-path=/run/netns/{self.name}", f"--directory={self.root}",
-                 "--capability=CAP_NET_ADMIN", "--system-call-filter=@keyring bpf"],
+                 "--timezone=off", "--capability=CAP_NET_ADMIN",
+                 "--system-call-filter=@keyring bpf"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self._wait_for("test /proc/meminfo -ef /etc/meminfo")
 

@@ -20,13 +20,12 @@ source "$root/tests/e2e/engine.sh"
 trap 'stop_engine; rm -rf --one-file-system "$work"' EXIT
 
 [[ $EUID == 0 ]] || skip "the test machines need root"
-start_engine
-release=trixie make_base_image
 IMAGE=yes "$root/deploy/package.sh" "$(dpkg --print-architecture)" 13
 
 for programs in "$root"/../*/released/793784c/bin; do
   "$programs/hyps" --version >/dev/null 2>&1 || continue
   say "building an image of release 0.3.0"
+  start_engine
   make_base_image
   ETCD=yes build_image hyps-0.3.0 prebuilt "$programs"
   export HYPS_OLD_IMAGE=$work/hyps-0.3.0.tar
