@@ -15,8 +15,7 @@ if [[ ${1:-} == --check ]]; then
 fi
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
-export CMAKE_CXX_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$copy CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 \
-  CCACHE_SLOPPINESS=pch_defines,time_macros  # as in tests/run.sh
+export CMAKE_CXX_COMPILER_LAUNCHER=$copy/deploy/ccache.sh
 
 (cd "$root" && git ls-files -z | tar --null --files-from=- -c) | tar -x -C "$copy"
 cd "$copy"
