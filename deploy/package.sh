@@ -1,79 +1,80 @@
 #!/usr/bin/env bash
-# Makes the Debian package of hyps on any PC with Debian or Ubuntu, in a root of the release it is for, so that
-# compiler and libraries are that release's; with a container engine also the image hyps:ARCH, with
-# ffmpeg and etcd, and its archive for `docker load`.
+# Builds the Debian package of hyps, and the image hyps:ARCH with ffmpeg and etcd as an archive for `docker load`.
+# The PC needs Linux on x86-64 or arm64 and Python 3.9, but no root, container engine or emulator.
 #
 #   deploy/package.sh [arm64|amd64] [12|13]     by default for a Raspberry Pi (arm64) with Debian 12
-#   IMAGE=no …                                  only the package
-#   IMAGE=yes …                                 installs a container engine if there is none
-#
-# The first time takes minutes for the root (deploy/cross/root.sh) and for compiling. Asks sudo for root's
-# rights, which working in a root needs.
+#   IMAGE=yes …                                 builds the image too; this is the default if Docker runs here
+#   IMAGE=no …                                  builds only the package
+#   deploy/package.sh --check                   only says why this PC cannot build
 set -euo pipefail
 cd "$(dirname "$0")/.."
+export PYTHONDONTWRITEBYTECODE=1
 
+say() { echo "package.sh: $*"; }
 fail() {
-  echo "package.sh: $*" >&2
+  say "$*" >&2
   exit 1
 }
 
+# macOS gets this far with bash 3.2.
+case "$(uname -s) $(uname -m)" in
+  'Linux x86_64' | 'Linux aarch64') ;;
+  *) fail "building needs Linux on x86-64 or arm64, and this is $(uname -s) on $(uname -m). Run" \
+    "'IMAGE=yes deploy/package.sh arm64 13' on such a machine or in a virtual one, and pass its archive to" \
+    "'deploy/cluster.sh up --image FILE'" ;;
+esac
+python3 -c 'import lzma, ssl, sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null ||
+  fail "building needs Python 3.9 or later with lzma and ssl; install your system's package python3"
+[[ ${1:-} != --check ]] || exit 0
+
 target=${1:-arm64}
 release=${2:-12}
-mkdir -p build # It must belong to the caller.
-if [[ $(id -u) != 0 ]]; then
-  command -v sudo >/dev/null || fail "working in a root needs root's rights: run this as root, or install sudo"
-  exec sudo --preserve-env=IMAGE,CCACHE_DIR "$0" "$@"
-fi
-tools=()
-command -v mmdebstrap >/dev/null || tools+=(mmdebstrap)
-[[ -e /usr/share/keyrings/debian-archive-keyring.gpg ]] || tools+=(debian-archive-keyring)
-if [[ ${IMAGE:-} == yes ]]; then
-  command -v docker >/dev/null || tools+=(docker.io)
-  # The packages of another architecture are installed under qemu-user.
-  [[ $target == "$(dpkg --print-architecture)" || -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ]] ||
-    tools+=(qemu-user-static binfmt-support)
-fi
-if ((${#tools[@]})); then
-  echo "package.sh: installing ${tools[*]}"
-  apt-get update --quiet=2
-  apt-get install --yes --quiet=2 "${tools[@]}" >/dev/null
-fi
-[[ ${IMAGE:-} != yes ]] || docker info >/dev/null || fail "the image needs a running Docker engine"
-root=build/root-$target-$release
+root=build/sysroot-$target-$release
 build=build/package-$target-$release
-deploy/cross/root.sh "$target" "$release"
-mkdir -p "$build"
+staged=$build/image
+inside() { deploy/cross/inside.sh "$root" "$target" "$1"; }
+has_engine() { docker info >/dev/null 2>&1; }
+image=${IMAGE:-$(has_engine && echo yes || echo no)}
+steps=$([[ $image == no ]] && echo 3 || echo 5) step=0
+begin() { say "step $((++step)) of $steps, after $((SECONDS / 60)) min: $*"; }
 
-cross=
-[[ $target == "$(dpkg --print-architecture)" ]] || cross=-DCMAKE_TOOLCHAIN_FILE=deploy/cross/$target.cmake
-echo "package.sh: compiling for Debian $release on $target"
-deploy/cross/inside.sh "$root" "$target" "
-  cmake --preset release -B $build -DHYPS_TESTS=OFF -DHYPS_BENCH=OFF -DHYPS_PACKAGE=$release \
-    -DCMAKE_INSTALL_PREFIX=/usr $cross >$build/configure.log || { cat $build/configure.log; exit 1; }
-  cmake --build $build --parallel $(nproc)
-  cd $build
-  rm -f hyps_*.deb
-  cpack >cpack.log || { cat cpack.log; exit 1; }"
+mkdir -p build
+needed_mb=$([[ -e $root ]] && echo 1500 || echo 3000)
+free_mb=$(df -Pm build | awk 'END { print $4 }')
+((free_mb >= needed_mb)) || fail "building needs $needed_mb MB of disk space, and $PWD/build has $free_mb MB"
+trap 'rm -rf "$staged"' EXIT
+
+# deploy/README.md has the measurement behind this estimate.
+say "the first build takes about $((2 + 18 / $(nproc))) to $((4 + 36 / $(nproc))) minutes on $(nproc) cores, plus downloads"
+
+# Everything that needs the network or can fail on this PC comes before the compilation.
+begin "getting the compiler and the libraries of Debian $release"
+deploy/cross/root.sh "$target" "$release"
+mkdir -p "$build" "$staged"
+inside "cmake --preset release -B $build --fresh -DHYPS_TESTS=OFF -DHYPS_BENCH=OFF -DHYPS_PACKAGE=$release \
+  -DCMAKE_INSTALL_PREFIX=/usr >$build/configure.log 2>&1 || { cat $build/configure.log; exit 1; }"
+if [[ $image != no ]]; then
+  begin "getting the image's packages"
+  mapfile -t packages < <(HYPS_OS_RELEASE=$root/etc/os-release deploy/install.sh list run)
+  PATH=$PWD/$root/tools/usr/bin:$PATH deploy/cross/image.py system "$release" "$target" "$staged" "${packages[@]}" \
+    etcd-server ffmpeg libnss-mdns
+fi
+
+begin "compiling for $target"
+inside "cmake --build $build --parallel $(nproc)"
+
+begin "packing the package"
+inside "cd $build; rm -f hyps_*.deb; cpack >cpack.log 2>&1 || { cat cpack.log; exit 1; }"
 package=$(ls "$build"/hyps_*.deb)
 mv "$package" build/
 package=build/${package##*/}
 
-if [[ ${IMAGE:-} != no ]] && command -v docker >/dev/null && docker info >/dev/null 2>&1; then
-  echo "package.sh: making the image hyps:$target"
-  suite=$([[ $release == 12 ]] && echo bookworm || echo trixie)
-  # Docker's classic builder takes a local image of this name, whatever its architecture.
-  base=debian
-  [[ -z $cross ]] || base=${target/arm64/arm64v8}/debian
-  docker build --platform "linux/$target" --network host --build-arg "BASE=$base" --build-arg "DEBIAN=$suite" \
-    --build-arg FFMPEG=yes --build-arg ETCD=yes -f docker/Dockerfile --target runtime -t "hyps-runtime:$target" .
-  [[ $(docker image inspect --format '{{.Architecture}}' "hyps-runtime:$target") == "$target" ]] ||
-    fail "the local image $base:$suite-slim is not for $target; remove it with 'docker rmi', and try again"
-  docker build --platform "linux/$target" -f docker/Dockerfile.prebuilt \
-    --build-arg "RUNTIME=hyps-runtime:$target" -t "hyps:$target" "$build/bin"
+if [[ $image != no ]]; then
+  begin "packing the image"
   archive=${package%.deb}.image.tar.gz
-  docker save "hyps:$target" | gzip --no-name >"$archive.part"
-  mv "$archive.part" "$archive"
-  echo "package.sh: made $archive"
+  inside "dpkg-deb --extract $package $staged"
+  deploy/cross/image.py archive "$target" "$staged" "$archive"
+  if has_engine; then docker load --quiet --input "$archive"; fi
+  say "made $archive"
 fi
-[[ -z ${SUDO_UID:-} ]] || chown -R "$SUDO_UID:${SUDO_GID:-0}" "$build" "${package%.deb}".*
-echo "package.sh: made $package; on a machine: sudo apt install ./${package##*/}"
+say "made $package; on a machine: sudo apt install ./${package##*/}"

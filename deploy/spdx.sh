@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints what hyps is made of, as SPDX 2.3: Debian's packages that it is linked with, compiled with or runs beside, and what
-# the page for browsers contains. Versions and licences are those of this machine's packages.
+# the page for browsers contains. Versions and licences are those of this machine's packages, or of those in DPKG_ROOT.
 #
 #   deploy/spdx.sh VERSION >hyps.spdx
 set -euo pipefail
@@ -12,7 +12,7 @@ known='Apache-2.0 BSD-1-Clause BSD-2-Clause BSD-3-Clause BSL-1.0 CC0-1.0 EPL-2.0
   GPL-2.0-only GPL-2.0-or-later GPL-3.0-only GPL-3.0-or-later LGPL-2.1-only LGPL-2.1-or-later LGPL-3.0-only LGPL-3.0-or-later'
 declare -A references=()
 license_of() { # PACKAGE: in $license
-  local file=/usr/share/doc/$1/copyright text word name out=
+  local file=${DPKG_ROOT:-}/usr/share/doc/$1/copyright text word name out=
   license=NOASSERTION
   [[ -r $file ]] || return 0
   text=$(awk '/^Files: *\*/ { all = 1 } /^License:/ && !first { first = $0 } all && /^License:/ { found = $0; exit }

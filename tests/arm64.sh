@@ -11,13 +11,13 @@ programs=("$@")
 ((${#programs[@]} > 0)) || programs=(unit_engine unit_cnn unit_image unit_protocol)
 
 # arch-test: a test that starts its own program again needs a kernel that knows the emulator.
-command -v aarch64-linux-gnu-g++ >/dev/null && arch-test arm64 >/dev/null 2>&1 || {
-  echo "arm64.sh: sudo apt install g++-aarch64-linux-gnu qemu-user-static binfmt-support arch-test" >&2
+arch-test arm64 >/dev/null 2>&1 || {
+  echo "arm64.sh: sudo apt install qemu-user-static binfmt-support arch-test" >&2
   exit 1
 }
 if [[ -z ${HYPS_ROOT:-} ]]; then
   deploy/cross/root.sh
-  export HYPS_ROOT=$PWD/build/root-arm64-12
+  export HYPS_ROOT=$PWD/build/sysroot-arm64-12
 fi
 cmake --preset arm64 >/dev/null
 cmake --build build/arm64 --target "${programs[@]}" hyps-worker

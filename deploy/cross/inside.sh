@@ -1,19 +1,13 @@
 #!/usr/bin/env bash
-# Runs a shell command in a root that root.sh has made, with the checkout as /src and with ccache.
-# It needs root's rights. Its mounts end with it.
+# Runs a shell command in the checkout, with the tools of a sysroot from root.sh. CMake then compiles for that
+# sysroot, and none of this PC's compiler settings apply.
 #
 #   deploy/cross/inside.sh ROOT ARCHITECTURE COMMAND
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-cache=${CCACHE_DIR:-${HOME:-/root}/.cache/ccache}
-mkdir -p "$cache"
-# shellcheck disable=SC2016 # expanded by the inner shell
-exec unshare --mount --fork --pid --kill-child bash -euc '
-  mkdir -p "$1/src" "$1/ccache"
-  mount --bind . "$1/src"
-  mount --bind "$2" "$1/ccache"
-  mount -t proc proc "$1/proc"
-  exec chroot "$1" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp LC_ALL=C.UTF-8 CCACHE_DIR=/ccache \
-    CCACHE_BASEDIR=/src CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros \
-    CMAKE_CXX_COMPILER_LAUNCHER=ccache HYPS_ROOT=/ DEB_HOST_ARCH="$3" bash -euc "cd /src; $4"
-' inside "$1" "$cache" "$2" "$3"
+root=$(cd "$1" && pwd)
+exec env -i PATH="$root/tools/usr/bin:$PATH" LC_ALL=C TERM="${TERM:-dumb}" TMPDIR="${TMPDIR:-/tmp}" \
+  HYPS_ROOT="$root" HYPS_OS_RELEASE="$root/etc/os-release" DPKG_ROOT="$root" DEB_HOST_ARCH="$2" \
+  CMAKE_TOOLCHAIN_FILE="$PWD/deploy/cross/$2.cmake" CMAKE_CXX_COMPILER_LAUNCHER="$PWD/deploy/ccache.sh" \
+  CCACHE_DIR="${CCACHE_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/ccache}" \
+  CCACHE_COMPILERCHECK="string:$(sha256sum <"$root/tools/var/lib/dpkg/status")" bash -euc "$3"

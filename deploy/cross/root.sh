@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Makes a root that compiles for another machine: Debian's compilers for this one, its libraries and
-# headers for the other one. Takes some minutes and 1 GB; does nothing if the root is there.
+# Unpacks a sysroot with Debian's libraries and headers for the target. Its folder `tools` gets the same release's
+# compiler and build tools for this PC. It needs no root, and does nothing if both are there.
 #
-#   deploy/cross/root.sh [arm64|amd64] [12|13] [FOLDER]     by default arm64, 12, build/root-ARCH-RELEASE
+#   deploy/cross/root.sh [arm64|amd64] [12|13] [FOLDER]     by default arm64, 12, build/sysroot-ARCH-RELEASE
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -13,44 +13,18 @@ fail() {
 
 target=${1:-arm64}
 release=${2:-12}
-root=${3:-build/root-$target-$release}
-case $target in arm64 | amd64) ;; *) fail "unknown architecture '$target'; there are arm64 and amd64" ;; esac
-case $release in
-  12) suite=bookworm ;;
-  13) suite=trixie ;;
-  *) fail "unknown release '$release' of Debian; there are 12 and 13" ;;
+root=${3:-build/sysroot-$target-$release}
+case $target in
+  arm64) processor=aarch64 ;;
+  amd64) processor=x86_64 ;;
+  *) fail "unknown architecture '$target'; there are arm64 and amd64" ;;
 esac
-headers=$(deploy/install.sh list build | grep -e '-dev$' -e '^fonts-' | paste -sd,)
-if [[ -e $root ]]; then
-  for package in ${headers//,/ }; do
-    grep -qxF "Package: $package" "$root/var/lib/dpkg/status" ||
-      fail "$root lacks $package; delete that folder and run this again"
-  done
-  exit 0
-fi
-command -v mmdebstrap >/dev/null || fail "mmdebstrap is missing: sudo apt install mmdebstrap"
+[[ $release == 1[23] ]] || fail "unknown release '$release' of Debian; there are 12 and 13"
+compiler=g++
+[[ $processor == "$(uname -m)" ]] || compiler=g++-${processor/_/-}-linux-gnu
 
-here=$(dpkg --print-architecture)
-architectures=$here compiler=g++:native
-if [[ $target != "$here" ]]; then
-  [[ $target == arm64 ]] || fail "only for arm64 can be compiled elsewhere; this machine is $here"
-  architectures=$here,$target compiler=g++-aarch64-linux-gnu:native
-fi
-tools='protobuf-compiler, cmake:native, ninja-build:native, ccache:native, dpkg-dev:native, file:native'
-
-# Debian's links to /lib lead out of a root that is looked at from outside.
-# shellcheck disable=SC2016 # expanded by the shell that mmdebstrap starts
-links='cd "$1" && find usr/lib -type l -lname "/*" | while read -r link; do
-  ln -sfnr ".$(readlink "$link")" "$link"; done'
-
-rm -rf --one-file-system "$root.part" # An interrupted run leaves it behind.
-mkdir -p "$(dirname "$root")"
-echo "root.sh: making $root: Debian $release, compiles for $target"
-mmdebstrap --quiet --variant=apt --architectures="$architectures" \
-  --customize-hook="chroot \"\$1\" env DEBIAN_FRONTEND=noninteractive apt-get satisfy --yes --quiet=2 --no-install-recommends \
-    --host-architecture $target '$headers, $tools, $compiler' >/dev/null" \
-  --customize-hook="$links" "$suite" "$root.part" || {
-  rm -rf "$root.part"
-  fail "mmdebstrap could not make it; see its message above"
-}
-mv "$root.part" "$root"
+mapfile -t headers < <(deploy/install.sh list build | grep -e '-dev$' -e '^fonts-')
+deploy/cross/debian.py unpack "$release" "$root" --architecture "$target" base-files libc6-dev libgomp1 "${headers[@]}"
+# The compiler must use the sysroot's C library instead of its own copy.
+deploy/cross/debian.py unpack "$release" "$root/tools" --without libc6-dev --without "libc6-dev-$target-cross" \
+  "$compiler" ccache cmake dpkg ninja-build openssl

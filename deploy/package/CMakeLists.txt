@@ -40,7 +40,9 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
 endif()
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION science)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/depends.cmake)
+set(CPACK_HYPS_SYSROOT ${CMAKE_SYSROOT})
+list(TRANSFORM programs PREPEND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/ OUTPUT_VARIABLE CPACK_HYPS_PROGRAMS)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "mosquitto, passwd, util-linux, iproute2, procps")
 # For `hyps deploy NAME`; and for pictures of iPhones, whose decoder Debian 13 has by itself.
 # libnss-mdns lets workers join HOST.local. The manual's examples use mosquitto-clients.

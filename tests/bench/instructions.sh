@@ -8,7 +8,7 @@
 # A network may be followed by :fp16 and by an input shape, as in yolo11n:fp16:1x3x384x640.
 # --steps lists every step. --onnxruntime adds ONNX Runtime, which takes minutes per network; ONNXRUNTIME names its
 # arm64 library, and defaults to the one in the npm package. QEMU_CPU is cortex-a72 (Pi 4, the default) or
-# cortex-a76 (Pi 5). This needs root's rights and the packages qemu-user and llvm-22.
+# cortex-a76 (Pi 5). This needs the packages qemu-user and llvm-22.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -29,10 +29,10 @@ export QEMU_CPU=${QEMU_CPU:-cortex-a72}
 
 build=build/instructions
 deploy/cross/root.sh arm64 13 >&2
-deploy/cross/inside.sh build/root-arm64-13 arm64 "
-  cmake --preset release -B $build -DHYPS_TESTS=OFF -DCMAKE_TOOLCHAIN_FILE=deploy/cross/arm64.cmake >/dev/null
+deploy/cross/inside.sh build/sysroot-arm64-13 arm64 "
+  cmake --preset release -B $build -DHYPS_TESTS=OFF >/dev/null
   cmake --build $build --target bench_instructions
-  aarch64-linux-gnu-g++ -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.cpp" >&2
+  aarch64-linux-gnu-g++ --sysroot=build/sysroot-arm64-13 -O2 -o $build/bin/onnxruntime tests/bench/instructions/onnxruntime.cpp" >&2
 c++ -std=c++20 -O2 -shared -fPIC -o $build/trace.so tests/bench/instructions/trace.cpp
 
 emulate() { tests/support/emulate_pi.sh -plugin $build/trace.so "$@"; }

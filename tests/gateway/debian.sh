@@ -6,20 +6,26 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 release=${1:-13}
-architecture=$(dpkg --print-architecture)
 root=build/root-gateway-$release
 build=build/gateway-$release
 packages=(ffmpeg mount mosquitto mosquitto-clients curl openssl procps prometheus gir1.2-gst-rtsp-server-1.0
   gstreamer1.0-plugins-good python3-{gi,jinja2,onnx,paho-mqtt,pil,zmq})
 
-deploy/cross/root.sh "$architecture" "$release" "$root"
-cp -L /etc/resolv.conf "$root/etc/resolv.conf"
-printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d" # The packages must not start services.
-chmod +x "$root/usr/sbin/policy-rc.d"
-deploy/cross/inside.sh "$root" "$architecture" "
-  set -o pipefail
-  apt-get update --quiet=2
-  DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet=2 --no-install-recommends ${packages[*]} >/dev/null
+if [[ ! -e $root ]]; then
+  # The libraries' names differ between the releases, and their headers depend on them.
+  mapfile -t -O ${#packages[@]} packages < <(deploy/install.sh list build | awk '/-dev$/ || !/^lib/')
+  rm -rf --one-file-system "$root.part" # An interrupted run leaves it behind.
+  mkdir -p build
+  mmdebstrap --quiet --variant=apt --include="${packages[*]}" "$([[ $release == 12 ]] && echo bookworm || echo trixie)" "$root.part"
+  mv "$root.part" "$root"
+fi
+# shellcheck disable=SC2016 # The inner shell expands it. The mounts end with that shell.
+unshare --mount --fork --pid --kill-child bash -euc '
+  mkdir -p "$0/src"
+  mount --bind . "$0/src"
+  mount -t proc proc "$0/proc"
+  exec chroot "$0" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/tmp LC_ALL=C.UTF-8 bash -euo pipefail -c "$1"' "$root" "
+  cd /src
   mount -t sysfs -o ro sysfs /sys
   cmake --preset release -B $build -DHYPS_BENCH=OFF >/dev/null
   cmake --build $build --target hyps hyps-{gateway,hub,manager,voter,worker} unit_gateway | tail -n 30

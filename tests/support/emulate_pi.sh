@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs an arm64 program on an emulated Raspberry Pi processor, with the libraries of build/root-arm64-13.
+# Runs an arm64 program on an emulated Raspberry Pi processor, with the libraries of build/sysroot-arm64-13.
 #
 #   tests/support/emulate_pi.sh [QEMU_OPTION...] PROGRAM [ARGUMENT...]
 #
@@ -17,7 +17,7 @@ esac
 # The libraries choose their kernels from /proc/cpuinfo, which QEMU would take from the host.
 machine=$build/$QEMU_CPU
 mkdir -p "$machine/proc"
-ln -sfn "$build"/root-arm64-13/{lib,usr} "$machine"
+ln -sfn "$build"/sysroot-arm64-13/{lib,usr} "$machine"
 for ((cpu = 0; cpu < $(nproc --all); ++cpu)); do
   printf '%s\t: %s\n' processor $cpu Features "fp asimd cpuid $features" 'CPU implementer' 0x41 \
     'CPU architecture' 8 'CPU variant' 0x0 'CPU part' $part 'CPU revision' 3
