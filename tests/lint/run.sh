@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # Lints every file that was added after release 0.2.0, and type-checks those that are not tests.
 # Older files, including moved ones, are exempt. tests/page/run.sh runs tsc.
+#
+#   tests/lint/run.sh           clang-tidy omits the files whose code the latest release already had
+#   tests/lint/run.sh --all     clang-tidy checks those too, which takes about an hour of CPU time
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 baseline=253e5d0
@@ -42,6 +45,12 @@ else
   echo "SKIPPED: ESLint; npm is not installed"
 fi
 
+if [[ ${1:-} != --all ]]; then
+  release=$(awk '/^[0-9a-f]/ { commit = $1 } END { print commit }' tests/material/releases.txt)
+  changed=$(tests/lint/changed.py "$release" "${cpp[@]}")
+  mapfile -t cpp < <(printf %s "$changed")
+  echo "SKIPPED: clang-tidy on the code of $release; only with --all"
+fi
 echo "lint: clang-tidy, ${#cpp[@]} files"
 # Unity builds have no compile command for a single file.
 cmake --preset release -B build/lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON >/dev/null

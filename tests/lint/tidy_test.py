@@ -37,6 +37,28 @@ class Tidy(unittest.TestCase):
         for name, (_, check) in FAULTS.items():
             self.assertRegex(done.stdout, rf"{name}:\d+:\d+: error: .*{check}")
 
+    def test_only_changed_code_is_linted_again(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def run(*command):
+            return subprocess.check_output(command, cwd=root, text=True).split()
+
+        def changed(commit="HEAD"):
+            return run(ROOT / "tests/lint/changed.py", commit, "moved.cpp", "edited.cpp")
+
+        (root / ".clang-tidy").write_text("Checks: a\n")
+        (root / "old.cpp").write_text('#include "a/b.hpp"\nint one();\n')
+        (root / "edited.cpp").write_text("int two();\n")
+        run("git", "init", "--quiet")
+        run("git", "add", ".")
+        run("git", "-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-m", "1")
+        (root / "moved.cpp").write_text('#include <map>\n\n#include "c/b.hpp"\nint one();\n')
+        (root / "edited.cpp").write_text("long two();\n")
+        self.assertEqual(changed(), ["edited.cpp"])
+        self.assertEqual(changed("0000000"), ["moved.cpp", "edited.cpp"])
+        (root / ".clang-tidy").write_text("Checks: a, b\n")
+        self.assertEqual(changed(), ["moved.cpp", "edited.cpp"])
+
 
 if __name__ == "__main__":
     unittest.main()
