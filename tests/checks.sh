@@ -1,0 +1,75 @@
+# shellcheck shell=bash disable=SC2154
+# The checks beyond the tests: the linters, the sanitizers and the Raspberry Pi package. Source it after stages.sh,
+# with `extent` empty or --all. Call prepare_checks before the tests, and run_checks after them.
+
+# What runs under AddressSanitizer. The default set handles bytes from the network.
+sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runtime unit_seal)
+# Without --all, not null, alignment, vptr and object-size: they make compiling half as long again, and find little
+# that AddressSanitizer does not.
+sanitizers=address,bool,bounds,builtin,enum,integer-divide-by-zero,pointer-overflow,return,shift
+sanitizers+=,signed-integer-overflow,unreachable
+if [[ $extent == --all ]]; then
+  folders=(tests/unit/*)
+  sanitized=("${folders[@]/#tests\/unit\//unit_}" contract_store sim_cluster)
+  sanitizers=address,undefined
+fi
+
+build_for_checks() {
+  # With --all, the tests themselves are instrumented too. Otherwise ccache has them from the release build.
+  local all=OFF
+  [[ $extent != --all ]] || all=ON
+  cmake --preset asan -DHYPS_BENCH=OFF -DHYPS_SANITIZE_TESTS=$all -DHYPS_SANITIZE=$sanitizers
+  cmake --build --preset asan --target "${sanitized[@]}"
+  [[ $all == OFF ]] || cmake --build --preset asan --target hyps hyps-{gateway,hub,manager,voter,worker} hyps_faults
+  cmake --preset tsan -DHYPS_BENCH=OFF
+  cmake --build --preset tsan --target unit_runtime unit_bus contract_bus
+  IMAGE=no deploy/package.sh arm64 13
+}
+
+prepare_checks() {
+  # Each version breaks lines differently, and the code follows Debian 12's.
+  if clang-format --version | grep -q 'version 14\.'; then
+    say "Formatting"
+    git ls-files '*.cpp' '*.hpp' | xargs clang-format --dry-run -Werror
+  else
+    skip "formatting, which is checked with clang-format 14 (Debian 12)"
+  fi
+  # Nothing depends on the linters, so they also yield to the builds.
+  in_background lint chrt --idle 0 tests/lint/run.sh "$extent"
+  in_background builds build_for_checks
+}
+
+# The benchmarks are not run here, so it is enough that they would compile.
+check_benchmarks() {
+  ninja -C build/release -t commands benches | grep -F ' -c ' | grep -F /tests/bench/CMakeFiles/ |
+    sed -E 's/ -MD -MT [^ ]+ -MF [^ ]+ -o [^ ]+/ -fsyntax-only/' |
+    (cd build/release && xargs -d '\n' -P "$jobs" -I{} sh -c '{}')
+}
+
+run_checks() {
+  in_background benchmarks check_benchmarks
+
+  say "Building for the sanitizers and for the Raspberry Pi"
+  wait_for_background builds
+
+  say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
+  PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
+
+  say "AddressSanitizer and UndefinedBehaviorSanitizer"
+  # Each program runs once, because a start takes half a second there, and there are thousands of tests.
+  # The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
+  printf '%s\n' "${sanitized[@]}" | HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
+    xargs -P "$jobs" -I{} sh -c 'timeout 1500 build/asan/bin/{} >build/asan/{}.log 2>&1 &&
+      echo "{} passed" || { grep -vF "[       OK ]" build/asan/{}.log; exit 1; }'
+  local program
+  for program in "${sanitized[@]}"; do cat "build/asan/$program.log"; done >>"$log"
+
+  say "Event loop and bus under ThreadSanitizer"
+  TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
+    run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
+
+  say "Compiling the benchmarks, and linting"
+  wait_for_background benchmarks
+  wait_for_background lint
+  logged cat build/lint.log
+}

@@ -1,0 +1,52 @@
+# shellcheck shell=bash
+# What tests/run.sh and .ci/run share. Source it in the checkout's root, with `log` set to a new file's name.
+jobs=$(nproc)
+export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh
+
+for assets in ../*/assets build/material/assets; do
+  if [[ -z ${HYPS_ASSETS:-} && -d $assets/models ]]; then HYPS_ASSETS=$(cd "$assets" && pwd); fi
+done
+export HYPS_ASSETS=${HYPS_ASSETS:-}
+
+say() { printf '\n== %s (%d s)\n' "$*" $SECONDS; }
+
+# The report of skipped tests is made from the log.
+mkdir -p build
+: >"${log:?}"
+logged() { "$@" 2>&1 | tee -a "$log"; }
+skip() { echo "SKIPPED: $*" >>"$log"; }
+report_skips() {
+  say "Skipped"
+  tests/skips/report.py "$log"
+}
+
+run_tests() { # PRESET LABELS [more arguments of ctest]
+  ctest --test-dir "build/$1" --label-regex "$2" "${@:3}" --parallel "$jobs" --output-on-failure --no-tests=error \
+    --timeout 900 | grep -vE '^ *(Start +[0-9]+:|[0-9]+/[0-9]+ Test +#.* Passed )'
+  cat "build/$1/Testing/Temporary/LastTest.log" >>"$log"
+}
+
+# Runs a command on the CPU time that the tests leave over.
+declare -A background=()
+trap 'kill -- "${background[@]/#/-}" 2>/dev/null || true' EXIT
+in_background() { # NAME COMMAND...
+  set -m
+  (
+    renice -n "${niceness:-19}" $BASHPID >/dev/null
+    set -e
+    "${@:2}"
+  ) >"build/$1.log" 2>&1 &
+  background[$1]=$!
+  set +m
+}
+wait_for_background() { # NAME
+  wait "${background[$1]}" || { tail -n 200 "build/$1.log"; exit 1; }
+  unset "background[$1]"
+}
+show_background() { # NAME
+  local status=0
+  wait "${background[$1]}" || status=$?
+  unset "background[$1]"
+  cat "build/$1.log"
+  return $status
+}
