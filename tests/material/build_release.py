@@ -8,7 +8,6 @@ import argparse
 import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 from releases import BUILT, LISTED, ROOT, release_in
@@ -37,15 +36,18 @@ def install(programs, folder):
 def build(commit, folder):
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit]).returncode:
         sys.exit(f"this clone lacks the commit {commit}; run `git fetch --unshallow`")
-    with tempfile.TemporaryDirectory(prefix="hyps-release-") as source:
-        run("git", "-C", ROOT, "archive", "--output", f"{source}/source.tar", commit)
-        run("tar", "-C", source, "-xf", f"{source}/source.tar")
-        unity = [f"-DCMAKE_PROJECT_INCLUDE={UNITY}"] if commit == LISTED["0.1.0"] else []
-        # -O1 compiles sooner. Without -w, a newer compiler's warnings would be errors.
-        run("cmake", "-S", source, "--preset", "release", "-DHYPS_TESTS=OFF", "-DHYPS_BENCH=OFF",
-            "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -DNDEBUG -w", *unity)
-        run("cmake", "--build", f"{source}/build/release")
-        install(f"{source}/build/release/bin", folder)
+    # It is removed only after success. tar restores the files' times, so a second run continues.
+    source = folder.with_suffix(".source")
+    source.mkdir(exist_ok=True)
+    run("git", "-C", ROOT, "archive", "--output", source / "source.tar", commit)
+    run("tar", "-C", source, "-xf", source / "source.tar")
+    unity = [f"-DCMAKE_PROJECT_INCLUDE={UNITY}"] if commit == LISTED["0.1.0"] else []
+    # -O1 compiles sooner. Without -w, a newer compiler's warnings would be errors.
+    run("cmake", "-S", source, "--preset", "release", "-DHYPS_TESTS=OFF", "-DHYPS_BENCH=OFF",
+        "-DCMAKE_CXX_FLAGS_RELEASE=-O1 -DNDEBUG -w", *unity)
+    run("cmake", "--build", source / "build/release")
+    install(source / "build/release/bin", folder)
+    shutil.rmtree(source)
 
 
 def make(commit, version, programs):
