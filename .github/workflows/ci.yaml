@@ -28,10 +28,7 @@ jobs:
         with:
           fetch-depth: 0 # The linters and the earlier releases need the history.
           persist-credentials: false
-      - name: Install packages
-        run: |
-          deploy/install.sh test
-          apt-get install --yes --no-install-recommends python3-venv zstd
+      - run: deploy/install.sh test
       - uses: azure/setup-kubectl@v4 # Debian 12's is too old for the test of the k3s manifests.
       # Both scripts keep what is still right, so an older cache helps too.
       - uses: actions/cache/restore@v4

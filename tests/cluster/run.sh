@@ -22,7 +22,7 @@ trap 'stop_engine; rm -rf --one-file-system "$work"' EXIT
 [[ $EUID == 0 ]] || skip "the test machines need root"
 IMAGE=yes "$root/deploy/package.sh" "$(dpkg --print-architecture)" 13
 
-for programs in "$root"/../*/released/793784c/bin; do
+for programs in "$root"/{../*,build/material}/released/793784c/bin; do
   "$programs/hyps" --version >/dev/null 2>&1 || continue
   say "building an image of release 0.3.0"
   start_engine
@@ -30,6 +30,7 @@ for programs in "$root"/../*/released/793784c/bin; do
   ETCD=yes build_image hyps-0.3.0 prebuilt "$programs"
   export HYPS_OLD_IMAGE=$work/hyps-0.3.0.tar
   docker save --output "$HYPS_OLD_IMAGE" hyps-0.3.0
+  break
 done
 stop_engine
 
