@@ -44,9 +44,22 @@ say "Installing what is missing"
 deploy/install.sh test
 [[ $extent != --all ]] || prepare_checks
 
-say "Building"
+say "Building the programs"
 cmake --preset release -DHYPS_TESTS=ON -DHYPS_BENCH=ON >/dev/null
-cmake --build --preset release
+cmake --build --preset programs
+
+# The next tests need only the programs, and they mostly wait, so the other tests are compiled meanwhile.
+niceness=10 in_background compiling cmake --build --preset release
+if [[ $extent != --quick ]]; then
+  say "The page in a browser"
+  logged tests/page/run.sh
+
+  say "Containers"
+  ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
+fi
+
+say "Building the other tests"
+wait_for_background compiling
 
 say "Unit, contract and conformance tests"
 run_tests release '^(unit|contract|conformance|sim)$'
@@ -55,12 +68,6 @@ if [[ $extent == --quick ]]; then finish; fi
 say "Real processes: the command line, bad input, whole clusters, kills, chaos, earlier releases"
 # They wait more than they compute.
 jobs=$((jobs + 1)) run_tests release '^(integration|chaos)$'
-
-say "The page in a browser"
-logged tests/page/run.sh
-
-say "Containers"
-ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 
 if [[ $extent == --all ]]; then
   run_checks
