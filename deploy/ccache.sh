@@ -11,5 +11,6 @@ if [[ $unit == */Unity/*.cxx ]]; then
   text=$(<"$unit")
   echo "${text//"\"$root/"/\"}" >"${unit%.cxx}.cpp"
   set -- "${@:1:$#-1}" "${unit%.cxx}.cpp"
+  [[ "$* " == *" -I$root "* ]] || set -- "$@" "-I$root"
 fi
 exec ccache "$@"
