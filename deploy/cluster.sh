@@ -141,8 +141,8 @@ Add \`-- --ask-become-pass\` and pipe the password in. Nothing was changed." 1
 and your user must be allowed to use sudo. Nothing was changed." 1
 }
 
-cannot_build="building needs Linux, and this PC runs $system. Run this command on a Linux PC or on one of
-the Pis, or pass --image or --package=FILE with a file that deploy/package.sh made there."
+cannot_build="building needs Linux, and this PC runs $system. Run this command on a Linux PC or in a
+virtual machine, or pass --image or --package=FILE with a file that deploy/package.sh made there."
 require_builder() {
   [ "$system" = Linux ] || fail "$cannot_build"
   "$root/deploy/package.sh" --check || exit 2
