@@ -15,7 +15,7 @@ if [[ $extent == --all ]]; then
 fi
 
 build_for_checks() {
-  # With --all, the tests themselves are instrumented too. Otherwise ccache has them from the release build.
+  # With --all, the tests themselves are instrumented too.
   local all=OFF
   [[ $extent != --all ]] || all=ON
   cmake --preset asan -DHYPS_BENCH=OFF -DHYPS_SANITIZE_TESTS=$all -DHYPS_SANITIZE=$sanitizers
