@@ -9,7 +9,7 @@
     - name: Try without a password
       ansible.builtin.raw: env LC_ALL=C sudo -k -n true
       become: false
-      register: unasked
+      register: without_password
       changed_when: false
       failed_when: false
 
@@ -20,7 +20,7 @@
       register: asked
       changed_when: false
       ignore_errors: true
-      when: "'password is required' in unasked.stdout | default('') ~ unasked.stderr | default('')"
+      when: "'password is required' in without_password.stdout | default('') ~ without_password.stderr | default('')"
 
     - name: Note the outcome
       ansible.builtin.set_fact:

@@ -98,7 +98,7 @@ class WorkerProcess final : public Process {
   FileCache cache_;  // survives the process
   int slowness_ = 1;
   bool reports_true_times_ = false;
-  Milliseconds work_time_{0};  // Of the work in progress.
+  Milliseconds work_time_{0};  // How long the current work takes.
   protocol::Condition condition_;
   std::shared_ptr<Life> life_;
 };
