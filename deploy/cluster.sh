@@ -150,7 +150,7 @@ require_builder() {
 
 # Builds a package or an image, unless the file is newer than its sources.
 build() { # ARCHITECTURE RELEASE FILE
-  if [ -e "$3" ] && [ -z "$(cd "$root" && find CMakeLists.txt common services page/www models docker \
+  if [ -e "$3" ] && [ -z "$(cd "$root" && find CMakeLists.txt CMakePresets.json .dockerignore common services page/www models docker deploy/spdx.sh \
     deploy/cross deploy/package deploy/package.sh deploy/install.sh deploy/mosquitto.conf -newer "$3")" ]; then
     return
   fi
