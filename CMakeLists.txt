@@ -83,9 +83,6 @@ endfunction()
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/hyps)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/page/www ${CMAKE_BINARY_DIR}/share/hyps/page SYMBOLIC)
 install(DIRECTORY page/www/ DESTINATION share/hyps/page)
-file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/lib/hyps)
-file(CREATE_LINK ${PROJECT_SOURCE_DIR}/deploy/package/guard-websockets ${CMAKE_BINARY_DIR}/lib/hyps/guard-websockets SYMBOLIC)
-install(PROGRAMS deploy/package/guard-websockets DESTINATION lib/hyps)
 
 # What the programs are made of, with licences.
 add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/hyps.spdx VERBATIM

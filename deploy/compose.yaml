@@ -28,6 +28,7 @@ x-environment: &environment
   HYPS_BROKER_PASSWORD_FILE: /run/secrets/broker_password
   HYPS_LOG_LEVEL: ${HYPS_LOG_LEVEL:-info}
   HYPS_LOG_FORMAT: ${HYPS_LOG_FORMAT:-text}
+  HYPS_DASHBOARD_ORIGINS: ${DASHBOARD_ORIGINS:-}
   TZ: ${TZ:-UTC}
 
 # With AVAHI_FOLDER=/run/avahi-daemon, cameras, bridges and a parent cluster can have names that end in .local.

@@ -21,7 +21,6 @@ RUN /usr/local/share/hyps/install.sh run \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt /var/cache/debconf/*-old /var/log/* \
     && useradd --system --uid 10001 --home-dir /var/lib/hyps --create-home --skel /var/empty hyps
 COPY deploy/mosquitto.conf /etc/hyps/mosquitto.conf
-COPY deploy/package/guard-websockets /usr/local/lib/hyps/
 COPY docker/mosquitto /usr/local/sbin/
 COPY docker/nsswitch.conf /etc/nsswitch.conf
 COPY docker/health /usr/local/bin/hyps-health
@@ -39,7 +38,6 @@ COPY deploy/install.sh /src/deploy/install.sh
 RUN /src/deploy/install.sh build && rm -rf /var/lib/apt/lists/*
 COPY CMakeLists.txt CMakePresets.json /src/
 COPY deploy/spdx.sh /src/deploy/spdx.sh
-COPY deploy/package/guard-websockets /src/deploy/package/
 COPY common /src/common
 COPY services /src/services
 COPY page/www /src/page/www

@@ -121,6 +121,7 @@ if(HYPS_TESTS)
   add_test(NAME compose COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/compose.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME websockets COMMAND /usr/bin/python3 -B -m unittest websockets_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/package)
+  set_tests_properties(websockets PROPERTIES ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME skips COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/skips/report_test.sh)
   add_test(NAME tidy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/tidy_test.py)
   set_tests_properties(compose k3s skips tidy units websockets PROPERTIES LABELS integration SKIP_RETURN_CODE 77)

@@ -38,6 +38,15 @@ class Listener final : public Server {
   Status start() {
     if (!options_.certificate.empty()) HYPS_CHECK(load_certificate());
     if (!options_.authority.empty()) HYPS_CHECK(require_client_certificates());
+    if (options_.listening_socket < 0) HYPS_CHECK(bind());
+    acceptor_ = std::jthread([this](const std::stop_token& stop) {
+      while (!stop.stop_requested()) accept();
+    });
+    return {};
+  }
+
+ private:
+  Status bind() {
     const auto& [host, port] = options_.address;
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -52,13 +61,9 @@ class Listener final : public Server {
       return Error{ErrorKind::io, fmt::format("cannot bind to {}:{}: {}", host, port,
                                               std::generic_category().message(errno))};
     }
-    acceptor_ = std::jthread([this](const std::stop_token& stop) {
-      while (!stop.stop_requested()) accept();
-    });
     return {};
   }
 
- private:
   struct Connection {
     explicit Connection(int fd) : socket(fd) {}
     Socket socket;
@@ -117,7 +122,8 @@ class Listener final : public Server {
 
   const Options options_;
   const Handler handler_;
-  const int fd_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int fd_ = options_.listening_socket >= 0 ? options_.listening_socket
+                                                 : ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   SSL_CTX* tls_ = nullptr;
   std::list<Connection> connections_;  // Only the acceptor changes it.
   std::jthread acceptor_;

@@ -15,7 +15,8 @@ namespace hyps::http {
 
 struct Request {
   std::string method;                          // HEAD arrives as GET.
-  std::string path;                            // Without the query.
+  std::string path;                            // Without the query, and with single slashes.
+  std::string query = {};                      // It is not decoded.
   std::map<std::string, std::string> headers;  // With names in lower case.
   // A handler can refuse a request before it calls this. If it fails, the server replies with the
   // reason, whatever the handler returns. `may_hold` gets the Content-Length, or a chunked body's
@@ -44,12 +45,15 @@ struct Reply {
   std::string text;
   std::string type = "text/plain; charset=utf-8";
   std::map<std::string, std::string> headers = {};
-  std::optional<Address> tunnel = {};  // If set, the request and its connection are relayed there.
+  // If set, the request and its connection are relayed there, and `headers` replace the request's.
+  // An empty value removes one. With status 101, only a WebSocket's payload is relayed.
+  std::optional<Address> tunnel = {};
   std::shared_ptr<void> reservation = {};  // It is released once the reply has been sent.
 };
 
 struct Options {
-  Address address;  // IPv4.
+  Address address;            // IPv4.
+  int listening_socket = -1;  // If set, the server takes it over, and ignores `address`.
   std::size_t max_connections = 16;
   std::size_t max_body_bytes = 4096;
   // Applies separately to a request's head, its body and the reply, each as a whole.

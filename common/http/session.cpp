@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/base/text.hpp"
+#include "common/http/websocket.hpp"
 
 namespace hyps::http {
 namespace {
@@ -17,7 +18,7 @@ namespace beast = boost::beast::http;
 
 constexpr std::uint32_t kMaxHeadBytes = 16U << 10U;
 constexpr std::size_t kStreamStepBytes = 1U << 20U;
-constexpr Milliseconds kTunnelIdle{120'000};
+constexpr Milliseconds kTunnelTimeout{120'000};
 
 // One request and its reply.
 class Exchange {
@@ -35,7 +36,7 @@ class Exchange {
     }
     const Reply reply = handler(request());
     if (failure_) return send(*failure_);
-    return reply.tunnel ? relay_to(*reply.tunnel) : send(reply);
+    return reply.tunnel ? relay(reply) : send(reply);
   }
 
  private:
@@ -93,7 +94,12 @@ class Exchange {
     const auto& head = parser_.get();
     Request made;
     made.method = head.method() == beast::verb::head ? "GET" : std::string(head.method_string());
-    made.path = std::string(head.target().substr(0, head.target().find('?')));
+    const std::string target(head.target());
+    const std::size_t mark = target.find('?');
+    for (const char letter : target.substr(0, mark)) {
+      if (letter != '/' || !made.path.ends_with('/')) made.path += letter;
+    }
+    if (mark != std::string::npos) made.query = target.substr(mark + 1);
     for (const auto& field : head) {
       made.headers[lower_case(std::string(field.name_string()))] = std::string(field.value());
     }
@@ -133,19 +139,50 @@ class Exchange {
     return keeps_alive;
   }
 
-  bool relay_to(const Address& address) {
-    std::string head = fmt::format("GET {} HTTP/1.1\r\n", std::string(parser_.get().target()));
-    for (const auto& field : parser_.get()) {
-      head +=
-          fmt::format("{}: {}\r\n", std::string(field.name_string()), std::string(field.value()));
-    }
+  bool relay(const Reply& reply) {
+    const Address& address = *reply.tunnel;  // NOLINT(bugprone-unchecked-optional-access)
     const auto other = Socket::connect(address, options_.timeout);
-    if (!other || !other->write(head + "\r\n" + unparsed_)) {
+    if (!other) {
       return send(
           options_.error(502, fmt::format("cannot reach {}:{}", address.host, address.port)));
     }
-    socket_.relay(*other, kTunnelIdle);
+    reply.status == 101 ? relay_payload(reply, *other) : relay_request(reply, *other);
     return false;
+  }
+
+  void relay_request(const Reply& reply, Socket& other) {
+    auto& fields = parser_.get();
+    for (const auto& [name, value] : reply.headers) {
+      fields.erase(name);
+      if (!value.empty()) fields.insert(name, value);
+    }
+    std::string head = fmt::format("GET {} HTTP/1.1\r\n", std::string(fields.target()));
+    for (const auto& field : fields) {
+      head +=
+          fmt::format("{}: {}\r\n", std::string(field.name_string()), std::string(field.value()));
+    }
+    if (!other.write(head + "\r\n" + unparsed_)) return;
+    socket_.relay(other, kTunnelTimeout, std::bind_front(&Socket::write, &other),
+                  std::bind_front(&Socket::write, &socket_));
+  }
+
+  void relay_payload(const Reply& reply, Socket& other) {
+    std::string head = "HTTP/1.1 101 Switching Protocols\r\n";
+    for (const auto& [name, value] : reply.headers) head += fmt::format("{}: {}\r\n", name, value);
+    FrameDecoder decoder;
+    const auto unwrap = [&](std::string_view bytes) {
+      const auto output = decoder.decode(bytes);
+      return other.write(output.payload) && socket_.write(output.reply) && !decoder.is_closed();
+    };
+    const auto wrap = [&](std::string_view bytes) { return socket_.write(binary_frame(bytes)); };
+    socket_.expire_after(options_.timeout);
+    if (!socket_.write(head + "\r\n") || !unwrap(unparsed_)) return;
+    socket_.relay(other, kTunnelTimeout, unwrap, wrap);
+    // A reset could discard what the client sent last, and the server's last packet.
+    other.expire_after(options_.timeout);
+    other.linger();
+    socket_.expire_after(options_.timeout);
+    socket_.linger();
   }
 
   Socket& socket_;

@@ -115,18 +115,21 @@ void Socket::linger() {
   }
 }
 
-void Socket::relay(Socket& other, Milliseconds idle) {
-  const auto copy = [idle](Socket& from, Socket& to) {
-    from.expire_after(idle);
-    to.expire_after(idle);
+// There is no limit on silence, because MQTT clients choose their own keep-alive time.
+void Socket::relay(Socket& other, Milliseconds timeout, const Sink& on_own, const Sink& on_other) {
+  const auto pass = [&](Socket& from, const Sink& sink) {
+    expire_after(timeout);
+    other.expire_after(timeout);
     Record bytes;
     const std::size_t count = from.read(bytes);
-    return count > 0 && to.write({bytes.data(), count});
+    return count > 0 && sink({bytes.data(), count});
   };
+  const int on = 1;
+  ::setsockopt(fd_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
   std::array<pollfd, 2> both{{{fd_, POLLIN, 0}, {other.fd_, POLLIN, 0}}};
-  while (::poll(both.data(), both.size(), static_cast<int>(idle.count())) > 0) {
-    if (both[0].revents != 0 && !copy(*this, other)) return;
-    if (both[1].revents != 0 && !copy(other, *this)) return;
+  while (::poll(both.data(), both.size(), -1) > 0) {
+    if (both[0].revents != 0 && !pass(*this, on_own)) return;
+    if (both[1].revents != 0 && !pass(other, on_other)) return;
   }
 }
 

@@ -31,8 +31,10 @@ class Socket {
   // Ends the reply and discards further input. Closing with unread input would reset the
   // connection, and the client might never see the reply.
   void linger();
-  // Copies bytes both ways until one side closes or blocks, or both are silent for `idle`.
-  void relay(Socket& other, Milliseconds idle);
+  // Passes the bytes of this socket to `on_own`, and those of `other` to `on_other`. It ends when
+  // one of them returns false or a side closes. Each read and its writes must finish in `timeout`.
+  using Sink = std::function<bool(std::string_view bytes)>;
+  void relay(Socket& other, Milliseconds timeout, const Sink& on_own, const Sink& on_other);
   void shut_down() const;  // Thread-safe. It makes all calls return.
 
  private:

@@ -129,6 +129,7 @@ export interface Partition {
 }
 
 export interface Control {
+  cluster: string;
   node: string;
   leader: string;
   nodes: {name: string; host: string; page_port: number; state: string}[];

@@ -37,7 +37,7 @@ test('nothing happened, nothing is told', () => assert.deepEqual(texts(cluster()
 
 test('a new leader is named', () => {
   const led = (leader: string) =>
-    cluster({status: {...cluster().status, control: {node: leader, leader, nodes: [], survives_failure: true, problem: ''}}});
+    cluster({status: {...cluster().status, control: {cluster: 'f0', node: leader, leader, nodes: [], survives_failure: true, problem: ''}}});
   assert.deepEqual(texts(led('c1'), led('c2')), ['c2 was elected as the new leader']);
   assert.deepEqual(texts(led('c1'), led('c1')), []);
 });

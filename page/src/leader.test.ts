@@ -4,14 +4,14 @@ import {test} from 'node:test';
 import {Brokers} from './leader';
 
 const nodes = ['a', 'b', 'c'].map(name => ({name, host: name, page_port: 8080, state: ''}));
-const control = (node: string, leader: string) => ({node, leader, nodes, survives_failure: true, problem: ''});
+const control = (node: string, leader: string) => ({cluster: 'f0', node, leader, nodes, survives_failure: true, problem: ''});
 
 test('it moves from a follower to the leader, and stays there', () => {
   const brokers = new Brokers('ws://a:32168');
   assert.equal(brokers.follow(control('a', '')), false);
   assert.equal(brokers.follow(control('a', 'c')), true);
   assert.equal(brokers.follow(control('c', 'c')), false);
-  assert.equal(brokers.current, 'ws://c:8080');
+  assert.equal(brokers.current, 'ws://c:8080/?cluster=f0');
 });
 
 test('it tries every node after a lost connection', () => {

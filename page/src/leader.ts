@@ -10,8 +10,9 @@ export class Brokers {
   follow(control: Control): boolean {
     // A secured broker serves browsers only through its gateway, which has the same port everywhere.
     const {protocol, port} = new URL(this.first);
+    // To another node's open broker, this page is another site's unless it knows the cluster's ID.
     this.urls = new Map(control.nodes.map(node =>
-      [node.name, `${protocol}//${node.host}:${protocol === 'wss:' ? port : node.page_port}`]));
+      [node.name, protocol === 'wss:' ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
     const leader = this.urls.get(control.leader);
     if (leader === undefined || control.leader === control.node) return false;
     this.current = leader;

@@ -459,7 +459,7 @@
     /** Takes the announcement of the current broker, and returns whether to move to the leader. */
     follow(control) {
       const { protocol, port } = new URL(this.first);
-      this.urls = new Map(control.nodes.map((node) => [node.name, `${protocol}//${node.host}:${protocol === "wss:" ? port : node.page_port}`]));
+      this.urls = new Map(control.nodes.map((node) => [node.name, protocol === "wss:" ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
       const leader = this.urls.get(control.leader);
       if (leader === void 0 || control.leader === control.node) return false;
       this.current = leader;

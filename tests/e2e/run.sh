@@ -152,7 +152,11 @@ until_true 60 "four workers online" workers_online 4
 [[ $(compose exec -T worker1 id -u | tr -d '\r') == 10001 ]] || fail "a worker runs as root"
 
 [[ $(curl --silent "http://127.0.0.1:$PAGE_PORT/") == *'<title>hyps</title>'* ]] || fail "no page is served"
-compose exec -T mosquitto grep -q guarded.conf /proc/1/cmdline || fail "the broker's WebSockets are not guarded"
+websocket_status() { # ORIGIN. Without a key, an admitted request gets status 400.
+  curl --silent --output /dev/null --write-out '%{http_code}' -H 'Upgrade: websocket' -H "Origin: $1" "http://127.0.0.1:$PAGE_PORT/"
+}
+[[ $(websocket_status "http://127.0.0.1:$PAGE_PORT") == 400 ]] || fail "the dashboard may not open a WebSocket"
+[[ $(websocket_status https://other.example) == 403 ]] || fail "another site may open a WebSocket"
 
 [[ $(cli models) == *yolox-nano* ]] || fail "hyps models lists nothing in the image"
 

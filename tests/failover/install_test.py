@@ -16,7 +16,7 @@ hostname "$1"
 rm -rf /etc/hyps /var/lib/hyps
 mkdir /etc/hyps
 cp {BIN}/hyps {BIN}/hyps-* /usr/bin/
-install -D -t /usr/lib/hyps {ROOT}/deploy/package/broker {ROOT}/deploy/package/guard-websockets
+install -D -t /usr/lib/hyps {ROOT}/deploy/package/broker
 sed 's/listener 1883/listener 1884/; s|^http_dir .*|http_dir /usr/lib/hyps|' \\
   {ROOT}/deploy/mosquitto.conf >/etc/hyps/mosquitto.conf
 sh {ROOT}/deploy/package/postinst configure

@@ -14,8 +14,12 @@ dashboard_login() { # PASSWORD of four letters; prints the return code of an MQT
 
 hyps init
 eventually listens_on '*:1884' '*:8080' '*:9184' '*:32168'
-grep -x 'acl_file /run/hyps-broker/websockets.acl' /run/hyps-broker/guarded.conf
-pgrep --full 'mosquitto.* -c .run.hyps-broker.guarded.conf'
+prints '^HTTP/1.1 403' curl --silent --include -H 'Upgrade: websocket' -H 'Origin: https://other.example' http://localhost:8080/
+eventually prints '^00$' dashboard_login none
+# A persistent session gets what it has missed.
+mosquitto_sub -p 1884 -c -i recorder -q 1 -t missed -E
+mosquitto_pub -p 1884 -q 1 -t missed -m kept
+prints '^kept$' mosquitto_sub -p 1884 -c -i recorder -q 1 -t missed -C 1 -W 60
 hyps deploy shapes.onnx
 systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
@@ -69,7 +73,7 @@ hyps certs issue pi2 --as worker
 hyps certs issue pi2-gateway --as gateway
 hyps leave
 echo '127.0.0.1 localhost' >>/etc/hosts
-systemd-run --unit hyps-other-broker --uid hyps /usr/lib/hyps/broker
+systemd-run --unit hyps-other-broker --uid hyps --property RuntimeDirectory=hyps-broker /usr/lib/hyps/broker
 systemd-run --unit hyps-other-hub --uid hyps hyps-hub --config /etc/hyps/hub.yaml
 eventually hyps join localhost --safe --identity /etc/hyps/certs/pi2 --gateway-identity /etc/hyps/certs/pi2-gateway
 eventually prints '^online' mosquitto_sub -p 8883 -i hyps-test -t hyps/gateway/pi2-gateway/status -C 1 -W 2 \

@@ -21,10 +21,12 @@ expect_right_result() {
   eventually prints 'star.jpg +star ' hyps infer images/star.jpg
 }
 
-# Compares the cluster's listening sockets with the table in docs/install.md.
+# Compares the cluster's listening sockets with the table in docs/install.md. The listener behind the WebSocket proxy has any port.
 listens_on() { # ADDRESS:PORT...; "*" stands for all addresses.
+  local inner
+  inner=$(sed 's/^/127.0.0.1:/' /run/hyps-broker/inner-ports 2>/dev/null) || true
   diff <(printf '%s\n' "$@" | sort) <(ss -Hltne | awk -v uid="uid:($(id -u hyps)|$(id -u hyps-gateway)) " '$0 ~ uid { print $4 }' |
-    sed -E 's/^(0\.0\.0\.0|\[::\]):/*:/' | sort -u)
+    sed -E 's/^(0\.0\.0\.0|\[::\]):/*:/' | grep -vxF "$inner" | sort -u)
 }
 
 post_image() { # SCHEME CURL-OPTION...

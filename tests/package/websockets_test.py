@@ -1,10 +1,14 @@
-"""Tests deploy/package/guard-websockets with a real Mosquitto. MOSQUITTO selects the program."""
+"""Tests the WebSocket proxy with a real Mosquitto, started as the package and the image start it.
+MOSQUITTO selects the program."""
 import contextlib
+import http.client
+import json
 import os
 import queue
-import shlex
+import shutil
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -12,157 +16,202 @@ import unittest
 from pathlib import Path
 
 import paho.mqtt.client as mqtt
-from paho.mqtt.packettypes import PacketTypes
-from paho.mqtt.properties import Properties
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
-from installation import ROOT, eventually, free_port  # noqa: E402
+from installation import BIN, ROOT, children_of, eventually, free_port, is_running  # noqa: E402
 
-MOSQUITTO = shlex.split(os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto"))
-ALLOWED = ["hyps/query", "hyps/shapes/input", "hyps/shapes/input/door", "hyps/shapes/input/out"]
-PRIVATE = ["hyps/c/a/out", "hyps/c/a/b/out", "hyps/c/a/in", "hyps/c/a/b/in", "hyps/w/w1/in"]
-FORBIDDEN = PRIVATE + [
-    "hyps/hub/control", "hyps/status", "hyps/camera/door/events", "homeassistant/status",
-    "hyps/c/input/out", "hyps/c/input/b/out", "hyps/w/input/out", "hyps/m/input/out",
-    "hyps/v/input/out", "hyps/hub/input/status", "hyps/gateway/input/beat"]
+MOSQUITTO = os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto")
+OTHER_SITE = "https://other.example"
+UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13",
+           "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==", "Sec-WebSocket-Protocol": "mqtt"}
 
 
 class Client:
     """Subscribes to all topics if the broker accepts it."""
 
-    def __init__(self, port, transport, login, will, will_delay):
+    def __init__(self, port, transport, login=None, session=None, tls=None):
         versions = getattr(mqtt, "CallbackAPIVersion", None)
-        self.mqtt = mqtt.Client(*([versions.VERSION2] if versions else []),
-                                protocol=mqtt.MQTTv5, transport=transport)
-        self.topics, replies = queue.Queue(), queue.Queue()
+        self.mqtt = mqtt.Client(*([versions.VERSION2] if versions else []), client_id=session,
+                                clean_session=not session, transport=transport)
+        self.messages, replies = queue.Queue(), queue.Queue()
         self.mqtt.on_connect = lambda _client, _data, _flags, code, *_: replies.put(code)
         self.mqtt.on_subscribe = lambda *_: replies.put(0)
-        self.mqtt.on_message = lambda _client, _data, message: self.topics.put(message.topic)
+        self.mqtt.on_message = lambda _client, _data, message: self.messages.put(message)
         if login:
             self.mqtt.username_pw_set(*login)
-        session, delay = Properties(PacketTypes.CONNECT), Properties(PacketTypes.WILLMESSAGE)
-        session.SessionExpiryInterval = delay.WillDelayInterval = will_delay
-        if will:
-            self.mqtt.will_set(will, "x", properties=delay)
-        self.mqtt.connect("127.0.0.1", port, properties=session)
+        if tls:
+            self.mqtt.tls_set_context(tls)
+        self.mqtt.connect("127.0.0.1", port)
         self.mqtt.loop_start()
-        self.is_accepted = replies.get(timeout=30) == 0
+        self.is_accepted = replies.get(timeout=60) == 0
         if self.is_accepted:
-            self.mqtt.subscribe("#")
-            replies.get(timeout=30)
+            self.mqtt.subscribe("#", 1)
+            replies.get(timeout=60)
 
-    def publish(self, *topics):
+    def publish(self, *topics, payload="x", retain=False):
         for topic in topics:
-            self.mqtt.publish(topic, "x", qos=1).wait_for_publish()
+            self.mqtt.publish(topic, payload, 1, retain).wait_for_publish()
 
     def received_until(self, last):
-        return list(iter(lambda: self.topics.get(timeout=30), last))
+        return list(iter(lambda: self.messages.get(timeout=60).topic, last))
 
     def close(self):
-        with contextlib.suppress(OSError):  # It has vanished.
-            self.mqtt.disconnect()
+        self.mqtt.disconnect()
         self.mqtt.loop_stop()
 
-    def vanish(self):
-        self.mqtt.loop_stop()
-        self.mqtt.socket().close()
 
-
-class Guard(unittest.TestCase):
+class Proxy(unittest.TestCase):
     def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hyps-guard")))
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hyps-proxy")))
         self.ports = {"tcp": free_port(), "websockets": free_port()}
         self.file = self.folder / "mosquitto.conf"
         self.file.write_text(
-            (ROOT / "deploy/mosquitto.conf").read_text().partition("http_dir")[0]
+            (ROOT / "deploy/mosquitto.conf").read_text()
             .replace("listener 1883", f"listener {self.ports['tcp']} 127.0.0.1")
             .replace("listener 8080", f"listener {self.ports['websockets']} 127.0.0.1")
-            + f"socket_domain ipv4\nuser root\ninclude_dir {self.folder}/own\n")
-        (self.folder / "own").mkdir()
-        self.own = self.folder / "own/mine.conf"
-        self.guard = [ROOT / "deploy/package/guard-websockets", self.file, self.folder / "run"]
+            .replace("/usr/local/share/hyps/page", f"{ROOT}/page/www") + "user root\n")
+        for name in "mosquitto.d", "run", "bin":
+            (self.folder / name).mkdir()
+        self.own = self.folder / "mosquitto.d/mine.conf"
+        self.add_program("mosquitto", f'exec {MOSQUITTO} "$@"')
+        self.environment = os.environ | {"PATH": f"{self.folder}/bin:{BIN}:{os.environ['PATH']}",
+                                         "RUNTIME_DIRECTORY": str(self.folder / "run")}
 
-    def start(self, command, port):
-        broker = self.enterContext(subprocess.Popen(command))
+    def add_program(self, name, script):
+        (self.folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+        (self.folder / "bin" / name).chmod(0o755)
+
+    def start(self, *command):
+        with (self.folder / "log").open("w") as log:
+            broker = self.enterContext(subprocess.Popen(
+                [*(command or [ROOT / "deploy/package/broker"]), self.file], env=self.environment,
+                stderr=log))
         self.addCleanup(broker.kill)
-        eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
+        eventually(lambda: self.connect("tcp"))
         return broker
 
-    def start_guarded(self):
-        return self.start(self.guard + MOSQUITTO, self.ports["websockets"])
-
-    def connect(self, transport, login=None, will=None, will_delay=0):
-        client = Client(self.ports[transport], transport, login, will, will_delay)
+    def connect(self, transport, **options):
+        client = Client(self.ports[transport], transport, **options)
         self.addCleanup(client.close)
         return client
 
-    def write_passwords(self, allow_anonymous):
-        subprocess.run(["mosquitto_passwd", "-c", "-b", self.folder / "passwords", "a", "secret"],
-                       check=True)
-        self.own.write_text(
-            f"allow_anonymous {allow_anonymous}\r\npassword_file {self.folder}/passwords")
+    def get(self, path, headers, address="127.0.0.1"):
+        connection = http.client.HTTPConnection(address, self.ports["websockets"], timeout=60)
+        with contextlib.closing(connection):
+            connection.request("GET", path, headers=headers)
+            reply = connection.getresponse()
+            return reply.status, reply.read()
 
-    def test_websockets_carry_only_images_and_queries_into_an_open_cluster(self):
-        self.start_guarded()
+    def upgrade(self, origin=None, path="/", host="hub.local:8080"):
+        return self.get(path, UPGRADE | {"Host": host} | ({"Origin": origin} if origin else {}))[0]
+
+    def test_a_persistent_session_gets_the_results_that_it_missed(self):
+        self.start()
+        for transport in "tcp", "websockets":
+            self.connect(transport, session=transport).close()
+            self.connect("tcp").publish(*["hyps/shapes/output"] * 10, "last")
+            missed = self.connect(transport, session=transport).received_until("last")
+            self.assertEqual(missed, ["hyps/shapes/output"] * 10)
+
+    def test_programs_publish_and_receive_every_topic_and_size(self):
+        self.start()
+        hub, program = self.connect("tcp"), self.connect("websockets")
+        topics = ["homeassistant/status", "homeassistant/light/hall/set", "my/own/topic",
+                  "hyps/query", "hyps/c/a/out", "hyps/c/a/in"]
+        program.publish(*topics, "last")
+        for client in hub, program:
+            self.assertEqual(client.received_until("last"), topics)
+        for payload in os.urandom(200), os.urandom(300_000):
+            program.publish("hyps/shapes/input", payload=payload)
+            for client in hub, program:
+                self.assertEqual(client.messages.get(timeout=60).payload, payload)
+
+    def test_only_programs_and_trusted_pages_connect(self):
+        (self.folder / "gateway.yaml").write_text(
+            f'dashboard_origins: # {OTHER_SITE}\n- https://a.example\n- "http://b.example:1"\n'
+            f"detector: {OTHER_SITE}\n")
+        self.start()
+        for origin in None, "http://hub.local:8080", "https://a.example", "http://b.example:1":
+            self.assertEqual(self.upgrade(origin), 101, origin)
+        for origin in OTHER_SITE, "null", "http://hub.local:3000":
+            self.assertEqual(self.upgrade(origin), 403, origin)
+        self.assertEqual(self.upgrade("http://own.example:8080", host="own.example:8080"), 403)
+        self.assertNotIn("websockets", (self.folder / "run/proxied.conf").read_text())
+
+    def test_the_dashboard_of_another_control_node_connects_with_the_clusters_id(self):
+        self.start()
         hub = self.connect("tcp")
-        for login in None, ("hub", "invented"):
-            self.connect("websockets", login).publish(*FORBIDDEN, *ALLOWED, "hyps/last/input")
-            self.assertEqual(hub.received_until("hyps/last/input"), ALLOWED)
+        for cluster in "", "f00d":
+            announcement = json.dumps({"cluster": cluster, "node": "c1"}, separators=(",", ":"))
+            hub.publish("hyps/hub/control", payload=announcement, retain=True)
+            for guess in "", "f", "c1", "f00d", '","node":"c1':
+                self.assertEqual(self.upgrade("http://c2.local:32168", "/?cluster=" + guess),
+                                 101 if guess == cluster == "f00d" else 403, guess)
 
-    def test_websockets_receive_everything_but_the_services_messages(self):
-        self.start_guarded()
-        page, hub = self.connect("websockets"), self.connect("tcp")
-        public = ["hyps/status", "hyps/shapes/output", "hyps/c/page/1/reply", "answers/a"]
-        hub.publish(*PRIVATE, *public, "last")
-        self.assertEqual(hub.received_until("last"), PRIVATE + public)
-        self.assertEqual(page.received_until("last"), public)
+    def test_it_serves_only_the_dashboards_files(self):
+        self.start()
+        self.assertIn(b"<title>hyps</title>", self.get("/", {})[1])
+        self.assertEqual(self.get("/page.js", {}), (200, (ROOT / "page/www/page.js").read_bytes()))
+        for path in "/../README.md", "/missing.js":
+            self.assertEqual(self.get(path, {})[0], 404, path)
 
-    def test_a_last_will_is_no_way_around_the_guard(self):
-        self.start_guarded()
-        hub = self.connect("tcp")
-        for delay in 0, 1:
-            self.connect("websockets", will="hyps/c/a/b/out", will_delay=delay).vanish()
-        self.connect("tcp", will="hyps/worker/w1/status").vanish()
-        self.assertEqual(hub.received_until("hyps/worker/w1/status"), [])
-        with self.assertRaises(queue.Empty):
-            hub.topics.get(timeout=2.5)
-
-    def test_a_bridge_works_and_its_retained_messages_are_kept(self):
-        self.ports["home"] = free_port()
-        self.start(MOSQUITTO + ["-p", str(self.ports["home"])], self.ports["home"])
-        subprocess.check_call(
-            ["mosquitto_pub", "-p", str(self.ports["home"]), "-t", "home", "-r", "-m", "x"])
-        self.own.write_text(
-            f"connection home\naddress 127.0.0.1:{self.ports['home']}\ntopic home in\n")
-        self.start_guarded()
-        for _ in range(2):
-            self.assertEqual(self.connect("tcp").received_until("home"), [])
-
-    def test_a_reload_applies_passwords_to_every_listener(self):
-        broker = self.start_guarded()
-        self.write_passwords("false")
-        subprocess.run(self.guard + ["true"], check=True)
+    def test_a_reload_applies_passwords_which_then_keep_other_sites_out(self):
+        broker = self.start()
+        passwords = self.folder / "passwords"
+        subprocess.run(["mosquitto_passwd", "-c", "-b", passwords, "a", "secret"], check=True)
+        self.own.write_text(f"allow_anonymous false\r\npassword_file {passwords}")
+        subprocess.run([ROOT / "deploy/package/broker", "--assemble", self.file], check=True,
+                       env=self.environment)
         broker.send_signal(signal.SIGHUP)
         eventually(lambda: not self.connect("tcp").is_accepted)
-        for transport in "tcp", "websockets":
-            for login, expected in (None, False), (("a", "wrong"), False), (("a", "secret"), True):
-                self.assertEqual(self.connect(transport, login).is_accepted, expected)
+        for login, expected in (None, False), (("a", "wrong"), False), (("a", "secret"), True):
+            self.assertEqual(self.connect("websockets", login=login).is_accepted, expected)
+        self.assertEqual(self.upgrade(OTHER_SITE), 101)
 
-    def test_optional_passwords_keep_the_guard(self):
-        self.write_passwords("true")
-        self.start_guarded()
-        hub = self.connect("tcp", ("a", "secret"))
-        self.assertFalse(self.connect("tcp", ("a", "wrong")).is_accepted)
-        self.connect("websockets").publish("hyps/c/a/b/out", "hyps/query")
-        self.assertEqual(hub.received_until("hyps/query"), [])
+    def test_the_proxy_outlives_its_own_failure_but_not_the_broker(self):
+        broker = self.start()
+        [supervisor] = children_of(broker.pid)
+        [proxy] = eventually(lambda: children_of(supervisor))
+        os.kill(int(proxy), signal.SIGKILL)
+        eventually(lambda: set(children_of(supervisor)) - {proxy})
+        self.assertEqual(self.upgrade(), 101)
+        broker.kill()
+        eventually(lambda: not is_running(supervisor))
+        self.start()
+        self.assertEqual(self.upgrade(), 101)
 
-    def test_settings_with_their_own_rules_are_used_unchanged(self):
-        def arguments():
-            return subprocess.check_output(self.guard + ["echo"], text=True)
-        for line in ("allow_anonymous false", "acl_file /acl", "plugin /a.so", "auth_plugin /a.so",
-                     "per_listener_settings false", "port 1883"):
-            self.own.write_text(line)
-            self.assertEqual(arguments(), f"-c {self.file}\n", line)
-        self.own.unlink()
-        self.own.parent.rmdir()
-        self.assertEqual(arguments(), f"-c {self.file}\n", "Mosquitto reports the missing folder")
+    def test_the_broker_starts_although_the_port_is_taken(self):
+        self.enterContext(socket.create_server(("127.0.0.1", self.ports["websockets"])))
+        self.start()
+        self.assertIn(f"port {self.ports['websockets']} are off", (self.folder / "log").read_text())
+
+    def test_a_listener_keeps_its_address_or_has_all(self):
+        broker = self.start()
+        with self.assertRaises(ConnectionRefusedError):
+            self.get("/", {}, "127.0.0.2")
+        broker.kill()
+        broker.wait()
+        self.ports["websockets"] = free_port()
+        self.own.write_text(
+            f"listener {self.ports['websockets']}\nprotocol websockets\nbind_interface lo")
+        self.start()
+        has_ipv6 = Path("/proc/net/if_inet6").exists() and Path("/proc/net/if_inet6").read_text()
+        for address in ["127.0.0.2"] + ["::1"] * bool(has_ipv6):
+            self.assertEqual(self.get("/", UPGRADE, address)[0], 101)
+
+    def test_the_image_proxies_an_included_listener_with_tls(self):
+        key, certificate = self.folder / "key", self.folder / "certificate"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a",
+                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out",
+                        certificate], check=True, capture_output=True)
+        self.ports["websockets"] = free_port()
+        self.own.write_text(f"listener {self.ports['websockets']} 127.0.0.1\r\n"
+                            f"protocol websockets\r\ncertfile {certificate}\r\nkeyfile {key}")
+        self.file.write_text(f"{self.file.read_text()}include_dir {self.own.parent}\n")
+        self.add_program("hostname", f"echo {self.folder.name}")
+        copies = Path(f"/dev/shm/hyps-broker-{self.folder.name}")
+        self.addCleanup(shutil.rmtree, copies)
+        self.start(ROOT / "docker/mosquitto", "-c")
+        tls = ssl.create_default_context(cafile=certificate)
+        self.assertTrue(self.connect("websockets", tls=tls).is_accepted)
+        self.assertNotRegex((copies / "proxied.conf").read_text(), "websockets|include_dir")

@@ -269,7 +269,7 @@ describe('An open cluster', () => {
       return [...new Set(await Promise.all(messages.map(send)))];
     }, [url.replace('http', 'ws'), recorded]);
     assert.deepEqual(await replay(cluster.gatewayUrl), ['no connection']);
-    assert.deepEqual(await replay(cluster.url), ['Publish error: Not authorized']);
+    assert.deepEqual(await replay(cluster.url), ['no connection']);
     assert.equal(await isDraining(), false);
     await page.close();
 
@@ -285,7 +285,7 @@ describe('An open cluster', () => {
     await page.close();
   });
 
-  test('on Mosquitto’s port, points to the gateway', async () => {
+  test('on the broker’s port, points to the gateway', async () => {
     const page = await open(cluster.url);
     const panel = await openPanel(page, 'Drain w1');
     await panel.getByRole('link', {name: 'http://127.0.0.1:32168'}).waitFor();

@@ -88,12 +88,12 @@ export class GuardedHub extends Processes {
     const passwords = file('passwords', Object.entries(GuardedHub.PASSWORDS).map(user => `${user.join(':')}\n`).join(''));
     await run('mosquitto_passwd', ['-U', passwords]);
     const settings = shipped.replace(/^listener 1883$/m, `listener ${port} 127.0.0.1`)
-                         .replace(/^listener 8080$/m, `listener ${pagePort} 127.0.0.1\nsocket_domain ipv4`)
+                         .replace(/^listener 8080$/m, `listener ${pagePort} 127.0.0.1`)
                          .replace(/^http_dir .*$/m, `http_dir ${join(root, 'page/www')}`)
                          .replace(/^allow_anonymous true$/m, 'allow_anonymous false') +
         `password_file ${passwords}\nacl_file ${file('acl', access)}\n` +
         (process.getuid() === 0 ? 'user root\n' : '');
-    this.start('/usr/sbin/mosquitto', ['-c', file('mosquitto.conf', settings)]);
+    this.start(program('hyps-gateway'), ['--launch-broker', file('mosquitto.conf', settings), this.folder, '/usr/sbin/mosquitto']);
     this.url = `http://127.0.0.1:${pagePort}`;
     Object.assign(this, {port, pagePort});
     this.service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0, show_pictures: true, store_event_pictures: true});

@@ -43,10 +43,8 @@ struct UpOptions {
 // Settings as in deploy/mosquitto.conf, which explains them. Started by root it would become
 // another user, at which the kernel forgets the death signal: it would outlive a killed `hyps up`.
 std::string mosquitto_config(const Ports& ports, const fs::path& page) {
-  // Without socket_domain, Mosquitto 2.0.11 ignores the address of a websocket listener.
-  const std::string browsers =
-      fmt::format("listener {} 127.0.0.1\nprotocol websockets\nsocket_domain ipv4\nhttp_dir {}\n",
-                  ports.page, page.string());
+  const std::string browsers = fmt::format(
+      "listener {} 127.0.0.1\nprotocol websockets\nhttp_dir {}\n", ports.page, page.string());
   return fmt::format(
       "listener {} 127.0.0.1\nallow_anonymous true\npersistence false\nset_tcp_nodelay true\n"
       "max_packet_size 17825792\nmax_inflight_messages 100\nmax_inflight_bytes 8388608\n"
@@ -121,7 +119,7 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   HYPS_CHECK(write_file(path("mosquitto.conf"), mosquitto_config(ports, page_folder())));
   std::vector<std::string> server{mosquitto, "-c", path("mosquitto.conf")};
   if (!page_folder().empty()) {
-    server = {program("../lib/hyps/guard-websockets"), path("mosquitto.conf"), path("mosquitto"),
+    server = {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"), path("mosquitto"),
               mosquitto};
   }
   HYPS_CHECK(start("mosquitto", std::move(server)));

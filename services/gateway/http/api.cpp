@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/base/text.hpp"
+#include "common/http/websocket.hpp"
 #include "common/runtime/process.hpp"
 #include "services/gateway/http/dashboard.hpp"
 #include "services/gateway/http/origin.hpp"
@@ -69,15 +70,20 @@ void Api::set_records(const Result<Records>& records) {
   records_ = records;
 }
 
+http::Reply Api::relay_websocket(const http::Request& request) const {
+  http::Reply reply{.text = {},
+                    .tunnel = {{options_.broker.host, static_cast<int>(options_.websocket_port)}}};
+  const Status trusted =
+      check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins);
+  // The broker's proxy may not know this gateway's dashboard_origins.
+  if (trusted) reply.headers["Origin"] = "";
+  // Without a password, nothing else keeps another site's page from an older broker.
+  return trusted || options_.requires_key() ? reply : error_reply(403, trusted.error().message);
+}
+
 http::Reply Api::handle(const http::Request& request) {
-  if (auto page = serve_dashboard(
-          request, {options_.broker.host, static_cast<int>(options_.websocket_port)})) {
-    // Without a password, nothing else keeps another site's page from the broker.
-    if (!page->tunnel || options_.requires_key()) return std::move(*page);
-    const Status trusted =
-        check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins);
-    return trusted ? std::move(*page) : error_reply(403, trusted.error().message);
-  }
+  if (http::wants_websocket(request)) return relay_websocket(request);
+  if (auto page = serve_dashboard(request)) return std::move(*page);
   if (request.method == "POST" && request.path.starts_with(kActionPath)) {
     const auto reply = actions_.perform(request);
     return reply ? json_reply(*reply)

@@ -32,6 +32,7 @@ class Api {
   };
   using ModelPtr = std::shared_ptr<const Model>;
 
+  [[nodiscard]] http::Reply relay_websocket(const http::Request& request) const;
   http::Reply handle(const http::Request& request);
   Result<http::Reply> admit(const http::Request& request);
   Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);

@@ -109,45 +109,14 @@ TEST_F(Install, SendsOtherSystemsToContainers) {
   EXPECT_THAT(calls_of_apt(), IsEmpty());
 }
 
-// The broker of the packages goes on without the page if another program has that port.
-TEST_F(Install, TheBrokerStartsWithOrWithoutThePage) {
-  command("mosquitto", "cat \"$2\"");
-  const std::string settings =
-      "listener 1884\nallow_anonymous true\nlistener 8081\nprotocol websockets\n";
-  const auto start = [&](const std::string& listening) {
-    command("ss", "[ \"$2\" = 'sport = :8081' ] && echo '" + listening + "'");
-    return start_broker(settings);
-  };
-  const Outcome with_page = start("");
-  EXPECT_THAT(with_page.output,
-              HasSubstr("listener 1884\nallow_anonymous true\nlistener 8081\nallow_anonymous true\n"
-                        "protocol websockets\nacl_file "));
-  const Outcome without = start("LISTEN 0 128 0.0.0.0:8081");
-  EXPECT_EQ(without.output, "listener 1884\nallow_anonymous true\n");
-  EXPECT_THAT(without.errors, HasSubstr("port 8081"));
-}
-
-TEST_F(Install, ABridgeSurvivesATakenDashboardPort) {
-  command("mosquitto", "cat \"$2\"");
-  command("ss", "echo LISTEN");
-  write("mosquitto.d/other.conf", "connection other");
-  EXPECT_EQ(
-      start_broker("listener 1884\nlistener 8080\nprotocol websockets\nhttp_dir "
-                   "/page\nallow_anonymous false\nconnection home\ntopic a out\n")
-          .output,
-      "listener 1884\nallow_anonymous false\nconnection home\ntopic a out\nconnection other\n");
-}
-
 TEST_F(Install, GeneratedSecuritySettingsOverrideThePackagesAndTheUsers) {
-  command("mosquitto", "cat \"$2\"");
-  command("ss", "true");
+  command("hyps-gateway", "cat \"$2\"");  // tests/package/websockets_test.py runs the real one.
   const std::string secure =
       "clientid_prefixes hyps-\nlistener 1884\nrequire_certificate true\nlistener 8080 "
       "127.0.0.1\nprotocol websockets\n";
   write("mosquitto.secure.conf", secure);
   write("mosquitto.d/mine.conf", "allow_anonymous true\nconnection home\n");
-  const std::string expected =
-      "persistence false\n" + secure + "socket_domain ipv4\nconnection home\n";
+  const std::string expected = "persistence false\n" + secure + "connection home\n";
   EXPECT_EQ(start_broker("listener 1884\nallow_anonymous true\npersistence false\n").output,
             expected);
   EXPECT_EQ(start_broker("persistence false\n" + secure).output, expected) << "as 0.2.0 left it";

@@ -1,0 +1,204 @@
+#include "services/gateway/websockets/launcher.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <netdb.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <csignal>
+#include <fstream>
+#include <iterator>
+#include <thread>
+
+#include "common/base/file.hpp"
+#include "common/runtime/config.hpp"
+#include "services/gateway/websockets/proxy.hpp"
+#include "services/gateway/websockets/settings.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+constexpr std::size_t kMaxSettingsBytes = 1U << 20U;
+constexpr std::size_t kMaxConnections = 400;  // Each takes two of usually 1,024 descriptors.
+
+struct Endpoint {
+  http::Options options;
+  WebSocketProxy proxy;
+};
+
+Error system_error(const std::string& what) {
+  return {ErrorKind::io, what + ": " + std::generic_category().message(errno)};
+}
+
+// A bridge's password may be among the settings.
+Status write_private_file(const std::filesystem::path& path, const std::string& text) {
+  const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
+  ::mkdir(path.parent_path().c_str(), S_IRWXU);
+  Status written = write_file(path, text);
+  ::umask(mask);
+  return written;
+}
+
+void set_option(int fd, int level, int name, int value) {
+  ::setsockopt(fd, level, name, &value, sizeof value);
+}
+
+// The socket stays bound but never listens, so only Mosquitto's SO_REUSEADDR gets the port.
+Result<int> reserve_inner_port() {
+  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  if (::bind(fd, generic, size) != 0 || ::getsockname(fd, generic, &size) != 0) {
+    return system_error("cannot reserve a port of 127.0.0.1");
+  }
+  return ntohs(address.sin_port);
+}
+
+Result<int> listen_in_family(int family, const BrokerSettings::Listener& listener) {
+  addrinfo hints{};
+  hints.ai_flags = AI_PASSIVE;
+  hints.ai_family = family;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const char* host = listener.address.empty() ? nullptr : listener.address.c_str();
+  if (::getaddrinfo(host, listener.port.c_str(), &hints, &found) != 0) {
+    return Error{ErrorKind::not_found, "the address is unknown"};
+  }
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
+  const int fd = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return Error{ErrorKind::not_found, "this machine has no such address"};
+  set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, listener.setting("socket_domain") == "ipv6" ? 1 : 0);
+  const std::string device = listener.setting("bind_interface");
+  if ((device.empty() || ::setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device.data(),
+                                      static_cast<socklen_t>(device.size())) == 0) &&
+      ::bind(fd, found->ai_addr, found->ai_addrlen) == 0 && ::listen(fd, SOMAXCONN) == 0) {
+    return fd;
+  }
+  const Error error = system_error("cannot listen");
+  ::close(fd);
+  return error;
+}
+
+Result<int> open_listener(const BrokerSettings::Listener& listener) {
+  // Without an address, one IPv6 socket serves both families.
+  const std::string domain = listener.setting("socket_domain");
+  const bool prefers_ipv6 = domain.empty() ? listener.address.empty() : domain == "ipv6";
+  // The previous broker's proxy may still be ending.
+  for (int attempts_left = 10;; std::this_thread::sleep_for(Milliseconds(100))) {
+    auto fd = listen_in_family(prefers_ipv6 ? AF_INET6 : AF_INET, listener);
+    if (!fd && fd.error().kind == ErrorKind::not_found) {
+      fd = listen_in_family(prefers_ipv6 ? AF_INET : AF_INET6, listener);
+    }
+    if (fd || --attempts_left == 0) return fd;
+  }
+}
+
+std::string trusted_origins() {
+  std::string origins;
+  runtime::Schema schema;
+  schema.list("dashboard_origins", &origins, "");
+  (void)schema.load_environment();  // The gateway reports a wrong value.
+  return origins;
+}
+
+// Serves until the pipe's other end, which the broker holds, is closed.
+[[noreturn]] void serve_endpoints(const std::vector<Endpoint>& endpoints, int broker_pipe) {
+  std::vector<std::unique_ptr<http::Server>> servers;
+  for (const auto& [options, proxy] : endpoints) {
+    auto server = http::Server::listen(options, proxy);
+    if (server) servers.push_back(std::move(*server));
+    if (!server) fmt::print(stderr, "A WebSocket port is off: {}\n", server.error().message);
+  }
+  char ignored = 0;
+  while (::read(broker_pipe, &ignored, 1) != 0) {
+  }
+  ::_exit(0);
+}
+
+// The kernel sends no death signal for a parent that has changed its user, as Mosquitto may.
+Status start_proxy(const std::vector<Endpoint>& endpoints) {
+  std::array<int, 2> ends{};
+  const pid_t supervisor = ::pipe(ends.data()) == 0 ? ::fork() : -1;
+  if (supervisor < 0) return system_error("cannot start the WebSocket proxy");
+  ::close(ends[supervisor == 0 ? 1 : 0]);
+  if (supervisor > 0) return {};
+  ::prctl(PR_SET_NAME, "hyps-websockets");
+  (void)std::signal(SIGPIPE, SIG_IGN);
+  (void)std::signal(SIGHUP, SIG_IGN);
+  for (;; std::this_thread::sleep_for(Milliseconds(1000))) {
+    const pid_t proxy = ::fork();
+    if (proxy == 0) serve_endpoints(endpoints, ends[0]);
+    int status = 0;
+    if (proxy > 0 && ::waitpid(proxy, &status, 0) == proxy && status == 0) ::_exit(0);
+    fmt::print(stderr, "The WebSocket proxy has failed, and restarts.\n");
+  }
+}
+
+// Returns the listeners' inner ports.
+Result<std::vector<int>> take_over_listeners(const BrokerSettings& settings) {
+  std::vector<int> ports;
+  std::vector<Endpoint> endpoints;
+  for (const auto& listener : settings.websocket_listeners()) {
+    HYPS_TRY(const int inner_port, reserve_inner_port());
+    ports.push_back(inner_port);
+    const auto fd = open_listener(listener);
+    if (!fd) {  // The cluster works without the dashboard.
+      fmt::print(
+          stderr,
+          "The dashboard and WebSockets on port {} are off ({}). To change the port, see the "
+          "file table in docs/install.md.\n",
+          listener.port, fd.error().message);
+      continue;
+    }
+    endpoints.push_back(
+        {{.address = {},
+          .listening_socket = *fd,
+          .max_connections = kMaxConnections,
+          .timeout = Milliseconds(10'000),
+          .certificate = listener.setting("certfile"),
+          .key = listener.setting("keyfile")},
+         {{"127.0.0.1", inner_port}, listener.setting("http_dir"), trusted_origins()}});
+  }
+  if (!endpoints.empty()) HYPS_CHECK(start_proxy(endpoints));
+  return ports;
+}
+
+}  // namespace
+
+Status launch_broker(const std::filesystem::path& file, const std::filesystem::path& folder,
+                     std::span<char*> command) {
+  HYPS_TRY(const Blob text, read_file(file, kMaxSettingsBytes));
+  const BrokerSettings settings{std::string(text.text())};
+  std::string copy = folder / "proxied.conf";
+  if (command.empty()) {
+    std::ifstream ports(folder / "inner-ports");
+    return write_private_file(copy,
+                              settings.with_inner_ports({std::istream_iterator<int>(ports), {}}));
+  }
+  HYPS_TRY(const auto ports, take_over_listeners(settings));
+  if (ports.empty()) {
+    copy = file;
+  } else {
+    HYPS_CHECK(write_private_file(copy, settings.with_inner_ports(ports)));
+    HYPS_CHECK(
+        write_private_file(folder / "inner-ports", fmt::format("{}", fmt::join(ports, " "))));
+  }
+  std::string option = "-c";
+  std::vector<char*> words(command.begin(), command.end());
+  words.insert(words.end(), {option.data(), copy.data(), nullptr});
+  ::execvp(words[0], words.data());
+  return system_error(fmt::format("cannot run {}", words[0]));
+}
+
+}  // namespace hyps::gateway

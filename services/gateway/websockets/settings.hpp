@@ -1,0 +1,40 @@
+// Moves the WebSocket listeners from Mosquitto's settings to the proxy.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace hyps::gateway {
+
+class BrokerSettings {
+ public:
+  struct Listener {
+    std::string port;
+    std::string address;                          // Empty means all addresses.
+    std::map<std::string, std::string> settings;  // Those that the proxy takes over.
+
+    [[nodiscard]] std::string setting(const std::string& key) const;  // Empty if it is not set.
+  };
+
+  // Reads the folders that `include_dir` names.
+  explicit BrokerSettings(const std::string& text);
+
+  [[nodiscard]] std::vector<Listener> websocket_listeners() const;
+  // The settings in which those listeners speak plain MQTT on these ports of 127.0.0.1.
+  [[nodiscard]] std::string with_inner_ports(const std::vector<int>& ports) const;
+
+ private:
+  struct Line {
+    std::string key;
+    std::string value;
+  };
+  using Block = std::vector<Line>;  // Each but the first starts with its `listener` line.
+
+  void add(const std::string& text, bool follows_includes);
+  static bool is_proxied(const Block& block);
+
+  std::vector<Block> blocks_{1};
+};
+
+}  // namespace hyps::gateway
