@@ -13,7 +13,7 @@ TEST(Windows, AReplicaThatIsWrongOnOneWindowIsIdentified) {
   Cluster cluster(workers(2, "64M"));
   Client client(cluster.port());
   cluster.start_all();
-  const auto runs = std::make_shared<int>(0);
+  const auto runs = std::make_shared<std::atomic<int>>(0);
   const Lie on_second_window = [runs](std::span<float> values) {
     if (++*runs == 2) wrong_values(values);
   };
@@ -32,13 +32,18 @@ TEST(Windows, AReplicaThatIsWrongOnOneWindowIsIdentified) {
     return reply.dump().find("assigned") == std::string::npos;
   }));
 
-  client.ask("traffic", "job", read_file(frame, 1U << 20U).value());
-  ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
   const json alone = parse_json(
       cluster.hyps({"run", model, "--windows", "2x2", "--input", frame, "-o", "json"}).output);
   EXPECT_FALSE(alone.at("detections").empty());
-  EXPECT_EQ(client.answer_of("job").at("detections"), alone.at("detections"));
-  EXPECT_GE(client.answer_of("job").at("votes"), 5);
+  // A replica that is behind with its votes is skipped, so it may miss most of a job's windows.
+  for (int number = 0; *runs < 2; ++number) {
+    ASSERT_LT(number, 20) << "the faulty worker gets no windows";
+    const std::string job = "job" + std::to_string(number);
+    client.ask("traffic", job, read_file(frame, 1U << 20U).value());
+    ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
+    EXPECT_EQ(client.answer_of(job).at("detections"), alone.at("detections"));
+    EXPECT_GE(client.answer_of(job).at("votes"), 5);
+  }
 
   std::set<std::string> disputed;
   ASSERT_TRUE(client.wait_query("votes", "", [&](const json& votes) {
