@@ -77,10 +77,17 @@ def check_links(page: Path) -> None:
 
 # Commands.
 
+reserved: list[socket.socket] = []
+
+
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        port: int = server.getsockname()[1]
-        return port
+    """A page may need it minutes later. It stays bound, so that no connection takes it, but a server can still listen on it."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    reserved.append(holder)
+    port: int = holder.getsockname()[1]
+    return port
 
 
 class Sandbox:

@@ -19,6 +19,7 @@ until_says() { # FILE TEXT
     if grep -qF "$2" "$1" 2>/dev/null; then return; fi
     command sleep 0.1
   done
+  cat "$1"
   fail "waited a minute for '$2' in $1"
 }
 
