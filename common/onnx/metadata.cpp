@@ -9,6 +9,7 @@
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/onnx/model_file.hpp"
+#include "common/onnx/parsed_size.hpp"
 
 namespace hyps::onnx {
 namespace {
@@ -29,6 +30,8 @@ std::map<std::string, std::string> read_metadata(const std::filesystem::path& fi
   using Wire = google::protobuf::internal::WireFormatLite;
   const auto bytes = map_file(file);
   if (!bytes || bytes->size() > std::numeric_limits<int>::max()) return {};
+  const auto is_message = can_parse(*bytes, *::onnx::ModelProto::descriptor(), kModelAllowance);
+  if (!is_message || !*is_message) return {};
   google::protobuf::io::CodedInputStream stream(
       reinterpret_cast<const std::uint8_t*>(bytes->data()), static_cast<int>(bytes->size()));
   const auto wanted =

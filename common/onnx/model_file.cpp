@@ -7,6 +7,7 @@
 
 #include "common/base/file.hpp"
 #include "common/onnx/names.hpp"
+#include "common/onnx/parsed_size.hpp"
 
 namespace hyps::onnx {
 
@@ -20,7 +21,9 @@ Result<::onnx::ModelProto> parse(const Blob& bytes) {
     return unsupported("the file has 2 GB or more; save it with its weights as external data");
   }
   ::onnx::ModelProto model;
-  if (!model.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+  HYPS_TRY(const bool is_message,
+           can_parse(bytes, *::onnx::ModelProto::descriptor(), kModelAllowance));
+  if (!is_message || !model.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return invalid("not an ONNX file, or truncated");
   }
   if (!model.has_graph()) return invalid("not an ONNX model: it has no graph");

@@ -2,16 +2,19 @@
 
 #include "common/onnx/external_data.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/onnx/parsed_size.hpp"
 #include "common/onnx/tensor_proto.hpp"
 
 namespace hyps::onnx {
 
 Result<cnn::Tensor> parse_tensor(const Blob& bytes) {
+  const Error malformed = invalid("not an ONNX tensor, or truncated");
+  if (bytes.empty() || bytes.size() > std::numeric_limits<int>::max()) return malformed;
+  HYPS_TRY(const bool is_message,
+           can_parse(bytes, *::onnx::TensorProto::descriptor(), kTensorAllowance));
   ::onnx::TensorProto proto;
-  if (bytes.empty() || bytes.size() > std::numeric_limits<int>::max() ||
-      !proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return Error{ErrorKind::invalid, "not an ONNX tensor, or truncated"};
-  }
+  if (!is_message || !proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
+    return malformed;
   if (is_external(proto)) {
     return Error{ErrorKind::invalid, "a standalone tensor cannot have external data"};
   }

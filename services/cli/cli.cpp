@@ -46,6 +46,16 @@ std::string problem_of_bytes(const std::string& text) {
   return bytes.ok() ? std::string() : bytes.error().message;
 }
 
+static Result<int> run_action(Cli& cli) {
+  try {
+    return cli.action();
+  } catch (const std::bad_alloc&) {
+    return Error{ErrorKind::overloaded,
+                 "this machine has too little memory for that; use a smaller model or input, or "
+                 "run the command on a PC"};
+  }
+}
+
 int run_command_line(int argc, char** argv) {
   Cli cli;
   cli.arguments.version(HYPS_VERSION);
@@ -75,7 +85,7 @@ int run_command_line(int argc, char** argv) {
   }
   arrange_help(cli.arguments);
   if (const auto exit_code = cli.arguments.parse(argc, argv)) return *exit_code;
-  const Result<int> result = cli.action();
+  const Result<int> result = run_action(cli);
   if (result.ok()) return *result;
   std::fprintf(stderr, "hyps: %s\n", printable(result.error().message, "\n").c_str());
   return exit_code_of(result.error().kind);

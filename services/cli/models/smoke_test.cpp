@@ -1,16 +1,29 @@
 #include "services/cli/models/smoke_test.hpp"
 
 #include <fmt/format.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 
+#include "common/base/units.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/worker/memory_limit.hpp"
 
 namespace hyps::cli {
 namespace {
+
+Status check_memory(const char* what, std::int64_t bytes) {
+  auto limit = static_cast<rlim_t>(worker::memory_limit_bytes());
+  if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) limit = std::min(limit, data.rlim_cur);
+  if (static_cast<rlim_t>(bytes) <= limit) return {};
+  return invalid(fmt::format(
+      "{} would take {}, but this process may use only {}; export the model with a smaller input, "
+      "or deploy it from a machine with more memory",
+      what, format_bytes(bytes), format_bytes(static_cast<std::int64_t>(limit))));
+}
 
 Result<partition::Plan> frugal_plan(const Model& model) {
   for (const char* memory : {"48M", "96M", "192M", "384M"}) {
@@ -23,6 +36,9 @@ Result<partition::Plan> frugal_plan(const Model& model) {
 
 Status run_once(const Model& model, const image::Ingested& input) {
   HYPS_TRY(const partition::Plan plan, frugal_plan(model));
+  for (const partition::Partition& part : plan.partitions) {
+    HYPS_CHECK(check_memory("its feature maps", part.activation_bytes));
+  }
   const auto engine = engine::make_onednn_engine(1);
   HYPS_TRY(const auto outputs, run_partitioned(model.graph, plan, input.tensors, *engine));
   HYPS_CHECK(answer::report(model.graph.outputs, outputs, model.reader, 1, input.placement));
@@ -33,6 +49,10 @@ Status run_once(const Model& model, const image::Ingested& input) {
 
 Status smoke_test(const Model& model) {
   const auto& inputs = model.graph.inputs;
+  std::int64_t bytes = 0;
+  for (const cnn::Value& input : inputs) bytes += input.bytes();
+  for (const cnn::Value& output : model.graph.outputs) bytes += output.bytes();
+  HYPS_CHECK(check_memory("its inputs and outputs", bytes));
   const auto image =
       image::ingest(noise_pictures(1).front(), model.preprocess, inputs, &onnx::parse_tensor);
   if (image) return run_once(model, *image);

@@ -262,6 +262,40 @@ TEST_F(Loading, RefusesMoreNodesThanItsBound) {
   EXPECT_THAT(load_model(model), FailsWith(ErrorKind::invalid, "100003 nodes are more than"));
 }
 
+std::string length_delimited(char tag, const std::string& content) {
+  std::string field(1, tag);
+  std::size_t length = content.size();
+  for (; length >= 0x80; length >>= 7U) field += static_cast<char>(length | 0x80U);
+  return field + static_cast<char>(length) + content;
+}
+
+std::string empty_fields(char tag, std::size_t count) {
+  std::string fields(2 * count, '\0');
+  for (std::size_t i = 0; i < count; ++i) fields[2 * i] = tag;
+  return fields;
+}
+
+TEST_F(Loading, RefusesASmallFileThatWouldTakeMuchMemoryToParse) {
+  const auto in_node = [](const std::string& fields) { return length_delimited('\x0a', fields); };
+  for (const auto& [graph, list] : {std::pair{empty_fields('\x0a', 1'000'000), "'node'"},
+                                    {in_node(empty_fields('\x2a', 1'000'000)), "'attribute'"},
+                                    {in_node(empty_fields('\x0a', 3'000'000)), "'input'"}}) {
+    const std::string bytes = small_model().SerializeAsString() + length_delimited('\x3a', graph);
+    ASSERT_THAT(write_file(path(), bytes), Succeeds());
+    EXPECT_THAT(load(path()), FailsWith(ErrorKind::invalid, list));
+    EXPECT_THAT(load(path()), FailsWith(ErrorKind::invalid, "the limit of 128"));
+  }
+}
+
+TEST(TensorProtoTest, RefusesASmallPayloadThatWouldTakeMuchMemoryToParse) {
+  const std::string strings = empty_fields('\x32', 1'000'000);
+  const std::string unknown = empty_fields('\x78', 1'000'000);
+  const std::string dims = length_delimited('\x0a', std::string(3'000'000, '\x01'));
+  for (const std::string& bytes : {strings, unknown, dims}) {
+    EXPECT_THAT(parse_tensor(Blob::of(bytes)), FailsWith(ErrorKind::invalid, "the limit of 8"));
+  }
+}
+
 TEST_F(Loading, RefusesAnAttributeThatIsASubgraphOfASupportedOperator) {
   ModelProto model = small_model();
   attribute(model, "body", ::onnx::AttributeProto::GRAPH);
