@@ -1,15 +1,14 @@
 #include "common/image/block_file.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <jerror.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
-#include <filesystem>
+
+#include "common/image/temporary_file.hpp"
 
 // Rows of blocks. libjpeg leaves it to whoever manages its memory what this is.
 struct jvirt_barray_control {
@@ -27,13 +26,6 @@ namespace hyps::image {
 namespace {
 
 constexpr double kMega = 1e6;
-constexpr std::uint64_t kLeftFree = 64'000'000;  // of the disk, for all others
-
-// /tmp is in memory on some systems.
-std::string folder_for_large_files() {
-  const char* chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
-}
 
 BlockFile& self_of(j_common_ptr info) { return *static_cast<BlockFile*>(info->client_data); }
 
@@ -44,26 +36,16 @@ BlockFile::~BlockFile() {
 }
 
 Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
-  const std::string folder = folder_for_large_files();
-  const auto refused = [&](const std::string& why) {
-    return Error{ErrorKind::io,
-                 fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, "
-                             "which exceeds the available memory, and a temporary file in {} "
-                             "failed: {}; free some space there, or set TMPDIR to another folder",
-                             static_cast<double>(bytes) / kMega, folder, why)};
-  };
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(folder, error);
-  if (error) return refused(error.message());
-  if (space.available < static_cast<std::uint64_t>(bytes) + kLeftFree) {
-    return refused(fmt::format("{:.1f} MB are free, and {:.1f} MB must stay free",
-                               static_cast<double>(space.available) / kMega,
-                               static_cast<double>(kLeftFree) / kMega));
+  const Result<int> file = open_temporary_file(bytes);
+  if (!file) {
+    return Error{
+        ErrorKind::io,
+        fmt::format("the JPEG image is progressive and needs {:.1f} MB to be decoded, "
+                    "which exceeds the available memory, and a temporary file in {} "
+                    "failed: {}; free some space there, or set TMPDIR to another folder",
+                    static_cast<double>(bytes) / kMega, temporary_folder(), file.error().message)};
   }
-  std::string name = folder + "/hyps-XXXXXX";
-  file_ = ::mkostemp(name.data(), O_CLOEXEC);
-  if (file_ < 0) return refused(std::generic_category().message(errno));
-  ::unlink(name.c_str());
+  file_ = *file;
   info.mem->request_virt_barray = request;
   info.mem->access_virt_barray = access;
   return {};

@@ -22,6 +22,8 @@ class Decoder {
 
   // Reduces `size`, though not below `needed`, if that makes decoding faster.
   virtual void reduce_towards(const Size& /*needed*/) {}
+  // Reduces the whole image as reduce_towards() reduced a region of it. Sides are rounded up.
+  virtual void reduce_by(int /*divisor*/) {}
 
   // Makes `region` of the stored image the whole image, if the format can skip the rest.
   virtual bool crop(const Rect& /*region*/) { return false; }
@@ -29,6 +31,7 @@ class Decoder {
   Size size;
   std::int64_t needed_rows = kMaxSide;  // read() may stop after this many.
   std::int64_t held_bytes = 0;          // while it reads, besides a few rows
+  bool skips_quickly = false;           // A region costs much less than the whole image.
 };
 using OpenDecoder = Result<std::unique_ptr<Decoder>>;
 

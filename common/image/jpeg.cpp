@@ -151,6 +151,7 @@ class JpegDecoder final : public Decoder {
   bool open(const Blob& bytes) {
     if (!read_header(jpeg_, bytes)) return false;
     size = {jpeg_.info.image_width, jpeg_.info.image_height};
+    skips_quickly = jpeg_has_multiple_scans(&jpeg_.info) == FALSE;
     return true;
   }
   [[nodiscard]] Error why() const {
@@ -173,11 +174,15 @@ class JpegDecoder final : public Decoder {
     };
     while (jpeg_.info.scale_denom < DCTSIZE && can_halve(size.width, needed.width) &&
            can_halve(size.height, needed.height) && left_ % 2 == 0 && top_ % 2 == 0) {
-      jpeg_.info.scale_denom *= 2;
-      left_ /= 2;
-      top_ /= 2;
-      size = {size.width / 2, size.height / 2};
+      reduce_by(2);
     }
+  }
+
+  void reduce_by(int divisor) override {
+    jpeg_.info.scale_denom *= static_cast<unsigned>(divisor);
+    left_ /= static_cast<JDIMENSION>(divisor);
+    top_ /= static_cast<JDIMENSION>(divisor);
+    size = {(size.width + divisor - 1) / divisor, (size.height + divisor - 1) / divisor};
   }
 
   Status read(const TakeRow& take, std::int64_t spare_bytes) override {

@@ -4,6 +4,7 @@
 
 #include "common/image/decoders.hpp"
 #include "common/image/exif.hpp"
+#include "common/image/kept_images.hpp"
 #include "common/image/payload.hpp"
 
 namespace hyps::image {
@@ -32,6 +33,35 @@ class CroppingDecoder final : public Decoder {
   Rect region_;
 };
 
+// Gives the same rows as a decoder of one region, from the kept image if possible.
+class KeepingDecoder final : public Decoder {
+ public:
+  KeepingDecoder(Decoder& direct, const Rect& region, const Blob& file, KeptImages& kept)
+      : direct_(direct), region_(region), file_(file), kept_(kept) {
+    size = direct.size;
+    held_bytes = direct.held_bytes;
+  }
+
+  void reduce_towards(const Size& needed) override {
+    direct_.reduce_towards(needed);
+    size = direct_.size;
+  }
+
+  Status read(const TakeRow& take, std::int64_t spare_bytes) override {
+    const int divisor = region_.width / static_cast<int>(size.width);
+    const Rect reduced{region_.x / divisor, region_.y / divisor, region_.width / divisor,
+                       region_.height / divisor};
+    HYPS_TRY(const bool was_kept, kept_.read(file_, divisor, reduced, take, spare_bytes));
+    return was_kept ? Status() : direct_.read(take, spare_bytes);
+  }
+
+ private:
+  Decoder& direct_;
+  Rect region_;
+  const Blob& file_;
+  KeptImages& kept_;
+};
+
 Rect as_stored(Rect region, const Size& seen, const Turn& turn) {
   if (turn.mirrors_x) region.x = static_cast<int>(seen.width) - region.x - region.width;
   if (turn.mirrors_y) region.y = static_cast<int>(seen.height) - region.y - region.height;
@@ -48,7 +78,8 @@ Result<Rect> bounds_of(const Blob& file, bool upright) {
 }
 
 Result<Prepared> preprocess_region(const Blob& file, const Rect& region, const Preprocess& settings,
-                                   const cnn::Value& input, std::int64_t most_bytes) {
+                                   const cnn::Value& input, std::int64_t most_bytes,
+                                   KeptImages* kept) {
   const Blob bytes = without_base64(file);
   HYPS_TRY(const auto decoder, open(bytes));
   const int orientation = settings.upright ? orientation_in(bytes) : 1;
@@ -60,9 +91,13 @@ Result<Prepared> preprocess_region(const Blob& file, const Rect& region, const P
                                seen.height));
   }
   const Rect stored = as_stored(region, seen, turn_of(orientation));
-  if (decoder->crop(stored)) return prepare(*decoder, orientation, settings, input, most_bytes);
   CroppingDecoder cropping(*decoder, stored);
-  return prepare(cropping, orientation, settings, input, most_bytes);
+  Decoder& direct = decoder->crop(stored) ? *decoder : cropping;
+  if (kept == nullptr || decoder->skips_quickly) {
+    return prepare(direct, orientation, settings, input, most_bytes);
+  }
+  KeepingDecoder keeping(direct, stored, bytes, *kept);
+  return prepare(keeping, orientation, settings, input, most_bytes);
 }
 
 }  // namespace hyps::image

@@ -97,10 +97,15 @@ void ComputeThread::add(Work work) {
 
 void ComputeThread::loop() {
   lower_priority(kInferenceNiceness);
-  constexpr auto kLong = std::chrono::hours(1);
+  // Linux writes a temporary file to the disk only after 30 s.
+  constexpr auto kKeepImages = std::chrono::seconds(5);
   while (!stopping_) {
     std::unique_lock dispatching(dispatch_mutex_);
-    const auto work = queue_.pop_until(waits_until_.value_or(Clock::now() + kLong));
+    if (Clock::now() >= next_drop_) {
+      images_.drop_unused();
+      next_drop_ = Clock::now() + kKeepImages;
+    }
+    const auto work = queue_.pop_until(waits_until_.value_or(next_drop_));
     if (!work) {
       if (!waits_until_ || Clock::now() < *waits_until_) continue;
       waits_until_.reset();
@@ -131,7 +136,7 @@ void ComputeThread::open_or_close_twin(const Compute& compute) {
   // If it cannot be opened, the frames run in turn.
   try {
     if (is_wanted) {
-      auto runner = open_cached(found->second.load, cache_, *engine_, mapped_);
+      auto runner = open_cached(found->second.load, cache_, *engine_, mapped_, &images_);
       if (runner) twin_.runner = std::move(*runner);
     }
   } catch (const std::bad_alloc&) {
@@ -143,7 +148,7 @@ void ComputeThread::open_or_close_twin(const Compute& compute) {
 void ComputeThread::work_on(const Load& load) {
   const Stopwatch stopwatch(clock_);
   try {
-    auto runner = open_cached(load, cache_, *engine_, mapped_);
+    auto runner = open_cached(load, cache_, *engine_, mapped_, &images_);
     give_back_unused();
     if (!runner) return post_(LoadFailed{load.serial, runner.error().message});
     const Needs needs = needs_of(**runner);
@@ -183,7 +188,7 @@ Status ComputeThread::load_anew(Serial serial, const Error& why) {
                                             "results computed with them were discarded"}});
   partition.runner.reset();
   mapped_.clear();  // it is not to be had from other tiles; those will notice for themselves
-  auto runner = open_cached(partition.load, cache_, *engine_, mapped_);
+  auto runner = open_cached(partition.load, cache_, *engine_, mapped_, &images_);
   give_back_unused();
   if (!runner) return runner.error();  // tried again with the next task
   partition.runner = std::move(*runner);

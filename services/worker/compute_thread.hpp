@@ -15,6 +15,7 @@
 
 #include "common/base/bounded_queue.hpp"
 #include "common/engine/engine.hpp"
+#include "common/image/kept_images.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/pairing.hpp"
@@ -79,6 +80,8 @@ class ComputeThread final : public Computer {
   std::mutex pairing_mutex_;
   Twin twin_;
   SharedClock clock_;
+  image::KeptImages images_;
+  Clock::time_point next_drop_;  // When unused images are dropped next.
   std::map<Serial, Partition> partitions_;
   MappedWeights mapped_;
   BoundedQueue<Work> queue_{kMaxWork};

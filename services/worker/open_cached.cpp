@@ -55,9 +55,10 @@ std::shared_ptr<engine::Packing> common_packing(const Load& load, const BundleCa
 }
 
 Opened open_with(const Load& load, BundleCache& cache, engine::Engine& engine,
-                 const engine::Packing& packing, BundleCache::Check check) {
+                 const engine::Packing& packing, BundleCache::Check check,
+                 image::KeptImages* kept) {
   HYPS_TRY(const auto bundle, cache.make_bundle(load.serial, load.partition.files, check));
-  auto runner = open_bundle(bundle, load.partition.kind, engine, packing, load.image_bytes);
+  auto runner = open_bundle(bundle, load.partition.kind, engine, packing, load.image_bytes, kept);
   BundleCache::remove_bundle(bundle);
   return runner;
 }
@@ -65,7 +66,7 @@ Opened open_with(const Load& load, BundleCache& cache, engine::Engine& engine,
 }  // namespace
 
 Opened open_cached(const Load& load, BundleCache& cache, engine::Engine& engine,
-                   MappedWeights& mapped) {
+                   MappedWeights& mapped, image::KeptImages* kept) {
   engine::Packing packing;
   packing.key = packed_key_of(load.partition, engine);
   packing.file = cache.packed_file(packing.key);
@@ -73,7 +74,7 @@ Opened open_cached(const Load& load, BundleCache& cache, engine::Engine& engine,
   std::vector<Digest> used{packing.key};
   if (packing.shared) used.push_back(packing.shared->key);
   const auto opened = [&](BundleCache::Check check) {
-    auto runner = open_with(load, cache, engine, packing, check);
+    auto runner = open_with(load, cache, engine, packing, check, kept);
     if (runner && packing.shared) {
       std::erase_if(mapped, [](const auto& one) { return one.second.expired(); });
       mapped[packing.shared->key] = packing.shared->ready;
@@ -92,7 +93,7 @@ Opened open_cached(const Load& load, BundleCache& cache, engine::Engine& engine,
   cache.use_packed(used);
   if (runner || runner.error().kind != ErrorKind::io) return runner;
   log_packed("packed.refused", load, runner.error());  // a full disk keeps nobody from computing
-  return open_with(load, cache, engine, {}, BundleCache::Check::all);
+  return open_with(load, cache, engine, {}, BundleCache::Check::all, kept);
 }
 
 }  // namespace hyps::worker

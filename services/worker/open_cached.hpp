@@ -17,6 +17,7 @@ namespace hyps::worker {
 using MappedWeights = std::map<Digest, std::weak_ptr<const engine::PackedFile>>;
 
 Result<std::unique_ptr<Runner>> open_cached(const Load& load, BundleCache& cache,
-                                            engine::Engine& engine, MappedWeights& mapped);
+                                            engine::Engine& engine, MappedWeights& mapped,
+                                            image::KeptImages* kept = nullptr);
 
 }  // namespace hyps::worker

@@ -26,7 +26,7 @@ Result<Blob> region_result(const std::vector<cnn::Value>& outputs,
 class RegionRunner final : public Runner {
  public:
   RegionRunner(bundle::Bundle bundle, std::unique_ptr<engine::Executable> executable,
-               std::int64_t image_bytes)
+               std::int64_t image_bytes, image::KeptImages* kept)
       : inputs_(std::move(bundle.manifest.inputs)),
         outputs_(std::move(bundle.manifest.outputs)),
         network_input_(std::get<cnn::Graph>(bundle.content).inputs.front()),
@@ -34,7 +34,8 @@ class RegionRunner final : public Runner {
         settings_(bundle.reading.value_or(image::Preprocess())),
         reader_(std::move(bundle.reader)),
         executable_(std::move(executable)),
-        image_bytes_(image_bytes) {
+        image_bytes_(image_bytes),
+        kept_(kept) {
     inputs_.push_back({partition::kNumberTensor, cnn::DType::u8, {}});
   }
 
@@ -86,7 +87,7 @@ class RegionRunner final : public Runner {
     std::from_chars(digits.data(), digits.data() + digits.size(), number);
     HYPS_TRY(const image::Rect region, regions::region_at(given[1], number));
     return image::preprocess_region(image::without_base64(given[0]), region, settings_,
-                                    network_input_, image_bytes_);
+                                    network_input_, image_bytes_, kept_);
   }
 
   [[nodiscard]] Result<std::vector<Blob>> outputs_of(const std::vector<cnn::Tensor>& tensors,
@@ -110,6 +111,7 @@ class RegionRunner final : public Runner {
   const answer::Reader reader_;
   const std::unique_ptr<engine::Executable> executable_;
   const std::int64_t image_bytes_;
+  image::KeptImages* const kept_;
 };
 
 class StepRunner final : public Runner {
@@ -194,10 +196,10 @@ class StepRunner final : public Runner {
 
 Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
                                             const engine::Packing& packing,
-                                            std::int64_t image_bytes) {
+                                            std::int64_t image_bytes, image::KeptImages* kept) {
   HYPS_TRY(auto executable, engine.compile(std::get<cnn::Graph>(bundle.content), packing));
   return std::unique_ptr<Runner>(
-      std::make_unique<RegionRunner>(std::move(bundle), std::move(executable), image_bytes));
+      std::make_unique<RegionRunner>(std::move(bundle), std::move(executable), image_bytes, kept));
 }
 
 std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step) {

@@ -16,7 +16,7 @@ Error not_of_the_inputs(const Error& error);
 // Runs a network on the region of the image whose number it is given.
 Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
                                             const engine::Packing& packing,
-                                            std::int64_t image_bytes);
+                                            std::int64_t image_bytes, image::KeptImages* kept);
 // Selects the windows, or joins the numbered outputs of a network. It takes those as optional
 // inputs, because their number varies.
 std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step);

@@ -282,7 +282,7 @@ Result<std::vector<std::vector<Blob>>> Runner::run_many(
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing,
-                                            std::int64_t image_bytes) {
+                                            std::int64_t image_bytes, image::KeptImages* kept) {
   const bool packs_to_file = packing.ready != nullptr || !packing.file.empty();
   HYPS_TRY(auto bundle, bundle::read(dir, kind, packs_to_file));
   std::unique_ptr<Runner> runner;
@@ -294,8 +294,9 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
   } else if (auto* step = std::get_if<bundle::Step>(&bundle.content)) {
     runner = open_step(std::move(bundle.manifest), std::move(*step));
   } else {
-    const auto open = kind == "region" ? open_region : open_graphs;
-    auto opened = open(std::move(bundle), engine, packing, image_bytes);
+    auto opened = kind == "region"
+                      ? open_region(std::move(bundle), engine, packing, image_bytes, kept)
+                      : open_graphs(std::move(bundle), engine, packing, image_bytes);
     if (!opened) return opened.error().about("bundle " + dir.string());
     runner = std::move(*opened);
   }

@@ -11,7 +11,7 @@
 #include "common/base/result.hpp"
 #include "common/cnn/graph.hpp"
 #include "common/engine/engine.hpp"
-#include "common/image/image.hpp"
+#include "common/image/region.hpp"
 
 namespace hyps::worker {
 
@@ -37,10 +37,11 @@ class Runner {
 };
 
 // Opens a bundle; see bundle::read. `packing`: where packed weights are kept between processes;
-// `image_bytes`: of memory, to decode an image in.
+// `image_bytes`: of memory, to decode an image in. `kept` outlives the runner.
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing = {},
-                                            std::int64_t image_bytes = image::kNoLimit);
+                                            std::int64_t image_bytes = image::kNoLimit,
+                                            image::KeptImages* kept = nullptr);
 
 }  // namespace hyps::worker

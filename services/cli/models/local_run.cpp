@@ -7,6 +7,7 @@
 #include <map>
 
 #include "common/base/file.hpp"
+#include "common/image/kept_images.hpp"
 #include "common/partition/bands.hpp"
 #include "common/partition/partition.hpp"
 #include "common/partition/regions.hpp"
@@ -32,9 +33,9 @@ Result<std::vector<Blob>> collect(const Blobs& tensors, const std::vector<cnn::V
 }
 
 Status run_bundle(const std::filesystem::path& folder, const partition::Partition& part,
-                  engine::Engine& engine, Blobs& tensors) {
-  auto runner =
-      worker::open_bundle(folder / part.name.text, partition::to_string(part.kind), engine);
+                  engine::Engine& engine, image::KeptImages& images, Blobs& tensors) {
+  auto runner = worker::open_bundle(folder / part.name.text, partition::to_string(part.kind),
+                                    engine, {}, image::kNoLimit, &images);
   if (!runner) return runner.error().about(part.name.text);
   const auto run = [&](std::optional<int> number) -> Status {
     if (number) tensors[partition::kNumberTensor] = Blob::of(std::to_string(*number));
@@ -109,8 +110,9 @@ Result<FolderResult> run_folder(const std::filesystem::path& folder, const Blob&
   HYPS_TRY(const auto plan, partition::plan_from_json(std::string(text.text())));
   HYPS_CHECK(partition::check(plan));
   Blobs tensors{{partition::kImageTensor, payload}};
+  image::KeptImages images;
   for (const partition::Partition& part : plan.partitions) {
-    HYPS_CHECK(run_bundle(folder, part, engine, tensors));
+    HYPS_CHECK(run_bundle(folder, part, engine, images, tensors));
   }
   FolderResult result;
   result.answer = std::string(tensors.at(partition::kAnswerTensor).text());

@@ -10,6 +10,7 @@
 
 #include "common/base/random.hpp"
 #include "common/image/decoders.hpp"
+#include "common/image/kept_images.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {
@@ -216,6 +217,65 @@ TEST(Region, StaysWithinTheMemoryLimit) {
   const auto made = preprocess_region(interlaced, region, region_settings(), kRegionInput, 50'000);
   ASSERT_FALSE(made.ok());
   EXPECT_THAT(made.error().message, ::testing::HasSubstr("MB"));
+}
+
+// The small limit puts the pixels into a temporary file.
+TEST(KeptImages, DecodeEachFormatOnceAndChangeNoBit) {
+  Random random(4);
+  const auto below = [&](int n) { return static_cast<int>(random.below(n)); };
+  for (const std::int64_t most_bytes : {kNoLimit, std::int64_t{30'000}}) {
+    std::vector<int> decoded;
+    for (const Blob& file : files_of_every_kind(testing::noise(131, 131, 7), 7)) {
+      KeptImages kept;
+      for (int i = 0; i < 10; ++i) {
+        const Rect region{below(90), below(90), 1 + below(41), 1 + below(41)};
+        const auto made =
+            preprocess_region(file, region, region_settings(), kRegionInput, most_bytes, &kept);
+        const auto direct =
+            preprocess_region(file, region, region_settings(), kRegionInput, most_bytes);
+        ASSERT_EQ(made.ok(), direct.ok());
+        EXPECT_TRUE(!made.ok() || made->tensor.data == direct->tensor.data);
+      }
+      decoded.push_back(kept.decoded());
+    }
+    // Baseline JPEGs need no copy. Interlaced PNG and lossless WebP exceed the small limit.
+    const int large = most_bytes == kNoLimit ? 1 : 0;
+    EXPECT_THAT(decoded, ::testing::ElementsAre(1, 0, 1, 0, 0, 1, large, large, 1));
+  }
+}
+
+TEST(KeptImages, ScaleAProgressiveJpegAsItsDecoderDoes) {
+  const Blob file = Blob::of(jpeg_of(testing::noise(701, 503, 2), testing::Jpeg::progressive));
+  const Preprocess settings = region_settings("jpeg: scaled");
+  KeptImages kept;
+  for (const int corner : {200, 201, 202, 204, 8, 9, 10, 12}) {
+    const Rect region{corner, corner, 320, 240};
+    EXPECT_TRUE(
+        preprocess_region(file, region, settings, kRegionInput, kNoLimit, &kept)->tensor.data ==
+        preprocess_region(file, region, settings, kRegionInput)->tensor.data)
+        << corner;
+  }
+  EXPECT_EQ(kept.decoded(), 4);  // It is decoded once at each scale.
+}
+
+TEST(KeptImages, HoldTheFourLatestUntilTheyAreUnused) {
+  KeptImages kept;
+  const auto decoded_after = [&](std::initializer_list<int> seeds) {
+    for (const int seed : seeds) {
+      const Blob file = Blob::of(png_of(testing::noise(20, 20, seed), testing::Png::rgb));
+      const Rect region{1, 2, 9, 9};
+      EXPECT_TRUE(preprocess_region(file, region, region_settings(), kRegionInput, kNoLimit, &kept)
+                      ->tensor.data ==
+                  preprocess_region(file, region, region_settings(), kRegionInput)->tensor.data);
+    }
+    return kept.decoded();
+  };
+  EXPECT_EQ(decoded_after({1, 2, 3, 4, 1, 2, 3, 4}), 4);
+  EXPECT_EQ(decoded_after({5, 2, 1}), 6);
+  kept.drop_unused();
+  EXPECT_EQ(decoded_after({1}), 6);
+  kept.drop_unused();
+  EXPECT_EQ(decoded_after({1, 2}), 7);
 }
 
 TEST(Region, MustBeInsideAnImage) {
