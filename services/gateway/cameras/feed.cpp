@@ -83,12 +83,9 @@ Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, C
 
 void Feed::on_outcome(Json outcome) {
   const std::lock_guard lock(mutex_);
-  const auto sent =
+  auto sent =
       sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
-  if (!sent) return step(Monitor::Outcome{std::move(outcome)});
-  outcome.update({{"time_s", sent->time_s}, {"captured_unix_ms", sent->captured_unix_ms}});
-  step(Monitor::Outcome{std::move(outcome), sent->jpeg, sent->captured_s, sent->skipped_s,
-                        sent->areas});
+  step(Monitor::Outcome{std::move(outcome), std::move(sent)});
 }
 
 void Feed::on_permit(const protocol::FramePermit& permit) {

@@ -165,7 +165,7 @@ void Monitor::on(const SourceFailed& failure) {
 void Monitor::on(const Outcome& outcome) {
   try {
     if (outcome.json.at("state") == "done") {
-      take_result(outcome.json, outcome);
+      if (outcome.frame) take_result(outcome.json, *outcome.frame);
     } else if (outcome.json.at("state") != "superseded") {
       job_problem_ = outcome.json.at("error").get<std::string>().substr(0, 300);
     }
@@ -174,21 +174,20 @@ void Monitor::on(const Outcome& outcome) {
   }
 }
 
-void Monitor::take_result(Json result, const Outcome& outcome) {
+void Monitor::take_result(Json result, const Sampler::Sent& frame) {
+  result.update({{"time_s", frame.time_s}, {"captured_unix_ms", frame.captured_unix_ms}});
   windows_ = count_windows(result);
   if (result_.contains("picture") && result_["picture"] == result.value("picture", Json())) {
-    hold_skipped(camera_, detections_, outcome.areas, result);
+    hold_skipped(camera_, detections_, frame.areas, result);
   }
-  // A frame that has been forgotten cannot be placed in time.
-  auto events = outcome.captured_s ? scene_.update(result, *outcome.captured_s, outcome.skipped_s)
-                                   : tracking::Scene::Events();
+  auto events = scene_.update(result, frame.captured_s, frame.skipped_s);
   detections_ = windows_ > 0 ? result.at("detections") : Json();
   ignored_ = untracked_weak_boxes(camera_, result);
   result_ = filtered(camera_, std::move(result));
   if (!settings_.prefix.empty()) {
     sensor_state_ = home_assistant::state_of(camera_.confirm > 1 ? confirmed(result_) : result_);
   }
-  previous_frame_ = std::exchange(frame_, outcome.jpeg);
+  previous_frame_ = std::exchange(frame_, frame.jpeg);
   job_problem_.clear();
   waiting_since_.reset();
   computed_.add(now_);

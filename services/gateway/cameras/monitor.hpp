@@ -30,10 +30,7 @@ class Monitor {
   };
   struct Outcome {
     Json json;
-    Blob jpeg = {};  // The analysed frame, if it is still known.
-    std::optional<double> captured_s = {};
-    double skipped_s = 0;  // See Sampler::Sent for these two.
-    Areas areas = {};
+    std::optional<Sampler::Sent> frame = {};  // A result without it has no time, and is dropped.
   };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
@@ -72,7 +69,7 @@ class Monitor {
   void on(const Outcome& outcome);
   void on(const Rediscover& event);
   void on(const Tick& tick);
-  void take_result(Json result, const Outcome& outcome);
+  void take_result(Json result, const Sampler::Sent& frame);
   void publish_result();
   void publish_events(tracking::Scene::Events events);
   void update_sensors();

@@ -13,6 +13,7 @@ constexpr Milliseconds kRefreshInterval{7000};
 constexpr Milliseconds kResendInterval{5000};
 constexpr Milliseconds kPendingLifetime{30'000};
 constexpr std::ptrdiff_t kMaxPendingFrames = 8;
+constexpr std::size_t kMaxOverdueFrames = 16;
 
 image::Rect pixels_of(const tracking::Box& box, const image::YuvImage& frame) {
   const auto pixel = [](double fraction, int side) {
@@ -36,7 +37,7 @@ std::vector<image::Rect> pixels_of(const Areas& areas, const image::YuvImage& fr
 }  // namespace
 
 Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed) {
-  while (!pending_.empty() && now - pending_.front().at > kPendingLifetime) pending_.pop_front();
+  while (!pending_.empty() && now - pending_.front().at > kPendingLifetime) give_up_oldest();
   const Milliseconds period = now - std::exchange(frame_at_, now);
   frame_ = std::move(frame);
   if (camera_.motion) thumbnail_ = thumbnail_of(frame_.image);
@@ -72,12 +73,18 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_v
     paused_until_ = now;
     reference_.reset();
   }
+  if (const auto late = std::ranges::find(overdue_, job, &Sent::job); late != overdue_.end()) {
+    Sent sent = std::move(*late);
+    overdue_.erase(state == "done" ? overdue_.begin() : late, late + 1);
+    return sent;
+  }
   const auto found = std::ranges::find(pending_, job, [](const Pending& p) { return p.sent.job; });
   if (found == pending_.end()) return std::nullopt;
   Sent sent = std::move(found->sent);
   if (state == "done") {
     reference_ = std::move(found->thumbnail);
     pending_.erase(pending_.begin(), found + 1);  // Results arrive in order.
+    overdue_.clear();
   } else {
     // The next frame was compared with this one, which now gets no result.
     if (!found->is_refresh && found + 1 != pending_.end()) found[1].is_refresh = false;
@@ -88,9 +95,15 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_v
 }
 
 void Sampler::reset() {
-  pending_.clear();
+  while (!pending_.empty()) give_up_oldest();
   offered_at_.reset();
   paused_until_ = Milliseconds(0);
+}
+
+void Sampler::give_up_oldest() {
+  if (overdue_.size() == kMaxOverdueFrames) overdue_.pop_front();
+  overdue_.push_back(std::move(pending_.front().sent));
+  pending_.pop_front();
 }
 
 bool Sampler::shows_change() const {

@@ -44,7 +44,7 @@ class Sampler {
   // `is_needed` asks for the frame even if it shows no change, unless another is being computed.
   Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
   Effects on_permit(Milliseconds now);
-  // Returns the job's frame, unless it has been forgotten.
+  // Returns the job's frame. There is none for a repeated outcome, or for a job of another reader.
   std::optional<Sent> on_outcome(const JobId& job, std::string_view state, Milliseconds now);
   // The hub or the broker has restarted, so offers and jobs may be lost.
   void reset();
@@ -57,6 +57,7 @@ class Sampler {
     Milliseconds at{0};
     bool is_partial = false;  // It skips windows that show no change.
   };
+  void give_up_oldest();
   [[nodiscard]] bool shows_change() const;
   [[nodiscard]] bool may_send_without_permit(Milliseconds now) const;
   [[nodiscard]] Areas active_areas() const;
@@ -73,6 +74,7 @@ class Sampler {
   double skipped_s_ = 0;
   std::optional<Thumbnail> reference_;  // The frame that has the latest result.
   std::deque<Pending> pending_;
+  std::deque<Sent> overdue_;      // They are no longer expected, but a result may still come.
   Milliseconds refreshed_at_{0};  // When the latest frame that is not partial was sent.
   std::optional<Milliseconds> offered_at_;
   Milliseconds paused_until_{0};

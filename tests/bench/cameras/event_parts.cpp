@@ -97,9 +97,9 @@ class ReplayedCamera {
     const auto effects =
         sampler_.on_frame(frame, gateway::Sampler::Hub::with_offers, now, monitor_.needs_frames());
     step(gateway::Monitor::Frame{frame.time_s, effects.reuse, now.count(), frame.time_s}, now);
-    if (const auto sent = sampler_.on_permit(now).submit) {
-      running_.push_back(
-          {sent->job, now + Milliseconds(500), {result, {}, frame.time_s, sent->skipped_s}});
+    if (auto sent = sampler_.on_permit(now).submit) {
+      sent->captured_s = frame.time_s;
+      running_.push_back({sent->job, now + Milliseconds(500), {result, sent}});
     }
   }
   std::map<std::string, double> counts;  // By event and label.

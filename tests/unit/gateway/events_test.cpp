@@ -21,11 +21,11 @@ class CameraEvents : public testing::Test {
   void show(int ms, const char* label) {
     Json result{{"state", "done"},
                 {"detections", Json::array()},
-                {"picture", {{"width", 100}, {"height", 100}}},
-                {"captured_unix_ms", ms}};
+                {"picture", {{"width", 100}, {"height", 100}}}};
     if (label != nullptr)
       result["detections"].push_back({{"label", label}, {"score", 0.9}, {"box", {10, 10, 30, 50}}});
-    const Monitor::Outcome outcome{result, Blob::of(std::to_string(ms)), ms / 1000.0};
+    const Monitor::Outcome outcome{
+        result, Sampler::Sent{{}, Blob::of(std::to_string(ms)), 0, ms, ms / 1000.0}};
     for (const bus::Message& message : monitor_.step(outcome, Milliseconds(ms))) {
       if (message.topic == "hyps/camera/yard/state") continue;
       latest_[message.topic.substr(message.topic.rfind('/') + 1)] = message.payload.text();

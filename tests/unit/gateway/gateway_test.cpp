@@ -41,7 +41,7 @@ TEST(Camera, SuggestsAnInputWithLessPadding) {
     Monitor monitor(door(), "g1", {});
     Json result = person_at(50, 50);
     result["picture"] = {{"width", width}, {"height", height}};
-    monitor.step(Monitor::Outcome{result}, Milliseconds(0));
+    monitor.step(Monitor::Outcome{result, Sampler::Sent()}, Milliseconds(0));
     const auto state = monitor.step(Monitor::Tick{.letterbox = std::move(input)}, Milliseconds(1));
     return parse_json(state.at(0).payload.text()).value("advice", "");
   };
@@ -183,7 +183,10 @@ class Monitoring : public testing::Test {
       (message.topic.starts_with("ha/") ? sensors_ : state_) = parse_json(message.payload.text());
     }
   }
-  void result_at(int seconds, const Json& result) { at(seconds, Monitor::Outcome{result}); }
+  void result_at(int seconds, const Json& result) {
+    at(seconds,
+       Monitor::Outcome{result, Sampler::Sent{.job = {}, .jpeg = {}, .captured_s = 1.0 * seconds}});
+  }
 
   Monitor monitor_{door(), "pi", {"ha", "person", "hub", 30}};
   Json state_;
@@ -215,6 +218,30 @@ TEST_F(Monitoring, RepeatsAResultOnlyWhileTheClusterConfirmsIt) {
   EXPECT_EQ(results_[31]["time_s"], 31);
   EXPECT_EQ(results_[31]["captured_unix_ms"], 31);
   EXPECT_EQ(results_[31]["detections"], results_[0]["detections"]);
+}
+
+TEST_F(Monitoring, EveryResultHasItsTimesAfterAReconnectOrALongWait) {
+  Sampler sampler(door(), "job");
+  const auto send_at = [&](int seconds) {
+    video::Frame frame{{16, 16, false, Blob::of(std::string(16 * 16 * 3 / 2, 'x'))}, 1.0 * seconds};
+    frame.captured_unix_ms = seconds;
+    sampler.on_frame(frame, Sampler::Hub::with_offers, std::chrono::seconds(seconds));
+    return sampler.on_permit(std::chrono::seconds(seconds)).submit.value_or(Sampler::Sent()).job;
+  };
+  const JobId before_reconnect = send_at(1);
+  sampler.reset();
+  const JobId slow = send_at(2);
+  const JobId latest = send_at(40);
+  for (const JobId& job : {before_reconnect, slow, slow, JobId("of-another-reader"), latest}) {
+    at(41, Monitor::Outcome{person_at(50, 50),
+                            sampler.on_outcome(job, "done", std::chrono::seconds(41))});
+  }
+  std::vector<int> times;
+  for (const Json& result : results_) {
+    times.push_back(result.at("captured_unix_ms"));
+    EXPECT_EQ(result.at("time_s"), times.back());
+  }
+  EXPECT_EQ(times, (std::vector{1, 2, 40}));
 }
 
 TEST_F(Monitoring, ReportsMissingAndMalformedResults) {

@@ -80,7 +80,8 @@ TEST(Sensors, ACamerasPictureIsTheAnalysedFrameOrNone) {
   gateway::Monitor monitor({}, "pi", {"ha", "dog", "hub", 30, 0, true});
   const auto picture_for = [&](const std::vector<std::string>& labels, const char* jpeg) {
     std::string picture = "none";
-    const gateway::Monitor::Outcome outcome{result_with(labels), Blob::copy_of(jpeg)};
+    const gateway::Monitor::Outcome outcome{result_with(labels),
+                                            gateway::Sampler::Sent{{}, Blob::copy_of(jpeg)}};
     for (const bus::Message& message : monitor.step(outcome, Milliseconds(0))) {
       if (message.topic.ends_with("/picture")) picture = message.payload.text();
     }
@@ -89,7 +90,7 @@ TEST(Sensors, ACamerasPictureIsTheAnalysedFrameOrNone) {
   EXPECT_EQ(picture_for({}, "empty"), "empty");
   EXPECT_EQ(picture_for({"dog"}, "with a dog"), "with a dog");
   EXPECT_EQ(picture_for({}, "later"), "none");
-  EXPECT_EQ(picture_for({"cat"}, ""), "none") << "the frame was forgotten in a reconnect";
+  EXPECT_EQ(picture_for({"cat"}, ""), "none");
 }
 
 }  // namespace

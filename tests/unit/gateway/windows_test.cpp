@@ -40,6 +40,7 @@ class WindowedCamera : public testing::Test {
     }
     frame.image.bytes = Blob::of(std::move(bytes));
     frame.captured_s = static_cast<double>(now_.count()) / 1000;
+    frame.captured_unix_ms = now_.count();
     sampler_->set_focus(monitor_->focus(frame.captured_s));
     const auto effects =
         sampler_->on_frame(frame, Sampler::Hub::with_offers, now_, monitor_->needs_frames());
@@ -78,9 +79,8 @@ class WindowedCamera : public testing::Test {
       }
       result["detections"].push_back(found);
     }
-    result["captured_unix_ms"] = std::llround(1000 * sent.captured_s);
     sampler_->on_outcome(sent.job, "done", now_);
-    step(Monitor::Outcome{result, sent.jpeg, sent.captured_s, sent.skipped_s, sent.areas});
+    step(Monitor::Outcome{result, sent});
   }
 
   void show(const std::vector<int>& objects, int frames = 1) {
@@ -166,8 +166,7 @@ TEST_F(WindowedCamera, AHeldDetectionIsNoHit) {
   for (int i = 0; i < 5; ++i) {
     step(Monitor::Outcome{parse_json(R"({"state": "done", "picture": {"width": 400, "height": 200},
         "detections": [], "windows": {"count": 1, "skipped": [[0, 0, 220, 200]]}})"),
-                          {},
-                          first->captured_s + 0.2 * i});
+                          Sampler::Sent{{}, {}, 0, 0, first->captured_s + 0.2 * i}});
   }
   EXPECT_EQ(detection_of(1)["reused"], true);
   EXPECT_THAT(events_, IsEmpty());
