@@ -1,6 +1,7 @@
 #include "common/tracking/scene.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "common/base/json.hpp"
@@ -16,6 +17,7 @@ constexpr double kLineMargin = 0.15;
 // After a longer gap, an object on the other side of a line may well be another one.
 constexpr double kMaxCrossingGapS = 5;
 constexpr std::size_t kMaxLabelBytes = 200;
+constexpr std::size_t kMaxRecentLeaves = 1000;
 
 std::string name_of(const Json& found) {
   const std::string label = found.value("label", "");
@@ -244,6 +246,11 @@ void Scene::move_to(const std::set<Place>& places, TrackId id, Object& object, E
     }
   };
   announce("leave", object.places, places);
+  for (const Place& place : object.places) {
+    if (!places.contains(place))
+      recent_leaves_.emplace_back(events_, Visit{id, object.label, place});
+  }
+  while (recent_leaves_.size() > kMaxRecentLeaves) recent_leaves_.pop_front();
   announce("enter", places, object.places);
   object.places = places;
 }
@@ -324,6 +331,48 @@ void Scene::restore(const std::string& snapshot) {
   } catch (const Json::exception&) {
     return;  // Its objects are then announced again.
   }
+}
+
+Scene::Visit Scene::visit_of(const Json& event) {
+  return {event.at("track").get<TrackId>(), event.at("label").get<std::string>(),
+          event.contains("zone") ? Place(event["zone"].get<std::string>()) : Place()};
+}
+
+// Returns 0 for an event of another Scene.
+std::uint64_t Scene::own_number_of(const Json& event) const {
+  const std::string id = event.at("id");
+  if (!id.starts_with(options_.id_prefix)) return 0;
+  return std::strtoull(&id[options_.id_prefix.size()], nullptr, 10);
+}
+
+Scene::Events Scene::close_abandoned(const Json& history) {
+  std::uint64_t stored = 0;
+  for (const Json& event : history) stored = std::max(stored, own_number_of(event));
+  std::set<Visit> handled;
+  for (const auto& [number, visit] : recent_leaves_) {
+    if (number > stored) handled.insert(visit);  // The event is on its way to the history.
+  }
+  for (const auto& [id, object] : objects_) {
+    for (const Place& place : object.places) handled.insert({id, object.label, place});
+  }
+  TrackId highest = 0;
+  std::map<Visit, Sighting> abandoned;
+  for (const Json& event : history) {
+    const Visit visit = visit_of(event);
+    highest = std::max(highest, std::get<TrackId>(visit));
+    if (event.at("event") == "cross" || !handled.insert(visit).second) continue;
+    if (event["event"] == "enter" && own_number_of(event) == 0) {
+      abandoned[visit] = sighting_of(event, event);
+    }
+  }
+  tracker_.skip_past(highest);
+  Events events;
+  for (const auto& [visit, sighting] : abandoned) {
+    const auto& [id, label, place] = visit;
+    Object object{sighting, label, {place}, {}};
+    move_to({}, id, object, events);
+  }
+  return events;
 }
 
 }  // namespace hyps::tracking

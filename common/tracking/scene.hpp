@@ -1,9 +1,11 @@
 // Turns the results of consecutive frames into events (docs/API.md, "Camera events"). A pure core.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <tuple>
 
 #include "common/tracking/readings.hpp"
 #include "common/tracking/regions.hpp"
@@ -56,9 +58,14 @@ class Scene {
   std::optional<std::string> take_snapshot();
   // Ignores a malformed snapshot. REQUIRES: no frame has been taken.
   void restore(const std::string& snapshot);
+  // Lets the objects leave that another Scene has announced and abandoned. `history` has the
+  // camera's latest stored events, newest first. Throws Json::exception if one is malformed, before
+  // anything has changed. REQUIRES: no other Scene follows the camera any more.
+  Events close_abandoned(const Json& history);
 
  private:
   using Place = std::optional<std::string>;  // A zone, or the whole image if there are none.
+  using Visit = std::tuple<TrackId, std::string, Place>;  // The string is the label.
   struct Sighting {
     double score = 0;
     std::optional<Box> box;  // In pixels. A class has none.
@@ -79,6 +86,8 @@ class Scene {
   static Sighting sighting_of(const Json& found, const Json& result);
   static Json json_of(const Sighting& sighting);
   static Detection detection_of(const Sighting& sighting, std::string label);
+  static Visit visit_of(const Json& event);
+  [[nodiscard]] std::uint64_t own_number_of(const Json& event) const;
   void show_readings(Json& result) const;
   void stamp_visible(const Json& result);
   Events reconcile();
@@ -91,6 +100,7 @@ class Scene {
   Tracker tracker_;
   std::map<TrackId, Object> objects_;
   std::uint64_t events_ = 0;
+  std::deque<std::pair<std::uint64_t, Visit>> recent_leaves_;  // With the numbers of their events.
   bool has_changed_ = false;
   bool has_frames_ = false;
 };

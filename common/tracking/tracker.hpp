@@ -1,6 +1,7 @@
 // Follows objects from frame to frame. A pure core; see README.md.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -65,6 +66,8 @@ class Tracker {
   void hold(double time_s);
   // Continues a confirmed track of an earlier tracker. REQUIRES: no frame has been taken.
   void restore(TrackId id, const Detection& latest, bool is_stationary);
+  // Another tracker has used this ID, so new tracks get higher ones.
+  void skip_past(TrackId id) { next_id_ = std::max(next_id_, id + 1); }
 
   [[nodiscard]] const std::vector<Track>& tracks() const { return tracks_; }
   [[nodiscard]] TrackId next_id() const { return next_id_; }

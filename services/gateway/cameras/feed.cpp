@@ -95,6 +95,11 @@ void Feed::on_permit(const protocol::FramePermit& permit) {
   execute(sampler_.on_permit(steady_now()));
 }
 
+void Feed::on_history(Json events) {
+  const std::lock_guard lock(mutex_);
+  step(Monitor::History{std::move(events)});
+}
+
 void Feed::on_reconnect() {
   const std::lock_guard lock(mutex_);
   sampler_.reset();

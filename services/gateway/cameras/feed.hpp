@@ -23,6 +23,7 @@ class Feed {
   [[nodiscard]] const Camera& camera() const { return camera_; }
   void on_outcome(Json outcome);
   void on_permit(const protocol::FramePermit& permit);
+  void on_history(Json events);
   void on_reconnect();
   void rediscover();
   // Publishes the camera's state, and adds its rates to the report. Call it once per second.

@@ -16,6 +16,8 @@ constexpr Milliseconds kHeartbeatTimeout{6000};
 constexpr Milliseconds kSettlingTime{1500};  // To hear from every gateway.
 constexpr Milliseconds kReportPeriod{1900};  // Also for heartbeats.
 constexpr Milliseconds kModelCheckPeriod{5000};
+constexpr Milliseconds kHistoryDelay{5000};  // For another gateway's last events to be stored.
+constexpr Milliseconds kHistoryTimeout{2000};
 
 Monitor::Tick tick_for(const Camera& camera, const Model& model,
                        const std::string& watched_labels) {
@@ -54,6 +56,7 @@ void Fleet::receive(const bus::Message& message) {
     take_heartbeat(sender, parse_json_or_discard(message.payload.text()));
   } else if (message.payload.text() != bus::kOnline) {
     heartbeats_.erase(sender);
+    schedule_history_checks();
   } else if (message.topic == home_assistant::kDefaultBirthTopic) {
     for (auto& [name, feed] : feeds_) feed.rediscover();
   } else {
@@ -75,6 +78,7 @@ void Fleet::take_heartbeat(const std::string& sender, const Json& json) {
       if (cost > 0 && records_.cameras.contains(name)) costs_[name] = cost;
     }
   }
+  if (heartbeats_[sender].gateway.cameras != gateway.cameras) schedule_history_checks();
   heartbeats_[sender] = {text_in(json, "id"), std::move(gateway), runtime::now().steady};
 }
 
@@ -113,6 +117,7 @@ std::vector<std::string> Fleet::problems() const {
 void Fleet::reconnected() {
   const std::lock_guard lock(mutex_);
   settled_at_ = runtime::now().steady + kSettlingTime;
+  schedule_history_checks();
   sent_heartbeat_ = {};
   for (auto& [name, feed] : feeds_) feed.on_reconnect();
 }
@@ -123,6 +128,7 @@ void Fleet::update(const Records& records) {
   reconcile(records);
   protocol::CameraReport report{.worker = WorkerId(options_.id)};
   tick_feeds(records, report);
+  if (records.hub_keeps_events) check_history();
   const bool is_urgent = std::exchange(saturated_, report.saturated) != report.saturated;
   if (feeds_.empty() || !hub_takes_offers_) return;
   if (!is_urgent && runtime::now().steady < report_at_) return;
@@ -169,6 +175,45 @@ void Fleet::reconcile(const Records& records) {
       runtime::log_error("record.damaged", {{"record", key}});
   }
   if (records.revision.empty() || records.revision != records_.revision) records_ = records;
+}
+
+void Fleet::schedule_history_checks() {
+  checked_histories_.clear();
+  history_check_at_ = runtime::now().steady + kHistoryDelay;
+}
+
+Feed* Fleet::next_history_check() {
+  const std::lock_guard lock(mutex_);
+  if (runtime::now().steady < history_check_at_) return nullptr;
+  for (auto& entry : feeds_) {
+    const std::string& name = entry.first;
+    const auto also_reads_it = [&](const auto& one) {
+      const auto& cameras = one.second.gateway.cameras;
+      return one.second.id != options_.id && cameras && cameras->contains(name);
+    };
+    if (checked_histories_.contains(name) || entry.second.health()["state"] != "online" ||
+        std::ranges::any_of(heartbeats_, also_reads_it)) {
+      continue;
+    }
+    checked_histories_.insert(name);
+    return &entry.second;
+  }
+  return nullptr;
+}
+
+// It checks one camera per call, so that a slow hub does not hold up the heartbeat.
+void Fleet::check_history() {
+  Feed* feed = next_history_check();
+  if (feed == nullptr) return;
+  const std::string& name = feed->camera().name;
+  const auto reply = client_.request(protocol::Query{0, "events", name}, kHistoryTimeout);
+  const std::lock_guard lock(mutex_);
+  if (!reply || !reply->contains("events")) {
+    checked_histories_.erase(name);
+    history_check_at_ = runtime::now().steady + kHistoryDelay;
+  } else if (checked_histories_.contains(name)) {  // No gateway has come or gone meanwhile.
+    feed->on_history(reply->at("events"));
+  }
 }
 
 void Fleet::tick_feeds(const Records& records, protocol::CameraReport& report) {

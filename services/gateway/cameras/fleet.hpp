@@ -33,6 +33,11 @@ class Fleet {
   };
   void take_heartbeat(const std::string& sender, const Json& json);
   void reconcile(const Records& records);
+  // Another gateway may have read this one's cameras. REQUIRES: mutex_.
+  void schedule_history_checks();
+  // Returns null if no camera is due.
+  Feed* next_history_check();
+  void check_history();
   void tick_feeds(const Records& records, protocol::CameraReport& report);
 
   client::Client& client_;
@@ -47,6 +52,8 @@ class Fleet {
   std::map<std::string, Heartbeat> heartbeats_;  // By the name in the topic.
   Costs costs_;  // The latest that any gateway has reported. They outlast a camera's move.
   Milliseconds settled_at_{0};
+  Milliseconds history_check_at_{0};
+  std::set<std::string> checked_histories_;  // By camera.
   Json sent_heartbeat_;
   Milliseconds heartbeat_due_{0};
   Records records_;

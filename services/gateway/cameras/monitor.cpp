@@ -218,6 +218,14 @@ void Monitor::publish_result() {
   if (!sensor_state_.is_null()) sensors_.add_result(sensor_state_, now_);
 }
 
+void Monitor::on(const History& history) {
+  try {
+    publish_events(scene_.close_abandoned(history.events));
+  } catch (const Json::exception&) {
+    return;  // Such events do not come from a gateway.
+  }
+}
+
 void Monitor::on(const Rediscover& /*event*/) {
   sensors_.rediscover();
   is_event_frame_new_ = !event_frame_.empty();

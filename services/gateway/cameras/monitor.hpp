@@ -32,6 +32,9 @@ class Monitor {
     Json json;
     std::optional<Sampler::Sent> frame = {};  // A result without it has no time, and is dropped.
   };
+  struct History {  // See Scene::close_abandoned(). REQUIRES: there has been a result.
+    Json events;
+  };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
     std::string cluster_problem = {};
@@ -40,7 +43,7 @@ class Monitor {
     std::vector<std::int64_t> letterbox = {};  // The model's input shape, if it pads images.
     std::string deployment = {};  // See Model. It is empty while the model is unavailable.
   };
-  using Event = std::variant<Frame, SourceFailed, Outcome, Rediscover, Tick>;
+  using Event = std::variant<Frame, SourceFailed, Outcome, History, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
 
   // The IDs of events begin with `id_prefix`.
@@ -67,6 +70,7 @@ class Monitor {
   void on(const Frame& frame);
   void on(const SourceFailed& failure);
   void on(const Outcome& outcome);
+  void on(const History& history);
   void on(const Rediscover& event);
   void on(const Tick& tick);
   void take_result(Json result, const Sampler::Sent& frame);

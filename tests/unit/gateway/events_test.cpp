@@ -31,6 +31,20 @@ class CameraEvents : public testing::Test {
       latest_[message.topic.substr(message.topic.rfind('/') + 1)] = message.payload.text();
     }
   }
+  // Returns the events that the monitor publishes after reading these, which are oldest first.
+  std::vector<Json> read_history(const std::vector<Json>& stored) {
+    std::vector<Json> events;
+    const Monitor::History history{Json(std::vector<Json>(stored.rbegin(), stored.rend()))};
+    for (const bus::Message& message : monitor_.step(history, Milliseconds(9000))) {
+      if (message.topic.ends_with("/events")) events.push_back(parse_json(message.payload.text()));
+    }
+    return events;
+  }
+  static Json of_another_reader(const char* kind, int track, const char* label = "person") {
+    return {{"event", kind},  {"id", "b-1"},  {"track", track},         {"label", label},
+            {"zone", "left"}, {"score", 0.5}, {"captured_unix_ms", 77}, {"camera", "yard"}};
+  }
+  Json latest_event() { return parse_json(latest_["events"]); }
   Json sensors() { return parse_json(latest_["state"]); }
 
   Monitor monitor_{yard(), "pi", {"ha", "Person,dog", "hub", 30, 0, true}, "a-"};
@@ -66,6 +80,37 @@ TEST_F(CameraEvents, AnObjectThatASlowCameraSawOnceHasItsOwnPicture) {
   show(3000, nullptr);
   EXPECT_EQ(latest_["event_picture"], "0");
   EXPECT_EQ(sensors()["labels"], Json::array({"person"}));
+}
+
+TEST_F(CameraEvents, WhatAnotherReaderHasAbandonedLeavesOnce) {
+  show(0, nullptr);
+  std::vector<Json> stored{of_another_reader("enter", 4), of_another_reader("enter", 5),
+                           of_another_reader("leave", 4), of_another_reader("cross", 5)};
+  Json leave = of_another_reader("leave", 5);
+  leave["id"] = "a-1";
+  EXPECT_EQ(Json(read_history(stored)), Json::array({leave}));
+  EXPECT_EQ(monitor_.take_history().value_or(protocol::PutEvents()).events.size(), 1);
+  EXPECT_TRUE(read_history(stored).empty()) << "the leave has yet to be stored";
+  stored.push_back(leave);
+  EXPECT_TRUE(read_history(stored).empty());
+  for (const int ms : {200, 400, 600}) show(ms, "person");
+  EXPECT_EQ(latest_event()["track"], 6);
+  EXPECT_TRUE(read_history({of_another_reader("enter", 9), Json::object()}).empty());
+}
+
+TEST_F(CameraEvents, TwoReadersMayUseTheSameTrack) {
+  for (const int ms : {0, 200, 400}) show(ms, "person");
+  std::vector<Json> stored{latest_event(), of_another_reader("enter", 1),
+                           of_another_reader("enter", 1, "dog")};
+  auto closed = read_history(stored);
+  ASSERT_EQ(closed.size(), 1) << "the person is still there";
+  EXPECT_EQ(closed[0]["label"], "dog");
+  stored.push_back(closed[0]);
+  for (int ms = 1000; ms <= 4000; ms += 500) show(ms, nullptr);
+  ASSERT_EQ(latest_event()["event"], "leave");
+  EXPECT_TRUE(read_history(stored).empty()) << "the leave has yet to be stored";
+  stored.insert(stored.end(), {latest_event(), of_another_reader("enter", 1)});
+  EXPECT_EQ(read_history(stored).size(), 1) << "it has entered again";
 }
 
 TEST_F(CameraEvents, TheSensorsOfARemovedZoneAreRemoved) {
