@@ -4,8 +4,8 @@
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/engine/engine.hpp"
+#include "common/runtime/memory_limit.hpp"
 #include "common/service/options.hpp"
-#include "services/worker/memory_limit.hpp"
 
 namespace hyps::worker {
 
@@ -60,7 +60,7 @@ Status complete(Options& options) {
                                          "' is not a valid source: use 1 to 64 of A-Z a-z 0-9 . _ "
                                          "-, and separate sources with commas"};
   }
-  if (options.memory == 0) options.memory = memory_limit_bytes() / 4 * 3;
+  if (options.memory == 0) options.memory = runtime::memory_limit_bytes() / 4 * 3;
   if (options.memory < kLeastMemory) {
     return Error{ErrorKind::invalid, "memory: " + format_bytes(options.memory) +
                                          " is too little; give the worker at least " +

@@ -11,13 +11,13 @@
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/certs/policy.hpp"
+#include "common/runtime/memory_limit.hpp"
 #include "common/runtime/process.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/control/files.hpp"
 #include "services/gateway/options.hpp"
-#include "services/worker/memory_limit.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -89,7 +89,7 @@ Service serving_gateway(Settings settings, bool is_secure) {
 
 Settings control_worker_defaults() {
   return {{"cache_dir", "/var/lib/hyps/worker"},
-          {"memory", format_bytes(worker::memory_limit_bytes() / 2)}};
+          {"memory", format_bytes(runtime::memory_limit_bytes() / 2)}};
 }
 
 bool is_control_node() {

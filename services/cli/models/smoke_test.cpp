@@ -8,15 +8,15 @@
 #include "common/base/units.hpp"
 #include "common/engine/engine.hpp"
 #include "common/onnx/onnx.hpp"
+#include "common/runtime/memory_limit.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/pictures.hpp"
-#include "services/worker/memory_limit.hpp"
 
 namespace hyps::cli {
 namespace {
 
 Status check_memory(const char* what, std::int64_t bytes) {
-  auto limit = static_cast<rlim_t>(worker::memory_limit_bytes());
+  auto limit = static_cast<rlim_t>(runtime::memory_limit_bytes());
   if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) limit = std::min(limit, data.rlim_cur);
   if (static_cast<rlim_t>(bytes) <= limit) return {};
   return invalid(fmt::format(

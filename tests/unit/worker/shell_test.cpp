@@ -11,7 +11,7 @@
 #include "common/bundle/write.hpp"
 #include "common/onnx/onnx.hpp"
 #include "common/partition/partition.hpp"
-#include "services/worker/memory_limit.hpp"
+#include "common/runtime/memory_limit.hpp"
 #include "services/worker/options.hpp"
 #include "tests/support/memory_bus.hpp"
 #include "tests/unit/worker/fake_hub.hpp"
@@ -280,15 +280,15 @@ void write(const fs::path& file, const std::string& text) {
 TEST(WorkerMemory, TheLeastOfMachineAndControlGroupsCounts) {
   const TemporaryFolder root;
   write(root.path() / "proc/meminfo", "MemTotal:  8000000 kB\nMemFree: 1 kB\n");
-  EXPECT_EQ(memory_limit_bytes(root.path()), 8'000'000LL * 1024);
+  EXPECT_EQ(runtime::memory_limit_bytes(root.path()), 8'000'000LL * 1024);
   write(root.path() / "proc/self/cgroup", "4:cpu:/x\n3:memory:/a/b\n0::/c/d\n");
   write(root.path() / "sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
   write(root.path() / "sys/fs/cgroup/memory/a/memory.limit_in_bytes", "5000000\n");
-  EXPECT_EQ(memory_limit_bytes(root.path()), 5'000'000);
+  EXPECT_EQ(runtime::memory_limit_bytes(root.path()), 5'000'000);
   write(root.path() / "sys/fs/cgroup/c/d/memory.max", "max\n");
-  EXPECT_EQ(memory_limit_bytes(root.path()), 5'000'000);
+  EXPECT_EQ(runtime::memory_limit_bytes(root.path()), 5'000'000);
   write(root.path() / "sys/fs/cgroup/c/memory.max", "4000000\n");
-  EXPECT_EQ(memory_limit_bytes(root.path()), 4'000'000);
+  EXPECT_EQ(runtime::memory_limit_bytes(root.path()), 4'000'000);
 }
 
 }  // namespace

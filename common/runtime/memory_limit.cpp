@@ -1,11 +1,11 @@
-#include "services/worker/memory_limit.hpp"
+#include "common/runtime/memory_limit.hpp"
 
 #include <algorithm>
 #include <fstream>
 #include <limits>
 #include <string>
 
-namespace hyps::worker {
+namespace hyps::runtime {
 
 namespace fs = std::filesystem;
 
@@ -65,4 +65,4 @@ std::int64_t memory_limit_bytes(const fs::path& root) {
   return least;
 }
 
-}  // namespace hyps::worker
+}  // namespace hyps::runtime
