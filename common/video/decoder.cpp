@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
+#include <sstream>
 
 #include "common/base/priority.hpp"
 #include "common/base/proc_file.hpp"
@@ -139,6 +140,19 @@ double Decoder::cpu_seconds() const {
     seconds += static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
   }
   return seconds;
+}
+
+std::int64_t Decoder::memory_bytes() const {
+  std::int64_t pages = 0;
+  for (const pid_t child : children_) {
+    std::istringstream statm(
+        read_proc_file("/proc/" + std::to_string(child) + "/statm").value_or(""));
+    std::int64_t mapped = 0;
+    std::int64_t resident = 0;
+    std::int64_t shared = 0;
+    if (statm >> mapped >> resident >> shared) pages += resident - shared;
+  }
+  return pages * ::sysconf(_SC_PAGESIZE);
 }
 
 bool Decoder::is_idle() const {

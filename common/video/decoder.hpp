@@ -33,6 +33,8 @@ class Decoder {
   [[nodiscard]] bool has_seen_damage() const { return parser_.has_seen_damage(); }
 
   [[nodiscard]] double cpu_seconds() const;
+  // ffmpeg's resident memory, without the libraries that all decoders share.
+  [[nodiscard]] std::int64_t memory_bytes() const;
   // Whether all of ffmpeg's threads are asleep, which means that it has no backlog.
   [[nodiscard]] bool is_idle() const;
 

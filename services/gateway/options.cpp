@@ -71,6 +71,9 @@ void declare(runtime::Schema& schema, Options& options) {
                "Maximum total size of a model's files that are uploaded through the dashboard");
   schema.integer("camera_timeout_ms", &options.camera_timeout_ms, 1000, 3'600'000,
                  "A camera is reconnected when its next frame is overdue by this many ms");
+  schema.bytes("camera_memory", &options.camera_memory, 0, 1LL << 40,
+               "Memory for decoding cameras. 0 means half of the machine's, but at most three "
+               "quarters of the cgroup's limit");
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
   service::declare_fallbacks(schema, options.broker);

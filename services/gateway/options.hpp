@@ -25,6 +25,7 @@ struct Options {
   std::int64_t max_request_bytes = 15LL << 20;
   std::int64_t max_model_bytes = 256LL << 20;
   std::int64_t camera_timeout_ms = 10'000;
+  std::int64_t camera_memory = 0;
   runtime::LogConfig log;
   runtime::BrokerConfig broker;
 

@@ -8,7 +8,7 @@ import urllib.request
 import numpy as np
 from onnx import helper
 
-from installation import BIN, Installation, eventually, free_port, jpeg, save_model
+from installation import BIN, Installation, children_of, eventually, free_port, jpeg, save_model
 from sources import start_webcam
 
 
@@ -59,6 +59,21 @@ class Status(unittest.TestCase):
         eventually(lambda: "camera door: no gateway" in problem_of(site))
         self.assertIn("gateways 0 online, 1 offline: gateway", site.hyps("get", "status"))
         self.assertIn('hyps_gateway_online{gateway="gateway"} 0', metrics())
+
+    def test_cameras_that_do_not_fit_are_named_until_a_gateway_has_room(self):
+        site = self.site.start(camera_memory="50M")
+        webcam = start_webcam(site)
+        webcam.image = jpeg(size=(1280, 1280))  # Three would fit if they were not measured.
+        for name in "abc":
+            site.hyps("camera", "add", name, webcam.url + "/stream", "--fps", "1", "--no-wait")
+
+        def online():
+            return [one["name"] for one in site.json("get", "cameras") if one["state"] == "online"]
+
+        eventually(lambda: re.match(r"cameras? (b, )?c: .* no memory left", problem_of(site)))
+        eventually(lambda: 0 < len(online()) == len(children_of(site.processes["gateway"].pid)) < 3)
+        site.service("gateway", "second", http_port=0)
+        eventually(lambda: len(online()) == 3)
 
     def test_the_default_detector_outlasts_deployments_and_restarts(self):
         site = self.site.start()

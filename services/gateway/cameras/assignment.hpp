@@ -4,7 +4,7 @@
 #include <optional>
 #include <set>
 
-#include "services/gateway/cameras/camera.hpp"
+#include "services/gateway/cameras/memory_budget.hpp"
 
 namespace hyps::gateway {
 
@@ -12,15 +12,21 @@ using Costs = std::map<std::string, int>;  // By camera; see DecodeBudget::cost(
 
 // What a gateway's heartbeat says.
 struct Gateway {
+  struct Memory {
+    std::int64_t limit_mb = 0;
+    std::map<std::string, std::int64_t> needs_mb = {};  // Of the cameras that it has measured.
+    std::set<std::string> refused = {};  // Those of its cameras that it only reports.
+  };
   bool has_ffmpeg = false;
   bool is_on_hub = false;
   // The cameras that it reads. Releases before 0.4.0 omit this.
   std::optional<std::set<std::string>> cameras = {};
+  std::optional<Memory> memory = {};  // Releases up to 0.4.0 omit this.
 };
 using Gateways = std::map<std::string, Gateway>;
 
-// Maps cameras to gateways. A camera that is pinned to an offline gateway goes to another one,
-// which only reports that.
+// Maps cameras to gateways. A camera that is pinned to an offline gateway, or fits nowhere, goes to
+// a gateway that only reports that.
 std::map<std::string, std::string> assign(const std::map<std::string, Camera>& cameras,
                                           const Gateways& gateways, const Costs& costs);
 

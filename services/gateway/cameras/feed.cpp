@@ -19,6 +19,7 @@ constexpr Milliseconds kKeyFrameAllowance{10'000};
 constexpr Milliseconds kLongestKeyFrameInterval{60'000};
 constexpr Milliseconds kProbePeriod{100};
 constexpr Milliseconds kStopCheckPeriod{250};
+constexpr Milliseconds kMeasuringTime{5000};  // A silent camera holds up others for this long.
 
 Milliseconds steady_now() { return runtime::now().steady; }
 
@@ -63,21 +64,28 @@ Patience patience_for(const video::Source& source, bool is_connected, bool had_f
 }  // namespace
 
 Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
-           const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers)
+           Admission admission, const home_assistant::Settings& sensors,
+           const std::atomic<bool>& hub_takes_offers)
     : client_(client),
       recorder_(recorder),
       camera_(std::move(camera)),
+      admission_(admission),
+      created_at_(steady_now()),
       timeout_(options.camera_timeout_ms + std::llround(1000 / camera_.fps)),
       hub_takes_offers_(hub_takes_offers),
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
-  if (camera_.gateway.empty() || camera_.gateway == options.id) {
-    thread_ = std::jthread([this](const std::stop_token& stop) { supervise(stop); });
-  } else {
+  if (!camera_.gateway.empty() && camera_.gateway != options.id) {
     step(Monitor::SourceFailed{"the gateway '" + camera_.gateway +
                                "' is offline; run `sudo hyps join --safe` on that machine, start "
                                "its container, or change --on"});
+  } else if (admission == Admission::refuse) {
+    step(Monitor::SourceFailed{
+        "the gateway has no memory left for decoding; use substreams or fewer cameras, add a "
+        "gateway with `sudo hyps join --safe`, or raise camera_memory"});
+  } else if (admission == Admission::read) {
+    thread_ = std::jthread([this](const std::stop_token& stop) { supervise(stop); });
   }
 }
 
@@ -125,6 +133,14 @@ void Feed::tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report
 int Feed::cost() {
   const std::lock_guard lock(mutex_);
   return budget_.cost();
+}
+
+std::optional<std::int64_t> Feed::memory_mb() {
+  constexpr std::int64_t kOverheadMb = 2;  // The pipe, the thread and the page tables.
+  const std::lock_guard lock(mutex_);
+  const bool is_starting = peak_bytes_ == 0 && steady_now() - created_at_ < kMeasuringTime;
+  if (!thread_.joinable() || is_starting) return std::nullopt;
+  return (peak_bytes_ >> 20) + kOverheadMb;
 }
 
 Json Feed::health() {
@@ -195,6 +211,9 @@ Feed::Run Feed::decode(video::Source& source, const std::stop_token& stop) {
     if (frame) {
       ++run.frames;
       frame_at = now;
+      // The gateway holds the newest frame and the one that is arriving.
+      const auto frame_bytes = static_cast<std::int64_t>(frame->image.size());
+      peak_bytes_ = std::max(peak_bytes_, decoder.memory_bytes() + 2 * frame_bytes);
       if (source.kind == video::Kind::http) {  // An MJPEG stream has no timestamps.
         frame->time_s = std::chrono::duration<double>(now - started_at).count();
       }

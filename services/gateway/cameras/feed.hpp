@@ -8,6 +8,7 @@
 
 #include "common/client/client.hpp"
 #include "common/video/decoder.hpp"
+#include "services/gateway/cameras/memory_budget.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/cameras/recorder.hpp"
 #include "services/gateway/cameras/sampler.hpp"
@@ -17,10 +18,13 @@ namespace hyps::gateway {
 
 class Feed {
  public:
+  // Unless the camera is admitted, the feed only reports its state.
   Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
-       const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers);
+       Admission admission, const home_assistant::Settings& sensors,
+       const std::atomic<bool>& hub_takes_offers);
 
   [[nodiscard]] const Camera& camera() const { return camera_; }
+  [[nodiscard]] Admission admission() const { return admission_; }
   void on_outcome(Json outcome);
   void on_permit(const protocol::FramePermit& permit);
   void on_history(Json events);
@@ -30,6 +34,8 @@ class Feed {
   // Decoding begins at the first call, and restarts if `max_side` changes.
   void tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report);
   [[nodiscard]] int cost();
+  // What decoding has taken at most. It is unknown until the first frame, or for some seconds.
+  [[nodiscard]] std::optional<std::int64_t> memory_mb();
   [[nodiscard]] Json health();
 
  private:
@@ -49,15 +55,18 @@ class Feed {
   client::Client& client_;
   Recorder& recorder_;
   const Camera camera_;
+  const Admission admission_;
+  const Milliseconds created_at_;
   const Milliseconds timeout_;
   const std::atomic<bool>& hub_takes_offers_;
-  std::mutex mutex_;  // Guards the next six.
+  std::mutex mutex_;  // Guards the next seven.
   Monitor monitor_;
   Sampler sampler_;
   DecodeBudget budget_;
   JobId last_job_;
   double captured_s_ = 0;  // When the newest frame was captured.
   int max_side_ = 0;
+  std::int64_t peak_bytes_ = 0;
   std::condition_variable_any ticked_;
   std::jthread thread_;
 };

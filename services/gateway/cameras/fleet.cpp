@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
 #include "common/protocol/codec.hpp"
+#include "common/runtime/memory_limit.hpp"
 #include "common/runtime/process.hpp"
 #include "services/gateway/cameras/windows.hpp"
 
@@ -40,7 +42,35 @@ Monitor::Tick tick_for(const Camera& camera, const Model& model,
   return tick;
 }
 
+std::int64_t camera_memory_mb(const Options& options) {
+  if (options.camera_memory > 0) return options.camera_memory >> 20;
+  const std::int64_t machine = std::int64_t{::sysconf(_SC_PHYS_PAGES)} * ::sysconf(_SC_PAGESIZE);
+  return default_camera_memory(runtime::memory_limit_bytes(), machine) >> 20;
+}
+
+std::optional<Gateway::Memory> memory_in(const Json& heartbeat) {
+  if (!heartbeat.contains("memory")) return std::nullopt;
+  try {
+    const Json& json = heartbeat["memory"];
+    Gateway::Memory memory{json.at("limit_mb").get<std::uint32_t>()};
+    for (const auto& [name, mb] : json.at("needs_mb").items()) {
+      memory.needs_mb[name] = mb.get<std::uint32_t>();
+    }
+    json.at("refused").get_to(memory.refused);
+    return memory;
+  } catch (const Json::exception&) {
+    return std::nullopt;
+  }
+}
+
 }  // namespace
+
+Fleet::Fleet(client::Client& client, Catalog& catalog, const Options& options)
+    : client_(client),
+      catalog_(catalog),
+      options_(options),
+      recorder_(client),
+      memory_(camera_memory_mb(options)) {}
 
 void Fleet::receive(const bus::Message& message) {
   const std::string sender = message.topic.substr(0, message.topic.rfind('/'));
@@ -70,6 +100,7 @@ void Fleet::take_heartbeat(const std::string& sender, const Json& json) {
     return;
   }
   Gateway gateway{json.value("ffmpeg", Json()) == true, json.value("hub", Json()) == true};
+  gateway.memory = memory_in(json);
   if (json.contains("cameras") && json["cameras"].is_object()) {
     auto& names = gateway.cameras.emplace();
     for (const auto& [name, value] : json["cameras"].items()) {
@@ -89,10 +120,19 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
   for (auto& [name, feed] : feeds_) cameras[name] = feed.cost() > 0 ? feed.cost() : costs_[name];
   Json health = Json::object();
   for (auto& [name, feed] : feeds_) health[name] = feed.health();
+  Json memory{{"limit_mb", memory_.limit_mb()},
+              {"needs_mb", memory_.measured_mb()},
+              {"refused", Json::array()}};
+  for (const auto& [name, feed] : feeds_) {
+    const std::string& pin = feed.camera().gateway;
+    if (!pin.empty() && pin != options_.id) memory["needs_mb"][name] = 0;
+    if (feed.admission() == Admission::refuse) memory["refused"].push_back(name);
+  }
   Json heartbeat{{"id", options_.id},
                  {"ffmpeg", video::find_ffmpeg().ok()},
                  {"hub", !machine.empty() && records.hub_machine == machine},
                  {"cameras", cameras},
+                 {"memory", memory},
                  {"health", {{"cameras", health}}}};
   const Milliseconds now = runtime::now().steady;
   if (heartbeat == sent_heartbeat_ && now < heartbeat_due_) return std::nullopt;
@@ -136,6 +176,29 @@ void Fleet::update(const Records& records) {
   client_.notify(report);
 }
 
+// Returns this gateway's cameras. REQUIRES: mutex_.
+std::map<std::string, Admission> Fleet::admit(const Records& records) {
+  Gateways gateways{
+      {options_.id, {.cameras = std::set<std::string>(), .memory = Gateway::Memory()}}};
+  for (const auto& [sender, heartbeat] : heartbeats_) gateways[heartbeat.id] = heartbeat.gateway;
+  for (auto& [name, feed] : feeds_) {
+    if (const auto mb = feed.memory_mb()) memory_.measure(feed.camera(), *mb);
+  }
+  std::map<std::string, Admission> admissions;
+  std::set<std::string> decoded;
+  for (const auto& [name, owner] : assign(records.cameras, gateways, costs_)) {
+    if (owner != options_.id) continue;
+    const std::string& pin = records.cameras.at(name).gateway;
+    if (pin.empty() || pin == owner) {
+      decoded.insert(name);
+    } else {
+      admissions[name] = Admission::wait;  // Its gateway is offline.
+    }
+  }
+  admissions.merge(memory_.admit(records.cameras, decoded));
+  return admissions;
+}
+
 void Fleet::reconcile(const Records& records) {
   const std::lock_guard lock(mutex_);
   const Milliseconds now = runtime::now().steady;
@@ -143,28 +206,33 @@ void Fleet::reconcile(const Records& records) {
   std::erase_if(heartbeats_,
                 [&](const auto& one) { return now - one.second.at > kHeartbeatTimeout; });
   std::erase_if(costs_, [&](const auto& one) { return !records.cameras.contains(one.first); });
-  Gateways gateways{{options_.id, {.cameras = std::set<std::string>()}}};
-  for (const auto& [sender, heartbeat] : heartbeats_) gateways[heartbeat.id] = heartbeat.gateway;
-  auto owners = assign(records.cameras, gateways, costs_);
+  const auto own = admit(records);
 
   std::erase_if(feeds_, [&](const auto& feed) {
-    return owners[feed.first] != options_.id ||
+    return !own.contains(feed.first) || own.at(feed.first) != feed.second.admission() ||
            records.cameras.at(feed.first) != feed.second.camera() ||
            records.sensors != records_.sensors;
   });
   for (const auto& [name, camera] : records_.cameras) {
     const auto kept = records.cameras.find(name);
     const bool is_removed = kept == records.cameras.end();
-    if (!is_removed && owners[name] != options_.id) continue;
+    if (!is_removed && !own.contains(name)) continue;
     for (auto& message : is_removed ? Monitor::removal(camera, records_.sensors)
                                     : Monitor::change(camera, kept->second, records_.sensors)) {
       (void)client_.publish(std::move(message));
     }
   }
-  for (const auto& [name, camera] : records.cameras) {
-    if (owners[name] != options_.id || feeds_.contains(name)) continue;
-    runtime::log_info("camera.started", {{"camera", name}, {"url", video::redacted(camera.url)}});
-    feeds_.try_emplace(name, client_, recorder_, options_, camera, records.sensors,
+  for (const auto& [name, admission] : own) {
+    if (feeds_.contains(name)) continue;
+    const Camera& camera = records.cameras.at(name);
+    if (admission == Admission::read) {
+      runtime::log_info("camera.started", {{"camera", name}, {"url", video::redacted(camera.url)}});
+    } else if (admission == Admission::refuse) {
+      runtime::log_warn("camera.refused", {{"camera", name},
+                                           {"needs_mb", std::to_string(memory_.need_mb(name))},
+                                           {"limit_mb", std::to_string(memory_.limit_mb())}});
+    }
+    feeds_.try_emplace(name, client_, recorder_, options_, camera, admission, records.sensors,
                        hub_takes_offers_);
   }
   if (records.home_assistant_births != records_.home_assistant_births) {

@@ -10,8 +10,7 @@ namespace hyps::gateway {
 
 class Fleet {
  public:
-  Fleet(client::Client& client, Catalog& catalog, const Options& options)
-      : client_(client), catalog_(catalog), options_(options), recorder_(client) {}
+  Fleet(client::Client& client, Catalog& catalog, const Options& options);
 
   // Takes results, permits and the gateways' heartbeats. It may run concurrently with the other
   // calls.
@@ -33,6 +32,7 @@ class Fleet {
   };
   void take_heartbeat(const std::string& sender, const Json& json);
   void reconcile(const Records& records);
+  std::map<std::string, Admission> admit(const Records& records);
   // Another gateway may have read this one's cameras. REQUIRES: mutex_.
   void schedule_history_checks();
   // Returns null if no camera is due.
@@ -44,6 +44,7 @@ class Fleet {
   Catalog& catalog_;
   const Options& options_;
   Recorder recorder_;
+  MemoryBudget memory_;
   std::atomic<bool> hub_takes_offers_ = false;
   Milliseconds report_at_{0};
   std::uint32_t saturated_ = 0;
