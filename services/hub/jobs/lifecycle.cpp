@@ -159,8 +159,8 @@ void Lifecycle::in_frame_order(Job& job, std::function<void()> step) {
 bool Lifecycle::must_wait(const Job& result, Job& older) {
   constexpr double kOverdueFactor = 2;
   constexpr Milliseconds kMinOverdue{200};
-  if (older.is(JobState::closing))
-    return result.is(JobState::closing) && older.summary().error.empty();
+  // Until its outcome is synced, even a superseded frame would run again after a restart.
+  if (older.is(JobState::closing)) return result.is(JobState::closing);
   if (older.hold()) return true;
   if (older.is(JobState::running) && older.summary().recoveries == 0) {
     bool is_late = s_.now.steady >= result.hold()->deadline;
@@ -174,7 +174,7 @@ bool Lifecycle::must_wait(const Job& result, Job& older) {
     if (!is_late) return true;
   }
   fail(older, "superseded by " + result.id().text, result.id());
-  return false;
+  return result.is(JobState::closing);
 }
 
 void Lifecycle::release_held_results() {

@@ -36,11 +36,12 @@ class Seeds : public testing::TestWithParam<std::uint64_t> {
     const int enough = seeds > kSeeds ? kShown : 1;
     int broken = 0;
     for (std::uint64_t i = 1 + GetParam(); i <= count && broken < enough; i += kShards) {
-      if (!keeps_promises(base + i)) ++broken;
+      if (!keeps_promises(skipped + base + i)) ++broken;
     }
   }
 
   const std::uint64_t seeds = number_from("HYPS_SEEDS").value_or(kSeeds);
+  const std::uint64_t skipped = number_from("HYPS_SKIP_SEEDS").value_or(0);
 };
 
 TEST_P(Seeds, KeepEveryPromise) {
@@ -54,6 +55,11 @@ TEST_P(Seeds, KeepEveryPromiseWithRegions) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Shard, Seeds, testing::Range(std::uint64_t{0}, kShards));
+
+// Seeds beyond the default ones that have found a bug.
+TEST(FormerFailures, KeepEveryPromise) {
+  keeps_promises(1000001748);  // After a crash, a superseded frame's result followed a newer one.
+}
 
 TEST(OneSeed, ShowsItsHistory) {
   const auto seed = number_from("HYPS_SEED");

@@ -74,6 +74,21 @@ TEST_F(Durability, WorkersContinueDuringASlowSyncAndTheLatencyIncludesIt) {
   EXPECT_EQ(w.query("job", "0")["answer"], w.answers("0")[0]);
 }
 
+TEST_F(Durability, AResultWithoutItWaitsUntilAnOlderDurableFrameIsSupersededOnDisk) {
+  stall("w1", 60'000);
+  send("older", "newest", "full");
+  pass(300);
+  ASSERT_EQ(w.events("older", "started").at(0)["worker"], "w1");
+  w.disk_syncs = false;
+  send("newer", "newest", "none");
+  pass(5000);
+  ASSERT_EQ(w.state().find_summary(JobId("older"))->superseded_by, JobId("newer"));
+  EXPECT_TRUE(w.answers("newer").empty()) << "after a crash, the older frame would run again";
+  w.disk_syncs = true;
+  w.step(Synced{w.disk.sync()});
+  EXPECT_EQ(w.answers("newer").at(0)["state"], "done");
+}
+
 TEST_F(Durability, HeavyWritesBringAWarning) {
   for (std::int64_t second = 0; second < 300; ++second) {
     pass(1000);
