@@ -57,9 +57,9 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
                "Maximum size of a feature map");
   schema.bytes("max_assembly_bytes", &c.max_assembly_bytes, 1, 1LL << 34,
                "Total memory for incoming feature maps");
-  schema.bytes(
-      "max_volatile_bytes", &c.max_volatile_bytes, 1, 1LL << 34,
-      "Memory for the images of jobs with durability none. Beyond it, such jobs are refused");
+  schema.bytes("max_volatile_bytes", &c.max_volatile_bytes, 1, 1LL << 34,
+               "Memory for jobs with durability none. They are refused if their images exceed it. "
+               "Finished ones keep their results in up to half of it");
   schema.integer("link_mbit", &c.link_mbit, 0, 1'000'000,
                  "Speed of the hub's network link in Mbit/s, for planning. 0 assumes that it is as "
                  "fast as a typical worker's");

@@ -30,6 +30,12 @@ void drop_feature_maps_of(const Finished& job, Pruned& pruned) {
   if (pruned.finished.drop_feature_maps(job.summary.id)) pruned.store.delete_tensors(job.summary);
 }
 
+void forget(const Finished& job, Pruned& pruned) {
+  drop_feature_maps_of(job, pruned);
+  pruned.store.delete_record(job.summary);
+  pruned.finished.remove(job.summary.id);
+}
+
 void forget_above(const State& s, JobState outcome, std::int64_t most, Pruned& pruned) {
   const Kept& kept = s.finished.kept(outcome);
   auto at = kept.jobs.begin();
@@ -37,9 +43,18 @@ void forget_above(const State& s, JobState outcome, std::int64_t most, Pruned& p
     const JobId id = (at++)->second;
     if (s.finished.unannounced().contains(id)) continue;  // its answer is still needed
     if (pruned.spared.contains(id)) continue;
-    drop_feature_maps_of(s.finished.at(id), pruned);
-    pruned.store.delete_record(s.finished.at(id).summary);
-    pruned.finished.remove(id);
+    forget(s.finished.at(id), pruned);
+  }
+}
+
+// Records leave half of the memory to images and feature maps. The latest stays whatever its size.
+void forget_volatile(const State& s, Pruned& pruned) {
+  const auto& jobs = s.finished.volatile_jobs();
+  auto at = jobs.begin();
+  for (auto left = std::ssize(jobs); left > 1; --left) {
+    if (s.finished.volatile_record_bytes() <= s.config.max_volatile_bytes / 2) return;
+    const JobId id = (at++)->second;
+    if (!s.finished.unannounced().contains(id)) forget(s.finished.at(id), pruned);
   }
 }
 
@@ -72,10 +87,11 @@ void drop_above(const State& s, std::int64_t most_bytes, Pruned& pruned) {
   }
 }
 
-// Finished jobs may use the memory that unfinished ones leave.
+// Feature maps may use the memory that unfinished jobs and records leave.
 void drop_volatile(const State& s, Pruned& pruned) {
   const std::int64_t limit =
-      std::max<std::int64_t>(0, s.config.max_volatile_bytes - s.jobs.volatile_bytes());
+      std::max<std::int64_t>(0, s.config.max_volatile_bytes - s.jobs.volatile_bytes() -
+                                    s.finished.volatile_record_bytes());
   for (const JobState outcome : {JobState::failed, JobState::done}) {
     const auto& kept = s.finished.kept(outcome).with_feature_maps;
     auto at = kept.begin();
@@ -103,6 +119,7 @@ void prune(const State& s, FinishedJobs& finished, JobStore& store) {
   forget_above(s, JobState::done, s.config.keep_finished_jobs, pruned);
   forget_above(s, JobState::failed, s.config.keep_failed_jobs, pruned);
   forget_above(s, JobState::superseded, s.config.keep_finished_jobs, pruned);
+  forget_volatile(s, pruned);
   drop_feature_maps(s, pruned);
 }
 

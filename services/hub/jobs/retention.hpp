@@ -9,7 +9,7 @@ namespace hyps::hub {
 // apart) are forgotten, answers and all. Feature maps go of jobs above keep_feature_maps, older
 // than keep_feature_maps_hours or beyond keep_feature_maps_percent of the disk; all of them when
 // the disk reserve is reached. Of a failed job only the input is there; it goes for want of disk
-// only.
+// only. Jobs without durability are also limited by max_volatile_bytes.
 void prune(const State& s, FinishedJobs& finished, JobStore& store);
 
 }  // namespace hyps::hub

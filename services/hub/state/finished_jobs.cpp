@@ -15,6 +15,13 @@ std::int64_t minute_of(Milliseconds time) {
   return ms / kMinuteMs - (ms % kMinuteMs < 0 ? 1 : 0);
 }
 
+// The memory of the parts of a record that have no small bound.
+std::int64_t bytes_of(const JobRecord& job) {
+  std::size_t bytes = job.answer.size() + job.summary.best.size();
+  for (const TimelineEvent& event : job.timeline) bytes += sizeof event + event.detail.size();
+  return static_cast<std::int64_t>(bytes);
+}
+
 }  // namespace
 
 void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
@@ -27,7 +34,14 @@ void FinishedJobs::add(Finished job, bool is_announced, Milliseconds now) {
     bytes_ += job.feature_map_bytes;
     if (!job.summary.is_durable) volatile_bytes_ += job.feature_map_bytes;
   }
-  if (job.summary.is_durable) job.timeline = std::vector<TimelineEvent>();
+  if (job.summary.is_durable) {
+    job.timeline = std::vector<TimelineEvent>();
+  } else {
+    job.answer.shrink_to_fit();
+    job.timeline.shrink_to_fit();
+    volatile_jobs_.insert(place);
+    volatile_record_bytes_ += bytes_of(job);
+  }
   if (!is_announced) unannounced_.insert(place.second);
   rows_.insert_or_assign(place.second, std::move(job));
 }
@@ -45,6 +59,9 @@ void FinishedJobs::remove(const JobId& id) {
   const auto node = rows_.extract(id);
   const JobSummary& job = node.mapped().summary;
   kept_.at(slot_of(job.state)).jobs.erase({job.ended, job.id});
+  if (job.is_durable) return;
+  volatile_jobs_.erase({job.ended, job.id});
+  volatile_record_bytes_ -= bytes_of(node.mapped());
 }
 
 void FinishedJobs::begin_message(const JobId& id) {
@@ -64,7 +81,7 @@ std::vector<JobId> FinishedJobs::take_announced() {
     Finished& job = rows_.at(id);
     if (job.under_way > 0) return false;
     job.askers.clear();
-    if (job.summary.is_durable) job.answer = {};
+    if (job.summary.is_durable) std::string().swap(job.answer);  // Assigning keeps the buffer.
     announced.push_back(id);
     return true;
   });

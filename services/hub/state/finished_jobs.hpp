@@ -44,6 +44,9 @@ class FinishedJobs : public Table<JobId, Finished> {
   // The size of the kept feature maps, and the part of it that is in memory.
   [[nodiscard]] std::int64_t bytes() const { return bytes_; }
   [[nodiscard]] std::int64_t volatile_bytes() const { return volatile_bytes_; }
+  // The jobs without durability in order of completion, and the memory of their records.
+  [[nodiscard]] const std::set<Kept::Place>& volatile_jobs() const { return volatile_jobs_; }
+  [[nodiscard]] std::int64_t volatile_record_bytes() const { return volatile_record_bytes_; }
   [[nodiscard]] bool has_feature_maps(const JobId& id) const {
     return contains(id) && at(id).has_feature_maps;
   }
@@ -75,6 +78,8 @@ class FinishedJobs : public Table<JobId, Finished> {
   std::map<std::int64_t, Minute> minutes_;  // On the steady clock.
   std::int64_t bytes_ = 0;
   std::int64_t volatile_bytes_ = 0;
+  std::set<Kept::Place> volatile_jobs_;
+  std::int64_t volatile_record_bytes_ = 0;
 };
 
 }  // namespace hyps::hub

@@ -135,7 +135,7 @@ Status read_jobs(const Store& store, Restored& out) {
   HYPS_CHECK(each_record(store, kJobs, out, [&](const std::string&, const Blob& r) -> Status {
     HYPS_TRY(JobRecord job, decode_job_at_start(r));
     const bool finished = is_finished(job.summary.state);
-    if (finished && !out.unannounced.contains(job.summary.id)) job.answer.clear();
+    if (finished && !out.unannounced.contains(job.summary.id)) std::string().swap(job.answer);
     out.jobs.push_back(std::move(job));
     return {};
   }));
