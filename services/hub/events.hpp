@@ -196,6 +196,7 @@ struct Publish {
   bool is_line = false;  // may be in one message with others of its topic (outgoing.hpp)
   std::vector<std::pair<std::string, std::string>> properties = {};
   bool may_wait = false;  // It leaves with the next message that may not, or after a short time.
+  bool is_reply = false;  // It answers a query. If the bus refuses it, an error takes its place.
 };
 struct Persist {
   std::uint64_t token = 0;

@@ -1,10 +1,11 @@
 #include "services/hub/api/history.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <charconv>
 #include <limits>
-#include <nlohmann/json.hpp>
 
-#include "common/base/json.hpp"
 #include "services/hub/storage/job_store.hpp"
 #include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -14,12 +15,13 @@ namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kResultsPerPage = 16;
+constexpr std::size_t kPageBytes = std::size_t{1} << 20U;  // A larger result has a page to itself.
 
 struct HistoryPage {
-  std::deque<JobId> unread;
-  std::vector<nlohmann::json> results;
-  std::uint64_t sequence = 0;
-  bool has_more = false;
+  std::map<std::uint64_t, JobId> unread;  // All later jobs of the model, by sequence.
+  std::string results;                    // They are separated by commas.
+  std::size_t count = 0;
+  std::uint64_t sequence = 0;  // The next page begins after it.
 };
 
 Result<std::uint64_t> parse_sequence(const std::string& text) {
@@ -31,38 +33,47 @@ Result<std::uint64_t> parse_sequence(const std::string& text) {
   return invalid("results-after must be the sequence number of a result, or 'now'");
 }
 
-HistoryPage select_page(const State& s, const ModelName& model, std::uint64_t after) {
-  std::map<std::uint64_t, JobId> jobs;
-  for (const auto& [id, job] : s.finished) {
-    if (job.summary.model == model) jobs.emplace(job.summary.ended, id);
-  }
+HistoryPage begin_page(const State& s, const ModelName& model, std::uint64_t after) {
   HistoryPage page;
-  auto job = jobs.upper_bound(after);
-  for (; job != jobs.end() && page.unread.size() < kResultsPerPage; ++job) {
-    page.unread.push_back(job->second);
+  for (const auto& [id, job] : s.finished) {
+    if (job.summary.model != model) continue;
+    if (job.summary.ended > after) {
+      page.unread.emplace(job.summary.ended, id);
+    } else {
+      page.sequence = std::max(page.sequence, job.summary.ended);
+    }
   }
-  page.sequence = job == jobs.begin() ? 0 : std::prev(job)->first;
-  page.has_more = job != jobs.end();
   return page;
+}
+
+// Results are copied as text, because a parsed one takes many times its size.
+std::string text_of(const HistoryPage& page) {
+  return fmt::format(R"({{"more":{},"results":[{}],"sequence":{}}})", !page.unread.empty(),
+                     page.results, page.sequence);
 }
 
 void read_page(const State& s, Io& io, const std::shared_ptr<HistoryPage>& page,
                const Replier& reply) {
-  if (page->unread.empty()) {
-    return reply(
-        dump({{"results", page->results}, {"sequence", page->sequence}, {"more", page->has_more}}));
+  if (page->unread.empty() || page->count == kResultsPerPage ||
+      page->results.size() >= kPageBytes) {
+    return reply(text_of(*page));
   }
-  read_job(
-      s, io, JobId(page->unread.front()), [&s, &io, page, reply](const Result<JobRecord>& job) {
-        auto result = job.ok() ? parse_json_or_discard(job->answer) : nlohmann::json();
-        if (result.is_object()) {
-          page->results.push_back(std::move(result));
-        } else {
-          io.log(Log::Level::error, "record.damaged", {{"record", job_key(page->unread.front())}});
-        }
-        page->unread.pop_front();
-        read_page(s, io, page, reply);
-      });
+  const JobId id = page->unread.begin()->second;
+  read_job(s, io, id, [&s, &io, id, page, reply](const Result<JobRecord>& job) {
+    std::string& results = page->results;
+    if (!job.ok() || !is_json_object(job->answer)) {
+      io.log(Log::Level::error, "record.damaged", {{"record", job_key(id)}});
+    } else if (results.empty()) {
+      results = job->answer;
+    } else if (results.size() + job->answer.size() < kPageBytes) {
+      results += ',' + job->answer;
+    } else {
+      return reply(text_of(*page));
+    }
+    ++page->count;
+    page->sequence = page->unread.extract(page->unread.begin()).key();
+    read_page(s, io, page, reply);
+  });
 }
 
 }  // namespace
@@ -74,7 +85,7 @@ void read_history(const State& s, Io& io, const bus::HistoryRequest& request,
   }
   const auto after = parse_sequence(request.after);
   if (!after.ok()) return reply(after.error());
-  read_page(s, io, std::make_shared<HistoryPage>(select_page(s, request.model, *after)), reply);
+  read_page(s, io, std::make_shared<HistoryPage>(begin_page(s, request.model, *after)), reply);
 }
 
 }  // namespace hyps::hub

@@ -1,11 +1,14 @@
 #include "services/hub/api/job_answers.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
 #include "services/hub/jobs/results.hpp"
 #include "services/hub/storage/job_json.hpp"
+#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 
@@ -43,7 +46,8 @@ json jobs_json(const State& s, const Question& question) {
   return {{"jobs", list}};
 }
 
-json job_json(const JobRecord& job, bool input_kept, const std::vector<std::string>& waits_for) {
+std::string job_text(const JobRecord& job, bool input_kept,
+                     const std::vector<std::string>& waits_for) {
   json out = to_json(job.summary);
   json timeline = json::array();
   for (const auto& event : job.timeline)
@@ -51,10 +55,10 @@ json job_json(const JobRecord& job, bool input_kept, const std::vector<std::stri
   out["timeline"] = std::move(timeline);
   out["input_kept"] = input_kept;
   out["waits_for"] = waits_for;
-  out["answer"] =
-      is_finished(job.summary.state) ? parse_json_or_discard(job.answer) : json(nullptr);
-  if (out["answer"].is_discarded()) out["answer"] = nullptr;
-  return out;
+  // The result may have megabytes, so it is copied without being parsed.
+  const bool has_result = is_finished(job.summary.state) && is_json_object(job.answer);
+  return fmt::format(R"({{"answer":{},{})", has_result ? std::string_view(job.answer) : "null",
+                     dump(out).substr(1));
 }
 
 json hour_json(const State& s) {

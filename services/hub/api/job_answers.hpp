@@ -11,8 +11,8 @@ namespace hyps::hub {
 // The newest, as the question has it: of a model, in a state, so many.
 nlohmann::json jobs_json(const State& s, const Question& question);
 // With its timeline and answer.
-nlohmann::json job_json(const JobRecord& job, bool input_kept,
-                        const std::vector<std::string>& waits_for);
+std::string job_text(const JobRecord& job, bool input_kept,
+                     const std::vector<std::string>& waits_for);
 
 // How many jobs ended in each minute of the last hour, and how long they took.
 nlohmann::json hour_json(const State& s);

@@ -28,12 +28,12 @@ Error unknown(const Question& question) {
 void answer_of_job(const State& s, Io& io, const Question& question, const Replier& reply) {
   const JobId id(question.name);
   if (const Job* job = s.jobs.find(id)) {
-    return reply(dump(job_json(job->record(), true, hindrances(s, *job))));
+    return reply(job_text(job->record(), true, hindrances(s, *job)));
   }
   if (!s.finished.contains(id)) return reply(unknown(question));
   read_job(s, io, id, [&s, reply](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
-    reply(dump(job_json(*job, s.finished.has_feature_maps(job->summary.id), {})));
+    reply(job_text(*job, s.finished.has_feature_maps(job->summary.id), {}));
   });
 }
 

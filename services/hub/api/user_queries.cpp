@@ -1,5 +1,7 @@
 #include "services/hub/api/user_queries.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "services/hub/api/history.hpp"
@@ -30,21 +32,25 @@ std::string fault_of(const Config& config, const UserQuery& query) {
   return {};
 }
 
-std::string text_of(const Error& error) {
-  JsonText text;
-  text.open('{').key("error").add(error.message).key("kind").add(to_string(error.kind)).close('}');
-  return text.take();
-}
-
-void publish(Io& io, const UserQuery& query, std::string text) {
-  io.emit(Publish{query.response_topic, std::move(text), false, query.correlation});
+Publish reply_to(const UserQuery& query, std::string text) {
+  return {.topic = query.response_topic,
+          .payload = std::move(text),
+          .correlation = query.correlation,
+          .is_reply = true};
 }
 
 // Each piece says how many are left after it.
 void publish_in_pieces(Io& io, const UserQuery& query, const std::string& text, std::size_t bytes) {
+  constexpr std::size_t kMaxPieces = 8192;  // The bus and the broker each queue 20,000 messages.
   std::size_t left = (text.size() + bytes - 1) / bytes;
+  if (left > kMaxPieces) {
+    const Error error = invalid(
+        fmt::format("the reply has {} bytes, which is more than {} pieces; raise piece_bytes",
+                    text.size(), kMaxPieces));
+    return publish_in_pieces(io, query, error_reply(error), bytes);
+  }
   for (std::size_t at = 0; at < text.size(); at += bytes) {
-    Publish piece{query.response_topic, text.substr(at, bytes), false, query.correlation};
+    Publish piece = reply_to(query, text.substr(at, bytes));
     piece.properties = {{"left", std::to_string(--left)}};
     io.emit(std::move(piece));
   }
@@ -52,10 +58,16 @@ void publish_in_pieces(Io& io, const UserQuery& query, const std::string& text, 
 
 }  // namespace
 
+std::string error_reply(const Error& error) {
+  JsonText text;
+  text.open('{').key("error").add(error.message).key("kind").add(to_string(error.kind)).close('}');
+  return text.take();
+}
+
 std::optional<Publish> refuse_query(const Config& config, const UserQuery& query,
                                     const Error& error) {
   if (!fault_of(config, query).empty()) return std::nullopt;
-  return Publish{query.response_topic, text_of(error), false, query.correlation};
+  return reply_to(query, error_reply(error));
 }
 
 Status on_user_query(const Api& api, const UserQuery& query) {
@@ -65,8 +77,8 @@ Status on_user_query(const Api& api, const UserQuery& query) {
   const std::size_t piece_bytes = parsed.ok() ? parsed->piece_bytes : 0;
   UserQuery asker{{}, query.response_topic, query.correlation};
   const Replier reply = [&io = api.io, asker, piece_bytes](const Result<std::string>& answer) {
-    const std::string text = answer.ok() ? *answer : text_of(answer.error());
-    if (piece_bytes == 0) return publish(io, asker, text);
+    std::string text = answer.ok() ? *answer : error_reply(answer.error());
+    if (piece_bytes == 0) return io.emit(reply_to(asker, std::move(text)));
     publish_in_pieces(io, asker, text, piece_bytes);
   };
   if (query.history) {

@@ -12,4 +12,7 @@ Status on_user_query(const Api& api, const UserQuery& query);
 std::optional<Publish> refuse_query(const Config& config, const UserQuery& query,
                                     const Error& error);
 
+// The JSON that reports an error to the sender of a query.
+std::string error_reply(const Error& error);
+
 }  // namespace hyps::hub

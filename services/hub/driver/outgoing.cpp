@@ -1,9 +1,14 @@
 #include "services/hub/driver/outgoing.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
 #include "common/messaging/parcel.hpp"
+#include "common/protocol/codec.hpp"
+#include "services/hub/api/user_queries.hpp"
+#include "services/hub/jobs/results.hpp"
 
 namespace hyps::hub {
 
@@ -19,6 +24,19 @@ std::vector<Blob> packets_of(const Peer& peer, std::vector<Blob> frames) {
   return bus::pack(std::move(frames));
 }
 
+// Says why the bus has refused a reply or a result, and what to do about it.
+Error undeliverable(const char* what, const Error& error) {
+  const bool is_too_large = error.kind == ErrorKind::invalid;
+  return {error.kind,
+          fmt::format("the {} cannot be sent: {}; {}", what, error.message,
+                      is_too_large ? "raise the broker's max_packet_size" : "try again")};
+}
+
+Blob refusal_of(const protocol::Reply& reply, const Error& error) {
+  return protocol::encode(
+      protocol::Refused{reply.request, {}, 0, to_string(error.kind), error.message});
+}
+
 }  // namespace
 
 void Outgoing::add_frame(const Peer& to, Blob frame, Urgency urgency) {
@@ -27,6 +45,23 @@ void Outgoing::add_frame(const Peer& to, Blob frame, Urgency urgency) {
   held.frames.push_back(std::move(frame));
   held.urgency = std::max(held.urgency, urgency);
   if (frame_bytes_ > kMostFrameBytes) send_frames();
+}
+
+void Outgoing::add_reply(const Peer& to, const protocol::Reply& reply) {
+  Blob frame = protocol::encode(reply);
+  if (frame.size() > protocol::kMaxFrameBytes) {
+    frame = refusal_of(
+        reply, invalid(fmt::format("the reply has {} bytes, more than the {} allowed; ask for less",
+                                   frame.size(), protocol::kMaxFrameBytes)));
+  }
+  add_frame(to, std::move(frame));
+}
+
+void Outgoing::add(Publish publication) {
+  if (!publication.is_reply) return publications_.push_back(std::move(publication));
+  if (reply_bytes_ > kMostFrameBytes) send_replies();
+  reply_bytes_ += publication.payload.size();
+  replies_.push_back(std::move(publication));
 }
 
 void Outgoing::add_stream(Peer to, bus::Source source, Refused refused) {
@@ -42,13 +77,51 @@ void Outgoing::send_frames() {
       frames_.emplace(peer, std::move(held));
       continue;
     }
-    for (Blob& packet : packets_of(peer, std::move(held.frames))) {
-      (void)bus_.publish({.topic = bus::inbox(peer),
-                          .payload = std::move(packet),
-                          .is_expendable = held.urgency == Urgency::expendable});
+    for (const Blob& packet : packets_of(peer, std::move(held.frames))) {
+      const Status status = bus_.publish({.topic = bus::inbox(peer),
+                                          .payload = packet,
+                                          .is_expendable = held.urgency == Urgency::expendable});
+      // Peers repeat their requests, which helps only if the bus was full.
+      if (!status.ok() && status.error().kind == ErrorKind::invalid) {
+        refuse_replies(peer, packet, undeliverable("reply", status.error()));
+      }
     }
   }
   frame_bytes_ = 0;
+}
+
+void Outgoing::refuse_replies(const Peer& peer, const Blob& packet, const Error& error) {
+  bus::unpack(packet, [&](const Result<protocol::Message>& message) {
+    const auto* reply = message.ok() ? std::get_if<protocol::Reply>(&*message) : nullptr;
+    if (reply != nullptr) (void)bus_.publish({bus::inbox(peer), refusal_of(*reply, error)});
+  });
+}
+
+void Outgoing::send_replies() {
+  std::optional<Asker> refused;  // The remaining pieces of its reply would be useless.
+  for (Publish& reply : std::exchange(replies_, {})) {
+    const Asker asker{reply.topic, reply.correlation};
+    if (asker == refused && !reply.properties.empty()) continue;
+    const Status status = publish(std::move(reply));
+    if (status.ok()) continue;
+    refused = asker;
+    (void)publish({asker.response_topic, error_reply(undeliverable("reply", status.error())), false,
+                   asker.correlation});
+  }
+  reply_bytes_ = 0;
+}
+
+Status Outgoing::publish(Publish e) {
+  bus::Message message{e.topic,       Blob::of(std::move(e.payload)), e.retained, {},
+                       e.correlation, std::move(e.properties)};
+  if (e.answer_of.empty()) return bus_.publish(std::move(message));
+  message.settled = [told = told_, job = e.answer_of] { told(job); };
+  Status status = bus_.publish(message);
+  if (status.ok() || status.error().kind != ErrorKind::invalid) return status;
+  // The result is too large, so it would be repeated for ever, and could never leave the memory.
+  message.payload =
+      Blob::of(as_failure(message.payload.text(), undeliverable("result", status.error()).message));
+  return bus_.publish(std::move(message));
 }
 
 void Outgoing::leave(Milliseconds now, const std::function<void(const JobId&)>& not_published) {
@@ -58,18 +131,24 @@ void Outgoing::leave(Milliseconds now, const std::function<void(const JobId&)>& 
     const Status status = bus_.send(bus::inbox(stream.to), std::move(stream.source));
     if (!status.ok()) stream.refused(status.error());
   }
-  if (now - published_at_ < kLongestWait && std::ranges::all_of(publications_, &Publish::may_wait))
+  if (replies_.empty() && now - published_at_ < kLongestWait &&
+      std::ranges::all_of(publications_, &Publish::may_wait)) {
     return;
-  if (!publications_.empty()) published_at_ = now;
-  for (Publish& e : join_lines(std::exchange(publications_, {}))) {
-    bus::Message message{e.topic,       Blob::of(std::move(e.payload)), e.retained, {},
-                         e.correlation, std::move(e.properties)};
-    if (!e.answer_of.empty()) {
-      message.settled = [told = told_, job = e.answer_of] { told(job); };
-    }
-    const Status status = bus_.publish(std::move(message));
-    if (!status.ok() && !e.answer_of.empty()) not_published(e.answer_of);
   }
+  if (!publications_.empty()) published_at_ = now;
+  bool is_full = false;  // A smaller result might still fit, but would overtake the refused one.
+  for (Publish& e : join_lines(std::exchange(publications_, {}))) {
+    const JobId job = e.answer_of;
+    if (job.empty()) {
+      (void)publish(std::move(e));
+    } else if (is_full) {
+      not_published(job);
+    } else if (const Status status = publish(std::move(e)); !status.ok()) {
+      is_full = status.error().kind == ErrorKind::overloaded;
+      not_published(job);
+    }
+  }
+  send_replies();
 }
 
 std::vector<Publish> join_lines(std::vector<Publish> publications) {

@@ -39,7 +39,9 @@ class Outgoing {
   // bound of its own.
   void add_frame(const Peer& to, Blob frame, Urgency urgency = Urgency::normal);
   void add_stream(Peer to, bus::Source source, Refused refused);
-  void add(Publish publication) { publications_.push_back(std::move(publication)); }
+  // A reply that is too large for a frame or for the broker becomes a refusal of its request.
+  void add_reply(const Peer& to, const protocol::Reply& reply);
+  void add(Publish publication);
   // `not_published` is given the jobs whose answers the bus has refused.
   void leave(Milliseconds now, const std::function<void(const JobId&)>& not_published);
 
@@ -55,6 +57,9 @@ class Outgoing {
     Milliseconds since{0};
   };
   void send_frames();
+  void refuse_replies(const Peer& peer, const Blob& packet, const Error& error);
+  void send_replies();
+  Status publish(Publish publication);
 
   bus::Outlet& bus_;
   const std::function<void(const JobId&)> told_;
@@ -62,6 +67,8 @@ class Outgoing {
   std::size_t frame_bytes_ = 0;  // in them
   std::vector<Stream> streams_;
   std::vector<Publish> publications_;
+  std::vector<Publish> replies_;  // To queries. They leave early if they take too much memory.
+  std::size_t reply_bytes_ = 0;
   Milliseconds published_at_{0};
   Milliseconds now_{0};  // The time of the latest round.
 };

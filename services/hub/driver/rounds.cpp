@@ -239,6 +239,9 @@ struct Act {
     if (e.to.role == bus::Role::worker && !hub.is_safe(WorkerId(e.to.id))) {
       hub.aliases_.hide(e.message);
     }
+    if (const auto* reply = std::get_if<protocol::Reply>(&e.message)) {
+      return hub.outgoing_.add_reply(e.to, *reply);
+    }
     const auto* assignment = std::get_if<protocol::TaskAssignment>(&e.message);
     if (assignment == nullptr || has(WorkerId(e.to.id), protocol::capability::kAssignments)) {
       return hub.outgoing_.add_frame(e.to, protocol::encode(e.message), urgency_of(e));

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/json.hpp"
 #include "common/messaging/access.hpp"
 #include "common/messaging/topics.hpp"
 #include "services/hub/storage/json_text.hpp"
@@ -57,6 +58,15 @@ std::string failure_text(const JobSummary& job, const char* state, const std::st
   result["error"] = error;
   if (!job.superseded_by.empty()) result["superseded_by"] = job.superseded_by.text;
   return dump(result);
+}
+
+std::string as_failure(std::string_view result, const std::string& error) {
+  const json whole = parse_json_or_discard(result);
+  json failure{{"state", "failed"}, {"error", error}};
+  for (const char* key : {"job", "model", "source", "durability", "sequence"}) {
+    if (whole.contains(key)) failure[key] = whole[key];
+  }
+  return dump(failure);
 }
 
 std::string to_line(const JobSummary& job, const TimelineEvent& event) {

@@ -9,6 +9,8 @@ namespace hyps::hub {
 void set_result(const State& s, Job& job, nlohmann::json report);
 // The result of a job without outputs.
 std::string failure_text(const JobSummary& job, const char* state, const std::string& error);
+// What is published in place of a result that cannot be delivered.
+std::string as_failure(std::string_view result, const std::string& error);
 
 // An event as one line of JSON.
 std::string to_line(const JobSummary& job, const TimelineEvent& event);

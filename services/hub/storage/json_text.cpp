@@ -59,4 +59,8 @@ std::string dump(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
+bool is_json_object(std::string_view text) {
+  return text.starts_with('{') && nlohmann::json::accept(text);
+}
+
 }  // namespace hyps::hub

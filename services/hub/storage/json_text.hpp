@@ -46,5 +46,7 @@ class JsonText {
 
 // One line of JSON; bytes that are no UTF-8 are replaced.
 std::string dump(const nlohmann::json& json);
+// It builds no tree of values, which would take many times the size of the text.
+bool is_json_object(std::string_view text);
 
 }  // namespace hyps::hub
