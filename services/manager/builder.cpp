@@ -117,6 +117,7 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const Running& running = order.running;
   const auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
+  if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
     placement.worker_of.emplace(route.partition, route.worker);

@@ -79,6 +79,7 @@ void Core::begin_session() {
   settled_at_ = now_.steady + config_.settle;
   hub_.reset();
   sent_routes_.clear();
+  for (auto& [model, stall] : stalls_) stall.due.reset();
   for (auto& [model, outcome] : outcomes_) outcome.sent.reset();
   say_hello();
 }
@@ -139,6 +140,7 @@ void Core::forget_removed() {
   }
   std::erase_if(plans_, [&](const auto& entry) { return !plans.contains(entry.first); });
   std::erase_if(considered_, [&](const auto& entry) { return !names.contains(entry.first); });
+  std::erase_if(stalls_, [&](const auto& entry) { return !plans.contains(entry.second.plan); });
   std::erase_if(sent_routes_, [&](const auto& entry) { return !plans.contains(entry.first); });
   std::erase_if(outcomes_, [&](const auto& entry) { return !waiting.contains(entry.first); });
   improvement_.forget_but(names);
@@ -168,6 +170,9 @@ void Core::on(const PrepareFailed& event) {
   if (preparing_->improves) {
     if (event.cause == PrepareFailed::Cause::passing) {
       considered_[preparing_->model].retry_at = now_.steady + kCalmsBeforeRetry * config_.calm;
+      if (const auto stall = stalls_.find(preparing_->model); stall != stalls_.end()) {
+        stall->second = {stall->second.plan, now_.steady + kRetry};
+      }
     }
     log(Log::Level::info, "model.kept",
         {{"model", preparing_->model.text}, {"why", event.message}});
@@ -306,19 +311,38 @@ bool Core::load_calls_for_new_plan(const ModelRecord& model) {
   return last.objective != objective || now_.steady >= last.retry_at;
 }
 
+bool Core::stall_calls_for_new_plan(const ModelRecord& model,
+                                    const std::vector<planning::Device>& devices) {
+  const partition::Plan* plan = plan_of(model);
+  if (plan == nullptr) return false;
+  Stall& stall = stalls_[model.name];
+  if (stall.plan != model.plan) stall = {model.plan};
+  if (!is_too_large(*plan,
+                    devices_for(partition::has_picture(plan->partitions.front()), devices))) {
+    stall.due.reset();
+    return false;
+  }
+  // A worker that only restarts or reconnects is back before this time.
+  if (!stall.due) stall.due = now_.steady + config_.settle;
+  return now_.steady >= *stall.due && stall.tried != fingerprint(devices);
+}
+
 void Core::improve(const ModelRecord& model) {
   const bool may_move = !hub_.has_successor(model.name) && !model.routes.empty() &&
                         !model.options.has_regions() &&
                         (model.wanted_plan_json.empty() || model.options.has_constraints()) &&
                         hub_.capabilities().has(protocol::capability::kLiveReplanning);
-  if (preparing_ || !may_move) return;
+  if (!may_move) return;
+  const auto devices = hub_.devices_with(model.name);
+  const bool is_stalled = stall_calls_for_new_plan(model, devices);
+  if (preparing_) return;
   std::vector<WorkerId> used;
   for (const protocol::Route& route : model.routes) used.push_back(route.worker);
-  const auto devices = hub_.devices_with(model.name);
-  if (!improvement_.is_due(model.name, devices, used, now_.steady) &&
+  if (!improvement_.is_due(model.name, devices, used, now_.steady) && !is_stalled &&
       !load_calls_for_new_plan(model)) {
     return;
   }
+  if (is_stalled) stalls_.at(model.name).tried = fingerprint(devices);
   considered_[model.name] = {objective_of(model)};
   preparing_ = Preparing{++last_work_, model.name, basis_of(model), devices, false, true};
   log(Log::Level::info, "model.reconsidered", {{"model", model.name.text}});
@@ -342,7 +366,10 @@ void Core::tell_improvements() {
     const std::string& plan = std::get<protocol::SetPlan>(*outcome.message).plan_json;
     const ModelRecord* model = nullptr;
     bool is_over = outcome.sends > kMaxSends;
-    if (is_over) considered_[at->first].retry_at = now_.steady + kCalmsBeforeRetry * config_.calm;
+    if (is_over) {
+      considered_[at->first].retry_at = now_.steady + kCalmsBeforeRetry * config_.calm;
+      stalls_.erase(at->first);
+    }
     for (const ModelRecord& record : hub_.snapshot().models) {
       if (record.name != at->first) continue;
       is_over = is_over || record.plan_json == plan || basis_of(record) != outcome.basis;
@@ -416,10 +443,10 @@ void Core::place_all() {
   }
 }
 
-std::multiset<PartitionName> Core::late_of(const ModelRecord& model) const {
-  std::multiset<PartitionName> late;
+std::vector<PartitionName> Core::late_of(const ModelRecord& model) const {
+  std::vector<PartitionName> late;
   for (const protocol::LatePartition& which : hub_.snapshot().late) {
-    if (which.plan == model.plan) late.insert(which.partition);
+    if (which.plan == model.plan) late.push_back(which.partition);
   }
   return late;
 }
@@ -451,7 +478,13 @@ void Core::place(const ModelRecord& model, const partition::Plan& plan, const Us
     for (auto& device : devices) device.safe_zone = device.safe_zone && device.features.regions;
   }
   Routing wanted = route(plan, current.routes, devices, others.essential, max_epoch_ + 1);
-  add_helpers(plan, late_of(model), current.routes, devices, others.with_helpers,
+  const std::vector<PartitionName> late = late_of(model);
+  // The most urgent request in the cluster may displace the helpers of other models.
+  const std::size_t urgent =
+      !late.empty() && hub_.snapshot().late.front().plan == model.plan ? 1 : 0;
+  add_helpers(plan, std::span(late).first(urgent), current.routes, devices, others.essential,
+              epoch_after(wanted), wanted);
+  add_helpers(plan, std::span(late).subspan(urgent), current.routes, devices, others.with_helpers,
               epoch_after(wanted), wanted);
   const Held& held = others.with_copies;
   const bool is_for_stream = plan.objective == partition::Objective::throughput ||

@@ -89,8 +89,11 @@ class Core {
   // The objective that was given or, by default, the one that the model's load calls for.
   [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
   [[nodiscard]] bool load_calls_for_new_plan(const protocol::ModelRecord& model);
+  // Whether the model's plan is too large for the remaining workers, and it is time to replace it.
+  [[nodiscard]] bool stall_calls_for_new_plan(const protocol::ModelRecord& model,
+                                              const std::vector<planning::Device>& devices);
   void place_all();
-  [[nodiscard]] std::multiset<PartitionName> late_of(const protocol::ModelRecord& model) const;
+  [[nodiscard]] std::vector<PartitionName> late_of(const protocol::ModelRecord& model) const;
   // The first that no route has had.
   [[nodiscard]] Epoch epoch_after(const Routing& routing) const;
   // What models hold on each worker, in routes of at least each priority.
@@ -120,6 +123,12 @@ class Core {
     Milliseconds retry_at = Milliseconds::max();
   };
   std::map<ModelName, Considered> considered_;  // What each model was last planned for.
+  struct Stall {
+    PlanId plan;
+    std::optional<Milliseconds> due = {};  // It is set while the plan is too large.
+    std::string tried = {};                // The devices for which a new plan was last sought.
+  };
+  std::map<ModelName, Stall> stalls_;
   std::optional<Preparing> preparing_;
   std::map<ModelName, Outcome> outcomes_;
   std::map<ModelName, Outcome> improvements_;

@@ -166,6 +166,23 @@ std::vector<Device> devices_for(bool has_picture, std::vector<Device> devices) {
   return devices;
 }
 
+bool is_too_large(const Plan& plan, const std::vector<Device>& devices) {
+  bool is_any_too_large = false;
+  for (const Partition& part : plan.partitions) {
+    int eligible = 0;
+    int large_enough = 0;
+    for (const Device& device : devices) {
+      if (device.quarantined || (part.safe_zone && !device.safe_zone)) continue;
+      ++eligible;
+      if (part.memory_bytes() <= device.memory_bytes) ++large_enough;
+    }
+    const int needed = part.replication.votes() ? part.replication.quorum : 1;
+    if (eligible < needed) return false;
+    is_any_too_large = is_any_too_large || large_enough < needed;
+  }
+  return is_any_too_large;
+}
+
 Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector<Device>& devices,
               const Held& held, Epoch new_epoch) {
   WorkersOf others;
@@ -223,7 +240,7 @@ void add_route(const PartitionName& name, const WorkerId& worker, const std::vec
 
 }  // namespace
 
-void add_helpers(const Plan& plan, const std::multiset<PartitionName>& late,
+void add_helpers(const Plan& plan, std::span<const PartitionName> late,
                  const std::vector<Route>& old, const std::vector<Device>& devices,
                  const Held& held, Epoch new_epoch, Routing& routing) {
   Holdings all = holdings_of(plan, routing.routes, devices, held);
@@ -271,12 +288,12 @@ void complete_fused(const Plan& plan, const std::vector<Route>& old,
 }
 
 std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
-                                    const std::multiset<PartitionName>& helpers) {
-  std::map<PartitionName, std::size_t> seen;
+                                    std::span<const PartitionName> helpers) {
+  std::map<PartitionName, std::ptrdiff_t> seen;
   std::erase_if(routes, [&](const Route& route) {
     const Partition* part = plan.find(route.partition);
-    return seen[route.partition]++ > helpers.count(route.partition) && part != nullptr &&
-           part->replication.replicas == 1;
+    return seen[route.partition]++ > std::ranges::count(helpers, route.partition) &&
+           part != nullptr && part->replication.replicas == 1;
   });
   return routes;
 }

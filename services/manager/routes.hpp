@@ -3,6 +3,7 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,10 @@ using Held = std::map<WorkerId, std::int64_t>;  // bytes of partitions on each w
 // partition::kPictureTensor: they are outside the safe zone then.
 std::vector<planning::Device> devices_for(bool has_picture, std::vector<planning::Device> devices);
 
+// Whether a partition cannot run only because it is too large for the devices. No routes can help
+// then, but another plan may.
+bool is_too_large(const partition::Plan& plan, const std::vector<planning::Device>& devices);
+
 // Keeps what can stay, places the rest on `devices`; a new route gets an epoch of its own, from
 // `new_epoch` on. A replicated partition has several routes: the first is asked first, a copy that
 // is loaded already takes the place of one that is gone. What fits nowhere keeps its old route, if
@@ -33,7 +38,8 @@ Routing route(const partition::Plan& plan, const std::vector<protocol::Route>& o
 
 // For each of the plan's partitions that is not replicated as many further workers as it is in
 // `late`, where there are some with room; those that it had before, if they are still there.
-void add_helpers(const partition::Plan& plan, const std::multiset<PartitionName>& late,
+// Earlier entries get their workers first.
+void add_helpers(const partition::Plan& plan, std::span<const PartitionName> late,
                  const std::vector<protocol::Route>& old,
                  const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                  Routing& routing);
@@ -52,7 +58,7 @@ void complete_fused(const partition::Plan& plan, const std::vector<protocol::Rou
 // the given `helpers`.
 std::vector<protocol::Route> essential_routes(const partition::Plan& plan,
                                               std::vector<protocol::Route> routes,
-                                              const std::multiset<PartitionName>& helpers);
+                                              std::span<const PartitionName> helpers);
 
 // This worker gets all that is no slice, tile or replica too, as far as it has room.
 void add_whole_layers(const partition::Plan& plan, const WorkerId& worker,

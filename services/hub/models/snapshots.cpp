@@ -15,6 +15,26 @@ namespace {
 
 constexpr Milliseconds kSnapshotPause{50};
 
+// One entry for each extra worker, the most urgent first: the backups for failing workers, by their
+// latest failure. Jobs fail without those, whereas a backlog only delays them.
+std::vector<protocol::LatePartition> requests_for_workers(const State& s) {
+  std::map<PartitionKey, Crowd> declared;
+  for (const auto& [key, crowd] : s.crowds) {
+    Crowd& merged = declared[{key.first, protocol::main_stage_of(key.second)}];
+    merged.wanted = std::max(merged.wanted, crowd.wanted);
+    merged.failed_at = std::max(merged.failed_at, crowd.failed_at);
+  }
+  std::multimap<std::optional<Milliseconds>, protocol::LatePartition, std::greater<>> by_urgency;
+  for (const auto& [key, crowd] : declared) {
+    for (int i = 0; i < crowd.wanted; ++i) {
+      by_urgency.insert({i == 0 ? crowd.failed_at : std::nullopt, {key.first, key.second}});
+    }
+  }
+  std::vector<protocol::LatePartition> requests;
+  for (const auto& [failed_at, request] : by_urgency) requests.push_back(request);
+  return requests;
+}
+
 protocol::Snapshot snapshot_of(const State& s) {
   protocol::Snapshot snapshot;
   snapshot.version = s.managers.snapshot_version;
@@ -22,15 +42,7 @@ protocol::Snapshot snapshot_of(const State& s) {
     snapshot.workers.push_back(
         {worker.info, worker.online, worker.known, s.workers.is_quarantined(id)});
   }
-  std::map<std::pair<PlanId, PartitionName>, int> wanted;  // further workers
-  for (const auto& [which, crowd] : s.crowds) {
-    int& workers = wanted[{which.first, protocol::main_stage_of(which.second)}];
-    workers = std::max(workers, crowd.wanted);
-  }
-  for (const auto& [which, workers] : wanted) {
-    snapshot.late.insert(snapshot.late.end(), static_cast<std::size_t>(workers),
-                         {which.first, which.second});
-  }
+  snapshot.late = requests_for_workers(s);
   const auto add = [&](protocol::ModelRecord record) {
     if (const auto* plan = s.plans.find(record.plan); plan != nullptr) {
       const protocol::ModelRecord of_plan = to_record(*plan);

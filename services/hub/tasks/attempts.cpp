@@ -82,6 +82,10 @@ void Attempts::revoke_all(Task& task, const std::string& why, Cause cause) {
 void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) {
   workers_.note_failure(worker, task.key(), s_.now.steady);
   request_backup(task.key());
+  if (!task.routes().empty() && task.routes().front().worker == worker) {
+    scale_out_.note_failure({task.key().plan, task.key().partition}, s_.now.steady);
+    due_.snapshot = true;
+  }
   revoke(task, worker, why, Cause::failed);
 }
 

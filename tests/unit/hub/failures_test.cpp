@@ -48,6 +48,25 @@ TEST_F(Failures, OneJobAloneWaitsForAWorkerThatFails) {
   for (int i = 2; i < 6; ++i) EXPECT_EQ(run("job" + std::to_string(i)), 0);
 }
 
+TEST(FailingWorkers, TheLatestFailureOfAFirstWorkerIsTheMostUrgentRequest) {
+  World w;
+  for (const char* id : {"w1", "w2", "w3"}) w.add_worker(id, true);
+  w.deploy();
+  for (const char* name : {"h02.0", "h02.1"}) {
+    const auto route = w.state().plans.at(w.plan.id()).routes.at(PartitionName(name)).front();
+    const protocol::TaskKey key{JobId(name), w.plan.id(), route.partition};
+    w.infer(name);
+    while (w.state().jobs.find_task(key)->attempts().empty()) ASSERT_TRUE(w.deliver_next());
+    w.from_worker(route.worker.text, protocol::TaskFailed{key, route.epoch, false, "no files"});
+    w.settle();
+  }
+  std::vector<std::string> late;
+  for (const auto& request : std::get<protocol::Snapshot>(w.to_manager.back()).late) {
+    late.push_back(request.partition.text);
+  }
+  EXPECT_EQ(late, (std::vector<std::string>{"h02.1", "h02.0"}));
+}
+
 // Both have failed; one of them is well again.
 TEST_F(Failures, OfThoseThatFailedEachIsAskedInTurn) {
   const auto routes = w.state().plans.begin()->second.routes.at(PartitionName("v01"));
