@@ -81,7 +81,7 @@ KeptImages::~KeptImages() = default;
 Result<bool> KeptImages::read(const Blob& file, int divisor, const Rect& region,
                               const TakeRow& take, std::int64_t spare_bytes) {
   constexpr std::size_t kMostImages = 4;  // The tasks of a few jobs alternate.
-  constexpr std::int64_t kMostInMemory = 40'000'000;
+  constexpr std::int64_t kMostKeptInMemory = 40'000'000;
   const std::lock_guard lock(mutex_);
   const auto found =
       std::ranges::find_if(entries_, [&](const Entry& entry) { return entry.is(file, divisor); });
@@ -93,7 +93,7 @@ Result<bool> KeptImages::read(const Blob& file, int divisor, const Rect& region,
     for (const Entry& entry : entries_) held += entry.memory_bytes();
     std::list<Entry> added;
     HYPS_TRY(const bool is_stored, added.emplace_front(file, divisor)
-                                       .decode(std::min(spare_bytes, kMostInMemory) - held,
+                                       .decode(std::min(spare_bytes, kMostKeptInMemory) - held,
                                                std::max<std::int64_t>(spare_bytes - held, 0)));
     if (!is_stored) return false;
     entries_.splice(entries_.begin(), added);
