@@ -103,6 +103,16 @@ void from_json(const Json& json, Settings& settings) {
               json.at("off_s"),  json.at("expire_s"), json.at("show_pictures")};
 }
 
+std::string camera_key(const std::string& camera) { return "@camera/" + camera; }
+
+Device source_device(const std::string& model, const std::string& source) {
+  return {model + "/" + source, model + (source.empty() ? "" : " " + source), model};
+}
+
+std::string discovery_filter(const Settings& settings) {
+  return settings.prefix + "/device/+/config";
+}
+
 std::string topic_of(const Settings& settings, const Device& device, const char* what) {
   return fmt::format("{}/device/{}/{}", settings.prefix, id_of(device), what);
 }

@@ -29,8 +29,14 @@ struct Device {
   std::optional<std::vector<std::string>> counted_zones = {};
 };
 
+std::string camera_key(const std::string& camera);
+// The device of a source that publishes its own images.
+Device source_device(const std::string& model, const std::string& source);
+
 // `what` is "config", "state", "picture", "event_picture" or "availability".
 std::string topic_of(const Settings& settings, const Device& device, const char* what);
+// Matches the topic `config` of every device.
+std::string discovery_filter(const Settings& settings);
 // Home Assistant reports its start here by default, whatever its discovery prefix is.
 inline constexpr const char* kDefaultBirthTopic = "homeassistant/status";
 // That topic, and the one under the prefix.

@@ -105,9 +105,14 @@ void Sensors::tell_state(Effects& effects, Milliseconds now) {
 }
 
 std::vector<Sensors::Message> Sensors::removal(const Settings& settings, const Device& device) {
+  return removal(topic_of(settings, device, "config"));
+}
+
+std::vector<Sensors::Message> Sensors::removal(const std::string& config_topic) {
+  const std::string folder = config_topic.substr(0, config_topic.rfind('/') + 1);
   std::vector<Message> messages;
   for (const char* what : {"config", "state", "picture", "availability"}) {
-    messages.push_back({topic_of(settings, device, what), {}, true});
+    messages.push_back({folder + what, {}, true});
   }
   return messages;
 }

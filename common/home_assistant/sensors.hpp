@@ -44,6 +44,7 @@ class Sensors {
 
   // Deletes a device from Home Assistant and from the broker.
   static std::vector<Message> removal(const Settings& settings, const Device& device);
+  static std::vector<Message> removal(const std::string& config_topic);
 
  private:
   [[nodiscard]] Counts of_watched_labels(const Counts& counts) const;

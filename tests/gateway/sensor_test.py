@@ -87,5 +87,16 @@ class Sensors(unittest.TestCase):
         self.site.kill("w1")
         self.site.kill("w2")
         self.becomes("unavailable")
+
+        configs = self.site.subscribe("homeassistant/device/+/config", self.home.port)
+        self.assertIn("unicorn", str(configs.next()))
+        self.site.kill("hub")
+        self.site.spawn("hub", *self.site.processes["hub"].args,
+                        "--set", "home_assistant_labels=pERSON")
+        deleted = eventually(lambda: [one for one in configs.next()["components"].values()
+                                      if list(one) == ["platform"]])
+        self.assertEqual(len(deleted), 7, "a label has one sensor, and two for each place")
+
+        self.site.kill("gateway")
         self.site.hyps("camera", "remove", "door")
         eventually(lambda: not self.devices())

@@ -15,7 +15,8 @@ constexpr Milliseconds kRateWindow{10'000};
 constexpr std::size_t kMaxStoredEventBytes = 4096;  // The hub refuses more.
 
 home_assistant::Device device_of(const Camera& camera) {
-  home_assistant::Device device{"@camera/" + camera.name, camera.display_name, camera.model};
+  home_assistant::Device device{home_assistant::camera_key(camera.name), camera.display_name,
+                                camera.model};
   auto& zones = device.counted_zones.emplace();
   for (const auto& [name, polygon] : camera.zones) zones.push_back(name);
   return device;

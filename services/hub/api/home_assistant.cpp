@@ -29,8 +29,7 @@ constexpr std::ptrdiff_t kMostShown = 32;
 constexpr Milliseconds kPicturePause{1000};
 
 home_assistant::Device device_of(const Line& line) {
-  const auto& [model, source] = line;
-  return {model.text + "/" + source, model.text + (source.empty() ? "" : " " + source), model.text};
+  return home_assistant::source_device(line.first.text, line.second);
 }
 
 protocol::FileRef labels_file_of(const protocol::ModelRecord& model) {
@@ -235,8 +234,20 @@ std::set<std::string> HomeAssistant::label_warnings() const {
   return warnings;
 }
 
-bool HomeAssistant::on_message(const std::string& topic, const Blob& payload) {
+void HomeAssistant::follow_definitions(const ClientRecords& records) {
+  if (s_.config.home_assistant.empty()) return;
+  home_assistant::RetainedDevices::Definitions definitions{records.cameras(), {}};
+  for (const auto& [name, model] : s_.models.current()) definitions.models.insert(name.text);
+  for (auto& message : retained_.define(std::move(definitions))) publish(std::move(message));
+}
+
+bool HomeAssistant::on_message(const std::string& topic, const Blob& payload,
+                               const ClientRecords& records) {
   const home_assistant::Settings settings = sensor_settings(s_.config);
+  if (!settings.prefix.empty() && bus::matches(discovery_filter(settings), topic)) {
+    follow_definitions(records);
+    for (auto& message : retained_.on_discovery(topic, payload.text())) publish(std::move(message));
+  }
   // A bridge also reports its outage here, and would forward that after it has reconnected.
   if (topic == bridge_topic(settings) && payload.text() == "0") io_.publish(topic, "1", true);
   if (payload.text() != "online" || !birth_topics(settings).contains(topic)) return false;

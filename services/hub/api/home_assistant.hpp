@@ -5,7 +5,8 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "common/home_assistant/sensors.hpp"
+#include "common/home_assistant/retained_devices.hpp"
+#include "services/hub/api/client_records.hpp"
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
@@ -16,14 +17,16 @@ class HomeAssistant {
  public:
   // `on_warning` is called when label_warnings() may have grown.
   HomeAssistant(const State& s, Io& io, std::function<void()> on_warning)
-      : s_(s), io_(io), on_warning_(std::move(on_warning)) {}
+      : s_(s), io_(io), on_warning_(std::move(on_warning)), retained_(sensor_settings(s.config)) {}
 
   void restore(std::map<Line, std::string> last_answers);
   // Stores the source's new state in the same write as the job's outcome.
   void on_answered(const JobSummary& job, const nlohmann::json& result);
   void on_finished(const JobSummary& job, const nlohmann::json& result);
   // Returns whether births() has changed.
-  bool on_message(const std::string& topic, const Blob& payload);
+  bool on_message(const std::string& topic, const Blob& payload, const ClientRecords& records);
+  // Deletes the devices of cameras and models that have been removed. REQUIRES: a connection.
+  void follow_definitions(const ClientRecords& records);
   // Of all sources, to a broker or a Home Assistant that may have forgotten them.
   void tell_last_answers();
   // Those of models that are gone, here and there.
@@ -64,6 +67,7 @@ class HomeAssistant {
   const State& s_;
   Io& io_;
   const std::function<void()> on_warning_;
+  home_assistant::RetainedDevices retained_;
   std::map<Line, std::string> stored_states_;  // JSON. They are restored at the first connection.
   std::map<Line, Source> sources_;
   std::map<ModelName, LabelCheck> label_checks_;

@@ -203,7 +203,8 @@ struct Handle {
   }
   void operator()(const ForeignMessage& e) const {
     s.gateways.take(e.topic, e.payload.text(), s.now.steady);
-    if (api.home_assistant.on_message(e.topic, e.payload)) api.records.notify_watchers();
+    if (api.home_assistant.on_message(e.topic, e.payload, api.records))
+      api.records.notify_watchers();
   }
   void operator()(const PeerStatus& e) const {
     if (e.peer.role == Role::worker)
@@ -323,6 +324,7 @@ void Core::tick() {
   if (s.now.steady >= next_health_ && s.io.is_connected()) {
     next_health_ = s.now.steady + kHealthPeriod;
     if (s.gateways.update(api_.records.cameras(), s.now.steady, s.lag)) s.due.status = true;
+    api_.home_assistant.follow_definitions(api_.records);
   }
   s.due.status = s.due.status || has_stale_frame_rates(api_);
   s.due.schedule = true;  // a pause before another try may be over

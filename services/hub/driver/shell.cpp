@@ -102,6 +102,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   if (!config_.home_assistant.empty()) {
     for (const std::string& topic : birth_topics(sensor_settings(config_))) host_.subscribe(topic);
     host_.subscribe(bridge_topic(sensor_settings(config_)));
+    host_.subscribe(discovery_filter(sensor_settings(config_)));
   }
   bus::Host::Handlers handlers;
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);
