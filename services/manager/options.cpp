@@ -22,7 +22,7 @@ void declare(runtime::Schema& schema, Options& options) {
               "in the user's cache folder");
   schema.integer("settle_ms", &options.settle_ms, 0, 60'000,
                  "Time in ms that the manager waits for workers to return after a broker or hub "
-                 "restart, before it plans");
+                 "restart, or after losing the only one large enough for a plan, before it plans");
   service::declare(schema, options.log);
   runtime::declare(schema, options.broker);
   options.parent.host.clear();
