@@ -41,8 +41,8 @@ std::map<std::string, Admission> MemoryBudget::admit(const std::map<std::string,
   std::vector<std::string> order = std::exchange(reading_, {});
   std::ranges::set_difference(assigned, running, std::back_inserter(order));
   // Another gateway may take the cameras that are not pinned.
-  std::ranges::stable_partition(
-      order, [&](const std::string& name) { return !defined.at(name).gateway.empty(); });
+  std::stable_partition(order.begin(), order.end(),
+                        [&](const std::string& name) { return !defined.at(name).gateway.empty(); });
 
   std::map<std::string, Admission> admissions;
   std::int64_t promised_mb = 0;
