@@ -96,6 +96,7 @@ class Exchange {
     made.method = head.method() == beast::verb::head ? "GET" : std::string(head.method_string());
     const std::string target(head.target());
     const std::size_t mark = target.find('?');
+    made.path = "/";
     for (const char letter : target.substr(0, mark)) {
       if (letter != '/' || !made.path.ends_with('/')) made.path += letter;
     }

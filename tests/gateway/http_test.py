@@ -62,6 +62,10 @@ class Http(unittest.TestCase):
         site.hyps("deploy", ROOT / "models/shapes.onnx")
         for path in DETECT, "/v1/vision/custom/det", "/v1/vision/custom/ipcam-general":
             self.assertEqual(site.curl(path, *frigate)["predictions"], [person, couch])
+        for target in "/" + DETECT, "/v1//vision/detection/", DETECT[1:]:
+            reply = site.curl("/", "--request-target", target, *frigate)
+            self.assertEqual(reply.get("predictions"), [person, couch], (target, reply))
+        self.assertTrue(site.curl("//v2//health/live")["live"])
         self.assertEqual(site.curl(DETECT, *frigate, "-F", "min_confidence=0.9")["predictions"], [])
         self.assertIn("0 to 1", site.curl(DETECT, *frigate, "-F", "min_confidence=nan")["error"])
         self.assertIn("not a detector", site.curl("/v1/vision/custom/shapes", *frigate)["error"])
