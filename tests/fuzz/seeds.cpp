@@ -147,6 +147,27 @@ void add_forms(Corpus corpus) {
       "name=min_confidence\r\n\r\n0.5\r\n--b--\r\n");
 }
 
+void add_actions(Corpus corpus) {
+  const std::string headers =
+      "\nhttp://hub:1\nhub:1\n"
+      R"({"name":"a","password":"b"})"
+      "\n"
+      R"({"model":"a.onnx","files":{"a.onnx":3,"a.yaml":2}})"
+      "\n";
+  corpus.add("deploy" + headers + "12345");
+  corpus.add("deploy\n\n\n{}\n" + std::string(R"({"model":"a","files":{"a":1e300}})"));
+  for (const char* action :
+       {"check", "add-camera", "edit-camera", "remove-camera", "drain", "undrain"}) {
+    corpus.add(action + headers + R"({"name":"d","address":"a","fps":"1","zone":["z=0,0"]})");
+  }
+}
+
+void add_zmq_requests(Corpus corpus) {
+  corpus.add(R"({"model_request":true,"model_name":"det.onnx"})");
+  corpus.add(R"({"shape":[1,2,2,3],"dtype":"uint8"})" + ('\n' + std::string(12, 'x')));
+  corpus.add(R"({"shape":[1,3,1,2],"dtype":"float32"})" + ('\n' + std::string(24, '?')));
+}
+
 void add_tensor_requests(Corpus corpus) {
   const std::string input = R"({"id":"1","inputs":[{"name":"x","datatype":"FP32","shape":[1,2],)";
   corpus.add("\n" + input + R"("data":[[1,2.5]]}],"outputs":[{"name":"y"}]})");
@@ -186,6 +207,9 @@ void write_all(const fs::path& root) {
   add_archives({root, "npz"});
   add_forms({root, "form"});
   add_tensor_requests({root, "kserve"});
+  add_actions({root, "action"});
+  add_zmq_requests({root, "zmq"});
+  Corpus(root, "websocket").add("\x82\x82maskxy\x89\x81maskx\x88\x80mask");
   add_cameras({root, "camera"});
   add_mjpeg_streams({root, "mjpeg"});
   Corpus(root, "seal").add(std::string(200, '\1'));

@@ -85,6 +85,9 @@ class Dashboard(unittest.TestCase):
         self.expect(400, "send the model", self.deploy(files, model="yolox-nano"))
         for name in "../up", "/up", "..", "":
             self.expect(400, "plain file name", self.deploy(files | {name: b"x"}))
+        for size in 1e300, 0.5, -1:
+            upload = json.dumps({"model": "a", "files": {"a": size}})
+            self.expect(400, "number of bytes", self.act("deploy", b"", {"Hyps-Upload": upload}))
 
         stalled = self.begin_upload()
         self.expect(429, "another model", self.deploy(files))

@@ -178,6 +178,9 @@ Result<Json> Actions::perform(const http::Request& request) try {
 Result<std::string> Actions::deploy(const http::Request& request,
                                     std::vector<std::string> environment) {
   HYPS_TRY(const Json upload, json_object(request.header("hyps-upload"), "the header Hyps-Upload"));
+  for (const Json& size : upload.at("files")) {
+    if (!size.is_number_unsigned()) return invalid("a file's size must be a number of bytes");
+  }
   const auto files = upload.at("files").get<FileSizes>();
   const std::string model = text_in(upload, "model");
   if (!files.contains(model) || files.size() > kMaxFiles) {
