@@ -13,15 +13,19 @@ class ApiHealth {
  public:
   enum class Reply : std::uint8_t { in_time, late, failed };
 
-  void count_zmq(Reply reply) {
+  void count_zmq(Reply reply, std::int64_t unix_ms) {
     const std::lock_guard lock(mutex_);
     ++requests_;
+    last_request_unix_ms_ = unix_ms;
     late_ += reply == Reply::late ? 1 : 0;
     failed_ += reply == Reply::failed ? 1 : 0;
   }
   [[nodiscard]] Json zmq_counts() {
     const std::lock_guard lock(mutex_);
-    return {{"requests", requests_}, {"late", late_}, {"failed", failed_}};
+    return {{"requests", requests_},
+            {"late", late_},
+            {"failed", failed_},
+            {"last_request_unix_ms", last_request_unix_ms_}};
   }
 
   // `what` is the subject of a sentence, such as "a ZeroMQ request".
@@ -41,6 +45,7 @@ class ApiHealth {
   std::uint64_t requests_ = 0;
   std::uint64_t late_ = 0;
   std::uint64_t failed_ = 0;
+  std::int64_t last_request_unix_ms_ = 0;
   std::string problem_;
   Milliseconds problem_until_{0};
 };

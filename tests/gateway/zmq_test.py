@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import socket
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -64,6 +65,8 @@ class ZeroMq(unittest.TestCase):
 
     def test_detections_and_bad_requests(self):
         site = self.start()
+        eventually(lambda: "; if Frigate sees motion, restart it" in site.hyps("get", "status"))
+        started = time.time()
         clients = [Frigate(site, self.port) for _ in range(4)]
         tensors = [WHITE, WHITE * 0, np.float32(WHITE).transpose(0, 3, 1, 2) / 255, WHITE * 0]
         with ThreadPoolExecutor() as pool:
@@ -85,7 +88,12 @@ class ZeroMq(unittest.TestCase):
 
         early = Frigate(site, self.port, "new.onnx", timeout_ms=2000)
         self.assertEqual(early.detect(), NOTHING)
-        eventually(lambda: self.counts() == {"requests": 11, "late": 0, "failed": 6})
+        counts = eventually(lambda: (now := self.counts())["requests"] == 11 and now)
+        last = counts.pop("last_request_unix_ms") / 1000
+        self.assertEqual(counts, {"requests": 11, "late": 0, "failed": 6})
+        self.assertTrue(started <= last <= time.time(), last)
+        self.assertIn(time.strftime("6 failed; the last at %F %T\n", time.localtime(last)),
+                      site.hyps("get", "status"))
         self.assertIn("names 'new.onnx', but the deployed detectors are [det]", problem_of(site))
         (site.home / "sofas.yaml").write_text("classes: [sofa]\n")
         site.hyps("deploy", "det.onnx", "--name", "new", "--preprocess", "sofas.yaml")

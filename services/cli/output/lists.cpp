@@ -1,5 +1,6 @@
 #include "services/cli/output/lists.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "common/base/printable.hpp"
@@ -194,6 +195,13 @@ std::string cameras_text(const json& counts) {
   return out + (has_details ? "; see `hyps get cameras`\n" : "\n");
 }
 
+// Frigate stops asking after a long outage, and does not say so.
+std::string last_request_text(const json& zmq) {
+  if (number(zmq, "requests") == 0) return "; if Frigate sees motion, restart it";
+  const std::time_t last = number(zmq, "last_request_unix_ms") / 1000;
+  return last <= 0 ? "" : fmt::format("; the last at {:%F %T}", fmt::localtime(last));
+}
+
 std::string gateways_text(const json& gateways) {
   std::size_t online = 0;
   std::string offline;
@@ -206,9 +214,9 @@ std::string gateways_text(const json& gateways) {
       offline += (offline.empty() ? ": " : ", ") + name;
     }
     if (const auto zmq = gateway.find("zmq"); zmq != gateway.end()) {
-      requests +=
-          fmt::format("zmq      {} requests to {}, {} late, {} failed\n", number(*zmq, "requests"),
-                      name, number(*zmq, "late"), number(*zmq, "failed"));
+      requests += fmt::format("zmq      {} requests to {}, {} late, {} failed{}\n",
+                              number(*zmq, "requests"), name, number(*zmq, "late"),
+                              number(*zmq, "failed"), last_request_text(*zmq));
     }
   }
   return fmt::format("gateways {} online, {} offline{}\n{}", online, gateways.size() - online,

@@ -120,15 +120,16 @@ Result<std::string> ZmqServer::detect(Call& call) {
 }
 
 void ZmqServer::finish(const Call& call, Result<std::string> rows) {
-  if (rows && runtime::now().steady >= call.deadline) {
-    health_.count_zmq(ApiHealth::Reply::late);
+  const Now now = runtime::now();
+  if (rows && now.steady >= call.deadline) {
+    health_.count_zmq(ApiHealth::Reply::late, now.unix_ms);
     report("a ZeroMQ request",
            {ErrorKind::overloaded,
             fmt::format("the reply was later than {} ms; use a smaller model, more workers or "
                         "fewer detectors in Frigate",
                         options_.zmq_timeout_ms)});
   } else {
-    health_.count_zmq(rows ? ApiHealth::Reply::in_time : ApiHealth::Reply::failed);
+    health_.count_zmq(rows ? ApiHealth::Reply::in_time : ApiHealth::Reply::failed, now.unix_ms);
     if (!rows) report("a ZeroMQ request", rows.error());
   }
   call.share->hold_reply(0);  // The client's next request may follow at once.

@@ -59,8 +59,10 @@ json gateways_json(const GatewayTable::Health& health) {
   for (const auto& [name, gateway] : health.gateways) {
     list.push_back({{"name", name}, {"online", gateway.is_online}});
     if (const auto& zmq = gateway.zmq) {
-      list.back()["zmq"] = {
-          {"requests", zmq->requests}, {"late", zmq->late}, {"failed", zmq->failed}};
+      list.back()["zmq"] = {{"requests", zmq->requests},
+                            {"late", zmq->late},
+                            {"failed", zmq->failed},
+                            {"last_request_unix_ms", zmq->last_request_unix_ms}};
     }
   }
   return list;

@@ -87,7 +87,8 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
     gateway.has_api = health.at("api");
     gateway.problem = problem_in(health);
     if (const auto zmq = health.find("zmq"); zmq != health.end()) {
-      gateway.zmq = {zmq->at("requests"), zmq->at("late"), zmq->at("failed")};
+      gateway.zmq = {zmq->at("requests"), zmq->at("late"), zmq->at("failed"),
+                     zmq->value("last_request_unix_ms", std::int64_t{0})};
     }
     for (const auto& [name, report] : health.at("cameras").items()) {
       const std::string state = report.at("state");

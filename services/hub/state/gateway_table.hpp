@@ -25,6 +25,7 @@ class GatewayTable {
     std::uint64_t requests = 0;
     std::uint64_t late = 0;
     std::uint64_t failed = 0;
+    std::int64_t last_request_unix_ms = 0;  // It stays 0 with a gateway of 0.4.0.
     bool operator==(const ZmqCounts&) const = default;
   };
   struct Gateway {

@@ -107,7 +107,10 @@ TEST_F(GatewayHealth, CamerasOfAnEarlierReleaseAreUnknownInsteadOfFailed) {
 }
 
 TEST_F(GatewayHealth, ReportsTheFailuresOfAnApi) {
-  const json counts{{"requests", 9}, {"late", 2}, {"failed", 1}};
+  json counts{{"requests", 9}, {"late", 2}, {"failed", 1}};  // As release 0.4.0 sends them.
+  beat("pi", {}, {{"api", true}, {"problem", ""}, {"zmq", counts}});
+  EXPECT_EQ(status()["gateways"][0]["zmq"]["last_request_unix_ms"], 0);
+  counts["last_request_unix_ms"] = 1'700'000'000'000;
   beat("pi", {}, {{"api", true}, {"problem", "late"}, {"zmq", counts}});
   EXPECT_EQ(problem(), "gateway pi: late");
   EXPECT_EQ(status()["gateways"][0]["zmq"], counts);
