@@ -15,7 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto image = frigate::image_of(frames);
   if (!fuzz::succeeded(image)) return 0;
-  const auto levels = static_cast<std::size_t>(3 * image->width * image->height);
+  const auto levels =
+      3 * static_cast<std::size_t>(image->width) * static_cast<std::size_t>(image->height);
   fuzz::require(levels > 0 && image->rgb.size() == levels && levels <= tensor.size(),
                 "an image of another size");
   fuzz::require(image::to_full_chroma_jpeg(*image).ok(), "an image that cannot be encoded");

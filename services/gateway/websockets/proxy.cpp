@@ -17,7 +17,7 @@
 namespace hyps::gateway {
 namespace {
 
-using std::string_literals::operator""s;
+using namespace std::string_literals;
 
 constexpr Milliseconds kBrokerTimeout{5000};
 constexpr std::size_t kMaxReceivedBytes = 64U << 10U;

@@ -5,7 +5,7 @@
 namespace hyps::http {
 namespace {
 
-using std::string_literals::operator""s;
+using namespace std::string_literals;
 
 // The examples are those of RFC 6455.
 TEST(WebSocket, AcceptsTheKeyAndSelectsTheProtocol) {
