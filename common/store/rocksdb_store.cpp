@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "common/store/backup_folder.hpp"
 #include "common/store/damaged_copy.hpp"
 #include "common/store/encryption.hpp"
+#include "common/store/journal_cost.hpp"
 #include "common/store/log_sync.hpp"
 #include "common/store/reclaim.hpp"
 #include "common/store/rewriting.hpp"
@@ -193,6 +195,7 @@ class RocksStore final : public Store {
 
   Status sync() override {
     if (logs_.has_failed()) revive();
+    count_sync();
     const Status status = logs_.sync();
     return status ? status : status.error().about("cannot sync the store " + folder_.string());
   }
@@ -262,7 +265,9 @@ class RocksStore final : public Store {
 
   [[nodiscard]] std::string warning() const override { return warning_; }
 
-  [[nodiscard]] std::int64_t written_bytes() const override { return disk_bytes_written("self"); }
+  [[nodiscard]] std::int64_t written_bytes() const override {
+    return disk_bytes_written("self") + journal_bytes_;
+  }
 
   // Moves the files of an earlier release into their column family, one value per atomic write. A
   // value that is damaged or finds no space stays where it is, and can still be read there.
@@ -416,7 +421,14 @@ class RocksStore final : public Store {
       if (status.ok()) status = collect(*db, batch, batches, changes);
       options.sync = options.sync || batch.sync;
     }
+    unsynced_bytes_ += static_cast<std::int64_t>(changes.GetDataSize());
+    if (options.sync) count_sync();
     return status.ok() ? db->rocks->Write(options, &changes) : status;
+  }
+
+  void count_sync() {
+    const std::int64_t bytes = unsynced_bytes_.exchange(0);
+    if (bytes > 0) journal_bytes_ += kJournalBytesPerSync + journal_bytes_for_blocks(bytes);
   }
 
   // Reopens the store after a failure, which saves the log's contents in tables. It waits for a
@@ -469,6 +481,8 @@ class RocksStore final : public Store {
   const std::filesystem::path folder_;
   const std::string warning_;
   LogSync logs_;
+  std::atomic<std::int64_t> unsynced_bytes_ = 0;
+  std::atomic<std::int64_t> journal_bytes_ = 0;
 };
 
 }  // namespace

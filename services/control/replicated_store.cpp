@@ -7,6 +7,7 @@
 #include "common/runtime/log.hpp"
 #include "common/runtime/process.hpp"
 #include "common/store/backup_folder.hpp"
+#include "common/store/journal_cost.hpp"
 #include "services/control/conversion.hpp"
 
 namespace hyps::control {
@@ -35,6 +36,16 @@ store::Batch local_part(store::Batch local, const PlacementOf& placement_of) {
   std::erase_if(local.delete_prefixes,
                 [&](const auto& prefix) { return placement_of(prefix) != Placement::local; });
   return local;
+}
+
+// etcd preallocates its log, so a commit costs the file system extra only if it begins a new block.
+std::int64_t sync_overhead_of(const Changes& changes) {
+  constexpr std::int64_t kEntryBytes = 100;
+  std::int64_t bytes = kEntryBytes;
+  for (const auto& [key, record] : changes) {
+    bytes += kEntryBytes + (record ? static_cast<std::int64_t>(record->value.size()) : 0);
+  }
+  return store::journal_bytes_for_blocks(bytes);
 }
 
 }  // namespace
@@ -133,6 +144,12 @@ std::int64_t ReplicatedStore::free_bytes() const {
   return required_copies_ > 1 ? std::min(own, most.value_or(own)) : own;
 }
 
+std::int64_t ReplicatedStore::written_bytes() const {
+  const std::int64_t bytes = parts_.local->written_bytes() + parts_.journal_written_bytes();
+  const Lock lock(mutex_);
+  return bytes + sync_overhead_bytes_;
+}
+
 Status ReplicatedStore::write(std::span<const store::Batch> batches) {
   std::vector<store::Batch> local;
   std::size_t bytes = 0;
@@ -186,7 +203,10 @@ void ReplicatedStore::run_commits() {
     if (!status) runtime::log_warn("ledger.not_committed", {{"why", status.error().message}});
     if (!status && status.error().kind == ErrorKind::unsupported) end();
     lock.lock();
-    if (status) ledger_.finish_commit();
+    if (status) {
+      sync_overhead_bytes_ += sync_overhead_of(*changes);
+      ledger_.finish_commit();
+    }
     changed_.notify_all();
     if (!status) changed_.wait_for(lock, kCommitRetryDelay, [&] { return has_ended_; });
   }

@@ -71,9 +71,7 @@ class ReplicatedStore final : public store::Store {
   // A single full disk among three is a failed node, and does not stop the cluster.
   [[nodiscard]] std::int64_t free_bytes() const override;
   [[nodiscard]] std::int64_t total_bytes() const override { return parts_.local->total_bytes(); }
-  [[nodiscard]] std::int64_t written_bytes() const override {
-    return parts_.local->written_bytes() + parts_.journal_written_bytes();
-  }
+  [[nodiscard]] std::int64_t written_bytes() const override;
 
  private:
   using Lock = std::unique_lock<std::mutex>;
@@ -104,7 +102,8 @@ class ReplicatedStore final : public store::Store {
   std::size_t required_copies_ = 0;
   std::uint64_t awaited_commit_ = 0;
   std::uint64_t next_serial_ = 1;
-  mutable int exports_ = 0;  // No copy is deleted during an export.
+  std::int64_t sync_overhead_bytes_ = 0;  // An estimate for all commits.
+  mutable int exports_ = 0;               // No copy is deleted during an export.
   bool has_ended_ = false;
   std::list<Node> nodes_;
   std::jthread committer_;
