@@ -52,7 +52,7 @@ Status Client::connect(Milliseconds timeout) {
   return {};
 }
 
-Result<Reply> Client::read_reply() {
+Result<Reply> Client::read_reply(const OnBody& on_body) {
   namespace beast = boost::beast::http;
   beast::response_parser<beast::string_body> parser;
   parser.body_limit(kMaxReplyBytes);
@@ -67,12 +67,14 @@ Result<Reply> Client::read_reply() {
     unparsed.erase(0,
                    parser.put(boost::asio::const_buffer(unparsed.data(), unparsed.size()), error));
     if (error && error != beast::error::need_more) return failure(server_, "does not speak HTTP");
+    if (on_body && parser.is_header_done() && !on_body(parser.get().body())) break;
   }
-  if (!parser.keep_alive()) reset(nullptr);
+  if (!parser.is_done() || !parser.keep_alive()) reset(nullptr);
   return Reply{static_cast<int>(parser.get().result_int()), std::move(parser.get().body())};
 }
 
-Result<Reply> Client::post(const std::string& path, std::string_view body, Milliseconds timeout) {
+Result<Reply> Client::post(const std::string& path, std::string_view body, Milliseconds timeout,
+                           const OnBody& on_body) {
   ::ERR_clear_error();  // SSL_get_error() would report an earlier failure of this thread.
   if (socket_ && socket_->has_input()) reset(nullptr);  // The server has closed it meanwhile.
   if (!socket_) HYPS_CHECK(connect(timeout));
@@ -80,7 +82,7 @@ Result<Reply> Client::post(const std::string& path, std::string_view body, Milli
   const std::string head = fmt::format("POST {} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\n\r\n",
                                        path, server_.host, body.size());
   auto reply = socket_->write(head) && socket_->write(body)
-                   ? read_reply()
+                   ? read_reply(on_body)
                    : failure(server_, "did not accept the request or the certificate");
   if (!reply) reset(nullptr);
   return reply;

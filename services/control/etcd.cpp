@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
@@ -11,8 +12,6 @@ namespace hyps::control {
 namespace {
 
 using nlohmann::json;
-
-constexpr int kPageEntries = 500;
 
 std::string convert(int (*codec)(unsigned char*, const unsigned char*, int), std::string_view in) {
   std::string out(in.size() / 3 * 4 + 5, '\0');
@@ -35,6 +34,40 @@ std::string from_base64(const std::string& text) {
 // The gateway omits fields that have their default value.
 std::string first_value(const json& range) {
   return from_base64(range.value("/kvs/0/value"_json_pointer, ""));
+}
+
+// The gateway writes 64-bit numbers as strings.
+std::int64_t number_in(const json& object, const char* key) {
+  return object.contains(key) ? std::strtoll(object.value(key, "").c_str(), nullptr, 10) : 0;
+}
+
+json to_json(const Etcd::Range& range) {
+  return {{"key", to_base64(range.begin)}, {"range_end", to_base64(range.end)}};
+}
+
+Etcd::Entry entry_of(const json& pair) {
+  return {from_base64(pair.value("key", "")), from_base64(pair.value("value", "")),
+          number_in(pair, "mod_revision")};
+}
+
+// Handles one line of a watch, which has whole revisions. Returns whether it has reached `last`.
+Result<bool> visit_changes(std::string_view line, std::int64_t last,
+                           const std::function<Status(const Etcd::Entry&)>& visit) {
+  json reply = parse_json_or_discard(line);
+  if (!reply.contains("result"))
+    return Error{ErrorKind::disconnected, "etcd: " + std::string(line)};
+  json& result = reply["result"];
+  if (result.contains("canceled") || result.contains("compact_revision")) {
+    return Error{ErrorKind::not_found, "etcd no longer has the changes that this node has missed"};
+  }
+  std::int64_t revision = 0;
+  for (json& event : result["events"]) {
+    Etcd::Entry entry = entry_of(event["kv"]);
+    if (event.value("type", "") == "DELETE") entry.value.reset();
+    revision = entry.revision;
+    if (revision <= last) HYPS_CHECK(visit(entry));
+  }
+  return revision >= last;
 }
 
 }  // namespace
@@ -65,19 +98,34 @@ Result<std::string> Etcd::get(const std::string& key, bool is_local) {
   return first_value(reply);
 }
 
-Status Etcd::scan(const std::string& prefix,
-                  const std::function<Status(const std::string&)>& value) {
-  const std::string end = to_base64(prefix + "\xff");
-  for (std::string from = prefix;;) {
-    HYPS_TRY(
-        json page,
-        call("kv/range", {{"key", to_base64(from)}, {"range_end", end}, {"limit", kPageEntries}}));
-    for (const json& entry : page["kvs"]) {
-      HYPS_CHECK(value(from_base64(entry.value("value", ""))));
-      from = from_base64(entry.value("key", "")) + '\0';
+Result<Etcd::Page> Etcd::read(const Range& range, int limit) {
+  json request = to_json(range);
+  request.update({{"limit", limit}, {"count_only", limit == 0}, {"serializable", true}});
+  HYPS_TRY(json reply, call("kv/range", request));
+  Page page{{},
+            static_cast<std::size_t>(number_in(reply, "count")),
+            number_in(reply["header"], "revision")};
+  for (const json& pair : reply["kvs"]) page.entries.push_back(entry_of(pair));
+  return page;
+}
+
+Status Etcd::replay(const Range& range, std::int64_t first, std::int64_t last,
+                    const std::function<Status(const Entry&)>& visit) {
+  json request{{"create_request", to_json(range)}};
+  request["create_request"]["start_revision"] = first;
+  Result<bool> is_complete = false;
+  const auto on_body = [&](std::string& text) {
+    for (std::size_t end = text.find('\n'); end != std::string::npos; end = text.find('\n')) {
+      is_complete = visit_changes(std::string_view(text).substr(0, end), last, visit);
+      if (!is_complete.ok() || *is_complete) return false;
+      text.erase(0, end + 1);
     }
-    if (!page.value("more", false)) return {};
-  }
+    return true;
+  };
+  const auto reply = client_.post("/v3/watch", request.dump(), timeout_, on_body);
+  if (!reply) return reply.error().about("etcd");
+  if (!is_complete.ok()) return is_complete.error();
+  return *is_complete ? Status() : Error{ErrorKind::disconnected, "etcd: " + reply->text};
 }
 
 Result<std::string> Etcd::write_if(const std::string& key, const std::string& expected,

@@ -25,6 +25,20 @@ class Etcd {
     bool has_started = false;
     bool is_learner = false;
   };
+  struct Entry {
+    std::string key;
+    std::optional<std::string> value;  // It is absent if the key was deleted.
+    std::int64_t revision = 0;         // Of this change.
+  };
+  struct Page {
+    std::vector<Entry> entries;
+    std::size_t count = 0;      // Of the whole range.
+    std::int64_t revision = 0;  // The member's latest.
+  };
+  struct Range {
+    std::string begin;
+    std::string end = {};  // If it is empty, the range is the one key `begin`.
+  };
   // An entry without a value is deleted.
   using Writes = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
@@ -34,7 +48,12 @@ class Etcd {
   Result<Health> health();
   // An absent key reads as empty. A local read needs no quorum, but may be stale.
   Result<std::string> get(const std::string& key, bool is_local = false);
-  Status scan(const std::string& prefix, const std::function<Status(const std::string&)>& value);
+  // Reads the first entries of a range from this member, which may be stale. A limit of 0 counts.
+  Result<Page> read(const Range& range, int limit);
+  // Visits the range's changes in the revisions `first` to `last`, which must have changed it.
+  // Errors: not_found, if etcd has compacted `first`.
+  Status replay(const Range& range, std::int64_t first, std::int64_t last,
+                const std::function<Status(const Entry&)>& visit);
   // Applies the writes atomically if `key` holds `expected`, or is absent and `expected` is empty.
   // Returns what the key held.
   Result<std::string> write_if(const std::string& key, const std::string& expected,

@@ -5,7 +5,7 @@
 
 #include "services/control/cipher.hpp"
 #include "services/control/etcd.hpp"
-#include "services/control/records.hpp"
+#include "services/control/mirror.hpp"
 #include "services/control/roster.hpp"
 
 namespace hyps::control {
@@ -21,8 +21,9 @@ class Journal {
 };
 
 // Starts the term of `roster`, if the stored roster is still `previous`. This fences out all
-// earlier journals.
-Result<std::unique_ptr<Journal>> begin_term(std::unique_ptr<Etcd> etcd, Cipher cipher,
-                                            const std::string& previous, const Roster& roster);
+// earlier journals. Loading starts from what the mirror has, and empties it.
+Result<std::unique_ptr<Journal>> begin_term(
+    std::unique_ptr<Etcd> etcd, Cipher cipher, const std::string& previous, const Roster& roster,
+    std::shared_ptr<Mirror> mirror = std::make_shared<Mirror>());
 
 }  // namespace hyps::control

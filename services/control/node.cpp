@@ -26,7 +26,8 @@ Milliseconds now() { return runtime::now().steady; }
 }  // namespace
 
 Result<std::unique_ptr<Node>> Node::start(Options options, Membership membership,
-                                          std::shared_ptr<store::Store> store) {
+                                          std::shared_ptr<store::Store> store,
+                                          const std::atomic<bool>& stopped) {
   HYPS_CHECK(find_etcd());
   // A member that forgot its votes and its log could make etcd lose commits.
   if (membership.has_etcd_data && !EtcdProcess::has_data(options.folder)) {
@@ -41,7 +42,7 @@ Result<std::unique_ptr<Node>> Node::start(Options options, Membership membership
       new Node(std::move(options), std::move(membership), std::move(identity), std::move(store)));
   HYPS_CHECK(node->listen());
   node->publish({});
-  node->monitor_ = std::jthread(std::bind_front(&Node::monitor, node.get()));
+  node->monitor_ = std::jthread(std::bind_front(&Node::monitor, node.get()), std::cref(stopped));
   return node;
 }
 
@@ -158,6 +159,22 @@ void Node::check_consensus(Election::Leader leader, bool lacks_quorum) {
   replica_->set_consensus(!confirmed_leader_.empty());
 }
 
+// The first copy is spread over several calls, so that the node keeps watching the leader.
+void Node::update_mirror() {
+  constexpr Milliseconds kMaxDuration{500};
+  constexpr Milliseconds kPeriod{3000};
+  constexpr Milliseconds kRetryDelay{10'000};
+  for (const Milliseconds end = now() + kMaxDuration; now() >= mirror_due_ && now() < end;) {
+    const auto is_current = mirror_->step(etcd_, Cipher(membership_.ledger_secret));
+    if (!is_current.ok()) {
+      runtime::log_warn("ledger.not_mirrored", {{"why", is_current.error().message}});
+      mirror_due_ = now() + kRetryDelay;
+    } else if (*is_current) {
+      mirror_due_ = now() + kPeriod;
+    }
+  }
+}
+
 void Node::take_over(const std::string& why) {
   const Peer* leader = etcd_leader();
   if (leader == nullptr) return;
@@ -169,7 +186,7 @@ void Node::take_over(const std::string& why) {
 }
 
 Result<std::unique_ptr<Term>> Node::begin_term() {
-  return Term::begin({options_, membership_, identity_, store_, replica_,
+  return Term::begin({options_, membership_, identity_, store_, replica_, mirror_,
                       [process = process_] { return process->written_bytes(); }});
 }
 
@@ -237,7 +254,7 @@ void Node::dissolve(const Election::Decision& decision, bool is_forced) {
   std::filesystem::remove(options_.folder / kDissolveFile, ignored);
 }
 
-void Node::monitor(const std::stop_token& stop) {
+void Node::monitor(const std::stop_token& stop, const std::atomic<bool>& hub_stopped) {
   Election election(now(), kSyncsInARow * options_.election_timeout);
   AccessSync access(options_.access);
   for (; !stop.stop_requested() && !is_dissolved_; std::this_thread::sleep_for(kMonitorPeriod)) {
@@ -254,7 +271,7 @@ void Node::monitor(const std::stop_token& stop) {
     if (!is_retired && (request || roster_.is_dissolved)) {
       dissolve(decision, request && request->text().starts_with("force"));
     } else if (decision.leads) {
-      if (term_ || seen.leader == Election::Leader::self) lead();
+      if (term_ || (seen.leader == Election::Leader::self && !hub_stopped)) lead();
     } else if (decision.takes_over) {
       take_over(seen.other_lacks.any() ? "it lacks: " + seen.other_lacks.text()
                                        : "its hub or its broker does not respond");
@@ -272,6 +289,8 @@ void Node::monitor(const std::stop_token& stop) {
                        "/etcd.log.1, or join it again if it has been replaced";
     }
     publish(std::move(report));
+    // etcd does not let a learner watch.
+    if (seen.other_is_healthy && !health_.is_learner) update_mirror();
   }
   resign();
   publish({});

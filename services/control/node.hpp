@@ -15,8 +15,10 @@ namespace hyps::control {
 // The public functions are for the hub's thread, and never wait for another machine.
 class Node {
  public:
+  // Once `stopped` is set, the node begins no term, which would only delay its successor.
   static Result<std::unique_ptr<Node>> start(Options options, Membership membership,
-                                             std::shared_ptr<store::Store> store);
+                                             std::shared_ptr<store::Store> store,
+                                             const std::atomic<bool>& stopped);
 
   // While this node leads, the hub serves from this store until it has ended. Otherwise it is null.
   [[nodiscard]] std::shared_ptr<ReplicatedStore> leader_store() const;
@@ -37,9 +39,10 @@ class Node {
   Node(Options options, Membership membership, http::Identity identity,
        std::shared_ptr<store::Store> store);
   Status listen();
-  void monitor(const std::stop_token& stop);
+  void monitor(const std::stop_token& stop, const std::atomic<bool>& hub_stopped);
   Election::Observation observe();
   void check_consensus(Election::Leader leader, bool lacks_quorum);
+  void update_mirror();
   void lead();
   void resign();
   Result<std::unique_ptr<Term>> begin_term();
@@ -63,6 +66,8 @@ class Node {
   Etcd::Health health_;
   Roster roster_;
   std::map<std::uint64_t, http::Client> hubs_;  // By incarnation.
+  const std::shared_ptr<Mirror> mirror_ = std::make_shared<Mirror>();
+  Milliseconds mirror_due_{0};
   std::unique_ptr<Term> term_;
   std::optional<bool> is_standby_;
   std::string confirmed_leader_;  // The etcd leader through which a read has succeeded.

@@ -15,6 +15,7 @@ class Term {
     const http::Identity& identity;
     std::shared_ptr<store::Store> local;
     std::shared_ptr<Replica> replica;
+    std::shared_ptr<Mirror> mirror;
     std::function<std::int64_t()> etcd_written_bytes;
   };
 

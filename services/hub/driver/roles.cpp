@@ -177,7 +177,7 @@ class Roles {
   }
 
   Status be_control_node(control::Membership membership) {
-    HYPS_TRY(auto node, control::Node::start(options_, std::move(membership), store_));
+    HYPS_TRY(auto node, control::Node::start(options_, std::move(membership), store_, stopped_));
     while (!stopped_ && !node->is_dissolved()) {
       if (const auto store = node->leader_store()) {
         lead(*node, store);
