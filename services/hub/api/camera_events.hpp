@@ -1,11 +1,12 @@
 // The history of camera events, their thumbnails, and each camera's scene (README.md).
 #pragma once
 
-#include <deque>
+#include <map>
 #include <set>
 
 #include "common/protocol/client.hpp"
 #include "services/hub/api/client_records.hpp"
+#include "services/hub/api/event_index.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/state/state.hpp"
 #include "services/hub/storage/restore.hpp"
@@ -16,9 +17,11 @@ class CameraEvents {
  public:
   CameraEvents(const State& state, Io& io) : s_(state), io_(io) {}
 
-  void restore(const std::map<std::string, std::string>& records,
-               const std::set<std::string>& pictures);
-  void put(const Peer& peer, const protocol::PutEvents& put, bool is_defined);
+  // Jobs do not wait for the history. Each tick parses some records, and a request all the rest.
+  void restore(std::map<std::string, std::string> records, std::set<std::string> pictures);
+  void tick();
+  // Only the scenes of the `defined` cameras are stored.
+  void put(const Peer& peer, const protocol::PutEvents& put, const std::set<std::string>& defined);
   void forget_scene(const std::string& camera);
 
   // The queries `events`, `event_picture` and `scene`. The first fails for a camera or label that
@@ -28,26 +31,15 @@ class CameraEvents {
   void read_scene(const std::string& camera, const Replier& reply) const;
 
  private:
-  struct Entry {
-    std::uint64_t sequence = 0;
-    std::string id;
-    std::string camera;
-    std::string label;
-    std::int64_t captured_unix_ms = 0;
-    std::int64_t picture_bytes = 0;  // 0 if it has no picture any more.
-    std::string record;
-  };
-  static std::optional<Entry> parse_entry(std::string record);
-  [[nodiscard]] std::string page(const Question& question) const;
-  void add(Entry entry);
-  void trim();
+  void parse_restored(std::size_t count = SIZE_MAX) const;
 
   const State& s_;
   Io& io_;
-  std::deque<Entry> entries_;  // By sequence.
-  std::set<std::string> ids_;
-  std::uint64_t last_sequence_ = 0;
-  std::int64_t picture_bytes_ = 0;
+  // Queries complete the restoration, so these are mutable.
+  mutable std::map<std::string, std::string> unparsed_;
+  mutable std::set<std::string> unclaimed_pictures_;  // The keys that no parsed record has named.
+  mutable EventIndex index_;
+  mutable std::uint64_t last_sequence_ = 0;
 };
 
 }  // namespace hyps::hub

@@ -141,7 +141,7 @@ json status_json(const Api& api) {
               {"jobs_failed", totals.failed},
               {"jobs_superseded", totals.superseded},
               {"accepting", problem.empty()},
-              {"problem", problem.empty() ? trouble : problem},
+              {"problem", problem + (problem.empty() || trouble.empty() ? "" : "; ") + trouble},
               {"dropped_frames", s.tally.dropped_frames}};
   if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
   if (!health.cameras.empty()) status["cameras"] = cameras_json(health);

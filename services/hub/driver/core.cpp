@@ -103,7 +103,7 @@ struct FromClient {
     if (camera && m.value.empty()) api.events.forget_scene(*camera);
   }
   void operator()(const protocol::PutEvents& m) const {
-    api.events.put(peer, m, api.records.cameras().contains(m.camera));
+    api.events.put(peer, m, api.records.cameras());
   }
   void operator()(const protocol::FrameOffer& m) const { path.dispatcher.on_offer(peer, m); }
   void operator()(const protocol::CameraReport& m) const {
@@ -259,7 +259,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   state_.now = now;
   api_.home_assistant.restore(std::move(restored.last_answers));
   api_.records.restore(std::move(restored.client_records));
-  api_.events.restore(restored.camera_events, restored.event_pictures);
+  api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures));
   begin(path_, std::move(restored));
 }
 
@@ -315,6 +315,7 @@ void Core::tick() {
   s.io.tick();
   path_.publisher.tick();
   api_.home_assistant.tick();
+  api_.events.tick();
   expire_files(s);
   scrubber_.tick(s);
   if (s.now.steady >= next_prune_) {

@@ -102,7 +102,9 @@ TEST_F(EventHistory, AnAcknowledgedEventSurvivesAPowerCutAndIsStoredOnce) {
 }
 
 TEST_F(EventHistory, RefusesAMalformedBatchAsAWhole) {
-  for (const char* text : {"", "[]", R"({"id": 1})"}) {
+  for (const char* text :
+       {"", "[]", R"({"id": 1})",
+        R"({"id": "2", "camera": "door", "label": "cat", "captured_unix_ms": 2e302})"}) {
     put({event(1), {text}});
     EXPECT_TRUE(std::holds_alternative<protocol::Refused>(w.to_client.back()));
   }
@@ -116,6 +118,61 @@ TEST_F(EventHistory, KeepsTheLatestTenThousand) {
   EXPECT_THAT(ids({{"until_unix_ms", 5000}}), ElementsAre(4, 3));
   restart(false);
   EXPECT_THAT(ids({{"until_unix_ms", 5000}}), ElementsAre(4, 3));
+}
+
+TEST_F(EventHistory, APageEndsAtItsLimitInBytes) {
+  std::vector<protocol::PutEvents::Event> events;
+  const std::string label(4000, 'x');
+  for (int id = 1; id <= 200; ++id) events.push_back(event(id, label.c_str()));
+  put(std::move(events));
+  const json page = ask({{"what", "events"}});
+  EXPECT_LE(page.dump().size(), 512U << 10U);
+  EXPECT_GE(page["events"].size(), 100U);
+  EXPECT_EQ(page["more"], true);
+  EXPECT_EQ(ids({{"before", page["events"].back()["sequence"]}}).size() + page["events"].size(),
+            200U);
+}
+
+TEST_F(EventHistory, ARestartParsesTheHistoryInSteps) {
+  std::vector<protocol::PutEvents::Event> events;
+  for (int id = 1; id <= 1000; ++id) events.push_back(event(id));
+  put(std::move(events));
+  const std::string damaged = camera_event_key(1000);
+  w.disk.rot(damaged, Blob::copy_of("["));
+  restart(false);
+  w.step(Tick{});
+  EXPECT_TRUE(w.disk.now().get(damaged).ok()) << "it has not been parsed yet";
+  for (int i = 0; i < 3; ++i) w.step(Tick{});
+  EXPECT_FALSE(w.disk.now().get(damaged).ok());
+
+  restart(false);
+  put({event(999), event(1001)});
+  EXPECT_THAT(ids({{"most", 3}}), ElementsAre(1001, 999, 998));
+}
+
+TEST_F(EventHistory, OneRequestStoresTheScenesOfSeveralCameras) {
+  for (const char* key : {"camera/door", "camera/yard"})
+    w.request(protocol::PutRecord{1, key, "{}"});
+  w.request(
+      protocol::PutEvents{1, "door\nshed\nyard", {event(1), event(2, "cat", "yard")}, "a\nb\nc"});
+  EXPECT_THAT(std::get<protocol::Reply>(w.to_client.back()).json,
+              testing::HasSubstr("several_cameras"));
+  EXPECT_THAT(ids(), ElementsAre(2, 1));
+  EXPECT_EQ(w.query("scene", "door")["scene"], "a");
+  EXPECT_EQ(w.query("scene", "shed")["scene"], "");
+  EXPECT_EQ(w.query("scene", "yard")["scene"], "c");
+}
+
+TEST_F(EventHistory, AFullDiskDoesNotHideWhatGatewaysCannotStore) {
+  w.step(DiskFree{0, 1 << 30});
+  w.step(ForeignMessage{
+      "hyps/gateway/pi/beat",
+      Blob::copy_of(
+          R"({"health": {"api": true, "cameras": {}, "problem": "3 camera events cannot be stored"}})")});
+  w.advance(500);
+  const json status = w.query("status");
+  EXPECT_EQ(status["accepting"], false);
+  EXPECT_THAT(status.value("problem", ""), testing::HasSubstr("; gateway pi: 3 camera events"));
 }
 
 TEST_F(EventHistory, StoresPicturesOnlyWhileTheSettingIsOn) {
