@@ -29,16 +29,15 @@ Result<std::int64_t> start_of_period(const std::string& text) {
 }
 
 Result<Events> fetch_events(Client& client, const EventFilter& filter) {
-  constexpr int kLatest = 100;
+  constexpr std::size_t kLatest = 100;
   nlohmann::json query{
       {"what", "events"}, {"name", printable(filter.camera)}, {"label", printable(filter.label)}};
-  if (filter.since.empty()) {
-    query["most"] = kLatest;
-  } else {
+  if (!filter.since.empty()) {
     HYPS_TRY(query["since_unix_ms"], start_of_period(filter.since));
   }
   Events events;
   for (bool has_more = true; has_more;) {
+    if (filter.since.empty()) query["most"] = kLatest - events.size();
     const auto page = client.public_query(query);
     if (!page && page.error().message.starts_with("'label' is not a valid query key")) {
       return Error{ErrorKind::unsupported,
@@ -50,15 +49,12 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
       query["before"] = event.at("sequence");
     }
     has_more = page->at("more");
-    if (has_more && filter.since.empty()) {
+    if (has_more && filter.since.empty() && events.size() >= kLatest) {
       fmt::print(stderr, "These are the latest {} events; use --since for more.\n", kLatest);
       break;
     }
   }
-  std::ranges::reverse(events);
-  std::ranges::stable_sort(events, {}, [](const nlohmann::json& event) {
-    return event.value("captured_unix_ms", std::int64_t{0});
-  });
+  std::ranges::reverse(events);  // Their times cannot order them, because a clock may step back.
   return events;
 }
 

@@ -12,7 +12,8 @@ struct EventFilter {
   bool operator==(const EventFilter&) const = default;
 };
 
-// Prints the events, oldest first, and writes their pictures unless `folder` is empty.
+// Prints the events, in the order in which they were stored, and writes their pictures unless
+// `folder` is empty.
 Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& folder);
 
