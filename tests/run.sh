@@ -77,6 +77,7 @@ if [[ $extent == --all ]]; then
   long_test "20,000 jobs through every fault of the control nodes" tests/failover/run.py --rounds 2 --jobs 20000
   long_test "The history without fencing" tests/failover/run.py --unfenced --rounds 3 delay_commit
   long_test "Two gateways that read one camera" tests/gateway/two_readers.py
+  long_test "The cost of the event history" tests/failover/events_test.py
   long_test "The gateway with real clients" tests/gateway/clients.sh
   long_test "This machine's Debian package" tests/package/run.sh
   long_test "deploy/cluster.sh on four machines" tests/cluster/run.sh

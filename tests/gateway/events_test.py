@@ -5,6 +5,9 @@ import subprocess
 import sys
 import unittest
 
+import paho.mqtt.client as mqtt
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
 from PIL import Image
 
 from crossings import CLIP, KNOWN, watch_street
@@ -12,7 +15,9 @@ from installation import ROOT, Installation, eventually, jpeg
 from sources import start_webcam
 
 sys.path.insert(0, str(ROOT / "deploy/clients/python"))
+sys.path.insert(0, str(ROOT / "tests/material"))
 import hyps  # noqa: E402
+from releases import NO_RELEASES, releases  # noqa: E402
 
 
 class Events(unittest.TestCase):
@@ -96,6 +101,48 @@ class Events(unittest.TestCase):
             with self.assertRaisesRegex(hyps.HypsError, "label 'persno'"):
                 cluster.events(label="persno")
             self.assertTrue(cluster.event_picture(entered["id"]).startswith(b"\xff\xd8"))
+
+    def test_clients_keep_the_order_across_pages_although_the_clock_stepped_back(self):
+        stored = [{"sequence": 1, "event": "enter", "captured_unix_ms": 9000},
+                  {"sequence": 2, "event": "leave", "captured_unix_ms": 5000}]
+
+        def answer(hub, _data, message):
+            left = stored[:json.loads(message.payload).get("before", 3) - 1]
+            properties = Properties(PacketTypes.PUBLISH)
+            properties.CorrelationData = message.properties.CorrelationData
+            hub.publish(message.properties.ResponseTopic, properties=properties,
+                        payload=json.dumps({"events": left[-1:], "more": len(left) > 1}))
+
+        self.site.broker("broker", self.site.port)
+        hub = mqtt.Client(protocol=mqtt.MQTTv5)
+        hub.on_message = answer
+        hub.connect("127.0.0.1", self.site.port)
+        hub.subscribe("hyps/query")
+        hub.loop_start()
+        self.addCleanup(hub.loop_stop)
+        self.assertEqual(self.history(), stored)
+        with hyps.Cluster(f"127.0.0.1:{self.site.port}") as cluster:
+            self.assertEqual(cluster.events(timeout=60), stored)
+
+    def test_events_wait_for_a_hub_that_can_store_them(self):
+        old = [release for release in releases() if release.version[:2] == (0, 3)]
+        if not old:
+            self.skipTest(NO_RELEASES)
+        site = self.site
+        site.broker("broker", site.port)
+        site.service("hub", folder=old[0].bin, metrics_port=0)
+        site.service("manager")
+        site.service("worker", zone="safe", memory="64M", threads=1)
+        site.service("gateway", http_port=0)
+        site.hyps("deploy", ROOT / "models/shapes.onnx")
+        webcam = start_webcam(site)
+        webcam.image = (ROOT / "models/images/star.jpg").read_bytes()
+        events = site.subscribe("hyps/camera/door/events")
+        site.hyps("camera", "add", "door", webcam.url + "/stream")
+        entered = events.next()
+        site.kill("hub")
+        site.service("hub", metrics_port=0)
+        self.assertEqual([event["id"] for event in eventually(self.history)], [entered["id"]])
 
     def test_an_earlier_access_list_is_reported_until_it_is_upgraded(self):
         site = self.site

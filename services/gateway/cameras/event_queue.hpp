@@ -1,10 +1,11 @@
-// The batches of events that the hub has yet to store, and a record of those that are lost. A pure
-// core.
+// The events that the hub has yet to store, when to send them, and a record of those that are lost
+// (README.md, "Events"). A pure core.
 #pragma once
 
 #include <deque>
 #include <optional>
 
+#include "common/base/result.hpp"
 #include "common/base/time.hpp"
 #include "common/protocol/client.hpp"
 
@@ -12,22 +13,52 @@ namespace hyps::gateway {
 
 class EventQueue {
  public:
-  // Drops the batch if the queue is full, and its frames if the queue is long.
-  void push(protocol::PutEvents batch, bool keeps_frames, Milliseconds now);
+  // Adds the events of one frame. A full queue drops its oldest batch, and a half-full one the new
+  // thumbnails.
+  void push(protocol::PutEvents batch, Milliseconds now);
   [[nodiscard]] bool empty() const { return batches_.empty(); }
-  // These two require a batch.
-  [[nodiscard]] const protocol::PutEvents& front() const { return batches_.front(); }
-  void pop();
   // The camera's latest queued scene.
   [[nodiscard]] std::optional<std::string> scene_of(const std::string& camera) const;
 
-  void note_loss(const protocol::PutEvents& batch, std::string why, Milliseconds now);
-  // Describes the losses until there has been none for ten minutes. Otherwise it is empty.
+  // Ends the delay of the batches that are queued now.
+  void flush();
+  // When to send the next request. It is nullopt if the queue is empty.
+  [[nodiscard]] std::optional<Milliseconds> due() const;
+  // Merges the oldest batches. REQUIRES: !empty(), and finish() follows before the next push().
+  protocol::PutEvents next_request();
+  // Takes the hub's reply, which says whether it accepts several cameras in one request. Returns
+  // false if the request must be repeated later.
+  bool finish(const Result<bool>& reply, Milliseconds now);
+  // Postpones the next request, because the hub is offline or too old. That is not a problem here.
+  void wait_for_hub(bool has_history, Milliseconds now);
+
+  // Describes the events that the hub fails to store, and the losses until there has been none for
+  // ten minutes. Otherwise it is empty.
   [[nodiscard]] std::string problem(Milliseconds now) const;
 
  private:
-  std::deque<protocol::PutEvents> batches_;
-  std::size_t text_bytes_ = 0;
+  struct Batch {
+    protocol::PutEvents put;
+    Milliseconds due{0};
+    bool is_sent_alone = false;  // It was in a request that the hub found malformed.
+  };
+
+  void pop();
+  void drop_oldest(std::string why, Milliseconds now);
+
+  std::deque<Batch> batches_;
+  std::size_t bytes_ = 0;
+  std::size_t events_ = 0;
+  Milliseconds busy_until_{0};  // Each event extends it.
+
+  std::size_t batches_in_request_ = 0;
+  bool request_has_several_cameras_ = false;
+  bool hub_takes_several_cameras_ = false;
+  bool hub_has_history_ = true;
+  Milliseconds retry_at_{0};
+  std::optional<Milliseconds> report_failure_at_;
+  std::string why_failed_;
+
   std::size_t lost_ = 0;  // Events.
   std::string why_lost_;
   Milliseconds reported_until_{0};

@@ -208,11 +208,12 @@ void Fleet::reconcile(const Records& records) {
   std::erase_if(costs_, [&](const auto& one) { return !records.cameras.contains(one.first); });
   const auto own = admit(records);
 
-  std::erase_if(feeds_, [&](const auto& feed) {
+  const auto stopped = std::erase_if(feeds_, [&](const auto& feed) {
     return !own.contains(feed.first) || own.at(feed.first) != feed.second.admission() ||
            records.cameras.at(feed.first) != feed.second.camera() ||
            records.sensors != records_.sensors;
   });
+  if (stopped > 0) recorder_.flush();
   for (const auto& [name, camera] : records_.cameras) {
     const auto kept = records.cameras.find(name);
     const bool is_removed = kept == records.cameras.end();

@@ -1,5 +1,8 @@
 #include "services/gateway/cameras/recorder.hpp"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/image/shrink.hpp"
 #include "common/runtime/process.hpp"
 #include "services/gateway/records.hpp"
@@ -8,7 +11,8 @@ namespace hyps::gateway {
 namespace {
 
 constexpr Milliseconds kHubTimeout{3000};
-constexpr Milliseconds kRetryPause{1000};
+constexpr std::size_t kMaxWaitingFrames = 16;
+constexpr std::size_t kMaxPicturesPerBatch = 20;
 
 // Events of the same frame share its bytes, so each frame is shrunk once.
 void make_thumbnails(std::vector<protocol::PutEvents::Event>& events) {
@@ -33,13 +37,24 @@ Recorder::Recorder(client::Client& client)
 
 void Recorder::configure(bool has_history, bool has_pictures) {
   has_history_ = has_history;
-  has_pictures_ = has_pictures;
+  // The events that wait for a newer hub keep their thumbnails.
+  if (has_history) has_pictures_ = has_pictures;
 }
 
 void Recorder::add(protocol::PutEvents batch) {
-  if (!has_history_) return;
   const std::lock_guard lock(mutex_);
-  queue_.push(std::move(batch), has_pictures_, runtime::now().steady);
+  std::size_t room = has_pictures_ && added_.size() < kMaxWaitingFrames ? kMaxPicturesPerBatch : 0;
+  for (auto& event : batch.events) {
+    if (room == 0) event.jpeg = {};
+    if (!event.jpeg.empty()) --room;
+  }
+  added_.push_back(std::move(batch));
+  changed_.notify_all();
+}
+
+void Recorder::flush() {
+  const std::lock_guard lock(mutex_);
+  is_flush_wanted_ = true;
   changed_.notify_all();
 }
 
@@ -50,6 +65,9 @@ std::string Recorder::problem() const {
 
 std::string Recorder::scene_of(const std::string& camera, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
+  const auto latest =
+      std::ranges::find(added_.rbegin(), added_.rend(), camera, &protocol::PutEvents::camera);
+  if (latest != added_.rend()) return latest->scene;
   if (auto scene = queue_.scene_of(camera)) return std::move(*scene);
   lock.unlock();
   // Results matter more than not repeating an event, so this gives up on a slow hub.
@@ -66,36 +84,50 @@ std::string Recorder::scene_of(const std::string& camera, const std::stop_token&
   return "";
 }
 
-bool Recorder::send(protocol::PutEvents& batch) {
-  if (!has_history_) return true;
-  if (!client_.is_hub_online()) return false;
-  const auto reply = client_.request(batch, kHubTimeout);
-  if (reply) return true;
-  if (reply.error().kind == ErrorKind::invalid) {
-    const std::lock_guard lock(mutex_);
-    queue_.note_loss(batch, reply.error().message, runtime::now().steady);
-    return true;
+void Recorder::enqueue_added(Lock& lock) {
+  const bool flushes = std::exchange(is_flush_wanted_, false);
+  for (std::size_t count = added_.size(); count > 0; --count) {
+    protocol::PutEvents batch = added_.front();
+    lock.unlock();
+    make_thumbnails(batch.events);
+    lock.lock();
+    queue_.push(std::move(batch), runtime::now().steady);
+    added_.pop_front();
   }
-  if (reply.error().kind == ErrorKind::io) {  // The hub may have room for the events alone.
-    for (auto& event : batch.events) event.jpeg = {};
+  if (flushes) queue_.flush();
+}
+
+bool Recorder::send(Lock& lock) {
+  lock.unlock();
+  const bool is_online = client_.is_hub_online();
+  lock.lock();
+  if (!is_online || !has_history_) {
+    queue_.wait_for_hub(has_history_, runtime::now().steady);
+    return false;
   }
-  return false;
+  protocol::PutEvents request = queue_.next_request();
+  lock.unlock();
+  const auto reply = client_.request(std::move(request), kHubTimeout);
+  lock.lock();
+  return queue_.finish(reply ? Result<bool>(reply->contains("several_cameras")) : reply.error(),
+                       runtime::now().steady);
 }
 
 void Recorder::run(const std::stop_token& stop) {
-  std::unique_lock lock(mutex_);
+  Lock lock(mutex_);
+  const auto time_left = [this] {
+    const Milliseconds now = runtime::now().steady;
+    return queue_.due().value_or(now + std::chrono::hours(1)) - now;
+  };
+  while (!stop.stop_requested()) {
+    changed_.wait_for(lock, stop, time_left(),
+                      [this] { return !added_.empty() || is_flush_wanted_; });
+    enqueue_added(lock);
+    if (time_left() <= Milliseconds(0) && !send(lock) && stop.stop_requested()) return;
+  }
   // A stopping gateway sends what is left, and gives up at the first failure.
-  while (changed_.wait(lock, stop, [this] { return !queue_.empty(); })) {
-    protocol::PutEvents batch = queue_.front();
-    lock.unlock();
-    make_thumbnails(batch.events);
-    while (!send(batch)) {
-      std::unique_lock pause(mutex_);
-      changed_.wait_for(pause, stop, kRetryPause, [] { return false; });
-      if (stop.stop_requested()) return;
-    }
-    lock.lock();
-    queue_.pop();
+  enqueue_added(lock);
+  while (!queue_.empty() && send(lock)) {
   }
 }
 

@@ -16,24 +16,31 @@ class Recorder {
 
   // The events' images are whole frames, of which this makes thumbnails.
   void add(protocol::PutEvents batch);
+  // Sends the delayed events now, because another gateway may need a camera's scene.
+  void flush();
   // The camera's latest scene, or "". It waits until the hub is online, or `stop` is requested.
   std::string scene_of(const std::string& camera, const std::stop_token& stop);
   // Whether the hub has a history, and whether that has pictures.
   void configure(bool has_history, bool has_pictures);
-  // Describes the events that were recently lost, or is empty.
+  // Describes the events that cannot be stored or were recently lost, or is empty.
   [[nodiscard]] std::string problem() const;
 
  private:
+  using Lock = std::unique_lock<std::mutex>;
+
   void run(const std::stop_token& stop);
-  // Returns false if the batch should be sent again.
-  bool send(protocol::PutEvents& batch);
+  // These two release the lock meanwhile. The second returns false if the hub has stored nothing.
+  void enqueue_added(Lock& lock);
+  bool send(Lock& lock);
 
   client::Client& client_;
   std::atomic<bool> has_history_ = false;
   std::atomic<bool> has_pictures_ = false;
-  mutable std::mutex mutex_;  // Guards queue_.
+  mutable std::mutex mutex_;  // Guards the next four.
   std::condition_variable_any changed_;
-  EventQueue queue_;  // The first is being sent.
+  std::deque<protocol::PutEvents> added_;  // They still have whole frames.
+  bool is_flush_wanted_ = false;
+  EventQueue queue_;  // Only the thread changes it.
   std::jthread thread_;
 };
 

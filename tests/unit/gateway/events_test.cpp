@@ -1,7 +1,6 @@
 // What a camera's events mean for its sensors, its history and its choice of frames.
 #include <gmock/gmock.h>
 
-#include "services/gateway/cameras/event_queue.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/cameras/sampler.hpp"
 
@@ -141,25 +140,6 @@ TEST_F(CameraEvents, AnUnconfirmedTrackGetsFramesThatShowNoChange) {
     }
   }
   EXPECT_EQ(computed, 3);
-}
-
-TEST(EventQueue, ReportsWhatItDropsForTenMinutes) {
-  using std::chrono::minutes;
-  const protocol::PutEvents batch{0, "yard", {{"{}"}, {"{}"}}, "scene"};
-  EventQueue queue;
-  for (int i = 0; i < 1000; ++i) queue.push(batch, true, minutes(0));
-  EXPECT_EQ(queue.problem(minutes(0)), "");
-  for (const int minute : {1, 2}) queue.push(batch, true, minutes(minute));
-  EXPECT_THAT(queue.problem(minutes(11)), testing::HasSubstr("lacks 4 camera events: the hub"));
-  EXPECT_EQ(queue.problem(minutes(12)), "");
-
-  while (!queue.empty()) queue.pop();
-  queue.push({0, "door", {}, std::string(32U << 20U, 'x')}, true, minutes(20));
-  queue.push(batch, true, minutes(20));
-  EXPECT_THAT(queue.problem(minutes(20)), testing::HasSubstr("lacks 2 camera events"));
-  queue.pop();
-  queue.push(batch, true, minutes(20));
-  EXPECT_EQ(queue.scene_of("yard"), "scene");
 }
 
 }  // namespace
