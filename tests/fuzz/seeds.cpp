@@ -185,6 +185,16 @@ void add_cameras(Corpus corpus) {
   }
 }
 
+void add_event_queries(Corpus corpus) {
+  for (const std::string filter : {R"("name":"door","label":"Cat","most":1)",
+                                   R"("since_unix_ms":1000,"until_unix_ms":3000,"before":9)"}) {
+    corpus.add(R"({"what":"events",)" + filter + R"(}
+{"sequence":1,"id":"a","camera":"door","label":"tabby, cat","captured_unix_ms":1000,"picture_bytes":9}
+{"sequence":2,"id":"b","camera":"door","label":"cat","captured_unix_ms":2000,"box":[1,2.5,3,4]}
+{"sequence":3,"id":"c","camera":"yard","label":"car","captured_unix_ms":1500,"picture_bytes":70})");
+  }
+}
+
 void add_mjpeg_streams(Corpus corpus) {
   using namespace image::testing;
   const std::string frame = jpeg_of(smooth(12, 10), Jpeg::colour);
@@ -211,6 +221,7 @@ void write_all(const fs::path& root) {
   add_zmq_requests({root, "zmq"});
   Corpus(root, "websocket").add("\x82\x82maskxy\x89\x81maskx\x88\x80mask");
   add_cameras({root, "camera"});
+  add_event_queries({root, "events"});
   add_mjpeg_streams({root, "mjpeg"});
   Corpus(root, "seal").add(std::string(200, '\1'));
 }
