@@ -52,7 +52,7 @@ class Dashboard(unittest.TestCase):
                              ("http://hub.local.example", "hub.local.example"),
                              ("http://10.0.0.2.example", "10.0.0.2.example"),
                              ("http://hyps.example.org", "hub")]:
-            headers = {"Host": host, "Origin": origin}
+            headers = {"Host": host, "Origin": origin, "User-Agent": "Mozilla/5.0"}
             self.expect(403, "dashboard_origins", self.act("drain", {"name": "w1"}, headers))
             self.assertEqual(self.site.call("/", None, headers | {"Upgrade": "websocket"})[0], 403)
         self.expect(400, "Hyps-Login", self.act("drain", {"name": "w1"}, {"Hyps-Login": ""}))

@@ -102,8 +102,9 @@ class Proxy(unittest.TestCase):
             reply = connection.getresponse()
             return reply.status, reply.read()
 
-    def upgrade(self, origin=None, path="/", host="hub.local:8080"):
-        return self.get(path, UPGRADE | {"Host": host} | ({"Origin": origin} if origin else {}))[0]
+    def upgrade(self, origin=None, path="/", host="hub.local:8080", agent="Mozilla/5.0"):
+        headers = {"Host": host, "Origin": origin, "User-Agent": agent}
+        return self.get(path, UPGRADE | {key: text for key, text in headers.items() if text})[0]
 
     def test_a_persistent_session_gets_the_results_that_it_missed(self):
         self.start()
@@ -136,6 +137,8 @@ class Proxy(unittest.TestCase):
         for origin in OTHER_SITE, "null", "http://hub.local:3000":
             self.assertEqual(self.upgrade(origin), 403, origin)
         self.assertEqual(self.upgrade("http://own.example:8080", host="own.example:8080"), 403)
+        self.assertEqual(self.upgrade("https://a.box:8080", host="a.box:8080", agent=None), 101)
+        self.assertEqual(self.upgrade(OTHER_SITE, agent=None), 403)
         self.assertNotIn("websockets", (self.folder / "run/proxied.conf").read_text())
 
     def test_the_dashboard_of_another_control_node_connects_with_the_clusters_id(self):

@@ -73,8 +73,7 @@ void Api::set_records(const Result<Records>& records) {
 http::Reply Api::relay_websocket(const http::Request& request) const {
   http::Reply reply{.text = {},
                     .tunnel = {{options_.broker.host, static_cast<int>(options_.websocket_port)}}};
-  const Status trusted =
-      check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins);
+  const Status trusted = check_websocket_origin(request, options_.dashboard_origins);
   // The broker's proxy may not know this gateway's dashboard_origins.
   if (trusted) reply.headers["Origin"] = "";
   // Without a password, nothing else keeps another site's page from an older broker.

@@ -19,19 +19,29 @@ bool is_private_host(const std::string& host) {
                              [&](const char* suffix) { return name.ends_with(suffix); });
 }
 
+bool is_own(const std::string& origin, const std::string& host) {
+  return origin == "http://" + host || origin == "https://" + host;
+}
+
 }  // namespace
 
 Status check_origin(const std::string& origin, const std::string& host,
                     const std::string& trusted) {
   if (origin.empty()) return {};  // Browsers send one with every POST and every WebSocket.
-  if ((origin == "http://" + host || origin == "https://" + host) && is_private_host(host)) {
-    return {};
-  }
+  if (is_own(origin, host) && is_private_host(host)) return {};
   if (std::ranges::count(split(lower_case(trusted), ','), origin) > 0) return {};
   return Error{ErrorKind::unsupported,
                "the gateway does not trust pages from " + origin +
                    "; open the dashboard by its IP address or .local name, or add this address to "
                    "the gateway's setting dashboard_origins"};
+}
+
+Status check_websocket_origin(const http::Request& request, const std::string& trusted) {
+  const std::string origin = request.header("origin");
+  const std::string host = request.header("host");
+  // A page cannot keep its browser from sending a User-Agent.
+  if (is_own(origin, host) && request.header("user-agent").empty()) return {};
+  return check_origin(origin, host, trusted);
 }
 
 }  // namespace hyps::gateway

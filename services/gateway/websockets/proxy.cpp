@@ -72,8 +72,7 @@ bool admits_other_origin(const http::Address& broker, const std::string& query) 
 http::Reply WebSocketProxy::operator()(const http::Request& request) const {
   const bool is_websocket = http::wants_websocket(request);
   if (request.method == "GET" && !is_websocket) return serve_file(files, request.path);
-  const Status trusted =
-      check_origin(request.header("origin"), request.header("host"), trusted_origins);
+  const Status trusted = check_websocket_origin(request, trusted_origins);
   if (!trusted && !admits_other_origin(broker, request.query)) {
     return error_reply(403, trusted.error().message);
   }
