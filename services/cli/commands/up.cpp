@@ -265,6 +265,9 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
   fmt::print("http     http://127.0.0.1:{}\n", ports.http);
   fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
+  if (const auto inner = read_file(folder / "mosquitto/inner-ports", 100)) {
+    fmt::print("internal 127.0.0.1:{} (behind the WebSocket proxy)\n", inner->text());
+  }
   fmt::print(
       "broker   {}\ndata     {}{}\nlogs     {}\nworkers  {} with {} and {} thread(s) each\n"
       "pids     ",

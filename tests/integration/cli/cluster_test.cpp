@@ -284,7 +284,15 @@ TEST_F(Up, ListensOnlyOnTheLoopbackAddressesThatItPrints) {
       ++count;
     }
   }
-  EXPECT_EQ(count, 3) << "broker, dashboard and metrics";
+  EXPECT_EQ(count, 3) << "the broker, its port behind the WebSocket proxy, and metrics";
+  // The proxy is a child of the broker, so it is found by its port.
+  const std::string printed = text_of(log());
+  const std::string prefix = "page     http://127.0.0.1:";
+  const std::string port =
+      std::to_string(std::stoi(printed.substr(printed.find(prefix) + prefix.size())));
+  const std::string proxy = run_program({"ss", "-Hltn", "sport = :" + port}).output;
+  EXPECT_THAT(proxy, HasSubstr(" 127.0.0.1:" + port));
+  EXPECT_EQ(std::ranges::count(proxy, '\n'), 1);
 }
 
 TEST_F(Up, KeepsItsStoreOnDiskAndRemovesItAtExit) {
