@@ -17,9 +17,9 @@ eventually listens_on '*:1884' '*:8080' '*:9184' '*:32168'
 prints '^HTTP/1.1 403' curl --silent --include -H 'Upgrade: websocket' -H 'Origin: https://other.example' http://localhost:8080/
 eventually prints '^00$' dashboard_login none
 # A persistent session gets what it has missed.
-mosquitto_sub -p 1884 -c -i recorder -q 1 -t missed -E
-mosquitto_pub -p 1884 -q 1 -t missed -m kept
-prints '^kept$' mosquitto_sub -p 1884 -c -i recorder -q 1 -t missed -C 1 -W 60
+mosquitto_sub -h 127.0.0.1 -p 1884 -c -i recorder -q 1 -t missed -E
+mosquitto_pub -h 127.0.0.1 -p 1884 -q 1 -t missed -m kept
+prints '^kept$' mosquitto_sub -h 127.0.0.1 -p 1884 -c -i recorder -q 1 -t missed -C 1 -W 60
 hyps deploy shapes.onnx
 systemctl kill --kill-whom=main --signal=KILL hyps-worker
 expect_right_result
