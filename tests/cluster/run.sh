@@ -28,6 +28,9 @@ for programs in "$root"/{../*,build/material}/released/793784c/bin; do
   start_engine
   make_base_image
   ETCD=yes build_image hyps-0.3.0 prebuilt "$programs"
+  # That release started Mosquitto directly, and its gateway cannot launch it.
+  printf '%s\n' 'FROM hyps-0.3.0' 'USER root' 'RUN rm /usr/local/sbin/mosquitto' 'USER hyps' |
+    docker build --quiet --network host --tag hyps-0.3.0 - >/dev/null
   export HYPS_OLD_IMAGE=$work/hyps-0.3.0.tar
   docker save --output "$HYPS_OLD_IMAGE" hyps-0.3.0
   break
