@@ -1,5 +1,5 @@
-// Makes the discovery messages on a broker follow the definitions of cameras and models, whoever
-// has published them and whenever. A pure core; see README.md.
+// Makes the discovery messages on a broker follow the definitions of cameras and models,
+// including those that an earlier process published. A pure core; see README.md.
 #pragma once
 
 #include "common/home_assistant/sensors.hpp"
@@ -24,7 +24,7 @@ class RetainedDevices {
 
  private:
   struct Announced {
-    std::optional<std::string> model;              // Of a source that publishes its own images.
+    std::optional<std::string> model;              // Set if the source publishes its own images.
     std::map<std::string, std::string> platforms;  // By component.
   };
   [[nodiscard]] bool is_defined(const std::string& topic, const Announced& device) const;

@@ -28,11 +28,11 @@ class Etcd {
   struct Entry {
     std::string key;
     std::optional<std::string> value;  // It is absent if the key was deleted.
-    std::int64_t revision = 0;         // Of this change.
+    std::int64_t revision = 0;         // The revision that changed it.
   };
   struct Page {
     std::vector<Entry> entries;
-    std::size_t count = 0;      // Of the whole range.
+    std::size_t count = 0;      // The number of keys in the whole range.
     std::int64_t revision = 0;  // The member's latest.
   };
   struct Range {

@@ -47,7 +47,7 @@ class Assigner {
   }
 
   std::map<std::string, std::string> run() {
-    std::map<std::string, std::string> reporters;  // Of the cameras that fit nowhere.
+    std::map<std::string, std::string> reporters;  // For each camera that fits no gateway.
     for (const auto& [name, camera] : cameras_) {
       if (!gateways_.contains(camera.gateway)) continue;
       if (refusers_.contains(name)) {

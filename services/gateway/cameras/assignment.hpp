@@ -14,7 +14,7 @@ using Costs = std::map<std::string, int>;  // By camera; see DecodeBudget::cost(
 struct Gateway {
   struct Memory {
     std::int64_t limit_mb = 0;
-    std::map<std::string, std::int64_t> needs_mb = {};  // Of the cameras that it has measured.
+    std::map<std::string, std::int64_t> needs_mb = {};  // The measured memory per camera.
     std::set<std::string> refused = {};  // Those of its cameras that it only reports.
   };
   bool has_ffmpeg = false;
