@@ -44,7 +44,8 @@ math(EXPR compilers "1 + ${megabytes} / 1000")
 set_property(GLOBAL PROPERTY JOB_POOLS compiling=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compiling)
 
-# One folder of common/ is one library `hyps_<folder>`, built from every .cpp below it.
+# One folder of common/ is one library `hyps_<folder>`, built from every .cpp below it, except in folders that are
+# libraries themselves.
 #   COMPUTES  it walks through maps and pictures
 #   USES      the hyps libraries its public headers need
 #   LINKS     third-party libraries; PRIVATE, so nobody else can include them
@@ -52,6 +53,12 @@ function(hyps_component name)
   cmake_parse_arguments(ARG "COMPUTES" "" "USES;LINKS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+  file(GLOB nested ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
+  foreach(library ${nested})
+    get_filename_component(folder ${library} DIRECTORY)
+    file(GLOB_RECURSE theirs ${folder}/*.cpp)
+    list(REMOVE_ITEM sources ${theirs})
+  endforeach()
   list(TRANSFORM ARG_USES PREPEND hyps_)
   if(sources)
     add_library(hyps_${name} STATIC ${sources})

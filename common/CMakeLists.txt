@@ -1,6 +1,12 @@
-# The layers, lowest first. A folder may use only folders above it in this list.
-foreach(folder arguments base certs seal http compression cnn exposure zoo protocol voting partition planning render onnx npz engine profile profiler image answer regions drawing
-               bundle store runtime transport messaging service
-               client home_assistant video tracking)
-  add_subdirectory(${folder})
-endforeach()
+# The libraries, lowest first, in five groups. Each may use only those before it (docs/architecture.md).
+add_subdirectory(base)
+function(hyps_group group)
+  foreach(folder ${ARGN})
+    add_subdirectory(${group}/${folder})
+  endforeach()
+endfunction()
+hyps_group(base arguments compression)
+hyps_group(model cnn zoo onnx npz engine)
+hyps_group(cluster security http protocol voting store runtime transport messaging service client)
+hyps_group(vision image answer regions drawing video tracking home_assistant)
+hyps_group(plan exposure partition planning render profile bundle)

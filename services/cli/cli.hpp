@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 #include "common/base/result.hpp"
 
 namespace hyps::cli {

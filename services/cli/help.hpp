@@ -1,7 +1,7 @@
 // The layout of `hyps --help`, and an example for each command.
 #pragma once
 
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 
 namespace hyps::cli {
 

@@ -1,8 +1,8 @@
 #include "services/control/access_sync.hpp"
 
 #include "common/base/file.hpp"
-#include "common/certs/policy.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/security/policy.hpp"
 
 namespace hyps::control {
 namespace {

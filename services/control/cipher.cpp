@@ -6,7 +6,7 @@
 #include <memory>
 #include <new>
 
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/security/pseudonym.hpp"
 
 namespace hyps::control {
 namespace {

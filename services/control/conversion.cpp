@@ -1,6 +1,6 @@
 #include "services/control/conversion.hpp"
 
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::control {
 namespace {

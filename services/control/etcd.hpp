@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/http/client.hpp"
+#include "common/cluster/http/client.hpp"
 
 namespace hyps::control {
 

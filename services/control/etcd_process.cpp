@@ -13,7 +13,7 @@
 
 #include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::control {
 namespace {

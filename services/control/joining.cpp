@@ -14,9 +14,9 @@
 #include "common/base/ids.hpp"
 #include "common/base/json.hpp"
 #include "common/base/random.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/transport/probe.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/transport/probe.hpp"
 #include "services/control/conversion.hpp"
 #include "services/control/etcd_process.hpp"
 

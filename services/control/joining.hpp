@@ -4,7 +4,7 @@
 #include <atomic>
 #include <optional>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/control/membership.hpp"
 #include "services/control/options.hpp"
 

@@ -5,8 +5,8 @@
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/text.hpp"
-#include "common/certs/certs.hpp"
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "common/cluster/security/pseudonym.hpp"
 #include "services/control/records.hpp"
 
 namespace hyps::control {

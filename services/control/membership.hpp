@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "services/control/roster.hpp"
 
 namespace hyps::control {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 #include "services/control/record_format.hpp"
 
 namespace hyps::control {

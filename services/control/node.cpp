@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/base/file.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/control/remote_replica.hpp"
 
 namespace hyps::control {

@@ -1,6 +1,6 @@
 #include "services/control/record_format.hpp"
 
-#include "common/compression/text.hpp"
+#include "common/base/compression/text.hpp"
 
 namespace hyps::control {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "common/base/digest.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::control {
 

@@ -1,7 +1,7 @@
 // Both ends of a replica's HTTP protocol.
 #pragma once
 
-#include "common/http/client.hpp"
+#include "common/cluster/http/client.hpp"
 #include "services/control/replica.hpp"
 
 namespace hyps::control {

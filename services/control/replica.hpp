@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/digest.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::control {
 

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/store/backup_folder.hpp"
-#include "common/store/journal_cost.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/store/backup_folder.hpp"
+#include "common/cluster/store/journal_cost.hpp"
 #include "services/control/conversion.hpp"
 
 namespace hyps::control {

@@ -1,7 +1,7 @@
 // Describes the control nodes for clients and operators. It is pure.
 #pragma once
 
-#include "common/transport/announcement.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "services/control/replicated_store.hpp"
 
 namespace hyps::control {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/control/conversion.hpp"
 #include "services/control/remote_replica.hpp"
 

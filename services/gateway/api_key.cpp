@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/security/pseudonym.hpp"
 
 namespace hyps::gateway {
 

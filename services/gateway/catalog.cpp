@@ -1,9 +1,9 @@
 #include "services/gateway/catalog.hpp"
 
-#include "common/answer/labels.hpp"
-#include "common/partition/bands.hpp"
-#include "common/partition/plan.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/vision/answer/labels.hpp"
 
 namespace hyps::gateway {
 namespace {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <mutex>
 
-#include "common/client/client.hpp"
+#include "common/cluster/client/client.hpp"
 #include "services/gateway/json.hpp"
 #include "services/gateway/model.hpp"
 

@@ -1,6 +1,6 @@
 #include "services/gateway/jobs.hpp"
 
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::gateway {
 

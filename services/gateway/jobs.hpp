@@ -1,7 +1,7 @@
 // The job behind a request to the HTTP or ZeroMQ API.
 #pragma once
 
-#include "common/client/client.hpp"
+#include "common/cluster/client/client.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
-#include "common/runtime/process.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/gateway/shell.hpp"
 #include "services/gateway/websockets/launcher.hpp"
 

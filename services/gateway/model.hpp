@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 
 namespace hyps::gateway {
 

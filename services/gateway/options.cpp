@@ -7,7 +7,7 @@
 #include <filesystem>
 
 #include "common/base/text.hpp"
-#include "common/service/options.hpp"
+#include "common/cluster/service/options.hpp"
 
 namespace hyps::gateway {
 namespace {

@@ -1,8 +1,8 @@
 // The gateway's configuration.
 #pragma once
 
-#include "common/runtime/config.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/config.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::gateway {
 

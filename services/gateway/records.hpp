@@ -1,8 +1,8 @@
 // What operators have stored in the hub for the gateways.
 #pragma once
 
-#include "common/client/client.hpp"
-#include "common/home_assistant/messages.hpp"
+#include "common/cluster/client/client.hpp"
+#include "common/vision/home_assistant/messages.hpp"
 #include "services/gateway/api_key.hpp"
 #include "services/gateway/cameras/camera.hpp"
 

@@ -5,10 +5,10 @@
 
 #include <thread>
 
-#include "common/certs/certs.hpp"
-#include "common/runtime/process.hpp"
-#include "common/service/links.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "common/cluster/service/links.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/gateway/cameras/fleet.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/zmq/server.hpp"

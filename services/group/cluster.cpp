@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/base/file.hpp"
-#include "common/messaging/stream.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::group {
 
@@ -169,7 +169,7 @@ void Cluster::perform(const Tell& effect) {
   if (tell_) tell_(effect.event);
 }
 
-// As one frame in chunks, as pictures of users (common/protocol/FORMAT.md).
+// As one frame in chunks, as pictures of users (common/cluster/protocol/FORMAT.md).
 void Cluster::perform(const Submit& effect) {
   protocol::Submit submit{effect.job, effect.model, {}, "all", answers_, effect.input};
   const protocol::TaskKey task{effect.job, {}, {}};

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "common/messaging/hub_link.hpp"
-#include "common/runtime/file_transfer.hpp"
+#include "common/cluster/messaging/hub_link.hpp"
+#include "common/cluster/runtime/file_transfer.hpp"
 #include "services/group/core.hpp"
 #include "services/worker/computer.hpp"
 

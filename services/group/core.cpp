@@ -6,9 +6,9 @@
 
 #include "common/base/json.hpp"
 #include "common/base/units.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
 
 namespace hyps::group {
 

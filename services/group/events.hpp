@@ -5,9 +5,9 @@
 #include <variant>
 #include <vector>
 
-#include "common/bundle/manifest.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/plan/bundle/manifest.hpp"
 #include "services/group/standing.hpp"
 #include "services/worker/events.hpp"
 

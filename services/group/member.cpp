@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "common/base/random.hpp"
-#include "common/engine/engine.hpp"
-#include "common/protocol/isa.hpp"
-#include "common/service/links.hpp"
-#include "common/service/program.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/protocol/isa.hpp"
+#include "common/cluster/service/links.hpp"
+#include "common/cluster/service/program.hpp"
+#include "common/cluster/transport/pulse.hpp"
+#include "common/model/engine/engine.hpp"
 #include "services/group/cluster.hpp"
 #include "services/worker/compute_thread.hpp"
 #include "services/worker/shell.hpp"

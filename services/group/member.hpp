@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/runtime/config.hpp"
+#include "common/cluster/runtime/config.hpp"
 #include "services/group/standing.hpp"
 
 namespace hyps::group {

@@ -2,9 +2,9 @@
 
 #include <arpa/inet.h>
 
-#include "common/messaging/topics.hpp"
-#include "common/service/options.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/service/options.hpp"
+#include "common/cluster/transport/announcement.hpp"
 
 namespace hyps::hub {
 

@@ -11,11 +11,11 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/runtime/log.hpp"
-#include "common/store/store.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/store/store.hpp"
+#include "common/cluster/transport/announcement.hpp"
 
 namespace hyps::hub {
 

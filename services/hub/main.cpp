@@ -1,7 +1,7 @@
 // hyps-hub: wiring only.
 #include "common/base/proc_file.hpp"
-#include "common/runtime/process.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/hub/discovery_prefix.hpp"
 #include "services/hub/driver/heap.hpp"
 #include "services/hub/driver/roles.hpp"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/manager/events.hpp"
 #include "services/manager/hub_view.hpp"
 #include "services/manager/improvement.hpp"

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
-#include "common/planning/planning.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::manager {
 

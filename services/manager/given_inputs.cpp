@@ -7,7 +7,7 @@
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/json.hpp"
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 
 namespace hyps::manager {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
 
 namespace hyps::manager {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/planning/estimator.hpp"
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/plan/planning/estimator.hpp"
 
 namespace hyps::manager {
 

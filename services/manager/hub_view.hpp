@@ -7,8 +7,8 @@
 #include <set>
 #include <vector>
 
-#include "common/planning/planning.hpp"
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::manager {
 

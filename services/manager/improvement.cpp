@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/planning/estimator.hpp"
+#include "common/plan/planning/estimator.hpp"
 
 namespace hyps::manager {
 

@@ -10,7 +10,7 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::manager {
 

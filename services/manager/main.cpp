@@ -4,10 +4,10 @@
 #include <atomic>
 #include <thread>
 
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/service/links.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/service/links.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/group/member.hpp"
 #include "services/manager/options.hpp"
 #include "services/manager/shell.hpp"

@@ -3,8 +3,8 @@
 
 #include <filesystem>
 
-#include "common/bundle/pipeline.hpp"
-#include "common/protocol/model_options.hpp"
+#include "common/cluster/protocol/model_options.hpp"
+#include "common/plan/bundle/pipeline.hpp"
 
 namespace hyps::manager {
 

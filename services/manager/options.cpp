@@ -1,6 +1,6 @@
 #include "services/manager/options.hpp"
 
-#include "common/service/options.hpp"
+#include "common/cluster/service/options.hpp"
 
 namespace hyps::manager {
 

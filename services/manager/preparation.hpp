@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/runtime/file_transfer.hpp"
+#include "common/cluster/runtime/file_transfer.hpp"
 #include "services/manager/builder.hpp"
 #include "services/manager/events.hpp"
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/planning/copies.hpp"
-#include "common/planning/holdings.hpp"
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/holdings.hpp"
 
 namespace hyps::manager {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "common/partition/plan.hpp"
-#include "common/planning/planning.hpp"
-#include "common/protocol/manager.hpp"
+#include "common/cluster/protocol/manager.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::manager {
 
@@ -44,8 +44,8 @@ void add_helpers(const partition::Plan& plan, std::span<const PartitionName> lat
                  const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                  Routing& routing);
 
-// Adds copies for data parallelism (common/planning/copies.hpp). They take only the memory that
-// helpers leave.
+// Adds copies for data parallelism (common/plan/planning/copies.hpp). They take only the memory
+// that helpers leave.
 void add_copies(const partition::Plan& plan, const std::vector<protocol::Route>& old,
                 const std::vector<planning::Device>& devices, const Held& held, Epoch new_epoch,
                 Routing& routing);

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <memory>
 
-#include "common/messaging/hub_link.hpp"
+#include "common/cluster/messaging/hub_link.hpp"
 #include "services/manager/core.hpp"
 #include "services/manager/preparation.hpp"
 

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::voter {
 

@@ -1,11 +1,11 @@
 // hyps-voter: wiring only.
 #include <fmt/format.h>
 
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/service/links.hpp"
-#include "common/service/options.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/service/links.hpp"
+#include "common/cluster/service/options.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/voter/options.hpp"
 #include "services/voter/shell.hpp"
 

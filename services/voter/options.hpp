@@ -5,8 +5,8 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/runtime/config.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/config.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::voter {
 

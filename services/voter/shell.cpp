@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::voter {
 

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "common/messaging/hub_link.hpp"
+#include "common/cluster/messaging/hub_link.hpp"
 #include "services/voter/core.hpp"
 
 namespace hyps::voter {

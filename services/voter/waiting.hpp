@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "common/base/time.hpp"
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/voter.hpp"
-#include "common/voting/tally.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/voter.hpp"
+#include "common/cluster/voting/tally.hpp"
 
 namespace hyps::voter {
 

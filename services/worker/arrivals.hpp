@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/messaging/inbox.hpp"
+#include "common/cluster/messaging/inbox.hpp"
 
 namespace hyps::worker {
 

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "common/protocol/board.hpp"
+#include "common/cluster/protocol/board.hpp"
 
 namespace hyps::worker {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/base/time.hpp"
-#include "common/engine/cpus.hpp"
+#include "common/model/engine/cpus.hpp"
 
 namespace hyps::worker {
 
@@ -19,7 +19,7 @@ class BoardWatch {
   [[nodiscard]] bool has_sensors() const { return voltage_alarm_.has_value(); }
   // Call this often. It reads sysfs every two seconds, and never on other machines.
   void look(Milliseconds now);
-  // The phrases of common/protocol/board.hpp, followed by `other`.
+  // The phrases of common/cluster/protocol/board.hpp, followed by `other`.
   [[nodiscard]] std::string problem(const std::string& other, Milliseconds now) const;
 
  private:

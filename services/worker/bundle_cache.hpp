@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::worker {
 

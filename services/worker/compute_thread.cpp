@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "common/base/priority.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/process_memory.hpp"
 

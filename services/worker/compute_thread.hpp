@@ -14,8 +14,8 @@
 #include <thread>
 
 #include "common/base/bounded_queue.hpp"
-#include "common/engine/engine.hpp"
-#include "common/image/kept_images.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/vision/image/kept_images.hpp"
 #include "services/worker/computer.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/pairing.hpp"

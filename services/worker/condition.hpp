@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "common/base/time.hpp"
-#include "common/messaging/stream_rate.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/messaging/stream_rate.hpp"
+#include "common/cluster/protocol/worker.hpp"
 #include "services/worker/neighbours.hpp"
 
 namespace hyps::worker {

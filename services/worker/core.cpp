@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::worker {
 

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "common/base/time.hpp"
-#include "common/protocol/compat.hpp"
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/cluster/protocol/messages.hpp"
 #include "services/worker/events.hpp"
 #include "services/worker/partitions.hpp"
 #include "services/worker/tasks.hpp"

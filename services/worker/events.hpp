@@ -11,9 +11,9 @@
 #include "common/base/blob.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::worker {
 

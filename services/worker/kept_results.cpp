@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
 
 namespace hyps::worker {
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "common/engine/cpus.hpp"
+#include "common/model/engine/cpus.hpp"
 
 namespace hyps::worker {
 

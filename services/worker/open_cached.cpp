@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 #include "services/worker/partitions.hpp"
 
 namespace hyps::worker {

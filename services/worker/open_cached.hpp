@@ -5,7 +5,7 @@
 #include <map>
 #include <memory>
 
-#include "common/engine/engine.hpp"
+#include "common/model/engine/engine.hpp"
 #include "services/worker/bundle_cache.hpp"
 #include "services/worker/events.hpp"
 #include "services/worker/runner.hpp"

@@ -3,9 +3,9 @@
 #include "common/base/ids.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
-#include "common/engine/engine.hpp"
-#include "common/runtime/memory_limit.hpp"
-#include "common/service/options.hpp"
+#include "common/cluster/runtime/memory_limit.hpp"
+#include "common/cluster/service/options.hpp"
+#include "common/model/engine/engine.hpp"
 
 namespace hyps::worker {
 

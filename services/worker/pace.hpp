@@ -5,8 +5,8 @@
 #include <thread>
 
 #include "common/base/time.hpp"
-#include "common/engine/engine.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/protocol/worker.hpp"
+#include "common/model/engine/engine.hpp"
 
 namespace hyps::worker {
 

@@ -9,7 +9,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/time.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/protocol/worker.hpp"
 #include "services/worker/batching.hpp"
 #include "services/worker/events.hpp"
 

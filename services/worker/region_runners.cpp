@@ -3,10 +3,10 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
-#include "common/image/payload.hpp"
-#include "common/image/region.hpp"
-#include "common/partition/regions.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
+#include "common/plan/partition/regions.hpp"
+#include "common/vision/image/payload.hpp"
+#include "common/vision/image/region.hpp"
 
 namespace hyps::worker {
 

@@ -1,7 +1,7 @@
-// The runners of a plan with windows or crops (common/partition/README.md, "Regions").
+// The runners of a plan with windows or crops (common/plan/partition/README.md, "Regions").
 #pragma once
 
-#include "common/bundle/read.hpp"
+#include "common/plan/bundle/read.hpp"
 #include "services/worker/runner.hpp"
 
 namespace hyps::worker {

@@ -5,12 +5,12 @@
 #include <optional>
 #include <utility>
 
-#include "common/answer/answer.hpp"
-#include "common/bundle/read.hpp"
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/bands.hpp"
-#include "common/partition/plan.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/read.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/worker/region_runners.hpp"
 
 namespace hyps::worker {

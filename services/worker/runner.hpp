@@ -9,9 +9,9 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/engine/engine.hpp"
-#include "common/image/region.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/vision/image/region.hpp"
 
 namespace hyps::worker {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/messaging/stream.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/worker/compute_thread.hpp"
 
 namespace hyps::worker {

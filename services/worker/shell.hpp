@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/compressor.hpp"
-#include "common/messaging/hub_link.hpp"
-#include "common/runtime/file_transfer.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/messaging/compressor.hpp"
+#include "common/cluster/messaging/hub_link.hpp"
+#include "common/cluster/runtime/file_transfer.hpp"
+#include "common/cluster/transport/pulse.hpp"
 #include "services/worker/board.hpp"
 #include "services/worker/bundle_cache.hpp"
 #include "services/worker/computer.hpp"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/protocol/worker.hpp"
 #include "services/worker/events.hpp"
 
 namespace hyps::worker {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 
 namespace hyps::worker {
 

@@ -55,7 +55,7 @@ hyps_bench(jobs CLUSTER)
 hyps_bench(photos CLUSTER)
 hyps_bench(checkpoints CLUSTER hyps_hub hyps_store)
 hyps_bench(encryption hyps_store)
-hyps_bench(sealing CLUSTER hyps_certs)
+hyps_bench(sealing CLUSTER hyps_security)
 hyps_bench(transport CLUSTER hyps_worker hyps_service)
 hyps_bench(cameras CLUSTER hyps_cli hyps_gateway)
 target_sources(bench_cameras PRIVATE cameras/event_parts.cpp cameras/gating.cpp cameras/mot.cpp

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "common/base/json.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/engine/engine.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/engine/engine.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 

@@ -2,7 +2,7 @@
 // plan that follows the devices, and with one that stays.
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/job_times.hpp"
 #include "tests/bench/support/testbed.hpp"

@@ -1,9 +1,9 @@
 // A hub whose database holds many feature maps of finished jobs, against one whose database is
 // empty: what a job takes, what the hub takes in memory, how long it takes to start.
 #include "common/base/random.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/partition/plan.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"

@@ -3,8 +3,8 @@
 #include <cmath>
 
 #include "common/base/random.hpp"
-#include "common/planning/numbers.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/planning/numbers.hpp"
 #include "tests/bench/support/measure.hpp"
 #include "tests/bench/support/report.hpp"
 

@@ -1,8 +1,8 @@
 // VGG16 through a real cluster (broker, hub, manager, four workers; four V-partitions, fc6 in 4 and
 // in 50 H-partitions) against the whole model in this process on the same cores, alternately; then
 // some jobs more, of which the timeline says where the time goes.
-#include "common/cnn/npy.hpp"
-#include "common/engine/engine.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/engine/engine.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/job_times.hpp"

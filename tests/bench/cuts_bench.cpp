@@ -4,7 +4,7 @@
 #include <limits>
 #include <set>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/support/end_edge.hpp"
 #include "tests/bench/support/report.hpp"
 

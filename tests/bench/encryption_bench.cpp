@@ -4,7 +4,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace {

@@ -5,9 +5,9 @@
 #include <array>
 #include <memory>
 
-#include "common/engine/engine.hpp"
-#include "common/engine/onednn/api.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/engine/onednn/api.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/report.hpp"
 

@@ -1,7 +1,7 @@
 // The work around a YOLO for one 1080p frame, against OpenCV: decoding, letterboxing and NMS.
-#include "common/answer/answer.hpp"
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"

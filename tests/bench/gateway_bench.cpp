@@ -7,7 +7,7 @@
 #include "common/base/file.hpp"
 #include "common/base/port.hpp"
 #include "common/base/proc_file.hpp"
-#include "common/http/socket.hpp"
+#include "common/cluster/http/socket.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/measure.hpp"
 #include "tests/bench/support/testbed.hpp"

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "common/base/random.hpp"
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/small_net.hpp"
 #include "tests/bench/support/usage.hpp"

@@ -4,8 +4,8 @@
 #include <cmath>
 #include <thread>
 
-#include "common/engine/onednn/onednn_engine.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/engine/onednn/onednn_engine.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/limit/bare.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/report.hpp"

@@ -2,7 +2,7 @@
 // the peak of what was resident, with its weights as they are and rounded to halves, by turns. Each
 // worker lives in a control group (v1) of exactly that much, swap included, from its first
 // instruction on.
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/chaos/scenarios/control_group.hpp"

@@ -4,8 +4,8 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "tests/bench/limit/peak.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/networks.hpp"

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/base/file.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/report.hpp"
 

@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <map>
 
-#include "common/profiler/fit_profile.hpp"
-#include "common/profiler/sampler.hpp"
-#include "common/profiler/scores.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/profile/measuring/fit_profile.hpp"
+#include "common/plan/profile/measuring/sampler.hpp"
+#include "common/plan/profile/measuring/scores.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace {

@@ -6,8 +6,8 @@
 #include <map>
 
 #include "common/base/random.hpp"
-#include "common/planning/planning.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/planning/planning.hpp"
 #include "tests/bench/scale/broker.hpp"
 #include "tests/bench/scale/tree.hpp"
 #include "tests/bench/support/measure.hpp"

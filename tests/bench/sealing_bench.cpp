@@ -1,6 +1,7 @@
-// VGG16 through clusters of this machine whose services seal what they say (common/seal), whose
-// services have certificates only, and whose broker takes everybody, by turns.
-#include "common/cnn/npy.hpp"
+// VGG16 through clusters of this machine whose services seal what they say
+// (common/cluster/security), whose services have certificates only, and whose broker takes
+// everybody, by turns.
+#include "common/model/cnn/npy.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/support/secured.hpp"

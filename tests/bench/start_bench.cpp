@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "common/base/file.hpp"
-#include "common/bundle/write.hpp"
-#include "common/partition/partition.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/bundle/write.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "services/worker/open_cached.hpp"
 #include "tests/bench/support/report.hpp"
 

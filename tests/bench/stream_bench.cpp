@@ -4,8 +4,8 @@
 // latency, which begins on one device, and the others come to its help.
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/job_times.hpp"

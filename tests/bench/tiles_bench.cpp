@@ -7,11 +7,11 @@
 #include <set>
 
 #include "common/base/json.hpp"
-#include "common/image/placement.hpp"
-#include "common/partition/overlaps.hpp"
-#include "common/partition/shortcuts.hpp"
-#include "common/planning/refine.hpp"
-#include "common/render/explain.hpp"
+#include "common/plan/partition/overlaps.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/refine.hpp"
+#include "common/plan/render/explain.hpp"
+#include "common/vision/image/placement.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/job_times.hpp"

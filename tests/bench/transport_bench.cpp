@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "common/base/json.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/zoo/builder.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/zoo/builder.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/usage.hpp"

@@ -9,8 +9,8 @@
 #include <ctime>
 
 #include "common/base/random.hpp"
-#include "common/runtime/process.hpp"
-#include "common/service/program.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/service/program.hpp"
 #include "services/worker/process_memory.hpp"
 #include "services/worker/shell.hpp"
 

@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
-#include "common/cnn/npy.hpp"
-#include "common/messaging/parcel.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 

@@ -16,9 +16,11 @@ def sources(folder):
 
 
 def layer_tables():
-    """Each table's folders, lowest first."""
+    """The folders of each table, and of each group of libraries, lowest first."""
     sections = PAGE.split("## Layers")[1].split("\n## ")[0].split("\n### ")[1:]
-    return [re.findall(PATH, section) for section in sections]
+    groups = re.findall(PATH + r" \| (`.*?) \|", sections[0])
+    return [re.findall(r"(?m)^\| " + PATH, section) for section in sections] + [
+        [f"{group}/{name}" for name in re.findall(r"`(\w+)`", names)] for group, names in groups]
 
 
 def upward_includes(layers):
@@ -114,7 +116,7 @@ class Architecture(unittest.TestCase):
                           if changes.search(file.read_text())], ["job.cpp"])
 
     def test_every_folder_has_a_layer(self):
-        self.assertEqual(len(layer_tables()), 4)
+        self.assertEqual(len(layer_tables()), 4 + 5)
         for layers in layer_tables():
             folders = [path for path in (ROOT / layers[0]).parent.iterdir() if sources(path)]
             self.assertCountEqual(layers, [str(path.relative_to(ROOT)) for path in folders])
@@ -122,7 +124,8 @@ class Architecture(unittest.TestCase):
     def test_includes_point_one_way(self):
         for layers in layer_tables():
             self.assertEqual(upward_includes(layers), [])
-            self.assertNotEqual(upward_includes(layers[::-1]), [])
+            if layers[0] != "common/base/arguments":  # Its libraries are independent.
+                self.assertNotEqual(upward_includes(layers[::-1]), [])
 
     def test_libraries_do_not_include_services(self):
         self.assertEqual(upward_includes(["common", "services"]), [])

@@ -191,7 +191,7 @@ def ask_all(out: Path) -> str:
 
 def keys_in(value: Any) -> set[str]:
     if isinstance(value, dict):
-        return set(value).union(*(keys_in(entry) for key, entry in value.items() if key != "plan_json"))  # common/partition has those
+        return set(value).union(*(keys_in(entry) for key, entry in value.items() if key != "plan_json"))  # common/plan/partition has those
     return set().union(*map(keys_in, value)) if isinstance(value, list) else set()
 
 

@@ -38,7 +38,7 @@ foreach(file api/event_index api/parsed_question storage/json_text storage/keys)
 endforeach()
 target_compile_options(fuzz_events PRIVATE ${instrumented})
 hyps_fuzz_target(mjpeg hyps_image)
-hyps_fuzz_target(seal hyps_seal hyps_certs fmt::fmt GTest::gmock)
+hyps_fuzz_target(seal hyps_security fmt::fmt GTest::gmock)
 
 add_executable(fuzz_seeds seeds.cpp ../unit/image/pictures.cpp ../unit/partition/graphs.cpp)
 target_link_libraries(fuzz_seeds PRIVATE

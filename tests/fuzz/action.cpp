@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "common/base/file.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 #include "services/gateway/http/actions.hpp"
 #include "tests/fuzz/check.hpp"
 

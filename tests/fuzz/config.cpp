@@ -1,6 +1,6 @@
 // A configuration file, over one key of each kind. What is read keeps to its range, and the sample
 // of what is then in force loads.
-#include "common/runtime/config.hpp"
+#include "common/cluster/runtime/config.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // and outputs that it is checked against are read without a crash, whatever is in them.
 #include <fuzzer/FuzzedDataProvider.h>
 
-#include "common/answer/answer.hpp"
+#include "common/vision/answer/answer.hpp"
 #include "tests/fuzz/check.hpp"
 
 namespace hyps::fuzz {

@@ -1,5 +1,5 @@
 // Multipart forms. The first line of the input is the Content-Type.
-#include "common/http/form.hpp"
+#include "common/cluster/http/form.hpp"
 
 #include "services/gateway/http/deepstack.hpp"
 #include "tests/fuzz/check.hpp"

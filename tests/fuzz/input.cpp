@@ -1,7 +1,7 @@
 // What a user publishes: a JPEG, PNG, WebP, PPM, .npy, .npz or TensorProto. It becomes the model's
 // inputs, of exactly their types and shapes, or an error.
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/image/image.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

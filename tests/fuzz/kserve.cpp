@@ -1,7 +1,7 @@
 // KServe requests. The first line of the input is the header with the length of the JSON part.
 #include "services/gateway/http/kserve.hpp"
 
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -2,8 +2,8 @@
 // which no mutation would get past the first test. What is read is written as exactly its bytes.
 #include <span>
 
-#include "common/messaging/parcel.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/fuzz/check.hpp"
 
 namespace hyps::fuzz {

@@ -1,5 +1,5 @@
 // JPEGs in a row, and images as base64 text.
-#include "common/image/payload.hpp"
+#include "common/vision/image/payload.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -3,10 +3,10 @@
 #include <cstring>
 
 #include "common/base/file.hpp"
-#include "common/cnn/operator.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/layers.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/cnn/operator.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/layers.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "tests/fuzz/check.hpp"
 #include "tests/fuzz/mutate.hpp"
 

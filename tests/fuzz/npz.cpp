@@ -1,6 +1,6 @@
 // NumPy archives. What is read keeps to the bound on what it unpacks to, and can be written and
 // read again as the same.
-#include "common/npz/npz.hpp"
+#include "common/model/npz/npz.hpp"
 
 #include "tests/fuzz/check.hpp"
 

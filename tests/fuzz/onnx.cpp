@@ -1,6 +1,6 @@
 // An ONNX file, beside which there is a file of weights. A graph that is read can be written and
 // read again with the same nodes.
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
 
 #include "common/base/file.hpp"
 #include "tests/fuzz/check.hpp"

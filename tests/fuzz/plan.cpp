@@ -1,8 +1,8 @@
 // A plan as JSON, by hand or from a stranger. One that is read and checked can be written, read
 // again as the same, and drawn.
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 
-#include "common/render/plan_views.hpp"
+#include "common/plan/render/plan_views.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -1,6 +1,6 @@
 // The YAML beside a model. Settings that are read are written and read again as the same, and make
 // an input of the right shape from a small picture, or an error.
-#include "common/image/image.hpp"
+#include "common/vision/image/image.hpp"
 #include "tests/fuzz/check.hpp"
 
 namespace hyps::fuzz {

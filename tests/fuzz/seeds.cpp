@@ -3,12 +3,12 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/messaging/parcel.hpp"
-#include "common/npz/npz.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/partition.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "tests/fuzz/check.hpp"
 #include "tests/unit/image/pictures.hpp"
 #include "tests/unit/partition/graphs.hpp"

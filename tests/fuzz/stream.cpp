@@ -1,11 +1,11 @@
 // Chunks of a few senders in any order, doubled, missing, lying about their sizes, some compressed,
 // some of these damaged. Every byte of a stream follows from its number and place, so whatever
 // arrives whole can be checked.
-#include "common/messaging/stream.hpp"
+#include "common/cluster/messaging/stream.hpp"
 
 #include <fuzzer/FuzzedDataProvider.h>
 
-#include "common/compression/compress.hpp"
+#include "common/base/compression/compress.hpp"
 #include "tests/fuzz/check.hpp"
 
 namespace hyps::fuzz {

@@ -1,5 +1,5 @@
 // The frames that a WebSocket client sends.
-#include "common/http/websocket.hpp"
+#include "common/cluster/http/websocket.hpp"
 
 #include "tests/fuzz/check.hpp"
 

@@ -1,6 +1,6 @@
 // Requests of Frigate's ZeroMQ detector. The input's first line is the header frame, and the rest
 // is the tensor.
-#include "common/image/to_jpeg.hpp"
+#include "common/vision/image/to_jpeg.hpp"
 #include "services/gateway/zmq/frigate.hpp"
 #include "tests/fuzz/check.hpp"
 

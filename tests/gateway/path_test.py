@@ -7,7 +7,7 @@ from installation import ROOT, Installation, eventually, jpeg
 from sources import start_webcam
 
 TYPES = {int(number): name for number, name in re.findall(
-    r"\| (\d+) \| ([A-Z]\w+) \|", (ROOT / "common/protocol/FORMAT.md").read_text())}
+    r"\| (\d+) \| ([A-Z]\w+) \|", (ROOT / "common/cluster/protocol/FORMAT.md").read_text())}
 ANSWER = "hyps/c/+/answer"
 # These accompany every job, or have nothing to do with one.
 OTHERS = {"Chunk", "Forget", "Heartbeat", "Query", "Reply", "CameraReport", "Condition", "Pace",

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "common/base/file.hpp"
-#include "common/certs/certs.hpp"
+#include "common/cluster/security/certs.hpp"
 
 namespace hyps::test {
 

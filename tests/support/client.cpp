@@ -3,7 +3,7 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::test {
 namespace {

@@ -11,9 +11,9 @@
 #include <set>
 
 #include "common/base/bounded_queue.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::test {
 

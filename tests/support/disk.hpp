@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::test {
 

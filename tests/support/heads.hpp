@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 
 namespace hyps::test {
 

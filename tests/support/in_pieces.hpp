@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "common/partition/banding.hpp"
-#include "common/partition/levels.hpp"
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/partition/levels.hpp"
 #include "tests/support/random_plans.hpp"
 
 namespace hyps::test {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "common/transport/bus.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/cluster/transport/pulse.hpp"
 
 namespace hyps::bus {
 

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/engine/engine.hpp"
-#include "common/partition/bands.hpp"
-#include "common/partition/layers.hpp"
-#include "common/partition/overlaps.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/layers.hpp"
+#include "common/plan/partition/overlaps.hpp"
+#include "common/plan/partition/partition.hpp"
 
 namespace hyps::test {
 

@@ -8,8 +8,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/runtime/process.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "services/cli/models/pictures.hpp"
 
 namespace hyps::cli {

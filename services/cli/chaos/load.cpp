@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/voting/audit.hpp"
+#include "common/cluster/voting/audit.hpp"
 
 namespace hyps::cli {
 

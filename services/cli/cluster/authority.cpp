@@ -6,8 +6,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
-#include "common/certs/policy.hpp"
-#include "common/messaging/access.hpp"
+#include "common/cluster/messaging/access.hpp"
+#include "common/cluster/security/policy.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/output/output_files.hpp"
 

@@ -1,11 +1,11 @@
-// The cluster's authority (common/certs) with the access list that goes with it.
+// The cluster's authority (common/cluster/security) with the access list that goes with it.
 #pragma once
 
 #include <filesystem>
 #include <string>
 #include <vector>
 
-#include "common/certs/certs.hpp"
+#include "common/cluster/security/certs.hpp"
 
 namespace hyps::cli {
 

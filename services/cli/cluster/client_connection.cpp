@@ -10,11 +10,11 @@
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
-#include "common/certs/certs.hpp"
-#include "common/messaging/sealed.hpp"
-#include "common/transport/leader_tracker.hpp"
-#include "common/transport/probe.hpp"
-#include "common/transport/tls_diagnosis.hpp"
+#include "common/cluster/messaging/sealed.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "common/cluster/transport/leader_tracker.hpp"
+#include "common/cluster/transport/probe.hpp"
+#include "common/cluster/transport/tls_diagnosis.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/local/cluster_note.hpp"
 

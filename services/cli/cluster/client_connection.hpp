@@ -1,7 +1,7 @@
 // Connects the command line to its cluster, with the user's credentials.
 #pragma once
 
-#include "common/client/client.hpp"
+#include "common/cluster/client/client.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/local/broker_address.hpp"
 

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "common/base/units.hpp"
-#include "common/planning/copies.hpp"
-#include "common/planning/refine.hpp"
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/refine.hpp"
 #include "services/cli/cluster/trial.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "common/partition/replication.hpp"
+#include "common/plan/partition/replication.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/deployment.hpp"
 #include "services/cli/models/model_files.hpp"

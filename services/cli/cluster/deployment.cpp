@@ -6,9 +6,9 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/protocol/client.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/protocol/client.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/manager/given_inputs.hpp"

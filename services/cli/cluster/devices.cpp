@@ -4,8 +4,8 @@
 #include <map>
 
 #include "common/base/file.hpp"
-#include "common/profile/node_times.hpp"
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/plan/profile/node_times.hpp"
 
 namespace hyps::cli {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 
 namespace hyps::cli {

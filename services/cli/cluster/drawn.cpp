@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/drawing/drawing.hpp"
-#include "common/image/image.hpp"
-#include "common/image/payload.hpp"
+#include "common/vision/drawing/drawing.hpp"
+#include "common/vision/image/image.hpp"
+#include "common/vision/image/payload.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/output/findings.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
-#include "common/drawing/drawing.hpp"
+#include "common/vision/drawing/drawing.hpp"
 
 namespace hyps::cli {
 

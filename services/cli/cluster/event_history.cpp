@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "common/base/printable.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/gateway/records.hpp"

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "common/base/printable.hpp"
-#include "common/protocol/capabilities.hpp"
+#include "common/cluster/protocol/capabilities.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/trial.hpp"
 #include "services/cli/models/local_run.hpp"

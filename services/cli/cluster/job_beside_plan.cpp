@@ -3,10 +3,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/file.hpp"
-#include "common/partition/plan.hpp"
-#include "common/partition/regions.hpp"
-#include "common/profile/node_times.hpp"
-#include "common/render/chart.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/plan/partition/regions.hpp"
+#include "common/plan/profile/node_times.hpp"
+#include "common/plan/render/chart.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/models/model_files.hpp"

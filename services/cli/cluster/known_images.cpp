@@ -6,9 +6,9 @@
 #include <map>
 
 #include "common/base/file.hpp"
-#include "common/partition/levels.hpp"
-#include "common/partition/partition.hpp"
-#include "common/voting/known.hpp"
+#include "common/cluster/voting/known.hpp"
+#include "common/plan/partition/levels.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "services/cli/models/local_run.hpp"
 
 namespace hyps::cli {
@@ -55,7 +55,7 @@ Status add_within_layers(const Model& model, const std::vector<cnn::Tensor>& inp
   return {};
 }
 
-// Every feature map at which any plan may cut, and the answer (common/voting/known.hpp).
+// Every feature map at which any plan may cut, and the answer (common/cluster/voting/known.hpp).
 Result<std::string> known_maps(const Model& model, const std::string& image,
                                engine::Engine& engine) {
   HYPS_TRY(const auto made, load_inputs(image, model));

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "common/answer/families.hpp"
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/vision/answer/families.hpp"
 
 namespace hyps::cli {
 

@@ -8,10 +8,10 @@
 #include <set>
 
 #include "common/base/file.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/cnn/limits.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/partition/plan.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/cnn/limits.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/table.hpp"
 

@@ -1,7 +1,7 @@
 // hyps infer --events: tracks the objects in the results of videos.
 #pragma once
 
-#include "common/tracking/scene.hpp"
+#include "common/vision/tracking/scene.hpp"
 #include "services/cli/cli.hpp"
 
 namespace hyps::cli {

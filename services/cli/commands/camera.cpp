@@ -9,9 +9,9 @@
 #include <limits>
 
 #include "common/base/printable.hpp"
-#include "common/runtime/process.hpp"
-#include "common/tracking/scene.hpp"
-#include "common/video/address.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/tracking/scene.hpp"
+#include "common/vision/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/commands/region_options.hpp"
 #include "services/cli/output/table.hpp"

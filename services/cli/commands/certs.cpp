@@ -9,8 +9,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
-#include "common/certs/policy.hpp"
-#include "common/messaging/access.hpp"
+#include "common/cluster/messaging/access.hpp"
+#include "common/cluster/security/policy.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/install/control_node.hpp"

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "common/base/random.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/cli/chaos/control_nodes.hpp"
 #include "services/cli/chaos/experiment.hpp"
 #include "services/cli/cli.hpp"

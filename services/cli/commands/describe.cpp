@@ -4,9 +4,9 @@
 #include <memory>
 
 #include "common/base/file.hpp"
-#include "common/partition/plan.hpp"
-#include "common/render/plan_views.hpp"
-#include "common/service/options.hpp"
+#include "common/cluster/service/options.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/plan/render/plan_views.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/job_beside_plan.hpp"

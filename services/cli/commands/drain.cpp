@@ -5,7 +5,7 @@
 #include <memory>
 #include <thread>
 
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/progress.hpp"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/printable.hpp"
-#include "common/image/image.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/drawn.hpp"

@@ -6,12 +6,12 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
-#include "common/answer/families.hpp"
-#include "common/answer/layout_keys.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
-#include "common/onnx/metadata.hpp"
+#include "common/model/onnx/metadata.hpp"
+#include "common/vision/answer/families.hpp"
+#include "common/vision/answer/layout_keys.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/commands/try_photo.hpp"
 #include "services/cli/models/model_files.hpp"

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "common/base/units.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/output/progress.hpp"
 

@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "common/base/file.hpp"
-#include "common/bundle/write.hpp"
-#include "common/render/plan_views.hpp"
+#include "common/plan/bundle/write.hpp"
+#include "common/plan/render/plan_views.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/output/output_files.hpp"

@@ -1,8 +1,8 @@
 // The options --zone and --line, for cameras and for video files.
 #pragma once
 
-#include "common/arguments/arguments.hpp"
-#include "common/tracking/regions.hpp"
+#include "common/base/arguments/arguments.hpp"
+#include "common/vision/tracking/regions.hpp"
 
 namespace hyps::cli {
 

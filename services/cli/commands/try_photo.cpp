@@ -5,11 +5,11 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "common/answer/rating.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
-#include "common/image/payload.hpp"
+#include "common/vision/answer/rating.hpp"
+#include "common/vision/image/payload.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/models/settings_search.hpp"
 #include "services/cli/output/findings.hpp"

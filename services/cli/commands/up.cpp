@@ -10,8 +10,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
-#include "common/runtime/process.hpp"
-#include "common/transport/probe.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/transport/probe.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/install/control_node.hpp"

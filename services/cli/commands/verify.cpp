@@ -7,9 +7,9 @@
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"

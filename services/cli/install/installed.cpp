@@ -13,8 +13,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/local/command.hpp"

@@ -34,9 +34,9 @@ std::optional<int> page_port(const std::string& text);
 // Where people's programs connect once the broker asks for certificates; services stay where they
 // are.
 inline constexpr int kPeoplePort = 8883;
-// The mosquitto.conf `text`, asking for certificates of the authority in `folder` (common/certs), a
-// client's name being that of its certificate; and for a password on the page, which is served at
-// `page_address` only. What else it says stays. Errors: invalid.
+// The mosquitto.conf `text`, asking for certificates of the authority in `folder`
+// (common/cluster/security), a client's name being that of its certificate; and for a password on
+// the page, which is served at `page_address` only. What else it says stays. Errors: invalid.
 Result<std::string> secured(const std::string& text, const std::string& folder,
                             const std::string& page_address);
 // Only the part that secured() generates: authentication and listeners.

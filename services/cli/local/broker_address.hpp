@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/transport/announcement.hpp"
 
 namespace hyps::cli {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 
-#include "common/service/options.hpp"
+#include "common/cluster/service/options.hpp"
 
 namespace hyps::cli {
 

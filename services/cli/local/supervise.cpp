@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <thread>
 
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::cli {
 

@@ -7,7 +7,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/port.hpp"
-#include "common/transport/probe.hpp"
+#include "common/cluster/transport/probe.hpp"
 #include "services/cli/local/taken_port.hpp"
 
 namespace hyps::cli {

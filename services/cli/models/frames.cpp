@@ -5,8 +5,8 @@
 #include <set>
 
 #include "common/base/text.hpp"
-#include "common/image/image.hpp"
-#include "common/video/diagnosis.hpp"
+#include "common/vision/image/image.hpp"
+#include "common/vision/video/diagnosis.hpp"
 #include "services/cli/models/pictures.hpp"
 
 namespace hyps::cli {

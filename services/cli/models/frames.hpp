@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/video/decoder.hpp"
+#include "common/vision/video/decoder.hpp"
 
 namespace hyps::cli {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/engine/engine.hpp"
-#include "common/exposure/guess.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/plan/exposure/guess.hpp"
 
 namespace hyps::cli {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/cli/models/model_files.hpp"
 
 namespace hyps::cli {

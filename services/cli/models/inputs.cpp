@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 
 namespace hyps::cli {
 

@@ -7,11 +7,11 @@
 #include <map>
 
 #include "common/base/file.hpp"
-#include "common/image/kept_images.hpp"
-#include "common/partition/bands.hpp"
-#include "common/partition/partition.hpp"
-#include "common/partition/regions.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/partition.hpp"
+#include "common/plan/partition/regions.hpp"
+#include "common/vision/image/kept_images.hpp"
 #include "services/worker/runner.hpp"
 
 namespace hyps::cli {

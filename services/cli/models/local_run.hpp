@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/engine/engine.hpp"
-#include "common/partition/plan.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/plan/partition/plan.hpp"
 
 namespace hyps::cli {
 

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "common/answer/resolve.hpp"
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 #include "common/base/result.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/partition.hpp"
-#include "common/planning/planning.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/partition.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/vision/answer/resolve.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::cli {
 

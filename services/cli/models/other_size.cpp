@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "common/answer/labels.hpp"
-#include "common/cnn/input_size.hpp"
+#include "common/model/cnn/input_size.hpp"
+#include "common/vision/answer/labels.hpp"
 
 namespace hyps::cli {
 namespace {

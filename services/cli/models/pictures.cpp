@@ -12,8 +12,8 @@
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
-#include "common/image/image.hpp"
-#include "common/image/payload.hpp"
+#include "common/vision/image/image.hpp"
+#include "common/vision/image/payload.hpp"
 
 namespace hyps::cli {
 

@@ -1,8 +1,8 @@
 #include "services/cli/models/pipeline_options.hpp"
 
 #include "common/base/file.hpp"
-#include "common/partition/regions.hpp"
-#include "common/protocol/model_options.hpp"
+#include "common/cluster/protocol/model_options.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 
 namespace hyps::cli {

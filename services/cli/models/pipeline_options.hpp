@@ -1,7 +1,7 @@
 // The options --windows, --then and --max-crops, and running such a model in this process.
 #pragma once
 
-#include "common/bundle/pipeline.hpp"
+#include "common/plan/bundle/pipeline.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
 

@@ -1,9 +1,9 @@
 #include "services/cli/models/sent_shape.hpp"
 
-#include "common/cnn/npy.hpp"
-#include "common/image/image.hpp"
-#include "common/npz/npz.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 
 namespace hyps::cli {
 

@@ -7,12 +7,12 @@
 #include <cmath>
 #include <set>
 
-#include "common/answer/labels.hpp"
-#include "common/answer/proposals.hpp"
-#include "common/answer/rating.hpp"
 #include "common/base/text.hpp"
-#include "common/cnn/measured.hpp"
-#include "common/image/shrink.hpp"
+#include "common/model/cnn/measured.hpp"
+#include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/proposals.hpp"
+#include "common/vision/answer/rating.hpp"
+#include "common/vision/image/shrink.hpp"
 
 namespace hyps::cli {
 namespace {

@@ -1,10 +1,10 @@
-// Searches for a detector's settings by running it on a photo (common/answer/README.md).
+// Searches for a detector's settings by running it on a photo (common/vision/answer/README.md).
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "common/engine/engine.hpp"
+#include "common/model/engine/engine.hpp"
 #include "services/cli/models/model_files.hpp"
 
 namespace hyps::cli {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/cnn/ops/support/elements.hpp"
+#include "common/model/cnn/ops/support/elements.hpp"
 
 namespace hyps::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "common/base/units.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/runtime/memory_limit.hpp"
+#include "common/cluster/runtime/memory_limit.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/pictures.hpp"
 

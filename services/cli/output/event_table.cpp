@@ -2,7 +2,7 @@
 
 #include <fmt/chrono.h>
 
-#include "common/tracking/readings.hpp"
+#include "common/vision/tracking/readings.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {

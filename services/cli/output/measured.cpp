@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::cli {
 

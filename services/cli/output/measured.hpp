@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::cli {
 

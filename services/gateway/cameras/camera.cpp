@@ -7,9 +7,9 @@
 #include "common/base/ids.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
-#include "common/home_assistant/messages.hpp"
-#include "common/tracking/scene.hpp"
-#include "common/video/address.hpp"
+#include "common/vision/home_assistant/messages.hpp"
+#include "common/vision/tracking/scene.hpp"
+#include "common/vision/video/address.hpp"
 
 namespace hyps::gateway {
 namespace {

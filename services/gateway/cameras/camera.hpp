@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/tracking/regions.hpp"
+#include "common/vision/tracking/regions.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/time.hpp"
-#include "common/video/frame_parser.hpp"
+#include "common/vision/video/frame_parser.hpp"
 
 namespace hyps::gateway {
 

@@ -7,7 +7,7 @@
 
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/protocol/client.hpp"
+#include "common/cluster/protocol/client.hpp"
 
 namespace hyps::gateway {
 

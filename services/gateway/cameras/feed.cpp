@@ -6,9 +6,9 @@
 #include <cstdlib>
 
 #include "common/base/random.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/video/diagnosis.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/video/diagnosis.hpp"
 
 namespace hyps::gateway {
 namespace {

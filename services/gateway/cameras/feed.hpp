@@ -6,8 +6,8 @@
 #include <mutex>
 #include <thread>
 
-#include "common/client/client.hpp"
-#include "common/video/decoder.hpp"
+#include "common/cluster/client/client.hpp"
+#include "common/vision/video/decoder.hpp"
 #include "services/gateway/cameras/memory_budget.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/cameras/recorder.hpp"

@@ -6,9 +6,9 @@
 
 #include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/runtime/memory_limit.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/runtime/memory_limit.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {

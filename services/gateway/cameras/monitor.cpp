@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-#include "common/video/address.hpp"
+#include "common/vision/video/address.hpp"
 #include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {

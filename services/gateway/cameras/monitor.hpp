@@ -7,10 +7,10 @@
 #include <variant>
 
 #include "common/base/rate_meter.hpp"
-#include "common/home_assistant/sensors.hpp"
-#include "common/protocol/client.hpp"
-#include "common/tracking/scene.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/protocol/client.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/vision/home_assistant/sensors.hpp"
+#include "common/vision/tracking/scene.hpp"
 #include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
 #include "services/gateway/cameras/sampler.hpp"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "common/image/yuv_image.hpp"
+#include "common/vision/image/yuv_image.hpp"
 #include "services/gateway/cameras/camera.hpp"
 
 namespace hyps::gateway {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/image/shrink.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/image/shrink.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::gateway {

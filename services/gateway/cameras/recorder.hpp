@@ -5,7 +5,7 @@
 #include <condition_variable>
 #include <thread>
 
-#include "common/client/client.hpp"
+#include "common/cluster/client/client.hpp"
 #include "services/gateway/cameras/event_queue.hpp"
 
 namespace hyps::gateway {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/regions/hints.hpp"
+#include "common/vision/regions/hints.hpp"
 
 namespace hyps::gateway {
 namespace {

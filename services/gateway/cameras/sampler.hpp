@@ -6,8 +6,8 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/tracking/scene.hpp"
-#include "common/video/frame_parser.hpp"
+#include "common/vision/tracking/scene.hpp"
+#include "common/vision/video/frame_parser.hpp"
 #include "services/gateway/cameras/motion.hpp"
 
 namespace hyps::gateway {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/home_assistant/messages.hpp"
+#include "common/vision/home_assistant/messages.hpp"
 
 namespace hyps::gateway {
 

@@ -8,9 +8,9 @@
 #include <fstream>
 
 #include "common/base/units.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {

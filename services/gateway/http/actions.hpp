@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 #include "services/gateway/http/command.hpp"
 #include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/json.hpp"

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "common/base/text.hpp"
-#include "common/http/websocket.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/http/websocket.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/gateway/http/dashboard.hpp"
 #include "services/gateway/http/origin.hpp"
 

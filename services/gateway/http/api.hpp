@@ -1,8 +1,8 @@
 // The HTTP API. api.cpp admits requests, and routes.cpp serves them. Thread-safe.
 #pragma once
 
-#include "common/http/form.hpp"
-#include "common/http/server.hpp"
+#include "common/cluster/http/form.hpp"
+#include "common/cluster/http/server.hpp"
 #include "services/gateway/api_health.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/http/actions.hpp"

@@ -16,7 +16,7 @@
 
 #include "common/base/priority.hpp"
 #include "common/base/text.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::gateway {
 namespace {

@@ -1,7 +1,7 @@
 // Serves the files of the dashboard (page/).
 #pragma once
 
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 
 namespace hyps::gateway {
 

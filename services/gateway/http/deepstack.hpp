@@ -1,7 +1,7 @@
 // The messages of the DeepStack and CodeProject.AI API. Pure functions.
 #pragma once
 
-#include "common/http/form.hpp"
+#include "common/cluster/http/form.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {

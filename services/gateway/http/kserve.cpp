@@ -7,9 +7,9 @@
 #include <cmath>
 #include <cstring>
 
-#include "common/answer/task.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
+#include "common/vision/answer/task.hpp"
 
 namespace hyps::gateway {
 namespace {

@@ -1,7 +1,7 @@
 // The messages of the KServe v2 REST protocol, with Triton's binary tensors. Pure functions.
 #pragma once
 
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 #include "services/gateway/json.hpp"
 #include "services/gateway/model.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/base/result.hpp"
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 
 namespace hyps::gateway {
 

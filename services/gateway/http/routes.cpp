@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "common/base/text.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 #include "services/gateway/default_detector.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/http/deepstack.hpp"

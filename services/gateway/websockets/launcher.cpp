@@ -17,7 +17,7 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/runtime/config.hpp"
+#include "common/cluster/runtime/config.hpp"
 #include "services/gateway/websockets/proxy.hpp"
 #include "services/gateway/websockets/settings.hpp"
 

@@ -7,9 +7,9 @@
 #include <atomic>
 #include <cctype>
 
-#include "common/http/socket.hpp"
-#include "common/http/websocket.hpp"
-#include "common/transport/announcement.hpp"
+#include "common/cluster/http/socket.hpp"
+#include "common/cluster/http/websocket.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/http/dashboard.hpp"
 #include "services/gateway/http/origin.hpp"

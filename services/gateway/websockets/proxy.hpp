@@ -1,7 +1,7 @@
 // Serves one WebSocket listener of the broker, and keeps other sites' pages out.
 #pragma once
 
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 
 namespace hyps::gateway {
 

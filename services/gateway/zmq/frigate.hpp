@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "common/image/image.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway::frigate {

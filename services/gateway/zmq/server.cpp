@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "common/base/text.hpp"
-#include "common/image/to_jpeg.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/image/to_jpeg.hpp"
 #include "services/gateway/default_detector.hpp"
 #include "services/gateway/jobs.hpp"
 #include "services/gateway/zmq/frigate.hpp"

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "common/protocol/client.hpp"
+#include "common/cluster/protocol/client.hpp"
 #include "services/hub/api/client_records.hpp"
 #include "services/hub/api/event_index.hpp"
 #include "services/hub/api/queries.hpp"

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "common/protocol/client.hpp"
+#include "common/cluster/protocol/client.hpp"
 #include "services/hub/state/io.hpp"
 
 namespace hyps::hub {

@@ -1,7 +1,7 @@
 // Lets a subscriber fetch the results that it missed (docs/API.md, "Missed results").
 #pragma once
 
-#include "common/messaging/inbox.hpp"
+#include "common/cluster/messaging/inbox.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/state/state.hpp"
 

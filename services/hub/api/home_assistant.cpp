@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "common/answer/labels.hpp"
 #include "common/base/json.hpp"
-#include "common/protocol/file_parts.hpp"
+#include "common/cluster/protocol/file_parts.hpp"
+#include "common/vision/answer/labels.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/storage/job_store.hpp"

@@ -5,7 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
-#include "common/home_assistant/retained_devices.hpp"
+#include "common/vision/home_assistant/retained_devices.hpp"
 #include "services/hub/api/client_records.hpp"
 #include "services/hub/state/state.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <prometheus/text_serializer.h>
 
-#include "common/protocol/board.hpp"
+#include "common/cluster/protocol/board.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/successors.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "common/http/server.hpp"
-#include "common/messaging/host.hpp"
+#include "common/cluster/http/server.hpp"
+#include "common/cluster/messaging/host.hpp"
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "services/hub/api/advice.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/workers/telemetry.hpp"
 

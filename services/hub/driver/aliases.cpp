@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/security/pseudonym.hpp"
 
 namespace hyps::hub {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/messages.hpp"
 
 namespace hyps::hub {
 

@@ -2,7 +2,7 @@
 
 #include <cassert>
 
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
 #include "services/hub/api/model_answers.hpp"
 #include "services/hub/api/profiles.hpp"
 #include "services/hub/api/queries.hpp"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/bounded_queue.hpp"
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 namespace hyps::hub {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/base/time.hpp"
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 
 namespace hyps::hub {
 

@@ -5,7 +5,7 @@
 #include <atomic>
 #include <memory>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/control/node.hpp"
 #include "services/hub/config.hpp"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <map>
 
-#include "common/messaging/parcel.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/jobs/results.hpp"
 

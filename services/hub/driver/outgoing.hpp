@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/hub/events.hpp"
 
 namespace hyps::hub {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::hub {
 

@@ -7,8 +7,8 @@
 #include <map>
 #include <memory>
 
-#include "common/messaging/stream.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/hub/events.hpp"
 
 namespace hyps::hub {

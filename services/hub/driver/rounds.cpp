@@ -3,10 +3,10 @@
 #include <optional>
 #include <utility>
 
-#include "common/image/shrink.hpp"
-#include "common/messaging/parcel.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/protocol/compat.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/vision/image/shrink.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -13,11 +13,11 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/compressor.hpp"
-#include "common/messaging/inbox.hpp"
-#include "common/messaging/parcel.hpp"
-#include "common/store/store.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/compressor.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/store/store.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/hub/driver/aliases.hpp"
 #include "services/hub/driver/core.hpp"
 #include "services/hub/driver/lag_probe.hpp"

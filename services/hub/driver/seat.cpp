@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "common/base/random.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 namespace hyps::hub {
 

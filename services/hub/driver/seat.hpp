@@ -10,7 +10,7 @@
 #include <string>
 
 #include "common/base/time.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::hub {
 

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "common/base/random.hpp"
-#include "common/runtime/log.hpp"
-#include "common/runtime/process.hpp"
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/security/pseudonym.hpp"
 #include "services/control/joining.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"

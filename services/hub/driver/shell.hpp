@@ -8,11 +8,11 @@
 #include <string>
 #include <thread>
 
-#include "common/messaging/compressor.hpp"
-#include "common/messaging/host.hpp"
-#include "common/store/store.hpp"
-#include "common/transport/bus.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/messaging/compressor.hpp"
+#include "common/cluster/messaging/host.hpp"
+#include "common/cluster/store/store.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/cluster/transport/pulse.hpp"
 #include "services/control/election.hpp"
 #include "services/hub/driver/endpoint.hpp"
 #include "services/hub/driver/rounds.hpp"

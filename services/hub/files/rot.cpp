@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "common/protocol/linked_files.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 
 namespace hyps::hub {

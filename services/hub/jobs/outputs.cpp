@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/cnn/limits.hpp"
-#include "common/partition/bands.hpp"
+#include "common/model/cnn/limits.hpp"
+#include "common/plan/partition/bands.hpp"
 
 namespace hyps::hub {
 

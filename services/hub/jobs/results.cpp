@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/messaging/access.hpp"
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/access.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/partition/regions.hpp"
-#include "common/protocol/linked_files.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/messaging/topics.hpp"
-#include "common/protocol/linked_files.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"

@@ -2,7 +2,7 @@
 // (README.md, "Assignments").
 #pragma once
 
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/cnn/sharing.hpp"
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/model/cnn/sharing.hpp"
 #include "services/hub/scheduler/assignment.hpp"
 #include "services/hub/scheduler/ranking.hpp"
 

@@ -10,8 +10,8 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/messaging/stream.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/protocol/worker.hpp"
 
 namespace hyps::hub {
 

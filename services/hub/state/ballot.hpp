@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/partition/replication.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/protocol/worker.hpp"
+#include "common/plan/partition/replication.hpp"
 #include "services/hub/state/attempt.hpp"
 
 namespace hyps::hub {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "services/hub/state/ballot.hpp"
 #include "services/hub/state/table.hpp"
 

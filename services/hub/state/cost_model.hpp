@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 
 namespace hyps::hub {
 

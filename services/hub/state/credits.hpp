@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/base/time.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::hub {
 

@@ -8,7 +8,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/digest.hpp"
 #include "common/base/time.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 #include "services/hub/state/table.hpp"
 
 namespace hyps::hub {

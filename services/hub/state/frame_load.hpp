@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/base/rate_meter.hpp"
-#include "common/protocol/client.hpp"
+#include "common/cluster/protocol/client.hpp"
 
 namespace hyps::hub {
 

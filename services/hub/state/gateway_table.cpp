@@ -12,8 +12,8 @@
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::hub {
 namespace {

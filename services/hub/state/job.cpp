@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "services/hub/state/invariant.hpp"
 
 namespace hyps::hub {

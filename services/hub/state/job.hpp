@@ -14,7 +14,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/protocol/worker.hpp"
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/spot_check.hpp"
 #include "services/hub/state/task.hpp"

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "common/protocol/manager.hpp"
+#include "common/cluster/protocol/manager.hpp"
 #include "services/hub/state/demand.hpp"
 #include "services/hub/state/job.hpp"
 #include "services/hub/state/table.hpp"

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "common/base/rate_meter.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/client.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/client.hpp"
 
 namespace hyps::hub {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/partition/overlaps.hpp"
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/overlaps.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 

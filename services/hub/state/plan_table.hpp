@@ -8,8 +8,8 @@
 #include <tuple>
 #include <vector>
 
-#include "common/partition/plan.hpp"
-#include "common/protocol/manager.hpp"
+#include "common/cluster/protocol/manager.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/hub/state/cost_model.hpp"
 #include "services/hub/state/table.hpp"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/base/ids.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::hub {
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
 #include "services/hub/state/table.hpp"
 
 namespace hyps::hub {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <set>
 
-#include "common/messaging/stream.hpp"
+#include "common/cluster/messaging/stream.hpp"
 #include "services/hub/state/spot_check.hpp"
 #include "services/hub/state/table.hpp"
 

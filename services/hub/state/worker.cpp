@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 

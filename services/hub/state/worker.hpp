@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/stream_rate.hpp"
-#include "common/planning/estimator.hpp"
-#include "common/protocol/capabilities.hpp"
-#include "common/protocol/worker.hpp"
+#include "common/cluster/messaging/stream_rate.hpp"
+#include "common/cluster/protocol/capabilities.hpp"
+#include "common/cluster/protocol/worker.hpp"
+#include "common/plan/planning/estimator.hpp"
 #include "services/hub/state/credits.hpp"
 #include "services/hub/state/detector.hpp"
 #include "services/hub/state/plan_table.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
 
 namespace hyps::hub {
 

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "common/messaging/stream.hpp"
-#include "common/protocol/messages.hpp"
-#include "common/voting/reputation.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/voting/reputation.hpp"
 #include "services/hub/state/worker.hpp"
 
 namespace hyps::hub {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/messaging/parcel.hpp"
-#include "common/partition/bands.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/plan/partition/bands.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"

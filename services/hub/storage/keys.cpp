@@ -4,7 +4,7 @@
 
 #include <charconv>
 
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 
 namespace hyps::hub {
 

@@ -7,7 +7,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "services/control/records.hpp"
 
 namespace hyps::hub {

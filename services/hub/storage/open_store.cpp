@@ -7,8 +7,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/time.hpp"
-#include "common/runtime/log.hpp"
-#include "common/store/buffered_store.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/store/buffered_store.hpp"
 
 namespace hyps::hub {
 

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <memory>
 
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "services/hub/config.hpp"
 
 namespace hyps::hub {

@@ -7,9 +7,9 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/protocol/compat.hpp"
-#include "common/protocol/model_options_json.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/cluster/protocol/model_options_json.hpp"
 #include "services/hub/storage/json_text.hpp"
 
 // What is kept as JSON, by name: a field that is not there has its default, and one that is not

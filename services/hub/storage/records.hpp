@@ -5,9 +5,9 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
-#include "common/protocol/manager.hpp"
-#include "common/protocol/worker.hpp"
-#include "common/voting/reputation.hpp"
+#include "common/cluster/protocol/manager.hpp"
+#include "common/cluster/protocol/worker.hpp"
+#include "common/cluster/voting/reputation.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/model_catalog.hpp"
 

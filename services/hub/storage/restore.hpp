@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/store/store.hpp"
-#include "common/voting/reputation.hpp"
+#include "common/cluster/store/store.hpp"
+#include "common/cluster/voting/reputation.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/invariant.hpp"
 #include "services/hub/state/model_catalog.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/voting/compare.hpp"
+#include "common/cluster/voting/compare.hpp"
 
 namespace hyps::hub {
 

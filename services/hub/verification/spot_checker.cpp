@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "common/partition/levels.hpp"
-#include "common/partition/piece.hpp"
-#include "common/protocol/isa.hpp"
-#include "common/voting/audit.hpp"
-#include "common/voting/known.hpp"
+#include "common/cluster/protocol/isa.hpp"
+#include "common/cluster/voting/audit.hpp"
+#include "common/cluster/voting/known.hpp"
+#include "common/plan/partition/levels.hpp"
+#include "common/plan/partition/piece.hpp"
 #include "services/hub/files/file_ranges.hpp"
 
 namespace hyps::hub {
@@ -17,7 +17,8 @@ using voting::Likeness;
 
 struct SpotChecker::Audit {
   JobId job;
-  protocol::FileRef file;  // The reference tensors, in the format of common/voting/known.hpp.
+  protocol::FileRef
+      file;  // The reference tensors, in the format of common/cluster/voting/known.hpp.
   std::map<std::string, voting::KnownTensor> known = {};
   std::vector<std::string> unchecked = {};
   std::map<std::string, Likeness> tensors = {};

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/voting/compare.hpp"
+#include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"

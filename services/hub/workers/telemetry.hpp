@@ -1,4 +1,4 @@
-// Collects the workers' telemetry for the estimator (common/planning) and for the managers.
+// Collects the workers' telemetry for the estimator (common/plan/planning) and for the managers.
 #pragma once
 
 #include "services/hub/state/io.hpp"

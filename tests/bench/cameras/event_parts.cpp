@@ -1,8 +1,8 @@
 // Measures tracks and camera events.
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
-#include "common/tracking/scene.hpp"
-#include "common/video/decoder.hpp"
+#include "common/vision/tracking/scene.hpp"
+#include "common/vision/video/decoder.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/cameras/sampler.hpp"
 #include "tests/bench/cameras/mot.hpp"

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <deque>
 
-#include "common/video/decoder.hpp"
+#include "common/vision/video/decoder.hpp"
 #include "services/gateway/cameras/sampler.hpp"
 #include "tests/bench/support/report.hpp"
 

@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-#include "common/tracking/assignment.hpp"
+#include "common/vision/tracking/assignment.hpp"
 
 namespace hyps::bench::mot {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "common/tracking/tracker.hpp"
+#include "common/vision/tracking/tracker.hpp"
 
 namespace hyps::bench::mot {
 

@@ -1,9 +1,9 @@
 #include "tests/bench/cameras/roles.hpp"
 
 #include "common/base/file.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/video/decoder.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/video/decoder.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/measure.hpp"

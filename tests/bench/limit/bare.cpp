@@ -7,9 +7,9 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "common/engine/executor/layout.hpp"
-#include "common/engine/fusion.hpp"
-#include "common/engine/onednn/attributes.hpp"
+#include "common/model/engine/executor/layout.hpp"
+#include "common/model/engine/fusion.hpp"
+#include "common/model/engine/onednn/attributes.hpp"
 
 namespace hyps::bench {
 namespace {

@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "common/cnn/graph.hpp"
-#include "common/engine/program.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/engine/program.hpp"
 
 namespace hyps::bench {
 

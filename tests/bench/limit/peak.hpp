@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "common/engine/pool.hpp"
-#include "common/engine/vectors.hpp"
+#include "common/model/engine/pool.hpp"
+#include "common/model/engine/vectors.hpp"
 
 namespace hyps::bench {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/transport/pulse.hpp"
 #include "tests/support/mosquitto.hpp"
 
 namespace hyps::bench {

@@ -1,6 +1,6 @@
-#include "common/messaging/parcel.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/bench/scale/site.hpp"
 #include "tests/unit/hub/fake_worker.hpp"
 

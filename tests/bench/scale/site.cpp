@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
-#include "common/messaging/parcel.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/bench/support/measure.hpp"
 
 namespace hyps::bench {

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/messaging/inbox.hpp"
-#include "common/partition/plan.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/hub/driver/rounds.hpp"
 #include "services/manager/core.hpp"
 #include "services/worker/computer.hpp"

@@ -7,9 +7,9 @@
 #include <stdexcept>
 
 #include "common/base/json.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/protocol/isa.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/isa.hpp"
 
 namespace hyps::bench {
 

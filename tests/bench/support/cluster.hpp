@@ -7,10 +7,10 @@
 
 #include "common/base/bounded_queue.hpp"
 #include "common/base/json.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/transport/bus.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/support/report.hpp"
 #include "tests/support/program.hpp"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/planning/planning.hpp"
-#include "common/planning/refine.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/refine.hpp"
 
 namespace hyps::bench {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "common/base/random.hpp"
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace hyps::bench {

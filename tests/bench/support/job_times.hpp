@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace hyps::bench {

@@ -1,8 +1,8 @@
 // One model in several cuts on emulated devices.
 #pragma once
 
-#include "common/cnn/npy.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/inputs.hpp"
 #include "tests/bench/support/job_times.hpp"

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <optional>
 
-#include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/bench/support/report.hpp"
 
 namespace hyps::bench {

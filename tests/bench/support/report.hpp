@@ -26,7 +26,7 @@
 #include <string>
 #include <utility>
 
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 #include "tests/bench/support/measure.hpp"
 
 namespace hyps::bench {

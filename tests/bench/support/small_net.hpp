@@ -1,7 +1,7 @@
 // A network as small as one for handwritten digits: [1,3,28,28] → 10 scores.
 #pragma once
 
-#include "common/zoo/builder.hpp"
+#include "common/model/zoo/builder.hpp"
 
 namespace hyps::bench {
 

@@ -5,11 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/answer/answer.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/answer/answer.hpp"
 #include "tests/support/in_pieces.hpp"
 
 namespace hyps::answer {

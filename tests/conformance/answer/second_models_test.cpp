@@ -2,10 +2,10 @@
 #include <nlohmann/json.hpp>
 #include <numeric>
 
-#include "common/answer/labels.hpp"
 #include "common/base/json.hpp"
-#include "common/drawing/font.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/answer/labels.hpp"
+#include "common/vision/drawing/font.hpp"
 #include "tests/conformance/answer/trained.hpp"
 
 namespace hyps::answer {

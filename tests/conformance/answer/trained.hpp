@@ -7,11 +7,11 @@
 #include <filesystem>
 #include <memory>
 
-#include "common/answer/answer.hpp"
-#include "common/answer/resolve.hpp"
 #include "common/base/file.hpp"
-#include "common/engine/engine.hpp"
-#include "common/image/region.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/answer/resolve.hpp"
+#include "common/vision/image/region.hpp"
 
 namespace hyps::answer {
 

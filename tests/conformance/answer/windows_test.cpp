@@ -5,9 +5,9 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/regions/boxes.hpp"
-#include "common/regions/regions.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/regions/boxes.hpp"
+#include "common/vision/regions/regions.hpp"
 #include "tests/conformance/answer/trained.hpp"
 
 namespace hyps::answer {

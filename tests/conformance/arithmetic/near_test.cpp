@@ -1,7 +1,8 @@
-// What other processors and libraries make of the same input is near (common/voting/README.md):
-// else honest workers would be accused. Each network runs whole, as one partition would, and every
-// feature map is compared. oneDNN fixes its instruction set once in a process, so each of the
-// others gets a process of its own: this program, told by HYPS_MAPS_TO where to write.
+// What other processors and libraries make of the same input is near
+// (common/cluster/voting/README.md): else honest workers would be accused. Each network runs whole,
+// as one partition would, and every feature map is compared. oneDNN fixes its instruction set once
+// in a process, so each of the others gets a process of its own: this program, told by HYPS_MAPS_TO
+// where to write.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -12,10 +13,10 @@
 #include <iostream>
 
 #include "common/base/random.hpp"
-#include "common/engine/engine.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/voting/compare.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/cluster/voting/compare.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/support/paths/paths.hpp"
 
 namespace hyps::test {

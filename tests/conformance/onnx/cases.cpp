@@ -14,9 +14,9 @@
 #include <fstream>
 
 #include "common/base/file.hpp"
-#include "common/cnn/operator.hpp"
-#include "common/onnx/lower.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/operator.hpp"
+#include "common/model/onnx/lower.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "tests/support/paths/paths.hpp"
 
 namespace hyps::conformance {

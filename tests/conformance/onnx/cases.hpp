@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/result.hpp"
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 
 namespace hyps::conformance {
 

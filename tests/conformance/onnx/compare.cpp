@@ -5,8 +5,8 @@
 
 #include <cmath>
 
-#include "common/cnn/measured.hpp"
-#include "common/cnn/ops/support/elements.hpp"
+#include "common/model/cnn/measured.hpp"
+#include "common/model/cnn/ops/support/elements.hpp"
 
 namespace hyps::conformance {
 

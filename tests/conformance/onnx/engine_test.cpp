@@ -1,4 +1,4 @@
-#include "common/engine/engine.hpp"
+#include "common/model/engine/engine.hpp"
 
 #include <gtest/gtest.h>
 

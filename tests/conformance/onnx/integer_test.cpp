@@ -1,6 +1,6 @@
 // Quantised models on integer kernels.
-#include "common/compression/compress.hpp"
-#include "common/engine/onednn/onednn_engine.hpp"
+#include "common/base/compression/compress.hpp"
+#include "common/model/engine/onednn/onednn_engine.hpp"
 #include "tests/conformance/onnx/text_models.hpp"
 
 namespace hyps::conformance {

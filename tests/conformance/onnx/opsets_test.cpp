@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <onnx/defs/schema.h>
 
-#include "common/cnn/operator.hpp"
+#include "common/model/cnn/operator.hpp"
 
 namespace hyps::conformance {
 namespace {

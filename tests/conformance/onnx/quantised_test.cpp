@@ -1,5 +1,5 @@
 // QDQ, QOperator and dynamically quantised models.
-#include "common/voting/compare.hpp"
+#include "common/cluster/voting/compare.hpp"
 #include "tests/conformance/onnx/text_models.hpp"
 
 namespace hyps::conformance {

@@ -11,8 +11,8 @@
 #include <stdexcept>
 
 #include "common/base/file.hpp"
-#include "common/cnn/measured.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/measured.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "tests/support/in_pieces.hpp"
 
 namespace hyps::conformance {

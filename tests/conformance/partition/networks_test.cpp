@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/support/in_pieces.hpp"
 
 namespace hyps::conformance {

@@ -1,5 +1,5 @@
 // What every bus keeps: one suite for both implementations.
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 #include <gtest/gtest.h>
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::bus::test {
 

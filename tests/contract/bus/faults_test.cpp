@@ -4,7 +4,7 @@
 #include <chrono>
 #include <thread>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "tests/contract/bus/fake_broker.hpp"
 
 namespace hyps::bus {

@@ -1,5 +1,5 @@
 // What every pulse keeps: one suite for both implementations.
-#include "common/transport/pulse.hpp"
+#include "common/cluster/transport/pulse.hpp"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace {
 

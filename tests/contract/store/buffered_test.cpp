@@ -4,7 +4,7 @@
 #include <atomic>
 #include <thread>
 
-#include "common/store/buffered_store.hpp"
+#include "common/cluster/store/buffered_store.hpp"
 
 namespace hyps::store {
 namespace {

@@ -1,5 +1,5 @@
 // A store that is encrypted: what its files tell, who opens it, and how it becomes so.
-#include "common/store/encryption.hpp"
+#include "common/cluster/store/encryption.hpp"
 
 #include <gmock/gmock.h>
 #include <sched.h>
@@ -16,8 +16,8 @@
 #include "common/base/digest.hpp"
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
-#include "common/store/rewriting.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/rewriting.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
 namespace {

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "common/base/file.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
 namespace {

@@ -11,7 +11,7 @@
 #include <fstream>
 
 #include "common/base/file.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
 namespace {

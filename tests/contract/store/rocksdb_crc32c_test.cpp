@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "common/base/random.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 #if defined(__x86_64__)
 

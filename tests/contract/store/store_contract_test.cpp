@@ -10,7 +10,7 @@
 #include "common/base/digest.hpp"
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 
 namespace hyps::store {
 namespace {

@@ -9,9 +9,9 @@
 #include <mutex>
 #include <set>
 
-#include "common/certs/certs.hpp"
-#include "common/messaging/access.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/access.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "tests/support/mosquitto.hpp"
 #include "tests/support/program.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "tests/integration/access/guarded.hpp"
 
 namespace hyps::test {

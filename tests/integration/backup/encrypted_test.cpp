@@ -1,5 +1,5 @@
 // A cluster whose hub is given a key after it has stored pictures, models and answers.
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "tests/support/shapes_cluster.hpp"
 
 namespace hyps::test {

@@ -1,7 +1,7 @@
 // A real hub finds a job in an impossible state, restarts, and completes it.
 #include <gmock/gmock.h>
 
-#include "common/store/store.hpp"
+#include "common/cluster/store/store.hpp"
 #include "tests/support/shapes_cluster.hpp"
 
 namespace hyps::test {

@@ -1,6 +1,6 @@
 // Bytes on topics that are not for them: counted, logged at a bounded rate, dropped.
 #include "common/base/random.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/support/shapes_cluster.hpp"
 
 namespace hyps::test {

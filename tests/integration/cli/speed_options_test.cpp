@@ -3,9 +3,9 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/file.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/image/image.hpp"
 #include "tests/integration/cli/up.hpp"
 
 namespace hyps::test {

@@ -2,8 +2,8 @@
 // without a word about it. Whatever it sees, it finds a dog.
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "tests/support/client.hpp"
 #include "tests/support/cluster.hpp"
 

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "common/base/random.hpp"
-#include "common/cnn/graph.hpp"
+#include "common/model/cnn/graph.hpp"
 
 namespace hyps::test {
 

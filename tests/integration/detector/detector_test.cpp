@@ -4,9 +4,9 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "tests/support/client.hpp"
 #include "tests/support/cluster.hpp"
 #include "tests/support/pictures.hpp"

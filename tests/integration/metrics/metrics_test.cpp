@@ -1,7 +1,7 @@
 // /metrics of a real hub, read by curl and by Debian's Prometheus, which runs every query of the
 // dashboard and evaluates the alerts.
 #include "common/base/json.hpp"
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 #include "tests/support/shapes_cluster.hpp"
 
 namespace hyps::test {

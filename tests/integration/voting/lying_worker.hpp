@@ -10,9 +10,9 @@
 #include <span>
 #include <thread>
 
-#include "common/engine/engine.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/transport/pulse.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/transport/pulse.hpp"
+#include "common/model/engine/engine.hpp"
 #include "services/worker/shell.hpp"
 #include "tests/support/cluster.hpp"
 

@@ -1,9 +1,9 @@
 // Without replicas: jobs whose answer is known find who lies, and what it had moves.
 #include <fstream>
 
-#include "common/image/placement.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/shortcuts.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/vision/image/placement.hpp"
 #include "lying_worker.hpp"
 #include "tests/support/shapes_cluster.hpp"
 

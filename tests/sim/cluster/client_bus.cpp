@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 
 namespace hyps::sim {
 

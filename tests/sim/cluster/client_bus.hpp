@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/transport/bus.hpp"
-#include "common/transport/lanes.hpp"
+#include "common/cluster/transport/bus.hpp"
+#include "common/cluster/transport/lanes.hpp"
 #include "network.hpp"
 
 namespace hyps::sim {

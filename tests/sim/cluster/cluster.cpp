@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
 #include "faults.hpp"
 #include "model.hpp"
 #include "services/hub/storage/keys.hpp"

@@ -4,8 +4,8 @@
 
 #include <variant>
 
-#include "common/compression/compress.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/base/compression/compress.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::sim {
 

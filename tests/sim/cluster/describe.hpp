@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/protocol/messages.hpp"
-#include "common/store/store.hpp"
+#include "common/cluster/protocol/messages.hpp"
+#include "common/cluster/store/store.hpp"
 #include "world.hpp"
 
 namespace hyps::sim {

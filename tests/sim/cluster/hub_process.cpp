@@ -3,7 +3,7 @@
 #include <utility>
 #include <variant>
 
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "describe.hpp"
 #include "model.hpp"
 #include "services/hub/storage/keys.hpp"

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "common/base/json.hpp"
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "model.hpp"
 #include "services/hub/driver/invariants.hpp"
 #include "services/hub/storage/job_json.hpp"

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "scrutineer.hpp"
 #include "services/hub/driver/core.hpp"
 #include "world.hpp"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/worker/events.hpp"
 #include "world.hpp"
 

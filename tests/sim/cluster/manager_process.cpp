@@ -4,9 +4,9 @@
 #include <utility>
 #include <variant>
 
-#include "common/messaging/parcel.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "describe.hpp"
 #include "model.hpp"
 

@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/partition/regions.hpp"
-#include "common/seal/pseudonym.hpp"
+#include "common/cluster/security/pseudonym.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "floats.hpp"
 #include "region_model.hpp"
 

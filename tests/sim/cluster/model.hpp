@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/base/blob.hpp"
-#include "common/partition/plan.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
+#include "common/plan/partition/plan.hpp"
 
 namespace hyps::sim {
 

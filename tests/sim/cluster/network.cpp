@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/messages.hpp"
 
 namespace hyps::sim {
 

@@ -6,7 +6,7 @@
 
 #include "cluster.hpp"
 #include "common/base/json.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "model.hpp"
 
 namespace hyps::sim {

@@ -5,8 +5,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
-#include "common/partition/regions.hpp"
-#include "common/protocol/refs.hpp"
+#include "common/cluster/protocol/refs.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "floats.hpp"
 #include "model.hpp"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/blob.hpp"
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 
 namespace hyps::sim {
 

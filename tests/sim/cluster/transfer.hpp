@@ -9,7 +9,7 @@
 
 #include "common/base/blob.hpp"
 #include "common/base/time.hpp"
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/messages.hpp"
 
 namespace hyps::sim {
 

@@ -7,11 +7,11 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
-#include "common/messaging/stream.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/partition/regions.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/protocol/model_options.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/model_options.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "model.hpp"
 
 namespace hyps::sim {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "describe.hpp"
 
 namespace hyps::sim {

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "common/partition/plan.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "lying.hpp"
 #include "process.hpp"
 #include "services/worker/core.hpp"

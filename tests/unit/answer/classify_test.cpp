@@ -7,11 +7,11 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "common/answer/answer.hpp"
-#include "common/answer/labels.hpp"
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/answer/labels.hpp"
 #include "tests/support/paths/paths.hpp"
 
 namespace hyps::answer {

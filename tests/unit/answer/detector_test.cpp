@@ -1,6 +1,6 @@
 // Each layout, with outputs made for one box: a dog (class 1 of 3) around (40, 24) of a 64 x 64
 // input, 16 wide and 8 high, score 0.72.
-#include "common/answer/detector.hpp"
+#include "common/vision/answer/detector.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,8 +1,8 @@
-#include "common/answer/labels.hpp"
+#include "common/vision/answer/labels.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/answer/answer.hpp"
+#include "common/vision/answer/answer.hpp"
 
 namespace hyps::answer {
 namespace {

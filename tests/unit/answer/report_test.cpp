@@ -4,10 +4,10 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-#include "common/answer/answer.hpp"
 #include "common/base/digest.hpp"
 #include "common/base/json.hpp"
 #include "common/base/random.hpp"
+#include "common/vision/answer/answer.hpp"
 
 namespace hyps::answer {
 namespace {

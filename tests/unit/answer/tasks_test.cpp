@@ -4,9 +4,9 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "common/answer/answer.hpp"
-#include "common/answer/labels.hpp"
 #include "common/base/json.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/answer/labels.hpp"
 
 namespace hyps::answer {
 namespace {

@@ -1,5 +1,5 @@
 // What a command line says arrives at its places, and what is wrong with it ends the program.
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 
 #include <gmock/gmock.h>
 

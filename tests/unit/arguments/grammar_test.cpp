@@ -1,7 +1,7 @@
 // What a command line says of itself: to a shell that completes it, and as a manual page.
 #include <gmock/gmock.h>
 
-#include "common/arguments/arguments.hpp"
+#include "common/base/arguments/arguments.hpp"
 
 namespace hyps {
 namespace {

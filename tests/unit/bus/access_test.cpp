@@ -1,9 +1,9 @@
-#include "common/messaging/access.hpp"
+#include "common/cluster/messaging/access.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/messaging/topics.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::bus {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/transport/broker_choice.hpp"
+#include "common/cluster/transport/broker_choice.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,10 +1,10 @@
 // Topic rules, what is reported how often, and the probe.
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/transport/probe.hpp"
-#include "common/transport/reporter.hpp"
+#include "common/cluster/transport/probe.hpp"
+#include "common/cluster/transport/reporter.hpp"
 #include "tests/support/process.hpp"
 
 namespace hyps::bus {

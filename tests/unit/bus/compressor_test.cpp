@@ -1,12 +1,12 @@
-#include "common/messaging/compressor.hpp"
+#include "common/cluster/messaging/compressor.hpp"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 
 #include "common/base/random.hpp"
-#include "common/messaging/stream.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::bus {
 namespace {

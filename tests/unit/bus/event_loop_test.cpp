@@ -1,4 +1,4 @@
-#include "common/messaging/event_loop.hpp"
+#include "common/cluster/messaging/event_loop.hpp"
 
 #include <gtest/gtest.h>
 

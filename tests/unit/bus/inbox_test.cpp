@@ -1,10 +1,10 @@
 // What arrives, as things with a meaning.
-#include "common/messaging/inbox.hpp"
+#include "common/cluster/messaging/inbox.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/messaging/parcel.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::bus {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/transport/lanes.hpp"
+#include "common/cluster/transport/lanes.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/transport/link_rate.hpp"
+#include "common/cluster/transport/link_rate.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
-#include "common/messaging/parcel.hpp"
+#include "common/cluster/messaging/parcel.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/unit/protocol/samples.hpp"
 
 namespace hyps::bus {

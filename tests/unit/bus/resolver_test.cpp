@@ -1,4 +1,4 @@
-#include "common/transport/resolver.hpp"
+#include "common/cluster/transport/resolver.hpp"
 
 #include <gmock/gmock.h>
 

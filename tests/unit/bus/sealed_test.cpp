@@ -1,4 +1,4 @@
-#include "common/messaging/sealed.hpp"
+#include "common/cluster/messaging/sealed.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "common/transport/sockets.hpp"
+#include "common/cluster/transport/sockets.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

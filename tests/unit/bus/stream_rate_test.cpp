@@ -1,5 +1,5 @@
 // What the feature maps that pass say of a link.
-#include "common/messaging/stream_rate.hpp"
+#include "common/cluster/messaging/stream_rate.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/messaging/stream.hpp"
+#include "common/cluster/messaging/stream.hpp"
 
 #include <gtest/gtest.h>
 

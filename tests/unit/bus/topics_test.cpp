@@ -1,8 +1,8 @@
-#include "common/messaging/topics.hpp"
+#include "common/cluster/messaging/topics.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/transport/bus.hpp"
+#include "common/cluster/transport/bus.hpp"
 
 namespace hyps::bus {
 namespace {

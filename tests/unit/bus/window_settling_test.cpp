@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "common/transport/window.hpp"
+#include "common/cluster/transport/window.hpp"
 
 namespace hyps::bus {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/transport/window.hpp"
+#include "common/cluster/transport/window.hpp"
 
 #include <gtest/gtest.h>
 

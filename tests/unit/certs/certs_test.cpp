@@ -1,4 +1,4 @@
-#include "common/certs/certs.hpp"
+#include "common/cluster/security/certs.hpp"
 
 #include <gmock/gmock.h>
 #include <sys/stat.h>

@@ -1,9 +1,9 @@
-#include "common/certs/policy.hpp"
+#include "common/cluster/security/policy.hpp"
 
 #include <gtest/gtest.h>
 
 #include "common/base/file.hpp"
-#include "common/certs/certs.hpp"
+#include "common/cluster/security/certs.hpp"
 
 namespace hyps::certs {
 namespace {

@@ -7,8 +7,8 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/exposure/leaves.hpp"
-#include "common/image/image.hpp"
+#include "common/plan/exposure/leaves.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::cli {
 namespace {

@@ -1,6 +1,6 @@
 // What is run on says how large an input is that leaves its shape open.
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "tests/unit/onnx/messages.hpp"
 

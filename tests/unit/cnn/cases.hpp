@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/cnn/operator.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/cnn/operator.hpp"
 
 namespace hyps::cnn::testing {
 

@@ -27,7 +27,7 @@ std::vector<std::string> ops_of(const Graph& graph) {
 TEST(Operators, AreOneForEachFileAndComplete) {
   std::size_t files = 0;
   for (const auto& entry :
-       std::filesystem::directory_iterator(test::source_dir() / "common/cnn/ops")) {
+       std::filesystem::directory_iterator(test::source_dir() / "common/model/cnn/ops")) {
     files += entry.path().extension() == ".cpp" ? 1U : 0U;
   }
   EXPECT_EQ(all_operators().size(), files);

@@ -1,5 +1,5 @@
 // A detector at another input size must equal the one that was built for that size.
-#include "common/cnn/input_size.hpp"
+#include "common/model/cnn/input_size.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 // Operators whose output is as long as data says, and what follows from them.
-#include "common/cnn/measured.hpp"
+#include "common/model/cnn/measured.hpp"
 
 #include <gmock/gmock.h>
 

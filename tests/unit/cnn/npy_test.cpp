@@ -1,4 +1,4 @@
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 
 #include <gmock/gmock.h>
 

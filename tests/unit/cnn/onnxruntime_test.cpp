@@ -6,8 +6,8 @@
 #include <sstream>
 
 #include "common/base/file.hpp"
-#include "common/cnn/measured.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/measured.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "fitting.hpp"
 #include "tests/support/heads.hpp"
 #include "tests/support/paths/paths.hpp"

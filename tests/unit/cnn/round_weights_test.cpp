@@ -1,5 +1,5 @@
 // Weights rounded to halves, after normalisations went into their convolutions.
-#include "common/cnn/round_weights.hpp"
+#include "common/model/cnn/round_weights.hpp"
 
 #include <gmock/gmock.h>
 

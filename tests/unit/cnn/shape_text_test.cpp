@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/cnn/tensor.hpp"
+#include "common/model/cnn/tensor.hpp"
 
 namespace hyps::cnn {
 namespace {

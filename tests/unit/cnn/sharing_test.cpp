@@ -1,4 +1,4 @@
-#include "common/cnn/sharing.hpp"
+#include "common/model/cnn/sharing.hpp"
 
 #include <gtest/gtest.h>
 

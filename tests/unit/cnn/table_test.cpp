@@ -1,4 +1,4 @@
-// common/cnn/OPERATORS.md is what the code says. HYPS_WRITE_TABLES=1 writes it again.
+// common/model/cnn/OPERATORS.md is what the code says. HYPS_WRITE_TABLES=1 writes it again.
 #include <array>
 #include <cstdlib>
 #include <fstream>
@@ -12,7 +12,7 @@
 namespace hyps::cnn::testing {
 namespace {
 
-const std::filesystem::path kPath = test::source_dir() / "common/cnn/OPERATORS.md";
+const std::filesystem::path kPath = test::source_dir() / "common/model/cnn/OPERATORS.md";
 
 // In the order of Kernel's alternatives.
 constexpr std::array kKernels{"convolution",

@@ -1,4 +1,4 @@
-#include "common/compression/choice.hpp"
+#include "common/base/compression/choice.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/compression/compress.hpp"
+#include "common/base/compression/compress.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/compression/text.hpp"
+#include "common/base/compression/text.hpp"
 
 #include <gtest/gtest.h>
 

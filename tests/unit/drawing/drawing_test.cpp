@@ -1,11 +1,11 @@
-#include "common/drawing/drawing.hpp"
+#include "common/vision/drawing/drawing.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cmath>
 #include <set>
 
-#include "common/drawing/font.hpp"
+#include "common/vision/drawing/font.hpp"
 
 namespace hyps::drawing {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/engine/arena.hpp"
+#include "common/model/engine/arena.hpp"
 
 #include <gtest/gtest.h>
 

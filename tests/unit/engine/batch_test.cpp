@@ -1,11 +1,11 @@
 // A batch gives the bits of single runs: voting stands on it.
-#include "common/engine/executor/batch.hpp"
+#include "common/model/engine/executor/batch.hpp"
 
 #include <malloc.h>
 
 #include "common/base/file.hpp"
-#include "common/engine/packed_file.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/engine/packed_file.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "common/base/digest.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {
@@ -55,8 +55,8 @@ TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
     ASSERT_TRUE(name.ends_with(revision)) << "the revision has changed; record " << row;
   }
   if (expected == known.end()) GTEST_SKIP() << "not known: " << row;
-  EXPECT_EQ(bits, expected->second)
-      << "the engine gives other bits than before: raise kRevision in common/engine/arithmetic.cpp";
+  EXPECT_EQ(bits, expected->second) << "the engine gives other bits than before: raise kRevision "
+                                       "in common/model/engine/arithmetic.cpp";
 }
 
 }  // namespace

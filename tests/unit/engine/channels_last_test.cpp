@@ -1,7 +1,7 @@
 // The passes over channels-last maps that are merged or reordered to save memory traffic.
 #include <gmock/gmock.h>
 
-#include "common/engine/narrow.hpp"
+#include "common/model/engine/narrow.hpp"
 #include "tests/unit/engine/graphs.hpp"
 
 namespace hyps::engine::test {

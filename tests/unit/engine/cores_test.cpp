@@ -1,8 +1,8 @@
-#include "common/engine/cores.hpp"
+#include "common/model/engine/cores.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/engine/executor/shared_arena.hpp"
+#include "common/model/engine/executor/shared_arena.hpp"
 
 namespace hyps::engine {
 namespace {

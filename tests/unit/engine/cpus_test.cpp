@@ -1,10 +1,10 @@
-#include "common/engine/cpus.hpp"
+#include "common/model/engine/cpus.hpp"
 
 #include <gtest/gtest.h>
 
 #include <map>
 
-#include "common/engine/engine.hpp"
+#include "common/model/engine/engine.hpp"
 
 namespace hyps::engine {
 namespace {

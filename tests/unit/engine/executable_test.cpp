@@ -4,7 +4,7 @@
 
 #include <thread>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {

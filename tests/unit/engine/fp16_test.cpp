@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "common/base/file.hpp"
-#include "common/engine/packed_file.hpp"
+#include "common/model/engine/packed_file.hpp"
 #include "tests/unit/engine/sweep.hpp"
 
 namespace hyps::engine::test {

@@ -1,4 +1,4 @@
-#include "common/engine/fusion.hpp"
+#include "common/model/engine/fusion.hpp"
 
 #include <functional>
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/engine/engine.hpp"
-#include "common/engine/onednn/onednn_engine.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/engine/onednn/onednn_engine.hpp"
 
 namespace hyps::engine::test {
 

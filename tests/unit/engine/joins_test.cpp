@@ -1,6 +1,6 @@
-#include "common/engine/joins.hpp"
+#include "common/model/engine/joins.hpp"
 
-#include "common/engine/fusion.hpp"
+#include "common/model/engine/fusion.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/engine/executor/maps.hpp"
+#include "common/model/engine/executor/maps.hpp"
 
 namespace hyps::engine::test {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "common/base/file.hpp"
 #include "common/base/half.hpp"
-#include "common/cnn/round_weights.hpp"
-#include "common/engine/packed_file.hpp"
+#include "common/model/cnn/round_weights.hpp"
+#include "common/model/engine/packed_file.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {

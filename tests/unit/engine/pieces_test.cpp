@@ -1,4 +1,4 @@
-#include "common/engine/executor/pieces.hpp"
+#include "common/model/engine/executor/pieces.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/engine/pool.hpp"
+#include "common/model/engine/pool.hpp"
 
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "common/engine/engine.hpp"
+#include "common/model/engine/engine.hpp"
 
 namespace hyps::engine {
 namespace {

@@ -1,7 +1,7 @@
 // The kernels that divide blocked maps by pixels: convolutions and max pooling.
 #include <gmock/gmock.h>
 
-#include "common/engine/narrow.hpp"
+#include "common/model/engine/narrow.hpp"
 #include "tests/unit/engine/graphs.hpp"
 
 namespace hyps::engine::test {

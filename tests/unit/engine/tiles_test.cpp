@@ -1,5 +1,5 @@
 // Tiles of layers, run by the oneDNN engine, against the region of the whole's scalar reference.
-#include "common/cnn/operator.hpp"
+#include "common/model/cnn/operator.hpp"
 #include "graphs.hpp"
 
 namespace hyps::engine::test {

@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "common/engine/native/kernels.hpp"
+#include "common/model/engine/native/kernels.hpp"
 
 namespace hyps::engine {
 namespace {

@@ -1,7 +1,7 @@
 // 3x3 convolutions in Winograd's form, with what follows them, on maps that lie in either way.
 #include <gmock/gmock.h>
 
-#include "common/cnn/region.hpp"
+#include "common/model/cnn/region.hpp"
 #include "tests/unit/engine/graphs.hpp"
 
 namespace hyps::engine::test {

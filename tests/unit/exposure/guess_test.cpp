@@ -1,9 +1,9 @@
-#include "common/exposure/guess.hpp"
+#include "common/plan/exposure/guess.hpp"
 
 #include <gmock/gmock.h>
 
 #include "common/base/random.hpp"
-#include "common/exposure/leaves.hpp"
+#include "common/plan/exposure/leaves.hpp"
 
 namespace hyps::exposure {
 namespace {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/random.hpp"
-#include "common/video/diagnosis.hpp"
+#include "common/vision/video/diagnosis.hpp"
 #include "services/gateway/cameras/assignment.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/http/deepstack.hpp"

@@ -1,5 +1,5 @@
 // The discovery messages on a broker follow the definitions.
-#include "common/home_assistant/retained_devices.hpp"
+#include "common/vision/home_assistant/retained_devices.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,5 +1,5 @@
 // The state machine behind the Home Assistant sensors of the gateway and the hub.
-#include "common/home_assistant/sensors.hpp"
+#include "common/vision/home_assistant/sensors.hpp"
 
 #include <gmock/gmock.h>
 

@@ -3,9 +3,9 @@
 
 #include "common/base/random.hpp"
 #include "common/base/rate_meter.hpp"
-#include "common/image/image.hpp"
-#include "common/video/diagnosis.hpp"
-#include "common/video/frame_parser.hpp"
+#include "common/vision/image/image.hpp"
+#include "common/vision/video/diagnosis.hpp"
+#include "common/vision/video/frame_parser.hpp"
 
 namespace hyps::video {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-#include "common/regions/hints.hpp"
+#include "common/vision/regions/hints.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 
 namespace hyps::gateway {

@@ -1,5 +1,5 @@
 // As curl sees it.
-#include "common/http/server.hpp"
+#include "common/cluster/http/server.hpp"
 
 #include <gmock/gmock.h>
 

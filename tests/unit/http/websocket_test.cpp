@@ -1,4 +1,4 @@
-#include "common/http/websocket.hpp"
+#include "common/cluster/http/websocket.hpp"
 
 #include <gtest/gtest.h>
 

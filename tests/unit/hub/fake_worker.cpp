@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "common/partition/overlaps.hpp"
-#include "common/partition/regions.hpp"
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
+#include "common/plan/partition/overlaps.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 
 namespace {
 
-// As common/image writes it.
+// As common/vision/image writes it.
 std::string answer_of(const partition::Partition& report, const std::map<std::string, Blob>& inputs,
                       const std::string& top) {
   auto outputs = nlohmann::json::array();

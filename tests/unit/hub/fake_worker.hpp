@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "common/messaging/stream.hpp"
-#include "common/partition/plan.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/plan/partition/plan.hpp"
 #include "services/hub/events.hpp"
 
 namespace hyps::hub {

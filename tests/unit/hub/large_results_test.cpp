@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/json.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "services/hub/driver/outgoing.hpp"
 #include "world.hpp"
 

@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "common/base/file.hpp"
-#include "common/protocol/board.hpp"
+#include "common/cluster/protocol/board.hpp"
 #include "tests/support/paths/paths.hpp"
 #include "world.hpp"
 

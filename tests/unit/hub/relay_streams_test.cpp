@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 namespace hyps::hub {
 namespace {

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "common/base/json.hpp"
-#include "common/partition/levels.hpp"
-#include "common/protocol/isa.hpp"
-#include "common/voting/known.hpp"
+#include "common/cluster/protocol/isa.hpp"
+#include "common/cluster/voting/known.hpp"
+#include "common/plan/partition/levels.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "world.hpp"
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "services/hub/driver/rounds.hpp"
 #include "tests/support/disk.hpp"
 

@@ -1,7 +1,7 @@
 // Tiles that reuse their neighbours' overlaps, and bands that stay on their workers.
 #include <gmock/gmock.h>
 
-#include "common/partition/bands.hpp"
+#include "common/plan/partition/bands.hpp"
 #include "tests/unit/hub/world.hpp"
 
 namespace hyps::hub {

@@ -1,7 +1,7 @@
 // Plans with windows and crops. Every list that a fake worker makes has three regions.
 #include <gmock/gmock.h>
 
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/regions.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "tests/unit/hub/world.hpp"
 

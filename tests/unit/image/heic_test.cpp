@@ -6,8 +6,8 @@
 #include <memory>
 #include <stdexcept>
 
-#include "common/image/placement.hpp"
-#include "common/image/turn.hpp"
+#include "common/vision/image/placement.hpp"
+#include "common/vision/image/turn.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

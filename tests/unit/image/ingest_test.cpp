@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 
-#include "common/cnn/npy.hpp"
-#include "common/npz/npz.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/model/npz/npz.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

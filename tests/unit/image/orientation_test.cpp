@@ -4,7 +4,7 @@
 #include <array>
 
 #include "common/base/random.hpp"
-#include "common/image/exif.hpp"
+#include "common/vision/image/exif.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

@@ -1,4 +1,4 @@
-#include "common/image/payload.hpp"
+#include "common/vision/image/payload.hpp"
 
 #include <gmock/gmock.h>
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "common/image/image.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::image::testing {
 

@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/cnn/npy.hpp"
-#include "common/image/fit.hpp"
+#include "common/model/cnn/npy.hpp"
+#include "common/vision/image/fit.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

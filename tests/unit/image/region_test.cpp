@@ -1,5 +1,5 @@
 // Preprocessing of a rectangle of a file.
-#include "common/image/region.hpp"
+#include "common/vision/image/region.hpp"
 
 #include <gmock/gmock.h>
 #include <jpeglib.h>
@@ -9,8 +9,8 @@
 #include <cstdlib>
 
 #include "common/base/random.hpp"
-#include "common/image/decoders.hpp"
-#include "common/image/kept_images.hpp"
+#include "common/vision/image/decoders.hpp"
+#include "common/vision/image/kept_images.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

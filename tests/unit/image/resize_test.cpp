@@ -1,5 +1,5 @@
 // The integer resize against the definition, written down once more in floating point.
-#include "common/image/resize.hpp"
+#include "common/vision/image/resize.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/unit/image/pictures.hpp"
 
 namespace hyps::image {

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "common/image/image.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::image {
 namespace {

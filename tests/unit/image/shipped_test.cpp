@@ -5,9 +5,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "common/answer/labels.hpp"
 #include "common/base/file.hpp"
-#include "common/image/image.hpp"
+#include "common/vision/answer/labels.hpp"
+#include "common/vision/image/image.hpp"
 #include "tests/support/paths/paths.hpp"
 
 namespace hyps::image {

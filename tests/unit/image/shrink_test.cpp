@@ -1,4 +1,4 @@
-#include "common/image/shrink.hpp"
+#include "common/vision/image/shrink.hpp"
 
 #include <gtest/gtest.h>
 

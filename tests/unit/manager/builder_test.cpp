@@ -7,11 +7,11 @@
 #include <stdexcept>
 
 #include "common/base/file.hpp"
-#include "common/bundle/write.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/bands.hpp"
-#include "common/partition/partition.hpp"
-#include "common/protocol/client.hpp"
+#include "common/cluster/protocol/client.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/write.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/partition.hpp"
 
 namespace hyps::manager::testing {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <thread>
 
-#include "common/onnx/onnx.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "services/manager/options.hpp"
 #include "tests/support/memory_bus.hpp"
 #include "tests/unit/manager/world.hpp"

@@ -1,10 +1,10 @@
-#include "common/npz/npz.hpp"
+#include "common/model/npz/npz.hpp"
 
 #include <gmock/gmock.h>
 #include <zip.h>
 
 #include "common/base/random.hpp"
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 
 namespace hyps::npz {
 namespace {

@@ -2,7 +2,7 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "common/cnn/npy.hpp"
+#include "common/model/cnn/npy.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
 namespace hyps::onnx::test {

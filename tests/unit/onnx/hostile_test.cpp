@@ -3,7 +3,7 @@
 #include <limits>
 
 #include "common/base/random.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
 namespace hyps::onnx::test {

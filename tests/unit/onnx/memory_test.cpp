@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
 namespace hyps::onnx::test {

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "common/base/file.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/model/onnx/onnx.hpp"
 
 namespace hyps::onnx::test {
 

@@ -5,10 +5,10 @@
 #include <numeric>
 
 #include "common/base/random.hpp"
-#include "common/cnn/fp16.hpp"
-#include "common/cnn/round_weights.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/cnn/fp16.hpp"
+#include "common/model/cnn/round_weights.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "tests/unit/onnx/messages.hpp"
 
 namespace hyps::cnn {

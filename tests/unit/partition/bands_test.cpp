@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "common/partition/banding.hpp"
+#include "common/plan/partition/banding.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

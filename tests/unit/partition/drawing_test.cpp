@@ -3,8 +3,8 @@
 
 #include <sstream>
 
-#include "common/render/plan_views.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/render/plan_views.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

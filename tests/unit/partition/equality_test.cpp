@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/partition/banding.hpp"
-#include "common/partition/shortcuts.hpp"
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 #include "graphs.hpp"
 #include "tests/support/random_plans.hpp"
 

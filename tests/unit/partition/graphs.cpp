@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <set>
 
-#include "common/partition/bands.hpp"
-#include "common/partition/overlaps.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/overlaps.hpp"
 
 namespace hyps::partition::testing {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/cnn/graph.hpp"
-#include "common/partition/partition.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/plan/partition/partition.hpp"
 
 namespace hyps::partition::testing {
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

@@ -1,11 +1,11 @@
 // Tiles that reuse what their neighbours have computed.
-#include "common/partition/overlaps.hpp"
+#include "common/plan/partition/overlaps.hpp"
 
 #include <gmock/gmock.h>
 
-#include "common/partition/banding.hpp"
-#include "common/partition/shortcuts.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 #include "graphs.hpp"
 #include "requests.hpp"
 

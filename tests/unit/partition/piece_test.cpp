@@ -1,9 +1,9 @@
 // What a tile or slice computes is its piece of the whole layer's map.
-#include "common/partition/piece.hpp"
+#include "common/plan/partition/piece.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/partition/banding.hpp"
+#include "common/plan/partition/banding.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

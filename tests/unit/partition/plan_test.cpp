@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/file.hpp"
-#include "common/onnx/onnx.hpp"
+#include "common/model/onnx/onnx.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "common/partition/partition.hpp"
+#include "common/plan/partition/partition.hpp"
 
 namespace hyps::partition::testing {
 

@@ -1,9 +1,9 @@
 // Tiles that read the picture themselves, and a report that joins tiles.
-#include "common/partition/shortcuts.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 
 #include <gtest/gtest.h>
 
-#include "common/partition/banding.hpp"
+#include "common/plan/partition/banding.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

@@ -1,5 +1,5 @@
 // Plans with tiles: which layers get them, what they cost, and that nothing changes but memory.
-#include "common/partition/tiles.hpp"
+#include "common/plan/partition/tiles.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // Fused groups of layers, tile by tile: put together, they are the whole, bit for bit.
-#include "common/partition/tiling.hpp"
+#include "common/plan/partition/tiling.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 #include "graphs.hpp"
 
 namespace hyps::partition::testing {

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "common/partition/regions.hpp"
+#include "common/plan/partition/regions.hpp"
 
 namespace hyps::partition::testing {
 namespace {

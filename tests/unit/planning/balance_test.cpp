@@ -1,4 +1,4 @@
-#include "common/planning/search/balance.hpp"
+#include "common/plan/planning/search/balance.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/render/chart.hpp"
+#include "common/plan/render/chart.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // A slow end device with the hub, and a fast edge device that may not see images or results.
 #include <gtest/gtest.h>
 
-#include "common/planning/planning.hpp"
-#include "common/planning/refine.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/refine.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {

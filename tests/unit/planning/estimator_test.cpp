@@ -1,4 +1,4 @@
-#include "common/planning/estimator.hpp"
+#include "common/plan/planning/estimator.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // A plan in words.
-#include "common/render/explain.hpp"
+#include "common/plan/render/explain.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

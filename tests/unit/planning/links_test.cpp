@@ -1,7 +1,7 @@
 // What links carry and what else runs on a device decides who computes.
 #include <gtest/gtest.h>
 
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {

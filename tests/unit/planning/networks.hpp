@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 
 namespace hyps::planning {
 

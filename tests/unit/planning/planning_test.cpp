@@ -1,4 +1,4 @@
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/planning.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <set>
 
 #include "common/base/random.hpp"
-#include "common/planning/copies.hpp"
+#include "common/plan/planning/copies.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {

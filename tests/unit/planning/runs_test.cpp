@@ -1,4 +1,4 @@
-#include "common/planning/runs.hpp"
+#include "common/plan/planning/runs.hpp"
 
 #include <gtest/gtest.h>
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <stdexcept>
 
-#include "common/partition/banding.hpp"
-#include "common/planning/planning.hpp"
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/planning/planning.hpp"
 #include "networks.hpp"
 #include "tests/support/in_pieces.hpp"
 

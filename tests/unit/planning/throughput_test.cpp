@@ -7,8 +7,8 @@
 #include <numeric>
 #include <set>
 
-#include "common/planning/copies.hpp"
-#include "common/planning/planning.hpp"
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/planning.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {

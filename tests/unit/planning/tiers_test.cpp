@@ -1,4 +1,4 @@
-#include "common/planning/baselines/tiers.hpp"
+#include "common/plan/planning/baselines/tiers.hpp"
 
 #include <gtest/gtest.h>
 

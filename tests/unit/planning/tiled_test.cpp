@@ -5,12 +5,12 @@
 #include <map>
 #include <vector>
 
-#include "common/partition/banding.hpp"
-#include "common/partition/partition.hpp"
-#include "common/partition/shortcuts.hpp"
-#include "common/planning/planning.hpp"
-#include "common/planning/refine.hpp"
-#include "common/zoo/builder.hpp"
+#include "common/model/zoo/builder.hpp"
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/partition/partition.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/refine.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {

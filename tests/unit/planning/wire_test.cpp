@@ -5,12 +5,12 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "common/base/compression/compress.hpp"
 #include "common/base/file.hpp"
-#include "common/compression/compress.hpp"
-#include "common/engine/engine.hpp"
-#include "common/image/image.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/planning/planning.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/vision/image/image.hpp"
 
 namespace hyps::planning {
 namespace {

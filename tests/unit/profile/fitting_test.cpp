@@ -1,12 +1,12 @@
 // Each regression finds a rule of its kind in samples that are made by it.
-#include "common/profiler/fitting.hpp"
+#include "common/plan/profile/measuring/fitting.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cmath>
 
 #include "common/base/random.hpp"
-#include "common/profiler/scores.hpp"
+#include "common/plan/profile/measuring/scores.hpp"
 
 namespace hyps::profile {
 namespace {

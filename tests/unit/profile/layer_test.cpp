@@ -1,12 +1,12 @@
 // What a layer is, and what is known of it.
-#include "common/profile/layer.hpp"
+#include "common/plan/profile/layer.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "common/profiler/probe.hpp"
-#include "common/zoo/builder.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/builder.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/profile/measuring/probe.hpp"
 
 namespace hyps::profile {
 namespace {

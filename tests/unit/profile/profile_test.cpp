@@ -1,15 +1,15 @@
 // From samples to what the planner reads.
-#include "common/profile/profile.hpp"
+#include "common/plan/profile/profile.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "common/base/random.hpp"
-#include "common/planning/planning.hpp"
-#include "common/profile/node_times.hpp"
-#include "common/profiler/fit_profile.hpp"
-#include "common/profiler/fitting.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
+#include "common/plan/planning/planning.hpp"
+#include "common/plan/profile/measuring/fit_profile.hpp"
+#include "common/plan/profile/measuring/fitting.hpp"
+#include "common/plan/profile/node_times.hpp"
 
 namespace hyps::profile {
 namespace {

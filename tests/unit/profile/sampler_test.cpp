@@ -1,5 +1,5 @@
 // Measuring: samples that are kept, loads that are read.
-#include "common/profiler/sampler.hpp"
+#include "common/plan/profile/measuring/sampler.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,9 +7,9 @@
 #include <fstream>
 
 #include "common/base/file.hpp"
-#include "common/profiler/load.hpp"
-#include "common/profiler/pressure.hpp"
-#include "common/profiler/probe.hpp"
+#include "common/plan/profile/measuring/load.hpp"
+#include "common/plan/profile/measuring/pressure.hpp"
+#include "common/plan/profile/measuring/probe.hpp"
 
 namespace hyps::profile {
 namespace {

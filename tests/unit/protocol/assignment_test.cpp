@@ -1,7 +1,7 @@
 // Earlier releases express a TaskAssignment as GoOn and Run.
 #include <gmock/gmock.h>
 
-#include "common/protocol/compat.hpp"
+#include "common/cluster/protocol/compat.hpp"
 
 namespace hyps::protocol {
 namespace {

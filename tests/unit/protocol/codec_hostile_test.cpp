@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/random.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "tests/support/allocations/allocations.hpp"
 #include "tests/unit/protocol/samples.hpp"
 

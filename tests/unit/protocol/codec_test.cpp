@@ -1,4 +1,4 @@
-#include "common/protocol/codec.hpp"
+#include "common/cluster/protocol/codec.hpp"
 
 #include <gmock/gmock.h>
 

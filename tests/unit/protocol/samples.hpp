@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/digest.hpp"
-#include "common/protocol/messages.hpp"
+#include "common/cluster/protocol/messages.hpp"
 
 namespace hyps::protocol::test {
 

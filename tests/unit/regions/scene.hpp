@@ -1,4 +1,4 @@
-// Blank images and invented results for the tests of common/regions.
+// Blank images and invented results for the tests of common/vision/regions.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/regions/hints.hpp"
-#include "common/regions/regions.hpp"
+#include "common/vision/regions/hints.hpp"
+#include "common/vision/regions/regions.hpp"
 
 namespace hyps::regions {
 

@@ -1,4 +1,4 @@
-#include "common/runtime/config.hpp"
+#include "common/cluster/runtime/config.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // Fetcher and uploader against a hub that answers from memory over a line that loses, doubles,
 // reorders and damages.
-#include "common/runtime/file_transfer.hpp"
+#include "common/cluster/runtime/file_transfer.hpp"
 
 #include <gtest/gtest.h>
 

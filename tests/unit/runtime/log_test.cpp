@@ -1,4 +1,4 @@
-#include "common/runtime/log.hpp"
+#include "common/cluster/runtime/log.hpp"
 
 #include <gmock/gmock.h>
 
@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/runtime/rate_limit.hpp"
+#include "common/cluster/runtime/rate_limit.hpp"
 
 namespace hyps::runtime {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/runtime/process.hpp"
+#include "common/cluster/runtime/process.hpp"
 
 #include <gtest/gtest.h>
 

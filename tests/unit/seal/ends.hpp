@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "common/seal/hub_side.hpp"
-#include "common/seal/peer_side.hpp"
+#include "common/cluster/security/hub_side.hpp"
+#include "common/cluster/security/peer_side.hpp"
 #include "tests/support/certified.hpp"
 
 namespace hyps::test {

@@ -1,4 +1,4 @@
-#include "common/tracking/assignment.hpp"
+#include "common/vision/tracking/assignment.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "common/tracking/readings.hpp"
+#include "common/vision/tracking/readings.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "common/tracking/scene.hpp"
+#include "common/vision/tracking/scene.hpp"
 
 #include <gmock/gmock.h>
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "services/voter/core.hpp"
 
 namespace hyps::voter::testing {

@@ -1,5 +1,5 @@
 // Known answers: likeness of tensors and answers, the file they are kept in, and who is named.
-#include "common/voting/audit.hpp"
+#include "common/cluster/voting/audit.hpp"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <set>
 
 #include "common/base/random.hpp"
-#include "common/voting/known.hpp"
+#include "common/cluster/voting/known.hpp"
 
 namespace hyps::voting {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/voting/compare.hpp"
+#include "common/cluster/voting/compare.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

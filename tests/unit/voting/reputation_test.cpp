@@ -1,4 +1,4 @@
-#include "common/voting/reputation.hpp"
+#include "common/cluster/voting/reputation.hpp"
 
 #include <gtest/gtest.h>
 

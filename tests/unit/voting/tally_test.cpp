@@ -1,4 +1,4 @@
-#include "common/voting/tally.hpp"
+#include "common/cluster/voting/tally.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

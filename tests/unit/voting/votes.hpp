@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/voting/tally.hpp"
+#include "common/cluster/voting/tally.hpp"
 
 namespace hyps::voting::testing {
 

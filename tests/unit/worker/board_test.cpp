@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "common/protocol/board.hpp"
+#include "common/cluster/protocol/board.hpp"
 
 namespace hyps::worker {
 namespace {

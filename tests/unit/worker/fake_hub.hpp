@@ -13,11 +13,11 @@
 
 #include "common/base/bounded_queue.hpp"
 #include "common/base/file.hpp"
-#include "common/messaging/parcel.hpp"
-#include "common/messaging/stream.hpp"
-#include "common/messaging/topics.hpp"
-#include "common/protocol/codec.hpp"
-#include "common/transport/bus.hpp"
+#include "common/cluster/messaging/parcel.hpp"
+#include "common/cluster/messaging/stream.hpp"
+#include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "tests/support/memory_bus.hpp"
 
 namespace hyps::testing {

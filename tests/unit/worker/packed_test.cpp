@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/bundle/write.hpp"
-#include "common/partition/partition.hpp"
+#include "common/plan/bundle/write.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "services/worker/compute_thread.hpp"
 #include "services/worker/open_cached.hpp"
 #include "tests/unit/worker/small_graph.hpp"

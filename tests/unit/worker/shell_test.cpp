@@ -8,10 +8,10 @@
 #include <map>
 #include <thread>
 
-#include "common/bundle/write.hpp"
-#include "common/onnx/onnx.hpp"
-#include "common/partition/partition.hpp"
-#include "common/runtime/memory_limit.hpp"
+#include "common/cluster/runtime/memory_limit.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/write.hpp"
+#include "common/plan/partition/partition.hpp"
 #include "services/worker/options.hpp"
 #include "tests/support/memory_bus.hpp"
 #include "tests/unit/worker/fake_hub.hpp"

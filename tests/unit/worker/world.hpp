@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/base/digest.hpp"
-#include "common/messaging/inbox.hpp"
-#include "common/protocol/codec.hpp"
+#include "common/cluster/messaging/inbox.hpp"
+#include "common/cluster/protocol/codec.hpp"
 #include "services/worker/core.hpp"
 
 namespace hyps::worker::testing {

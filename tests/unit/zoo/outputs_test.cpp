@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/base/random.hpp"
-#include "common/engine/engine.hpp"
-#include "common/zoo/zoo.hpp"
+#include "common/model/engine/engine.hpp"
+#include "common/model/zoo/zoo.hpp"
 
 namespace hyps::zoo {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/zoo/zoo.hpp"
+#include "common/model/zoo/zoo.hpp"
 
 #include <gmock/gmock.h>
 

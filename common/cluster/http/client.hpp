@@ -1,0 +1,50 @@
+// An HTTP/1.1 client with one persistent connection and mutual TLS.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "common/cluster/http/socket.hpp"
+
+namespace hyps::http {
+
+struct Identity {  // PEM files.
+  std::string authority;
+  std::string certificate;
+  std::string key;
+};
+
+class Client {
+ public:
+  // Any server with a certificate of the authority is accepted, whatever its name.
+  Client(Address server, Identity identity);
+
+  // Receives the body that has arrived so far, and may remove what it has used. If it returns
+  // false, the connection is closed, and the reply ends there.
+  using OnBody = std::function<bool(std::string&)>;
+
+  // One thread at a time may call this. Errors: disconnected, if the request may or may not have
+  // been executed; invalid, for the identity's files.
+  Result<Reply> post(const std::string& path, std::string_view body, Milliseconds timeout,
+                     const OnBody& on_body = {});
+  // Makes the running call and all later ones fail. It is thread-safe.
+  void cancel();
+
+ private:
+  Status connect(Milliseconds timeout);
+  Result<Reply> read_reply(const OnBody& on_body);
+  void reset(std::unique_ptr<Socket> socket);
+
+  const Address server_;
+  const Identity identity_;
+  std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> tls_;
+  std::mutex mutex_;  // Guards changes of the next two.
+  std::unique_ptr<Socket> socket_;
+  bool is_cancelled_ = false;
+};
+
+}  // namespace hyps::http

@@ -1,0 +1,148 @@
+#include "common/cluster/http/server.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <list>
+#include <system_error>
+#include <thread>
+
+#include "common/cluster/http/session.hpp"
+
+namespace hyps::http {
+namespace {
+
+// This many connections beyond the limit get an explanation. Further ones are closed.
+constexpr std::size_t kSpareConnections = 16;
+
+class Listener final : public Server {
+ public:
+  Listener(Options options, Handler handler)
+      : options_(std::move(options)), handler_(std::move(handler)) {}
+  ~Listener() override {
+    acceptor_.request_stop();
+    ::shutdown(fd_, SHUT_RDWR);
+    acceptor_ = {};
+    for (const Connection& connection : connections_) connection.socket.shut_down();
+    connections_.clear();
+    ::SSL_CTX_free(tls_);
+    ::close(fd_);
+  }
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
+
+  Status start() {
+    if (!options_.certificate.empty()) HYPS_CHECK(load_certificate());
+    if (!options_.authority.empty()) HYPS_CHECK(require_client_certificates());
+    if (options_.listening_socket < 0) HYPS_CHECK(bind());
+    acceptor_ = std::jthread([this](const std::stop_token& stop) {
+      while (!stop.stop_requested()) accept();
+    });
+    return {};
+  }
+
+ private:
+  Status bind() {
+    const auto& [host, port] = options_.address;
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(static_cast<std::uint16_t>(port));
+    if (::inet_pton(AF_INET, host.c_str(), &address.sin_addr) != 1) {
+      return invalid("'" + host + "' is not an IPv4 address");
+    }
+    const int on = 1;
+    ::setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (::bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+        ::listen(fd_, SOMAXCONN) != 0) {
+      return Error{ErrorKind::io, fmt::format("cannot bind to {}:{}: {}", host, port,
+                                              std::generic_category().message(errno))};
+    }
+    return {};
+  }
+
+  struct Connection {
+    explicit Connection(int fd) : socket(fd) {}
+    Socket socket;
+    std::atomic<bool> has_ended{false};
+    std::jthread thread;
+  };
+
+  Status load_certificate() {
+    tls_ = ::SSL_CTX_new(::TLS_server_method());
+    if (tls_ != nullptr && SSL_CTX_set_min_proto_version(tls_, TLS1_2_VERSION) == 1 &&
+        ::SSL_CTX_use_certificate_chain_file(tls_, options_.certificate.c_str()) == 1 &&
+        ::SSL_CTX_use_PrivateKey_file(tls_, options_.key.c_str(), SSL_FILETYPE_PEM) == 1) {
+      return {};
+    }
+    return invalid(fmt::format("cannot read {} and {} as a certificate and its key, in PEM",
+                               options_.certificate, options_.key));
+  }
+
+  Status require_client_certificates() {
+    if (tls_ == nullptr || ::SSL_CTX_load_verify_file(tls_, options_.authority.c_str()) != 1) {
+      return invalid("cannot use " + options_.authority + " as a certificate authority");
+    }
+    ::SSL_CTX_set_verify(tls_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    return {};
+  }
+
+  void accept() {
+    const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    connections_.remove_if([](const Connection& one) { return one.has_ended.load(); });
+    if (fd < 0) return std::this_thread::sleep_for(Milliseconds(10));
+    Connection& connection = connections_.emplace_back(fd);
+    const std::size_t count = connections_.size();
+    if (count > options_.max_connections + kSpareConnections) return connections_.pop_back();
+    try {
+      connection.thread = std::jthread(&Listener::run, this, std::ref(connection),
+                                       count <= options_.max_connections);
+    } catch (const std::system_error&) {
+      connections_.pop_back();
+    }
+  }
+
+  void run(Connection& connection, bool is_admitted) const {
+    if (tls_ != nullptr) connection.socket.accept_tls(tls_);
+    if (is_admitted) {
+      serve(connection.socket, options_, handler_);
+    } else {
+      Options once = options_;
+      once.keep_alive = false;
+      serve(connection.socket, once, [&](const Request&) {
+        return once.error(503, fmt::format("all {} connections are in use", once.max_connections));
+      });
+    }
+    connection.has_ended = true;
+    connection.socket.shut_down();
+  }
+
+  const Options options_;
+  const Handler handler_;
+  const int fd_ = options_.listening_socket >= 0 ? options_.listening_socket
+                                                 : ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  SSL_CTX* tls_ = nullptr;
+  std::list<Connection> connections_;  // Only the acceptor changes it.
+  std::jthread acceptor_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Server>> Server::listen(Options options, Handler handler) {
+  auto server = std::make_unique<Listener>(std::move(options), std::move(handler));
+  HYPS_CHECK(server->start());
+  return std::unique_ptr<Server>(std::move(server));
+}
+
+Result<std::unique_ptr<Server>> Server::listen(const std::string& address, int port,
+                                               Answer answer) {
+  return listen({.address = {address, port}}, [answer = std::move(answer)](const Request& request) {
+    return request.method == "GET" ? answer(request.path)
+                                   : Reply{405, "only GET is answered here\n"};
+  });
+}
+
+}  // namespace hyps::http

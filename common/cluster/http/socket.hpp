@@ -1,0 +1,51 @@
+// A TCP connection, optionally with TLS, whose calls share one deadline.
+#pragma once
+
+#include <openssl/types.h>
+
+#include <chrono>
+#include <span>
+
+#include "common/cluster/http/server.hpp"
+
+namespace hyps::http {
+
+class Socket {
+ public:
+  explicit Socket(int fd);  // Takes over a non-blocking descriptor.
+  ~Socket();
+  Socket(const Socket&) = delete;
+  Socket& operator=(const Socket&) = delete;
+
+  static std::unique_ptr<Socket> connect(const Address& address, Milliseconds timeout);  // Or null.
+  void accept_tls(SSL_CTX* context);     // The first read performs the handshake.
+  void connect_tls(SSL_CTX* context);    // The first write performs the handshake.
+  [[nodiscard]] bool has_input() const;  // The end of the stream counts too.
+
+  void expire_after(Milliseconds timeout) { deadline_ = Clock::now() + timeout; }
+  [[nodiscard]] bool has_expired() const { return Clock::now() >= deadline_; }
+
+  // Returns 0 at the end of the stream, after an error and after the deadline.
+  std::size_t read(std::span<char> into);
+  bool write(std::string_view bytes);
+  // Ends the reply and discards further input. Closing with unread input would reset the
+  // connection, and the client might never see the reply.
+  void linger();
+  // Passes the bytes of this socket to `on_own`, and those of `other` to `on_other`. It ends when
+  // one of them returns false or a side closes. Each read and its writes must finish in `timeout`.
+  using Sink = std::function<bool(std::string_view bytes)>;
+  void relay(Socket& other, Milliseconds timeout, const Sink& on_own, const Sink& on_other);
+  void shut_down() const;  // Thread-safe. It makes all calls return.
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  [[nodiscard]] bool wait_for(short events) const;
+  // Called after a failed read or write. Returns true when it is worth repeating.
+  [[nodiscard]] bool wait_after(long result, short events) const;
+
+  const int fd_;
+  SSL* tls_ = nullptr;
+  Clock::time_point deadline_;
+};
+
+}  // namespace hyps::http

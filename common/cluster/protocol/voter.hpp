@@ -1,0 +1,71 @@
+// Between voters and the hub.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/ids.hpp"
+#include "common/cluster/protocol/refs.hpp"
+
+namespace hyps::protocol {
+
+// At each connect, answered by every Ballot that is open; and now and then, in case that was lost.
+struct VoterHello {
+  std::string id;
+  bool again = false;
+  bool operator==(const VoterHello&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(id, again);
+  }
+};
+
+struct Vote {
+  WorkerId worker;
+  Epoch epoch = 0;         // names this replica in Chunk streams of its outputs
+  std::string arithmetic;  // replicas that share it must agree in every bit
+  bool counts = true;      // false: compared only, not part of the quorum (a worker in quarantine)
+  std::vector<TensorRef> outputs;
+  bool operator==(const Vote&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(worker, epoch, arithmetic, counts, outputs);
+  }
+};
+
+// What the replicas of a partition have announced so far. The outputs of some, if a Verdict asked
+// for them, follow as Chunk streams of the same task and the vote's epoch.
+struct Ballot {
+  TaskKey task;
+  std::uint64_t number = 0;  // of this ballot; a Verdict repeats it
+  std::uint32_t quorum = 1;
+  std::uint32_t outstanding = 0;  // replicas that may still vote
+  double atol = 0;                // for voters of 0.1.0, which do not know a tensor's scale: among
+  double rtol = 0;                // different arithmetic |a - b| <= atol + rtol * |b|
+  std::vector<Vote> votes;
+  bool operator==(const Ballot&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, number, quorum, outstanding, atol, rtol, votes);
+  }
+};
+
+struct Verdict {
+  // open: more votes are needed. agreed: `members` agree, and `liars` differ from them.
+  // values: the outputs of `members` are needed to tell. split: all have voted, no quorum agrees.
+  enum class Outcome : std::uint32_t { open, agreed, values, split };
+  TaskKey task;
+  std::uint64_t number = 0;
+  std::uint32_t outcome = 0;  // Outcome
+  std::vector<WorkerId> members;
+  std::vector<WorkerId> liars;
+  std::string reason;  // for people: what differs, and by how much
+  bool operator==(const Verdict&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, number, outcome, members, liars, reason);
+  }
+};
+
+}  // namespace hyps::protocol

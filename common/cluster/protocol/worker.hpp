@@ -1,0 +1,250 @@
+// Between workers and the hub.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/digest.hpp"
+#include "common/base/ids.hpp"
+#include "common/cluster/protocol/refs.hpp"
+
+namespace hyps::protocol {
+
+struct WorkerInfo {
+  WorkerId id;
+  std::uint64_t incarnation = 0;  // random at each start of the process
+  std::uint64_t memory_bytes = 0;
+  std::uint32_t cores = 1;
+  bool safe_zone = false;
+  std::string isa;
+  std::string arithmetic;       // The numerics fingerprint: equal ones compute identical bits.
+  std::uint32_t max_batch = 1;  // tasks of one partition that it computes in one go
+  bool operator==(const WorkerInfo&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(id, incarnation, memory_bytes, cores, safe_zone, isa, arithmetic, max_batch);
+  }
+};
+
+// At each connect. The answer is Assign, and the unfinished tasks are sent again.
+struct Hello {
+  WorkerInfo info;
+  bool operator==(const Hello&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(info);
+  }
+};
+
+// Every second and whenever a partition was loaded or dropped; and every 200 ms on a connection of
+// its own, at most once (bus::Pulse). It renews the leases of the tasks it lists.
+struct Heartbeat {
+  std::uint64_t incarnation = 0;
+  std::vector<TaskKey> tasks;         // accepted and unfinished: receiving, waiting, computing,
+                                      // or done and not yet acknowledged by Forget
+  std::vector<PartitionName> loaded;  // "<plan>/<partition>", resident now
+  std::uint64_t resident_bytes = 0;   // of loaded partitions
+  std::string problem;                // why it cannot do its work; empty: all is well
+  std::uint64_t arriving_rate = 0;    // bytes/s that its link brings; 0: not told
+  bool operator==(const Heartbeat&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(incarnation, tasks, loaded, resident_bytes, problem, arriving_rate);
+  }
+};
+
+// The outputs travel as Chunk streams of the same task; order between them and this is free.
+struct TaskDone {
+  TaskKey task;
+  Epoch epoch = 0;
+  std::vector<TensorRef> outputs;
+  std::uint64_t compute_us = 0;
+  std::uint64_t load_us = 0;  // 0: the partition was resident
+  Digest made_of;  // digest_of_inputs(Run::inputs); a task may be given again with others
+  bool operator==(const TaskDone&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch, outputs, compute_us, load_us, made_of);
+  }
+};
+
+struct TaskFailed {
+  TaskKey task;
+  Epoch epoch = 0;
+  bool permanent = false;  // the input's fault (no image, wrong shape): doing it again is no use
+  std::string message;
+  bool operator==(const TaskFailed&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch, permanent, message);
+  }
+};
+
+// An input that the Run of this task calls shared is not here, and no task is about to get it: send
+// the inputs.
+struct Lacking {
+  TaskKey task;
+  Epoch epoch = 0;
+  bool operator==(const Lacking&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch);
+  }
+};
+
+// Beside each Hello: how fast the worker is, for whoever plans.
+struct Pace {
+  double gflops = 0;                // of convolutions, on one core
+  double cores = 0;                 // that it may use; a control group may leave it a part of one
+  std::string machine;              // who has the same shares its cores; empty: not known
+  std::uint32_t machine_cores = 0;  // 0: not known
+  bool operator==(const Pace&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(gflops, cores, machine, machine_cores);
+  }
+};
+
+// Whenever it has clearly changed: what a worker's link and neighbours leave it, for whoever plans.
+struct Condition {
+  std::uint64_t sending_rate = 0;   // bytes/s that its link takes; 0: not known. The hub sees that
+  std::uint64_t arriving_rate = 0;  // and brings, which the worker sees; likewise
+  double round_trip_s = 0;          // to the broker and back; likewise
+  double slowdown = 1;              // so many times as long all takes, for other programs run too
+  bool operator==(const Condition&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(sending_rate, arriving_rate, round_trip_s, slowdown);
+  }
+};
+
+// Beside each Hello of a worker that has any: sources whose pictures are computed there first.
+struct Sources {
+  std::vector<std::string> sources;
+  bool operator==(const Sources&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(sources);
+  }
+};
+
+// Beside each Hello: this worker takes GoOn.
+struct GoesOn {
+  bool operator==(const GoesOn&) const = default;
+  template <typename A>
+  void serialize(A& /*a*/) {}
+};
+
+// ---- hub → worker -------------------------------------------------------------------------
+
+struct AssignedPartition {
+  PlanId plan;
+  PartitionName partition;
+  std::string kind;  // partition::to_string(Kind)
+  std::uint64_t memory_bytes = 0;
+  std::vector<FileRef> files;  // its bundle
+  Epoch epoch = 0;             // of this route
+  bool operator==(const AssignedPartition&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(plan, partition, kind, memory_bytes, files, epoch);
+  }
+};
+
+// The whole of a worker's work; replaces what it had.
+struct Assign {
+  std::uint64_t incarnation = 0;  // meant for this one
+  std::vector<AssignedPartition> partitions;
+  bool operator==(const Assign&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(incarnation, partitions);
+  }
+};
+
+// Consecutive tasks of a job for one worker (FORMAT.md, "Task assignments").
+struct TaskAssignment {
+  struct Step {
+    TaskKey task;
+    Epoch epoch = 0;
+    // They travel as Chunk streams of the task. A step that reads the outputs of earlier steps has
+    // none, because their digests are not known yet, and names its inputs in `shared`.
+    std::vector<TensorRef> inputs = {};
+    bool digests_only = false;  // No output returns until the step is assigned without this.
+    std::vector<std::string> shared = {};  // Inputs that the worker has, and that are not sent.
+    std::vector<std::string> kept = {};    // Outputs that do not return.
+
+    [[nodiscard]] bool is_chained() const { return inputs.empty() && !shared.empty(); }
+    bool operator==(const Step&) const = default;
+    template <typename A>
+    void serialize(A& a) {
+      a(task, epoch, inputs, digests_only, shared, kept);
+    }
+  };
+  std::vector<Step> steps;
+  bool operator==(const TaskAssignment&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(steps);
+  }
+};
+
+// Releases before 0.4.0 use Run and GoOn instead of TaskAssignment (compat.hpp).
+// Compute this. The inputs travel as Chunk streams of the same task.
+struct Run {
+  TaskKey task;
+  Epoch epoch = 0;
+  std::vector<TensorRef> inputs;
+  // Say TaskDone only, and keep the outputs until the same Run comes again without this.
+  bool digests_only = false;
+  // Of `inputs`, by tensor: not sent, because another task of this job at this worker has it, or is
+  // about to. With capability::kResidentOutputs it may also name outputs, which the worker then
+  // keeps for the next tasks instead of sending them.
+  std::vector<std::string> shared = {};
+  bool operator==(const Run&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch, inputs, digests_only, shared);
+  }
+};
+
+// Before the Run of another task of the job: compute this one too, without a Run of its own, as
+// soon as its inputs are there among the results that this worker makes of the job.
+struct GoOn {
+  TaskKey task;
+  Epoch epoch = 0;
+  std::vector<std::string> inputs;  // by tensor, in the order of a Run
+  bool digests_only = false;        // as of Run; if not so, all results may leave together
+  bool operator==(const GoOn&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch, inputs, digests_only);
+  }
+};
+
+// The hub has the results (or wants them no more): forget the task.
+struct Forget {
+  TaskKey task;
+  bool operator==(const Forget&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task);
+  }
+};
+
+// The answer to Pace: this hub reads compressed chunks with palettes.
+struct ReadsPalettes {
+  bool operator==(const ReadsPalettes&) const = default;
+  template <typename A>
+  void serialize(A& /*a*/) {}
+};
+
+// Answered by Hello: a heartbeat came from a process that is not known to be there.
+struct SayHello {
+  bool operator==(const SayHello&) const = default;
+  template <typename A>
+  void serialize(A& /*a*/) {}
+};
+
+}  // namespace hyps::protocol

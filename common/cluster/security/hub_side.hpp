@@ -1,0 +1,75 @@
+// HubSide: the hub's channels with services, and with people who give it orders. Pure but for
+// random numbers. Thread-safe; packets of one topic are taken by one thread.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "common/cluster/security/handshake.hpp"
+#include "common/cluster/security/packet.hpp"
+
+namespace hyps::seal {
+
+// Whom the hub talks to.
+struct Partner {
+  std::string address;  // what its topics have in common: "hyps/w/w1"
+  Holder holder;        // who must be there; no kind: a person, who need not seal
+};
+
+class HubSide {
+ public:
+  // `required`: a service that has no channel is neither heard nor spoken to.
+  HubSide(std::shared_ptr<const Credentials> own, bool required,
+          std::uint64_t rekey_after = kRekeyAfterRecords)
+      : own_(std::move(own)), required_(required), rekey_after_(rekey_after) {}
+
+  struct Taken {
+    std::optional<Blob>
+        message{};                 // to be handed on; none: it was not for us, or not to be trusted
+    std::optional<Blob> answer{};  // for the peer, as it is
+    std::string problem{};         // why it was refused
+  };
+  Taken take(const Partner& from, const std::string& topic, const Blob& packet);
+  // As it is for who has no channel; nullopt: it must not be sent.
+  std::optional<Blob> seal(Lane lane, const Partner& to, const std::string& topic,
+                           const Blob& message);
+  // A service is gone. Who comes in its place may be of a release that does not seal.
+  void left(const std::string& address);
+
+ private:
+  struct Line {
+    std::shared_ptr<Channel> now;
+    std::shared_ptr<Channel> before;  // what was under way when a new one was made
+    bool is_gone = false;
+  };
+  struct Begun {
+    std::uint64_t channel = 0;
+    std::unique_ptr<Handshake> handshake;
+  };
+  static constexpr std::size_t kMostBegun = 1024;
+  static constexpr std::size_t kMostPeople = 256;  // each command of theirs is one
+
+  Taken take_greeting(const Partner& from, const Greeting& greeting);
+  Result<std::shared_ptr<Channel>> finish(const Holder& expected, const Greeting& greeting,
+                                          const Begun& begun);
+  Taken keep(const Partner& partner, std::shared_ptr<Channel> channel);
+  Taken take_unsealed(const Partner& from, const Blob& packet);
+  [[nodiscard]] bool must_seal(const Partner& partner) const {
+    return required_ && !partner.holder.kind.empty();
+  }
+  std::shared_ptr<Channel> find(const std::string& address, std::uint64_t id);
+
+  const std::shared_ptr<const Credentials> own_;
+  const bool required_;
+  const std::uint64_t rekey_after_;     // In records.
+  std::map<std::string, Begun> begun_;  // by address; only of the thread that takes greetings
+  std::mutex mutex_;                    // of the next
+  std::map<std::string, Line> lines_;   // by address; of services no more than have certificates
+  std::deque<std::string> people_;      // of them, in the order in which they came
+};
+
+}  // namespace hyps::seal

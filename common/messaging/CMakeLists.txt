@@ -1,1 +1,0 @@
-hyps_component(messaging USES base compression protocol runtime seal transport LINKS fmt::fmt Threads::Threads)

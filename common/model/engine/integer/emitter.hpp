@@ -1,0 +1,60 @@
+// Keeps the feature maps of a quantised model as int8 levels from one convolution to the next.
+//
+// Such a value is a list of channel ranges, each with a table of 256 values. Activations, splits
+// and concatenations only change that list. Elements are converted when a convolution reads them,
+// or when another kernel asks the builder for floats.
+#pragma once
+
+#include <set>
+
+#include "common/model/engine/integer/levels.hpp"
+#include "common/model/engine/integer/readers.hpp"
+
+namespace hyps::engine {
+
+class IntegerEmitter {
+ public:
+  // It must outlive the builder's last use.
+  IntegerEmitter(Builder& builder, const Program& program)
+      : builder_(builder), readers_(builder.graph(), program) {}
+
+  // Returns false, having added no step for it, if the group is to run on floats.
+  bool emit(const Group& group);
+
+ private:
+  using Parts = std::vector<Levels>;
+
+  bool emit(const Operation& op, const cnn::IntegerConvKernel& kernel);
+  bool emit(const Operation& op, const cnn::QuantiseKernel& kernel);
+  bool emit(const Operation& op, const cnn::ConcatKernel& kernel);
+  bool emit(const Operation& op, const cnn::StridedKernel& kernel);
+  bool emit(const Operation& op, const cnn::ViewKernel& kernel);
+  bool emit(const Operation& op, const cnn::BinaryKernel& kernel);
+  bool emit(const Operation& op, const cnn::ResizeKernel& kernel);
+  bool emit(const Operation& op, const cnn::PoolKernel& kernel);
+  bool emit(const Operation& op, const cnn::ReduceKernel& kernel);
+  template <typename Other>
+  bool emit(const Operation& /*op*/, const Other& /*kernel*/) {
+    return false;
+  }
+
+  // Applies the tables that alone read `value` to `values`, and returns the name of the result.
+  // Their operations are then skipped.
+  std::string absorb_tables(std::string value, std::vector<float>& values);
+  [[nodiscard]] bool has_levels(const std::vector<std::string>& values) const;
+  void define(const std::string& value, Parts parts);
+  // Runs a Reshape to [1,groups,bins,M] and the Transpose to [1,bins,groups,M] that follows it.
+  bool move_groups_to_pixels(const Operation& reshape);
+  Place to_floats(const std::string& value);
+  // REQUIRES: the value has one image.
+  Place to_plain_floats(const std::string& value);
+  // The value in one piece, rounded to the quantiser's levels.
+  Levels to_levels(const std::string& value, const cnn::Quantiser& quantiser);
+
+  Builder& builder_;
+  const Readers readers_;
+  std::map<std::string, Parts> maps_;
+  std::set<const Operation*> absorbed_;
+};
+
+}  // namespace hyps::engine

@@ -1,0 +1,164 @@
+#include "common/plan/bundle/read.hpp"
+
+#include <utility>
+
+#include "common/base/file.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/regions.hpp"
+#include "common/vision/answer/labels.hpp"
+
+namespace hyps::bundle {
+
+namespace {
+
+constexpr std::size_t kMaxTextBytes = 16U << 20U;  // labels, preprocessing
+
+Status same_values(const std::vector<cnn::Value>& said, const std::vector<cnn::Value>& found) {
+  const auto differs = [](const cnn::Value& a, const cnn::Value& b) {
+    return a.name != b.name || a.type != b.type || a.shape != b.shape;
+  };
+  bool same = said.size() == found.size();
+  for (std::size_t i = 0; same && i < said.size(); ++i) same = !differs(said[i], found[i]);
+  if (same) return {};
+  return Error{ErrorKind::corrupt, "manifest.json and model.onnx disagree on inputs or outputs"};
+}
+
+bool is_part_of(const cnn::Value& part, const cnn::Value& map) {
+  constexpr auto kAxis = static_cast<std::size_t>(partition::kBandAxis);
+  if (map.shape.size() <= kAxis) return false;
+  cnn::Value whole = part;
+  if (const auto band = partition::band_of(part)) {
+    if (part.shape.size() != map.shape.size() || band->rows.end > map.shape[kAxis]) return false;
+    whole.name = band->whole;
+    whole.shape[kAxis] = map.shape[kAxis];
+    if (band->columns.size() > 0) {
+      if (band->columns.end > map.shape[3]) return false;
+      whole.shape[3] = map.shape[3];
+    }
+  }
+  return whole.name == map.name && whole.type == map.type && whole.shape == map.shape;
+}
+
+Result<cnn::Graph> read_graph(const std::filesystem::path& dir, const Manifest& manifest,
+                              bool keep_fp16) {
+  const auto file = dir / "model.onnx";
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  graph.precision = manifest.precision;
+  std::vector<cnn::Value> inputs = manifest.inputs;
+  if (manifest.network_input) {
+    if (graph.inputs.empty() || !is_part_of(graph.inputs[0], *manifest.network_input)) {
+      return Error{ErrorKind::corrupt,
+                   "model.onnx does not read any part of the network_input in manifest.json"};
+    }
+    inputs[0] = graph.inputs[0];
+  }
+  HYPS_CHECK(same_values(inputs, graph.inputs));
+  HYPS_CHECK(same_values(manifest.outputs, graph.outputs));
+  return graph;
+}
+
+Result<cnn::Graph> read_reusing(const std::filesystem::path& file, const cnn::Graph& plain,
+                                bool keep_fp16) {
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  std::vector<cnn::Value> inputs = graph.inputs;
+  inputs.resize(plain.inputs.size());
+  if (same_values(plain.inputs, inputs) && same_values(plain.outputs, graph.outputs)) return graph;
+  return Error{ErrorKind::corrupt, "reuse.onnx and model.onnx disagree on inputs or outputs"};
+}
+
+Result<image::Preprocess> read_settings(const std::filesystem::path& dir) {
+  HYPS_TRY(const Blob yaml, read_file(dir / "preprocess.yaml", kMaxTextBytes));
+  return image::parse_preprocess(std::string(yaml.text()));
+}
+
+// Empty where there is no such file.
+Result<std::string> read_text(const std::filesystem::path& file) {
+  if (!std::filesystem::exists(file)) return std::string();
+  HYPS_TRY(const Blob text, read_file(file, kMaxTextBytes));
+  return std::string(text.text());
+}
+
+Result<answer::Reader> read_reader(const std::filesystem::path& dir,
+                                   const std::vector<cnn::Value>& outputs) {
+  answer::Reader reader;
+  HYPS_TRY(const std::string labels, read_text(dir / "labels.txt"));
+  reader.labels = answer::parse_labels(labels);
+  const char* name = "detector.yaml";
+  for (const char* newer : {"task.yaml", "reader.yaml"}) {
+    if (std::filesystem::exists(dir / newer)) name = newer;
+  }
+  HYPS_TRY(const std::string yaml, read_text(dir / name));
+  HYPS_TRY(answer::Said said, answer::parse_detector(yaml, outputs));
+  reader.detector = std::move(said.detector);
+  reader.task = said.task;
+  return reader;
+}
+
+// A join has a reader if it gets a network's outputs. They follow the result so far and the list of
+// regions, and precede the placement.
+Result<Step> read_step_with_reader(const std::filesystem::path& dir, const Manifest& manifest) {
+  HYPS_TRY(Step step, read_step(dir / kStepFile));
+  if (manifest.inputs.size() <= 3) return step;
+  std::vector<cnn::Value> outputs(manifest.inputs.begin() + 2, manifest.inputs.end() - 1);
+  for (cnn::Value& output : outputs) output.name = partition::network_output_name(output.name);
+  HYPS_TRY(step.reader, read_reader(dir, outputs));
+  return step;
+}
+
+Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bundle) {
+  const auto file = dir / "model.onnx";
+  HYPS_TRY(cnn::Graph graph, keep_fp16 ? onnx::load_keeping_fp16(file) : onnx::load(file));
+  graph.precision = bundle.manifest.precision;
+  const std::size_t outputs = bundle.manifest.outputs.size();
+  if (graph.inputs.size() != 1 || (outputs != 1 && outputs != graph.outputs.size() + 1)) {
+    return Error{ErrorKind::corrupt, "manifest.json and model.onnx disagree on inputs or outputs"};
+  }
+  HYPS_TRY(bundle.reading, read_settings(dir));
+  HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
+  bundle.content = std::move(graph);
+  return {};
+}
+
+Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kind, bool keep_fp16) {
+  Bundle bundle;
+  HYPS_TRY(bundle.manifest, read_manifest(dir / "manifest.json"));
+  if (bundle.manifest.kind != kind) {
+    return Error{ErrorKind::corrupt,
+                 "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
+  }
+  if (std::filesystem::exists(dir / kStepFile)) {
+    HYPS_TRY(bundle.content, read_step_with_reader(dir, bundle.manifest));
+    if (bundle.manifest.outputs.size() != (kind == "report" ? 1 : 2)) {
+      return Error{ErrorKind::corrupt, "manifest.json and step.json disagree on outputs"};
+    }
+  } else if (kind == "region") {
+    HYPS_CHECK(read_region(dir, keep_fp16, bundle));
+  } else if (kind == "ingest") {
+    HYPS_TRY(bundle.content, read_settings(dir));
+  } else if (kind == "report") {
+    HYPS_TRY(bundle.content, read_reader(dir, partition::joined_bands(bundle.manifest.inputs)));
+  } else if (kind == "vertical" || kind == "horizontal" || kind == "tile") {
+    HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
+    if (bundle.manifest.network_input) {
+      HYPS_TRY(bundle.reading, read_settings(dir));
+    }
+    if (const auto file = dir / "reuse.onnx"; std::filesystem::exists(file)) {
+      HYPS_TRY(bundle.reusing, read_reusing(file, std::get<cnn::Graph>(bundle.content), keep_fp16));
+    }
+  } else {
+    return Error{ErrorKind::unsupported,
+                 "partitions of kind '" + kind + "' are not supported by this release"};
+  }
+  return bundle;
+}
+
+}  // namespace
+
+Result<Bundle> read(const std::filesystem::path& dir, const std::string& kind, bool keep_fp16) {
+  auto bundle = read_any(dir, kind, keep_fp16);
+  if (!bundle) return bundle.error().about("bundle " + dir.string());
+  return bundle;
+}
+
+}  // namespace hyps::bundle

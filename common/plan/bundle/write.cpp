@@ -1,0 +1,130 @@
+#include "common/plan/bundle/write.hpp"
+
+#include <system_error>
+
+#include "common/base/file.hpp"
+#include "common/model/onnx/onnx.hpp"
+#include "common/plan/bundle/manifest.hpp"
+#include "common/plan/partition/overlaps.hpp"
+#include "common/plan/partition/partition.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/vision/answer/answer.hpp"
+#include "common/vision/answer/labels.hpp"
+#include "common/vision/image/image.hpp"
+
+namespace hyps::bundle {
+
+Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) {
+  auto said = answer::parse_detector(extras.preprocess, graph.outputs);
+  if (!said) return said.error().about("preprocess.yaml");
+  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task};
+  if (reader.detector || reader.task) HYPS_CHECK(answer::check(reader, graph.outputs));
+  return reader;
+}
+
+Status write_report(const cnn::Graph& graph, const Extras& extras,
+                    const std::filesystem::path& dir) {
+  HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
+  // `hyps partition` may write into the folder of an earlier model.
+  std::error_code absent;
+  for (const char* name : {"reader.yaml", "task.yaml", "detector.yaml", "labels.txt"}) {
+    std::filesystem::remove(dir / name, absent);
+  }
+  // Earlier workers ignore unknown keys in detector.yaml, but refuse an unknown layout.
+  if (!answer::is_known_to_0_3_0(reader)) {
+    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.4.0 on this worker\n"));
+    HYPS_CHECK(write_file(dir / "reader.yaml", answer::to_yaml(reader)));
+  } else if (!answer::is_known_to_0_2_0(reader)) {
+    HYPS_CHECK(write_file(dir / "detector.yaml", "detector: needs hyps 0.3.0 on this worker\n"));
+    HYPS_CHECK(write_file(dir / "task.yaml", answer::to_yaml(reader)));
+  } else if (reader.detector) {
+    HYPS_CHECK(write_file(dir / "detector.yaml", answer::to_yaml(*reader.detector)));
+  }
+  // The hub stores no empty files.
+  return extras.labels.empty() ? Status() : write_file(dir / "labels.txt", extras.labels);
+}
+
+namespace {
+
+using partition::Kind;
+using partition::Partition;
+
+// Settings are checked here, so that a bad file is refused at deployment and not at the first
+// image; and made complete, since the ingest partition's reader sees no model.
+Status write_ingest(const std::vector<cnn::Value>& inputs, const Extras& extras,
+                    const std::filesystem::path& dir) {
+  const auto settings = image::parse_preprocess(extras.preprocess, image::usual_preprocess(inputs));
+  if (!settings) return settings.error().about("preprocess.yaml");
+  return write_file(dir / "preprocess.yaml", image::to_yaml(*settings));
+}
+
+Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,
+                     const Extras& extras, const std::filesystem::path& dir) {
+  switch (part.kind) {
+    case Kind::ingest:
+      return write_ingest(graph.inputs, extras, dir);
+    case Kind::report:
+      return write_report(graph, extras, dir);
+    case Kind::region:
+    case Kind::join:
+      return invalid("a plan with windows or crops needs the files of all its models");
+    case Kind::vertical:
+    case Kind::horizontal:
+    case Kind::tile:
+      break;
+  }
+  if (partition::reads_picture(part)) HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
+  HYPS_TRY(const cnn::Graph piece, partition::extract(graph, plan, part));
+  const auto precision = extras.half_weights ? onnx::Precision::half : onnx::Precision::full;
+  HYPS_CHECK(onnx::save(piece, dir / "model.onnx", "weights.bin", precision));
+  if (!part.overlaps || part.overlaps->takes.empty()) {
+    std::error_code absent;  // `hyps partition` may write into the folder of an earlier plan.
+    for (const char* name : {"reuse.onnx", "reuse.bin"})
+      std::filesystem::remove(dir / name, absent);
+    return {};
+  }
+  HYPS_TRY(const cnn::Graph reusing, partition::extract_reusing(graph, plan, part));
+  return onnx::save(reusing, dir / "reuse.onnx", "reuse.bin", precision);
+}
+
+// Of whoever makes less of the picture than all that the network takes.
+std::optional<cnn::Value> network_input_of(const cnn::Graph& graph, const Partition& part) {
+  const bool tells_only_where =
+      part.kind == Kind::ingest && part.outputs.size() == 1 && partition::has_picture(part);
+  if (!partition::reads_picture(part) && !tells_only_where) return std::nullopt;
+  return graph.inputs[0];
+}
+
+}  // namespace
+
+Result<bool> wants_picture(const cnn::Graph& graph, const Extras& extras) {
+  HYPS_TRY(const answer::Reader reader, reader_of(graph, extras));
+  const auto settings =
+      image::parse_preprocess(extras.preprocess, image::usual_preprocess(graph.inputs));
+  if (!settings) return settings.error().about("preprocess.yaml");
+  return reader.detector || reader.task || !image::is_basic(*settings);
+}
+
+Status write(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,
+             const Extras& extras, const std::filesystem::path& dir) {
+  std::error_code error;
+  std::filesystem::create_directories(dir, error);
+  if (error) {
+    return Error{ErrorKind::io, "cannot create " + dir.string() + ": " + error.message()};
+  }
+  HYPS_CHECK(write_content(graph, plan, part, extras, dir));
+  return write_manifest(manifest_of(graph, plan, part), dir / "manifest.json");
+}
+
+Manifest manifest_of(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part) {
+  return {partition::to_string(part.kind),
+          part.name.text,
+          plan.id().text,
+          part.inputs,
+          partition::as_task(part, /*reuses=*/false).outputs,
+          part.memory_bytes(),
+          network_input_of(graph, part),
+          partition::precision_of(graph, part)};
+}
+
+}  // namespace hyps::bundle

@@ -1,0 +1,102 @@
+#include "common/plan/planning/copies.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "common/plan/planning/holdings.hpp"
+
+namespace hyps::planning {
+namespace {
+
+// A partition may have this many times its fair share of the devices, so that the hub can
+// compensate for unequal and failing workers.
+constexpr double kOverprovisioning = 2;
+
+struct CopySet {
+  partition::Partition part;
+  std::vector<PartitionName> members;  // Several for a fused plan, which is copied as a whole.
+  std::vector<WorkerId> workers;
+  bool can_grow = true;
+
+  [[nodiscard]] double work_per_copy() const {
+    return work_of(part) / static_cast<double>(workers.size());
+  }
+};
+
+std::vector<CopySet> copy_sets_of(const partition::Plan& plan, const Placement& placement) {
+  std::vector<CopySet> sets;
+  for (const auto& part : plan.partitions) {
+    sets.push_back({part,
+                    {part.name},
+                    {placement.worker_of.at(part.name)},
+                    part.worker.empty() && part.replication.replicas == 1});
+    if (const auto given = placement.copies.find(part.name); given != placement.copies.end()) {
+      std::ranges::copy(given->second, std::back_inserter(sets.back().workers));
+    }
+  }
+  if (!is_fused(plan, placement)) return sets;
+  return {{partition::fuse(plan),
+           {sets[1].part.name, sets[0].part.name, sets[2].part.name},
+           sets[1].workers,
+           std::ranges::all_of(sets, &CopySet::can_grow)}};
+}
+
+const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
+                        const WorkersByPartition& previous, const Holdings& held) {
+  const auto before = previous.find(set.members.front());
+  const auto rank = [&](const Device& device) {
+    const bool had_it =
+        before != previous.end() && std::ranges::count(before->second, device.id) > 0;
+    return std::tuple(!had_it, -held.room(device), device.id);
+  };
+  const Device* best = nullptr;
+  for (const Device& device : devices) {
+    const bool fits = !device.quarantined && (device.safe_zone || !set.part.safe_zone) &&
+                      held.more(set.part, device.id) <= held.room(device) &&
+                      std::ranges::count(set.workers, device.id) == 0;
+    if (fits && (best == nullptr || rank(device) < rank(*best))) best = &device;
+  }
+  return best;
+}
+
+}  // namespace
+
+bool is_fused(const partition::Plan& plan, const Placement& placement) {
+  const auto& workers = placement.worker_of;
+  return partition::is_fusable(plan) && workers.size() == plan.partitions.size() &&
+         std::ranges::all_of(
+             workers, [&](const auto& entry) { return entry.second == workers.begin()->second; });
+}
+
+Placement with_copies(const partition::Plan& plan, Placement placement,
+                      const std::vector<Device>& devices, const WorkersByPartition& previous,
+                      const std::map<WorkerId, std::int64_t>& held) {
+  if (placement.worker_of.size() != plan.partitions.size()) return placement;
+  std::vector<CopySet> sets = copy_sets_of(plan, placement);
+  Holdings holdings(devices, held);
+  double total_work = 0;
+  for (const CopySet& set : sets) {
+    for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);
+    total_work += work_of(set.part);
+  }
+  const double target_work = total_work / (kOverprovisioning * static_cast<double>(devices.size()));
+  for (;;) {
+    CopySet& bottleneck = *std::ranges::max_element(
+        sets, {}, [](const CopySet& set) { return std::pair(set.can_grow, set.work_per_copy()); });
+    if (!bottleneck.can_grow || bottleneck.work_per_copy() <= target_work) return placement;
+    const Device* host = best_host(bottleneck, devices, previous, holdings);
+    bottleneck.can_grow = host != nullptr;
+    if (host == nullptr) continue;
+    holdings.add(bottleneck.part, host->id);
+    bottleneck.workers.push_back(host->id);
+    for (const PartitionName& name : bottleneck.members) placement.copies[name].push_back(host->id);
+  }
+}
+
+Placement place_automatic(const partition::Plan& plan, const std::vector<Device>& devices) {
+  Placement placement = place(plan, devices, {}, {});
+  if (plan.objective != partition::Objective::throughput) return placement;
+  return with_copies(plan, std::move(placement), devices);
+}
+
+}  // namespace hyps::planning

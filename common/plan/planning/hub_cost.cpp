@@ -1,0 +1,69 @@
+#include "common/plan/planning/hub_cost.hpp"
+
+#include <set>
+
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/wire.hpp"
+
+namespace hyps::planning {
+namespace {
+
+// The work of hub and broker, as the flops that take equally long. The hub is assumed to be as fast
+// as the fastest worker, and at least as fast as one small core.
+constexpr double kHubFlopsPerByte = 100;
+constexpr double kHubFlopsPerTask = 5e6;
+
+}  // namespace
+
+double hub_byte_s(const std::vector<Device>& devices, const Link& link) {
+  if (devices.front().hub.link_rate > 0) return 1 / devices.front().hub.link_rate;
+  std::vector<double> times;
+  for (const Device& device : devices) {
+    const ByteTimes byte = byte_times(device, link);
+    times.push_back(std::min(byte.sending_s, byte.arriving_s));
+  }
+  std::ranges::sort(times);
+  return times[(times.size() - 1) / 2];
+}
+
+HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
+                    const std::vector<Device>& devices, const Link& link) {
+  const double hub_s = hub_byte_s(devices, link);
+  const double image_bytes = devices.front().picture_bytes;
+  const bool fused = is_fused(plan, placement);
+  double in_s = 0;
+  double out_s = 0;
+  double stored_bytes = image_bytes;
+  std::set<std::pair<WorkerId, std::string>> present;  // A worker receives each tensor only once.
+  for (const auto& part : plan.partitions) {
+    const Device& device =
+        *std::ranges::find(devices, placement.worker_of.at(part.name), &Device::id);
+    const ByteTimes byte = byte_times(device, link);
+    // A worker with a faster link than the hub's is on the hub's machine.
+    const auto link_s = [&](const cnn::Value& value, double byte_s) {
+      const double own_s = value.name == partition::kImageTensor
+                               ? image_bytes * byte_s
+                               : moving_s(static_cast<double>(value.bytes()),
+                                          part_on_its_way(value, device), byte_s);
+      return own_s * std::min(1.0, hub_s / byte_s);
+    };
+    for (const auto& input : part.inputs) {
+      if (present.emplace(device.id, input.name).second) out_s += link_s(input, byte.arriving_s);
+    }
+    if (fused) break;
+    for (const auto& output : part.outputs) {
+      if (!placement.copies.contains(part.name)) present.emplace(device.id, output.name);
+      in_s += link_s(output, byte.sending_s);
+      stored_bytes += static_cast<double>(output.bytes());
+    }
+  }
+  double speed = kAssumedGflopsPerCore * 1e9;
+  for (const Device& device : devices) speed = std::max(speed, device.gflops * 1e9);
+  const double tasks = fused ? 1 : static_cast<double>(plan.partitions.size());
+  const double disk_rate = devices.front().hub.disk_rate;
+  return {std::max(in_s, out_s), disk_rate > 0 ? stored_bytes / disk_rate : 0,
+          (stored_bytes * kHubFlopsPerByte + tasks * kHubFlopsPerTask) / speed};
+}
+
+}  // namespace hyps::planning

@@ -1,0 +1,26 @@
+// What an image costs the hub, through which all data passes (private to this folder).
+#pragma once
+
+#include <algorithm>
+
+#include "common/plan/planning/planning.hpp"
+
+namespace hyps::planning {
+
+// Seconds for which one image occupies each resource of the hub.
+struct HubCost {
+  double link_s = 0;  // The busier direction.
+  double disk_s = 0;
+  double cpu_s = 0;
+
+  [[nodiscard]] double bottleneck_s() const { return std::max({link_s, disk_s, cpu_s}); }
+};
+
+// REQUIRES: every partition is placed on one of `devices`.
+HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
+                    const std::vector<Device>& devices, const Link& link);
+
+// Returns the seconds for which a byte occupies the hub's link.
+double hub_byte_s(const std::vector<Device>& devices, const Link& link);
+
+}  // namespace hyps::planning

@@ -1,0 +1,21 @@
+// What a plan gets once it is known who is there, whoever made it: maps in bands, and shortcuts.
+#pragma once
+
+#include <vector>
+
+#include "common/plan/partition/banding.hpp"
+#include "common/plan/planning/planning.hpp"
+
+namespace hyps::planning {
+
+// Tiles read the picture themselves where one image is predicted to be answered sooner that way.
+// The plan may need partition::add_picture() then (partition::has_shortcuts). REQUIRES: it is of
+// this graph.
+void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
+            partition::KnowBands known = {});
+
+// Turns any plan into the one that is deployed. The manager and `hyps plan` both call this.
+void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
+            partition::KnowBands known = {});
+
+}  // namespace hyps::planning

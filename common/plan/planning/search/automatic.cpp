@@ -1,0 +1,119 @@
+#include "common/plan/planning/search/automatic.hpp"
+
+#include <algorithm>
+
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/refine.hpp"
+#include "common/plan/planning/search/frugal.hpp"
+#include "common/plan/planning/search/share_out.hpp"
+#include "common/plan/planning/search/stages.hpp"
+#include "common/plan/planning/search/tiled.hpp"
+
+namespace hyps::planning {
+
+using partition::Objective;
+using partition::Plan;
+
+namespace {
+
+constexpr int kMaxStagesPerDevice = 3;
+constexpr int kMaxStages = 64;
+constexpr double kClearly = 0.92;  // of the time: a cut that gains less is not worth its hops
+
+int stages_for(const Order& order, int per_device) {
+  return std::clamp(per_device * static_cast<int>(order.devices.size()), 1, kMaxStages);
+}
+
+// Cut for the devices that are there, if that is clearly faster. The plan names no workers, so that
+// others can take over.
+Plan cut_for_devices(const Order& order, Plan plan) {
+  auto shared = share_out(order, order.devices, {.max_bytes = order.budget});
+  if (!shared) return plan;
+  for (auto& part : shared->plan.partitions) part.worker = {};
+  shared->plan.threshold = plan.threshold;
+  const auto seconds = [&](Plan any) {
+    refine(order.graph, any, order.devices);
+    return predict_latency_s(any, place(any, order.devices, {}, {}), order.devices, {});
+  };
+  return seconds(shared->plan) < seconds(plan) * kClearly ? std::move(shared->plan)
+                                                          : std::move(plan);
+}
+
+Result<Plan> plan_for_latency(const Order& order) {
+  HYPS_TRY(Plan plan, cut_into(order, 1));
+  return cut_for_devices(order, with_tiles(order, std::move(plan), {}));
+}
+
+// One V-partition a device, and several, which may be dealt out more evenly.
+Result<Plan> plan_for_throughput(const Order& order) {
+  const Link link;
+  std::vector<Plan> plans;
+  if (const auto cuts = balanced_cuts(order.graph, order.devices, order.budget, link)) {
+    partition::Request request;
+    request.cut_after = *cuts;
+    if (auto plan = cut(order, std::move(request))) plans.push_back(std::move(plan).value());
+  }
+  Error problem;
+  for (int each = 0; each <= kMaxStagesPerDevice; ++each) {
+    auto plan = cut_into(order, stages_for(order, each));
+    if (plan.ok()) {
+      plans.push_back(std::move(plan).value());
+    } else {
+      problem = plan.error();
+    }
+  }
+  if (plans.empty()) return problem;
+  return best_for_throughput(std::move(plans), order.devices, link);
+}
+
+// A plan that is cut to fit the smallest devices must beat the uncut network on the larger ones.
+Plan or_uncut(Order order, Plan plan) {
+  if (partition::is_fusable(plan) || is_shredded(plan)) return plan;
+  order.budget = largest_safe_budget(order.devices);
+  auto uncut = cut(order, {});
+  if (!uncut || !partition::is_fusable(*uncut)) return plan;
+  const auto can_hold = [&](const Device& device) {
+    return device.safe_zone && uncut->partitions[1].memory_bytes() <= device.memory_bytes;
+  };
+  if (std::ranges::count_if(order.devices, can_hold) < order.wishes.replicas) return plan;
+  const auto seconds = [&](Plan any) {
+    refine(order.graph, any, order.devices);
+    return forecast_of(any, place_automatic(any, order.devices), order.devices, {})
+        .by(order.objective);
+  };
+  return seconds(plan) < seconds(*uncut) * kClearly ? std::move(plan) : std::move(*uncut);
+}
+
+Result<Plan> plan_frugal(const Order& order) {
+  const auto for_one_image = [&](const std::vector<Device>& some) {
+    return plan_for(order.graph, order.model_name, some, Objective::latency, Strategy::whole);
+  };
+  HYPS_TRY(Plan plan, order.objective == Objective::memory
+                          ? with_least_memory(order.devices, for_one_image)
+                          : on_fewest_devices(order.devices, for_one_image));
+  plan.objective = order.objective;
+  return plan;
+}
+
+}  // namespace
+
+Result<Plan> plan_automatic(const Order& order) {
+  if (order.objective == Objective::memory || order.objective == Objective::devices)
+    return plan_frugal(order);
+  return within_budgets(order, [](const Order& within) -> Result<Plan> {
+    const bool is_stream = within.objective == Objective::throughput;
+    HYPS_TRY(Plan plan, is_stream ? plan_for_throughput(within) : plan_for_latency(within));
+    return or_uncut(within, std::move(plan));
+  });
+}
+
+Result<Plan> plan_whole(const Order& order) {
+  return within_budgets(order, [](const Order& within) { return cut_into(within, 1); });
+}
+
+Result<Plan> plan_stages(const Order& order) {
+  return within_budgets(
+      order, [](const Order& within) { return cut_into(within, stages_for(within, 1)); });
+}
+
+}  // namespace hyps::planning

@@ -1,0 +1,98 @@
+#include "common/plan/planning/speed.hpp"
+
+#include <algorithm>
+#include <optional>
+
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/wire.hpp"
+
+namespace hyps::planning {
+
+namespace {
+
+constexpr double kFlopsPerWeightByte = 4;  // that a device does while it reads a byte of weights
+// The CPU time that a worker needs to hash, copy and send a byte, as the flops of its benchmark.
+constexpr double kFlopsPerMovedByte = 300;
+
+// The time of its nodes; of a slice or tile the part that it has of their operations.
+std::optional<double> profiled_s(const partition::Partition& part, const Device& device) {
+  const auto known = static_cast<std::int64_t>(device.taken.size());
+  if (!partition::has_layers(part.kind) || part.nodes.end >= known) return std::nullopt;
+  const Taken& before = device.taken[static_cast<std::size_t>(part.nodes.begin)];
+  const Taken& after = device.taken[static_cast<std::size_t>(part.nodes.end)];
+  const double seconds = (after.seconds - before.seconds) * device.slowdown;
+  const double flops = after.flops - before.flops;
+  if (!partition::is_sibling(part.kind)) return seconds;
+  return flops > 0 ? seconds * static_cast<double>(part.cost.flops) / flops
+                   : seconds / part.slice_count;
+}
+
+}  // namespace
+
+ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link) {
+  const ByteTimes wire = byte_times(device, link);
+  const double cpu_s = kFlopsPerMovedByte * device.model_speed / flops_per_s;
+  return {std::max(wire.sending_s, cpu_s), std::max(wire.arriving_s, cpu_s)};
+}
+
+double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte) {
+  const bool reads = part.kind == partition::Kind::ingest || partition::reads_picture(part);
+  return reads ? device.picture_bytes * byte.arriving_s : 0;
+}
+
+// Weights count for more than their reading: a tile turns those of its convolutions for a few rows.
+double work_of(const partition::Partition& part) {
+  if (part.kind == partition::Kind::ingest) {
+    const double flops = kFlopsPerIngestedByte * bytes_moved(part);
+    return partition::gives_bands(part) ? flops : std::min(kFlopsPerPicture, flops);
+  }
+  const double reading = partition::reads_picture(part) ? kFlopsPerPicture : 0;
+  const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : 10;
+  return reading + static_cast<double>(part.cost.flops) +
+         flops_a_byte * static_cast<double>(part.cost.weight_bytes);
+}
+
+double compute_s(const partition::Partition& part, const Device& device, double flops_per_s) {
+  return profiled_s(part, device).value_or(work_of(part) / flops_per_s);
+}
+
+double pipeline_flops(const cnn::Cost& cost) {
+  return static_cast<double>(cost.flops) +
+         kFlopsPerWeightByte * static_cast<double>(cost.weight_bytes);
+}
+
+namespace {
+
+double bytes_of_maps(const std::vector<cnn::Value>& values) {
+  double bytes = 0;
+  for (const auto& value : values) {
+    if (!value.shape.empty()) bytes += static_cast<double>(value.bytes());  // not image and answer
+  }
+  return bytes;
+}
+
+double moving_maps_s(const std::vector<cnn::Value>& values, const Device& device, double byte_s) {
+  double seconds = 0;
+  for (const auto& value : values) {
+    if (value.shape.empty()) continue;
+    seconds += moving_s(static_cast<double>(value.bytes()), part_on_its_way(value, device), byte_s);
+  }
+  return seconds;
+}
+
+}  // namespace
+
+double bytes_moved(const partition::Partition& part) {
+  return bytes_of_maps(part.inputs) + bytes_of_maps(part.outputs);
+}
+
+double busy_s(const partition::Partition& part, const Device& device, double flops_per_s,
+              const Link& link) {
+  const ByteTimes byte = byte_times(device, link);
+  return profiled_s(part, device).value_or(pipeline_flops(part.cost) / flops_per_s) +
+         fetching_s(part, device, byte) + moving_maps_s(part.inputs, device, byte.arriving_s) +
+         moving_maps_s(part.outputs, device, byte.sending_s);
+}
+
+}  // namespace hyps::planning

@@ -1,0 +1,33 @@
+// How long a partition keeps a device busy (private to this folder).
+#pragma once
+
+#include "common/plan/planning/estimator.hpp"
+
+namespace hyps::planning {
+
+// What a picture that was read takes on its way, of its size: common/base/compression, palettes.
+inline constexpr double kPictureOnItsWay = 0.25;
+
+// That a device does while it decodes and resizes a photo to a byte.
+inline constexpr double kFlopsPerIngestedByte = 1000;
+
+// The cost of decoding a photo of about a megapixel, in a tile or for a large input.
+inline constexpr double kFlopsPerPicture = 1e9;
+
+// The times of the device's link, or of its processor if that sends and receives more slowly.
+ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link);
+
+// How long the picture, as it was sent, is on its way to the device; 0 for who does not read it.
+double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte);
+
+// How long a device computes it, of one image: by its profile, or at `flops_per_s`.
+double compute_s(const partition::Partition& part, const Device& device, double flops_per_s);
+
+// How long a device of a pipeline has to do with a partition for each image: its flops, reading its
+// weights, moving its inputs and outputs.
+double busy_s(const partition::Partition& part, const Device& device, double flops_per_s,
+              const Link& link);
+double pipeline_flops(const cnn::Cost& cost);  // the first two of these
+double bytes_moved(const partition::Partition& part);
+
+}  // namespace hyps::planning

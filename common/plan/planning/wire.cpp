@@ -1,0 +1,77 @@
+#include "common/plan/planning/wire.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "common/plan/planning/speed.hpp"
+
+namespace hyps::planning {
+
+namespace {
+
+// tests/unit/planning/wire_test.cpp holds them against photographs.
+constexpr double kDense = 0.83;
+constexpr double kAfterRelu = 0.42;    // half of it are zeros
+constexpr double kPooledAfter = 0.62;  // the largest of several is rarely 0
+constexpr double kEightBits = 0.25;    // Palette compression sends one byte for each value.
+constexpr double kFastLink = 50e6;     // bytes a second: compressing would take longer
+
+constexpr std::array<std::string_view, 8> kOnlyMoves{"Reshape",   "Flatten", "Transpose", "Squeeze",
+                                                     "Unsqueeze", "Slice",   "Split",     "Pad"};
+
+double part_made_by(const cnn::Graph& graph, const cnn::Node& node, const MapParts& parts) {
+  if (node.op == "Quantise" || node.op == "IntegerConv") return kEightBits;
+  if (node.op == "Relu" || node.op == "Clip") return kAfterRelu;  // up to 6, nearly always
+  const auto before = parts.find(node.inputs.empty() ? "" : node.inputs.front());
+  if (before == parts.end()) return kDense;
+  if (node.op == "MaxPool") return before->second < kDense ? kPooledAfter : kDense;
+  if (std::find(kOnlyMoves.begin(), kOnlyMoves.end(), node.op) != kOnlyMoves.end()) {
+    return before->second;
+  }
+  if (node.op != "Concat") return kDense;
+  double sent = 0;
+  double all = 0;
+  for (const std::string& input : node.inputs) {
+    const auto part = parts.find(input);
+    if (part == parts.end()) continue;
+    const auto bytes = static_cast<double>(graph.value(input).bytes());
+    sent += bytes * part->second;
+    all += bytes;
+  }
+  return all > 0 ? sent / all : kDense;
+}
+
+}  // namespace
+
+MapParts map_parts_of(const cnn::Graph& graph) {
+  MapParts parts;
+  for (const auto& input : graph.inputs) parts[input.name] = kPictureOnItsWay;
+  for (const cnn::Node& node : graph.nodes) {
+    const double part = part_made_by(graph, node, parts);
+    for (const std::string& output : node.outputs) parts[output] = part;
+  }
+  return parts;
+}
+
+void take_map_parts(const cnn::Graph& graph, std::vector<Device>& devices) {
+  const auto parts = std::make_shared<const MapParts>(map_parts_of(graph));
+  for (Device& device : devices) device.map_parts = parts;
+}
+
+double part_on_its_way(const cnn::Value& map, const Device& device) {
+  if (!device.map_parts || (map.type == cnn::DType::u8 && !map.shape.empty())) return 1;
+  const std::string& tensor = map.name;
+  auto known = device.map_parts->find(tensor);
+  // Of tiles, slices and bands that of the whole.
+  if (known == device.map_parts->end()) {
+    known = device.map_parts->find(tensor.substr(0, tensor.rfind('#')));
+  }
+  return known == device.map_parts->end() ? 1 : known->second;
+}
+
+double moving_s(double bytes, double part, double byte_s) {
+  return bytes * byte_s * (byte_s * kFastLink > 1 ? part : 1);
+}
+
+}  // namespace hyps::planning

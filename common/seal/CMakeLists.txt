@@ -1,1 +1,0 @@
-hyps_component(seal USES base LINKS ssl crypto fmt::fmt)

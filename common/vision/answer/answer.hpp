@@ -1,0 +1,43 @@
+// The report partition: from a network's outputs to the part of the JSON answer that depends on
+// them only. README.md says what it holds.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/result.hpp"
+#include "common/model/cnn/graph.hpp"
+#include "common/vision/answer/detector.hpp"
+
+namespace hyps::answer {
+
+// What came with the model to read its outputs by.
+struct Reader {
+  std::vector<std::string> labels;
+  std::optional<Detector> detector;
+  std::optional<Task> task = {};  // Only without a detector. If unset, the output's shape decides.
+};
+
+Task task_of(const Reader& reader, const std::vector<cnn::Value>& outputs);
+// Everything but the labels, as parse_detector() reads it.
+std::string to_yaml(const Reader& reader);
+// Whether a worker of release 0.2.0 gives the same results with these settings.
+bool is_known_to_0_2_0(const Reader& reader);
+bool is_known_to_0_3_0(const Reader& reader);
+
+// Errors: invalid, if names, classes wanted and outputs do not go together.
+Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);
+
+inline constexpr std::int64_t kMaxValuesTold = 4096;  // elements of all outputs together
+
+// {"outputs": [{"name","type","shape","digest","values"} …], "top": [{"id","label","score"} …]
+//  or "detections": [{"label","id","score","box"} …]}
+// Numbers print with enough digits to give the same float back. Softmax is not applied: what the
+// model says is told, and only the rows that it found. Errors: invalid, of detect(). REQUIRES: as
+// many tensors as outputs.
+Result<std::string> report(const std::vector<cnn::Value>& outputs,
+                           const std::vector<cnn::Tensor>& tensors, const Reader& reader, int top,
+                           const image::Placement& placement);
+
+}  // namespace hyps::answer

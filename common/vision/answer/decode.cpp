@@ -1,0 +1,284 @@
+// Turns the rows of a table into candidate boxes, for every combination of a layout's choices.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <span>
+
+#include "common/vision/answer/candidates.hpp"
+#include "common/vision/answer/rows.hpp"
+
+namespace hyps::answer {
+namespace {
+
+// A run of a level's cells, row by row.
+struct Grid {
+  std::int64_t first_cell = 0;
+  std::int64_t width = 1;
+  double across = 1;  // The size of a cell in pixels.
+  double down = 1;
+  std::span<const int> priors = {};  // If there are any, each cell has a row for each.
+};
+using Grids = std::vector<std::vector<Grid>>;  // For each level.
+
+// Levels that do not have the shape of a grid take as many strides as their cells fill.
+Grids fit_grids(const Outputs& outputs, bool rounds_up) {
+  const std::vector<int>& strides = outputs.table.layout.strides;
+  const bool has_priors = outputs.table.layout.box == Box::prior_offsets;
+  const auto& priors = outputs.table.layout.priors;
+  auto stride = strides.begin();
+  Grids grids;
+  for (const Level& level : outputs.table.levels) {
+    grids.emplace_back();
+    if (level.grid_width > 0) {
+      if (has_priors) return {};
+      const std::int64_t height = level.cells / level.grid_width;
+      grids.back().push_back({0, level.grid_width,
+                              outputs.width / static_cast<double>(level.grid_width),
+                              outputs.height / static_cast<double>(height)});
+      continue;
+    }
+    std::int64_t cells = 0;
+    for (; cells < level.cells && stride != strides.end(); ++stride) {
+      const auto count = [&](double pixels) {
+        return (static_cast<std::int64_t>(pixels) + (rounds_up ? *stride - 1 : 0)) / *stride;
+      };
+      const auto size = static_cast<double>(*stride);
+      const auto [columns, rows] = std::pair{count(outputs.width), count(outputs.height)};
+      Grid& grid = grids.back().emplace_back(Grid{cells, columns, size, size});
+      if (has_priors) {
+        const auto index = static_cast<std::size_t>(stride - strides.begin());
+        if (index >= priors.size() || columns == 0 || rows == 0) return {};
+        grid = {cells, columns, outputs.width / static_cast<double>(columns),
+                outputs.height / static_cast<double>(rows), priors[index]};
+      }
+      cells += columns * rows * std::max<std::int64_t>(std::ssize(grid.priors), 1);
+    }
+    if (cells != level.cells) return {};
+  }
+  return grids;
+}
+
+double sigmoid(double x) { return 1 / (1 + std::exp(-x)); }
+
+// The mean of a distribution over the distances 0, 1, 2 and so on, or else the only value.
+double distance(const Slice& box, std::int64_t side) {
+  const std::int64_t bins = box.size / 4;
+  const Slice logits{box.data + side * bins * box.step, bins, box.step};
+  double highest = logits[0];
+  if (bins == 1) return highest;
+  for (std::int64_t i = 1; i < bins; ++i) highest = std::max(highest, logits[i]);
+  double sum = 0;
+  double weighted = 0;
+  for (std::int64_t i = 0; i < bins; ++i) {
+    const double weight = std::exp(logits[i] - highest);
+    sum += weight;
+    weighted += weight * static_cast<double>(i);
+  }
+  return weighted / sum;
+}
+
+class Decoder {
+ public:
+  Decoder(const Detector& detector, const Outputs& outputs, Grids grids)
+      : detector_(detector),
+        outputs_(outputs),
+        layout_(outputs.table.layout),
+        grids_(std::move(grids)) {}
+
+  std::vector<Candidate> run() && {
+    for (const Level& level : outputs_.table.levels) {
+      const std::vector<float> highest = highest_scores(level);
+      for (std::int64_t cell = 0; cell < level.cells; ++cell) {
+        if (!highest.empty() && !is_candidate(activated(highest[static_cast<std::size_t>(cell)])))
+          continue;
+        for (std::int64_t anchor = 0; anchor < level.anchors; ++anchor) {
+          read({level, outputs_.values, cell, anchor});
+        }
+      }
+      ++level_;
+    }
+    return std::move(found_);
+  }
+
+ private:
+  // Negative scores pass too, so that validation can report them. NaN does not.
+  [[nodiscard]] bool is_candidate(double score) const {
+    return score >= detector_.score || (detector_.validates && score < -kScoreSlack);
+  }
+
+  [[nodiscard]] double activated(double value) const {
+    return layout_.activation == Activation::none ? value : sigmoid(value);
+  }
+
+  // Where each class is contiguous, this finds each cell's highest score in memory order, which is
+  // faster than row by row. It is empty if that score does not decide on a row.
+  [[nodiscard]] std::vector<float> highest_scores(const Level& level) const {
+    if (level[Column::scores].cell_step != 1 || level.anchors != 1 || level.cells == 0 ||
+        level[Column::objectness].width > 0 || layout_.activation == Activation::softmax) {
+      return {};
+    }
+    const Slice scores = Row{level, outputs_.values}[Column::scores];
+    std::vector<float> highest(scores.data, scores.data + level.cells);
+    for (std::int64_t id = 1; id < scores.size; ++id) {
+      const float* column = scores.data + id * scores.step;
+      for (std::size_t i = 0; i < highest.size(); ++i) highest[i] = std::max(highest[i], column[i]);
+    }
+    return highest;
+  }
+
+  void read(const Row& row) {
+    const bool has_objectness = row.level[Column::objectness].width > 0;
+    const bool multiplies = layout_.objectness == Objectness::product;
+    const double objectness = has_objectness ? activated(row[Column::objectness][0]) : 1;
+    if (multiplies && !is_candidate(objectness)) return;
+    const auto combined = [&](double probability) {
+      const double product = objectness * probability;
+      return multiplies || !has_objectness ? product : std::sqrt(product);
+    };
+    const Slice scores = row[Column::scores];
+    if (scores.size == 0) {
+      const double score = combined(activated(row[Column::score][0]));
+      const double id = row.level[Column::class_id].width > 0 ? row[Column::class_id][0] : 0;
+      // Such models fill unused rows with zeros or negative numbers.
+      if (score >= detector_.score)
+        add(row, id >= 0 && id <= kMaxClassId ? static_cast<int>(id) : 0, score);
+      return;
+    }
+    const std::int64_t begin = layout_.background == Background::first ? 1 : 0;
+    const std::int64_t end = scores.size - (layout_.background == Background::last ? 1 : 0);
+    std::int64_t best = begin;
+    for (std::int64_t id = begin + 1; id < end; ++id) {
+      if (scores[id] > scores[best]) best = id;
+    }
+    const bool is_softmax = layout_.activation == Activation::softmax;
+    double sum = 0;
+    for (std::int64_t id = 0; is_softmax && id < scores.size; ++id)
+      sum += std::exp(scores[id] - scores[best]);
+    const bool takes_all = layout_.per_box == PerBox::all;
+    for (std::int64_t id = takes_all ? begin : best; id < (takes_all ? end : best + 1); ++id) {
+      const double score =
+          combined(is_softmax ? std::exp(scores[id] - scores[best]) / sum : activated(scores[id]));
+      if (is_candidate(score)) add(row, static_cast<int>(id), score);
+    }
+  }
+
+  void add(const Row& row, int id, double score) {
+    Candidate& box =
+        found_.emplace_back(is_absolute(layout_.box) ? absolute_box(row) : box_in_cell(row));
+    box.id = id;
+    box.score = score;
+    const Slice extra = row[Column::extra];
+    for (std::int64_t i = 0; i < extra.size; ++i) {
+      box.extra.push_back(detector_.task == Task::pose
+                              ? keypoint_value(row, extra[i], i % detector_.keypoints.values)
+                              : extra[i]);
+    }
+  }
+
+  struct Cell {
+    double x, y, across, down;
+    double prior;  // Its side in pixels, or 0.
+  };
+  [[nodiscard]] Cell cell_of(const Row& row) const {
+    const auto& grids = grids_[level_];
+    const Grid& grid = *std::find_if(grids.rbegin(), grids.rend(),
+                                     [&](const Grid& each) { return each.first_cell <= row.cell; });
+    const auto [cell, prior] =
+        std::div(row.cell - grid.first_cell, std::max<std::int64_t>(std::ssize(grid.priors), 1));
+    const auto [y, x] = std::div(cell, grid.width);
+    const int side = grid.priors.empty() ? 0 : grid.priors[static_cast<std::size_t>(prior)];
+    return {static_cast<double>(x), static_cast<double>(y), grid.across, grid.down,
+            static_cast<double>(side)};
+  }
+
+  // `axis` is 0 for x, 1 for y and 2 for the confidence.
+  [[nodiscard]] double keypoint_value(const Row& row, double value, std::int64_t axis) const {
+    if (axis == 2) return activated(value);
+    if (is_absolute(layout_.box)) return value;
+    const Cell cell = cell_of(row);
+    return axis == 0 ? (cell.x + value) * cell.across : (cell.y + value) * cell.down;
+  }
+
+  [[nodiscard]] Candidate absolute_box(const Row& row) const {
+    const Slice box = row[Column::box];
+    const double x = detector_.fractions ? outputs_.width : 1;
+    const double y = detector_.fractions ? outputs_.height : 1;
+    if (layout_.box == Box::centre)
+      return around(0, 0, box[0] * x, box[1] * y, box[2] * x, box[3] * y);
+    if (layout_.box == Box::rows_first)
+      return {0, 0, box[1] * x, box[0] * y, box[3] * x, box[2] * y};
+    return {0, 0, box[0] * x, box[1] * y, box[2] * x, box[3] * y};
+  }
+
+  [[nodiscard]] Candidate box_in_cell(const Row& row) const {
+    const Slice box = row[Column::box];
+    const Cell cell = cell_of(row);
+    const auto at = [&cell](double x, double y, double width, double height) {
+      return around(0, 0, (cell.x + x) * cell.across, (cell.y + y) * cell.down, width, height);
+    };
+    if (layout_.box == Box::cell_offsets) {
+      return at(box[0], box[1], std::exp(box[2]) * cell.across, std::exp(box[3]) * cell.down);
+    }
+    if (layout_.box == Box::prior_offsets) {
+      // SSD scales its offsets by these variances, and clips a prior to the input's size.
+      constexpr double kCentreVariance = 0.1;
+      constexpr double kSizeVariance = 0.2;
+      const double width = std::min<double>(cell.prior, outputs_.width);
+      const double height = std::min<double>(cell.prior, outputs_.height);
+      return at(0.5 + kCentreVariance * box[0] * width / cell.across,
+                0.5 + kCentreVariance * box[1] * height / cell.down,
+                width * std::exp(kSizeVariance * box[2]),
+                height * std::exp(kSizeVariance * box[3]));
+    }
+    if (uses_distances(layout_.box)) {
+      const double origin = layout_.box == Box::distances ? 0.5 : 0;
+      return {0,
+              0,
+              (cell.x + origin - distance(box, 0)) * cell.across,
+              (cell.y + origin - distance(box, 1)) * cell.down,
+              (cell.x + origin + distance(box, 2)) * cell.across,
+              (cell.y + origin + distance(box, 3)) * cell.down};
+    }
+    const auto index = static_cast<std::int64_t>(level_) * row.level.anchors + row.anchor;
+    const Anchor& anchor = detector_.anchors[static_cast<std::size_t>(index)];
+    if (layout_.box == Box::anchors_squared) {
+      const auto twice = [&](std::int64_t i) { return 2 * activated(box[i]); };
+      return at(twice(0) - 0.5, twice(1) - 0.5, twice(2) * twice(2) * anchor.width,
+                twice(3) * twice(3) * anchor.height);
+    }
+    const bool in_cells = layout_.box == Box::anchors_in_cells;
+    return at(activated(box[0]), activated(box[1]),
+              std::exp(box[2]) * anchor.width * (in_cells ? cell.across : 1),
+              std::exp(box[3]) * anchor.height * (in_cells ? cell.down : 1));
+  }
+
+  const Detector& detector_;
+  const Outputs& outputs_;
+  const Layout& layout_;
+  Grids grids_;
+  std::size_t level_ = 0;
+  std::vector<Candidate> found_;
+};
+
+}  // namespace
+
+Result<std::vector<Candidate>> decode(const Detector& detector, const Outputs& outputs) {
+  Grids grids;
+  if (!is_absolute(outputs.table.layout.box)) {
+    grids = fit_grids(outputs, false);
+    if (grids.empty()) grids = fit_grids(outputs, true);
+    if (grids.empty()) {
+      return invalid(
+          fmt::format("the detector's boxes do not match the grids of strides {} for this input; "
+                      "set 'strides', 'priors' or "
+                      "'detector' in the model's YAML file. {}",
+                      fmt::join(outputs.table.layout.strides, ", "), kSearchAdvice));
+    }
+  }
+  return Decoder(detector, outputs, std::move(grids)).run();
+}
+
+}  // namespace hyps::answer

@@ -1,0 +1,18 @@
+// Reads the YAML keys of a layout. layout.hpp declares how they are written.
+#pragma once
+
+#include "common/vision/answer/layout.hpp"
+#include "common/vision/image/yaml.hpp"
+
+namespace hyps::answer {
+
+// Leaves the choices that `root` does not state unchanged.
+Status read_layout(const YAML::Node& root, Layout& layout);
+
+const char* to_string(Box box);
+std::string yaml_quoted(const std::string& text);
+
+// The YAML line for a layout with one choice, in quotes, as messages give it.
+std::string quoted_key(const Layout& layout);
+
+}  // namespace hyps::answer

@@ -1,0 +1,63 @@
+#include "common/vision/answer/rating.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/vision/answer/candidates.hpp"
+
+namespace hyps::answer {
+namespace {
+
+// 1 if a box of the same class lies in the same place, falling to 0 at an IoU of a half.
+double match(const Detection& box, const std::vector<Detection>& others) {
+  double best = 0;
+  for (const Detection& other : others) {
+    if (other.id == box.id) best = std::max(best, overlap(box, other));
+  }
+  return std::clamp((best - 0.5) / 0.35, 0.0, 1.0);
+}
+
+// Neighbouring cells and anchors predict the same object, and agree only if they are decoded
+// correctly. This is their mean IoU with the best box that contains their centre.
+double agreement(const std::vector<Detection>& boxes) {
+  // It begins with a few typical pairs, so that one object within another does not decide.
+  double count = 5;
+  double sum = 0.9 * count;
+  for (auto box = boxes.begin(); box != boxes.end(); ++box) {
+    const double x = (box->x1 + box->x2) / 2;
+    const double y = (box->y1 + box->y2) / 2;
+    double best = 0;
+    for (auto better = boxes.begin(); better != box; ++better) {
+      const bool contains = x > better->x1 && x < better->x2 && y > better->y1 && y < better->y2;
+      if (contains && better->id == box->id) best = std::max(best, overlap(*box, *better));
+    }
+    if (best == 0) continue;
+    sum += best;
+    ++count;
+  }
+  return sum / count;
+}
+
+}  // namespace
+
+double rate(const Sightings& sightings) {
+  const std::vector<Detection>& found = sightings.in_photo;
+  if (found.empty() || std::ssize(found) >= Detector().max_detections) return 0;
+  double confidence = 0;
+  double stable = 0;
+  double total = 0;
+  for (const Detection& box : found) {
+    double stability = 0;
+    for (const auto& view : sightings.in_views) stability += match(box, view);
+    stability *=
+        (1 - match(box, sightings.in_blank)) / static_cast<double>(sightings.in_views.size());
+    if (stability > 0) confidence = std::max(confidence, box.score);
+    // The right settings also find more of the doubtful objects, which must not count against them.
+    const double weight = std::pow(box.score, 4);
+    stable += weight * stability;
+    total += weight;
+  }
+  return confidence * stable / total * (1 + agreement(sightings.unsuppressed)) / 2;
+}
+
+}  // namespace hyps::answer

@@ -1,0 +1,23 @@
+// Rates detections without labels: real objects move with the image, and vanish from a blank one.
+#pragma once
+
+#include <vector>
+
+#include "common/vision/answer/detector.hpp"
+
+namespace hyps::answer {
+
+// What one combination of settings finds. All boxes are in the coordinates of the photo.
+struct Sightings {
+  std::vector<Detection> in_photo;
+  std::vector<Detection> unsuppressed;           // The same, before NMS.
+  std::vector<std::vector<Detection>> in_views;  // In moved copies of the photo. At least one.
+  std::vector<Detection> in_blank;
+};
+
+inline constexpr double kConvincingRating = 0.4;
+
+// From 0 to 1.
+double rate(const Sightings& sightings);
+
+}  // namespace hyps::answer

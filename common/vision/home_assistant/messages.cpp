@@ -1,0 +1,210 @@
+#include "common/vision/home_assistant/messages.hpp"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/digest.hpp"
+#include "common/base/text.hpp"
+
+namespace hyps::home_assistant {
+namespace {
+
+using Json = nlohmann::json;
+
+std::string text_of(const Json& json) {
+  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+// Names of models and sources may have dots, which are not allowed in an ID.
+std::string id_of(const Device& device) { return "hyps_" + digest_of(device.key).hex(); }
+
+// `counts` is the state's object that holds the label's count.
+void add_counters(const std::string& name, const std::string& label, const std::string& counts,
+                  Json& all) {
+  const std::string count = counts + "[" + text_of(label) + "]";
+  all[digest_of("count " + count).hex()] = {{"platform", "sensor"},
+                                            {"name", name + " count"},
+                                            {"state_class", "measurement"},
+                                            {"value_template", "{{ " + count + " }}"}};
+  all[digest_of("occupancy " + count).hex()] = {
+      {"platform", "binary_sensor"},
+      {"name", name + " occupancy"},
+      {"device_class", "occupancy"},
+      {"value_template", "{{ 'ON' if " + count + " > 0 else 'OFF' }}"}};
+}
+
+Json components_of(const Settings& settings, const Device& device) {
+  Json all;
+  all["answer"] = {{"platform", "sensor"},
+                   {"name", "answer"},
+                   {"value_template", "{{ value_json.answer[:255] }}"},
+                   {"json_attributes_topic", topic_of(settings, device, "state")}};
+  for (const std::string& label : names_in(settings.labels)) {
+    all[digest_of(label).hex()] = {
+        {"platform", "binary_sensor"},
+        {"name", label},
+        {"value_template",
+         "{{ 'ON' if " + text_of(label) +
+             " | lower in value_json.labels | map('lower') | list else 'OFF' }}"}};
+    if (!device.counted_zones) continue;
+    add_counters(label, label, "value_json.counts", all);
+    for (const std::string& zone : *device.counted_zones) {
+      add_counters(fmt::format("{} {}", zone, label), label,
+                   "value_json.zones[" + text_of(zone) + "]", all);
+    }
+  }
+  for (Json& sensor : all) {
+    if (settings.expire_s > 0) sensor["expire_after"] = settings.expire_s;
+  }
+  const auto add_image = [&](const char* what, const char* name) {
+    all[what] = {{"platform", "image"},
+                 {"name", name},
+                 {"image_topic", topic_of(settings, device, what)},
+                 {"content_type", "image/jpeg"}};
+  };
+  if (settings.show_pictures) add_image("picture", "picture");
+  if (settings.show_pictures && device.counted_zones) add_image("event_picture", "latest event");
+  for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
+  return all;
+}
+
+// Home Assistant records at most 16 kB of attributes. Of each second model, only the label or text
+// that it found first is kept, down to a fixed depth.
+void shorten(Json& found, int depth = 4) {
+  if (!found.is_object()) return;
+  for (const char* large : {"mask", "keypoints"}) found.erase(large);
+  if (depth == 0) found.erase("then");
+  if (!found.contains("then")) return;
+  for (Json& result : found["then"]) {
+    if (!result.is_object()) continue;
+    for (const char* large : {"embedding", "outputs", "segments"}) result.erase(large);
+    for (Json& list : result) {
+      if (!list.is_array() || list.empty()) continue;
+      list.erase(list.begin() + 1, list.end());
+      shorten(list[0], depth - 1);
+    }
+  }
+}
+
+}  // namespace
+
+void to_json(Json& json, const Settings& settings) {
+  json = {{"prefix", settings.prefix},
+          {"labels", settings.labels},
+          {"hub_status_topic", settings.hub_status_topic},
+          {"off_s", settings.off_s},
+          {"expire_s", settings.expire_s},
+          {"show_pictures", settings.show_pictures}};
+}
+
+void from_json(const Json& json, Settings& settings) {
+  settings = {json.at("prefix"), json.at("labels"),   json.at("hub_status_topic"),
+              json.at("off_s"),  json.at("expire_s"), json.at("show_pictures")};
+}
+
+std::string camera_key(const std::string& camera) { return "@camera/" + camera; }
+
+Device source_device(const std::string& model, const std::string& source) {
+  return {model + "/" + source, model + (source.empty() ? "" : " " + source), model};
+}
+
+std::string discovery_filter(const Settings& settings) {
+  return settings.prefix + "/device/+/config";
+}
+
+std::string topic_of(const Settings& settings, const Device& device, const char* what) {
+  return fmt::format("{}/device/{}/{}", settings.prefix, id_of(device), what);
+}
+
+std::set<std::string> birth_topics(const Settings& settings) {
+  return {kDefaultBirthTopic, settings.prefix + "/status"};
+}
+
+std::string bridge_topic(const Settings& settings) {
+  return settings.prefix + "/device/hyps/connected";
+}
+
+std::string discovery_of(const Settings& settings, const Device& device,
+                         const std::optional<Device>& earlier) {
+  Json components = components_of(settings, device);
+  const Json former = earlier ? components_of(settings, *earlier) : Json::object();
+  for (const auto& [key, component] : former.items()) {
+    components.emplace(key, Json{{"platform", component["platform"]}});
+  }
+  const Json availability{{{"topic", settings.hub_status_topic}},
+                          {{"topic", topic_of(settings, device, "availability")}},
+                          {{"topic", bridge_topic(settings)},
+                           {"payload_available", "1"},
+                           {"payload_not_available", "0"}}};
+  return text_of({{"device",
+                   {{"identifiers", id_of(device)},
+                    {"name", device.name},
+                    {"manufacturer", "hyps"},
+                    {"model", device.model}}},
+                  {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
+                  {"availability", availability},
+                  {"availability_mode", "all"},
+                  {"state_topic", topic_of(settings, device, "state")},
+                  {"components", components}});
+}
+
+Json state_of(const Json& result) {
+  if (const auto text = result.find("text"); text != result.end() && text->is_string()) {
+    return {{"answer", text->get_ref<const std::string&>().empty() ? Json("nothing") : *text},
+            {"labels", Json::array()},
+            {"job", result.value("job", Json())},
+            {"score", result.value("score", Json())}};
+  }
+  const bool detects = result.contains("detections");
+  const auto found = result.find(detects ? "detections" : "top");
+  if (found == result.end() || !found->is_array()) return nullptr;
+  Json best = Json::array();
+  std::set<std::string> labels;
+  for (const Json& one : *found) {
+    labels.merge(names_in(label_of(one)));
+    if (best.size() < 3 && one.is_object()) {
+      best.push_back(one);
+      shorten(best.back());
+    }
+    if (!detects) break;
+  }
+  Json state{{"answer", best.empty() ? "nothing" : label_of(best[0])},
+             {"labels", labels},
+             {"job", result.value("job", Json())},
+             {found.key(), best}};
+  if (!best.empty() && best[0].contains("score")) state["score"] = best[0]["score"];
+  return state;
+}
+
+std::set<std::string> names_in(const std::string& text) {
+  std::set<std::string> names;
+  for (const std::string& part : split(text, ',')) {
+    const std::size_t first = part.find_first_not_of(" \t");
+    if (first == std::string::npos) continue;
+    names.insert(part.substr(first, part.find_last_not_of(" \t") + 1 - first));
+  }
+  return names;
+}
+
+std::string label_of(const Json& found) {
+  const auto label = found.find("label");
+  std::string name;
+  if (label != found.end() && label->is_string()) label->get_to(name);
+  const auto id = found.find("id");
+  return name.empty() && id != found.end() ? text_of(*id) : name;
+}
+
+std::vector<std::string> missing_labels(const std::string& watched,
+                                        const std::vector<std::string>& labels) {
+  std::set<std::string> known;
+  for (const std::string& label : labels) known.merge(names_in(lower_case(label)));
+  std::vector<std::string> missing;
+  for (const std::string& name : names_in(watched)) {
+    const bool is_number = name.find_first_not_of("0123456789") == std::string::npos;
+    if (labels.empty() ? !is_number : !known.contains(lower_case(name))) missing.push_back(name);
+  }
+  return missing;
+}
+
+}  // namespace hyps::home_assistant

@@ -1,0 +1,111 @@
+#include "common/vision/image/exif.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "common/vision/image/decoders.hpp"
+
+namespace hyps::image {
+namespace {
+
+constexpr std::string_view kExifMark{"Exif\0\0", 6};
+constexpr int kAsStored = 1;
+
+enum class Order { big, little };
+
+// Of `size` bytes; what lies behind the end is 0.
+std::uint32_t number_at(std::string_view bytes, std::uint64_t at, unsigned size, Order order) {
+  std::uint32_t value = 0;
+  for (unsigned k = 0; k < size; ++k) {
+    const std::uint64_t next = at + (order == Order::big ? k : size - 1 - k);
+    const char byte = next < bytes.size() ? bytes[static_cast<std::size_t>(next)] : '\0';
+    value = value << 8U | static_cast<std::uint8_t>(byte);
+  }
+  return value;
+}
+
+std::string_view part(std::string_view bytes, std::uint64_t at, std::uint64_t size) {
+  if (at >= bytes.size()) return {};
+  return bytes.substr(static_cast<std::size_t>(at),
+                      static_cast<std::size_t>(std::min<std::uint64_t>(size, bytes.size())));
+}
+
+// Segments: 0xFF, marker, size of all behind the marker, data.
+std::string_view exif_in_jpeg(std::string_view file) {
+  constexpr std::uint32_t kPadding = 0xFFFF;
+  constexpr std::uint32_t kApplication1 = 0xFFE1;
+  constexpr std::uint32_t kStartOfScan = 0xFFDA;
+  std::uint64_t at = 2;
+  while (at < file.size()) {
+    const std::uint32_t marker = number_at(file, at, 2, Order::big);
+    if (marker < 0xFF00 || marker == kStartOfScan) break;
+    const std::uint32_t size = std::max(number_at(file, at + 2, 2, Order::big), 2U);
+    const std::string_view data = part(file, at + 4, size - 2);
+    if (marker == kApplication1 && data.starts_with(kExifMark)) return data;
+    at += marker == kPadding ? 1 : 2 + size;
+  }
+  return {};
+}
+
+// Chunks: size of the data, name, data, checksum.
+std::string_view exif_in_png(std::string_view file) {
+  std::uint64_t at = 8;
+  while (at < file.size()) {
+    const std::uint32_t size = number_at(file, at, 4, Order::big);
+    if (part(file, at + 4, 4) == "eXIf") return part(file, at + 8, size);
+    at += std::uint64_t{12} + size;
+  }
+  return {};
+}
+
+// Chunks: name, size of the data, data, padded to an even size. The first one says what follows.
+std::string_view exif_in_webp(std::string_view file) {
+  constexpr std::uint32_t kHasExif = 8;
+  std::uint64_t at = 12;
+  if (part(file, at, 4) != "VP8X" || (number_at(file, at + 8, 1, Order::big) & kHasExif) == 0) {
+    return {};
+  }
+  while (at < file.size()) {
+    const std::uint32_t size = number_at(file, at + 4, 4, Order::little);
+    if (part(file, at, 4) == "EXIF") return part(file, at + 8, size);
+    at += std::uint64_t{8} + size + size % 2;
+  }
+  return {};
+}
+
+// A TIFF header, and the first directory's entries: tag, type, count, value.
+int orientation_of(std::string_view tiff) {
+  constexpr std::uint32_t kTiff = 42;
+  constexpr std::uint32_t kOrientation = 0x0112;
+  constexpr std::uint32_t kShort = 3;
+  const Order order = tiff.starts_with("MM") ? Order::big : Order::little;
+  if (order == Order::little && !tiff.starts_with("II")) return kAsStored;
+  if (number_at(tiff, 2, 2, order) != kTiff) return kAsStored;
+  const std::uint64_t directory = number_at(tiff, 4, 4, order);
+  const std::uint32_t entries = number_at(tiff, directory, 2, order);
+  for (std::uint32_t i = 0; i < entries; ++i) {
+    const std::uint64_t entry = directory + 2 + std::uint64_t{12} * i;
+    if (number_at(tiff, entry, 2, order) != kOrientation) continue;
+    const bool is_one_short =
+        number_at(tiff, entry + 2, 2, order) == kShort && number_at(tiff, entry + 4, 4, order) == 1;
+    const std::uint32_t value = number_at(tiff, entry + 8, 2, order);
+    return is_one_short && value >= 1 && value <= 8 ? static_cast<int>(value) : kAsStored;
+  }
+  return kAsStored;
+}
+
+}  // namespace
+
+int orientation_in(const Blob& file) {
+  const std::string_view text = file.text();
+  std::string_view exif = is_jpeg(file)   ? exif_in_jpeg(text)
+                          : is_png(file)  ? exif_in_png(text)
+                          : is_webp(file) ? exif_in_webp(text)
+                                          : std::string_view();
+  // Only a JPEG needs the mark; some write it everywhere.
+  if (exif.starts_with(kExifMark)) exif.remove_prefix(kExifMark.size());
+  return orientation_of(exif);
+}
+
+}  // namespace hyps::image

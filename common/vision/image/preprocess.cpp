@@ -1,0 +1,220 @@
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "common/vision/image/decoders.hpp"
+#include "common/vision/image/exif.hpp"
+#include "common/vision/image/fit.hpp"
+
+namespace hyps::image {
+namespace {
+
+// What is given for all channels at once, or for each in their order, in the order of the pixels.
+std::array<std::uint8_t, 3> padding_of(const Preprocess& settings) {
+  std::array<std::uint8_t, 3> colour{};
+  for (std::size_t c = 0; c < colour.size(); ++c) {
+    colour.at(settings.bgr ? 2 - c : c) = settings.pad[settings.pad.size() == 1 ? 0 : c];
+  }
+  return colour;
+}
+
+// ITU-R 601 in 16-bit fixed point; the three sum to 65536.
+std::uint8_t luma_of(const std::uint8_t* rgb) {
+  const unsigned luma = rgb[0] * 19595U + rgb[1] * 38470U + rgb[2] * 7471U;
+  return static_cast<std::uint8_t>((luma + 32768U) >> 16);
+}
+
+// What each of the 256 values becomes in channel c of the result.
+std::array<float, 256> table_of(const Preprocess& settings, std::size_t c) {
+  const double mean = settings.mean[settings.mean.size() == 1 ? 0 : c];
+  const double deviation = settings.deviation[settings.deviation.size() == 1 ? 0 : c];
+  std::array<float, 256> table{};
+  for (std::size_t x = 0; x < table.size(); ++x) {
+    // Exact product: 8 bits times 24 fit a double, so fused or not gives the same bits.
+    const double scaled = static_cast<double>(x) * static_cast<double>(settings.scale);
+    table[x] = static_cast<float>((scaled - mean) / deviation);
+  }
+  return table;
+}
+
+// Writes the whole input: the pixels where the fit places them, and padding around them.
+template <typename Element>
+Blob normalised(const Pixels& pixels, const Fit& fit, const Target& target,
+                const Preprocess& settings) {
+  const std::int64_t channels = pixels.channels;
+  const std::int64_t plane = target.width * target.height;
+  const std::int64_t step = settings.channels_last ? channels : 1;
+  const auto count = static_cast<std::size_t>(plane * channels);
+  const std::shared_ptr<Element[]> values = std::make_unique_for_overwrite<Element[]>(count);
+  for (std::int64_t c = 0; c < channels; ++c) {
+    const std::array<float, 256> table = table_of(settings, static_cast<std::size_t>(c));
+    const std::int64_t from = settings.bgr ? 2 - c : c;
+    const auto padding =
+        static_cast<Element>(table[padding_of(settings).at(static_cast<std::size_t>(from))]);
+    for (std::int64_t y = 0; y < target.height; ++y) {
+      Element* row =
+          values.get() + (settings.channels_last ? c : c * plane) + y * target.width * step;
+      const std::int64_t inside = y - fit.y.before;
+      const bool has_pixels = inside >= 0 && inside < pixels.height;
+      if (!has_pixels || pixels.width < target.width) {
+        for (std::int64_t x = 0; x < target.width; ++x) row[x * step] = padding;
+      }
+      if (!has_pixels) continue;
+      const std::uint8_t* source = pixels.data.data() + inside * pixels.width * channels;
+      for (std::int64_t x = 0, width = pixels.width; x < width; ++x) {
+        row[(fit.x.before + x) * step] = static_cast<Element>(table[source[x * channels + from]]);
+      }
+    }
+  }
+  return {values, std::as_bytes(std::span(values.get(), count))};
+}
+
+// The same side of the picture as it is stored: its weights are mirrored, too.
+Axis stored(Axis axis, bool is_mirrored) {
+  if (is_mirrored) axis.first = axis.target - axis.first - axis.count;
+  return axis;
+}
+
+// The picture is resized as it is stored, in the order of directions that it has upright, and
+// turned then.
+Resizer resizer_of(const Fit& fit, const Turn& turn, int channels) {
+  const Axis x = stored(fit.x.axis, turn.mirrors_x);
+  const Axis y = stored(fit.y.axis, turn.mirrors_y);
+  if (turn.swaps) return {y, x, channels, Resizer::First::vertical};
+  return {x, y, channels, Resizer::First::horizontal};
+}
+
+Pixels turned(Pixels pixels, const Turn& turn) {
+  if (!turn.swaps && !turn.mirrors_x && !turn.mirrors_y) return pixels;
+  const Size size = upright({pixels.width, pixels.height}, turn);
+  Pixels result{static_cast<int>(size.width), static_cast<int>(size.height), pixels.channels, {}};
+  result.data.resize(pixels.data.size());
+  const std::int64_t stride = std::int64_t{pixels.width} * pixels.channels;
+  for (std::int64_t y = 0; y < pixels.height; ++y) {
+    put_row(pixels.data.data() + y * stride, y, turn, result);
+  }
+  return result;
+}
+
+// What of a side lies in this part of the input.
+Side within(const Side& side, cnn::Range part) {
+  const std::int64_t begin = std::max(side.before, part.begin);
+  const std::int64_t end = std::max(begin, std::min(side.before + side.axis.count, part.end));
+  Side inside = side;
+  inside.axis.first += begin - side.before;
+  inside.axis.count = end - begin;
+  inside.before = inside.axis.count == 0 ? 0 : begin - part.begin;
+  return inside;
+}
+
+// Makes a model's input of a picture that comes row by row as it is stored.
+class Preparation {
+ public:
+  // With a decoder, the rows have its size, which this may reduce.
+  static Result<Preparation> of(Size stored, int orientation, const Preprocess& settings,
+                                const cnn::Value& input, const cnn::Region& part = {},
+                                Decoder* decoder = nullptr) {
+    HYPS_TRY(Target target, target_of(input, settings));
+    const Turn turn = settings.upright ? turn_of(orientation) : Turn{};
+    HYPS_TRY(Fit fit, fit_of(upright(stored, turn), settings, target));
+    if (settings.scales_jpeg && decoder != nullptr) {
+      decoder->reduce_towards(upright({fit.x.axis.target, fit.y.axis.target}, turn));
+      stored = decoder->size;
+      fit.x.axis.source = upright(stored, turn).width;
+      fit.y.axis.source = upright(stored, turn).height;
+    }
+    if (!part.empty()) {
+      fit.y = within(fit.y, part.at(0));
+      fit.x = within(fit.x, part.at(1));
+      target.height = part[0].size();
+      target.width = part[1].size();
+    }
+    return Preparation(stored, turn, fit, target, settings);
+  }
+
+  [[nodiscard]] std::int64_t held_bytes() const { return resizer_.held_bytes(); }
+
+  void add(const std::uint8_t* rgb) {
+    for (std::size_t x = 0; x < luma_.size(); ++x) luma_[x] = luma_of(rgb + 3 * x);
+    resizer_.add(settings_.gray ? luma_.data() : rgb);
+  }
+
+  // REQUIRES: all rows were added.
+  cnn::Tensor take(cnn::DType type, const cnn::Shape& shape) {
+    const Pixels pixels = turned(resizer_.take(), turn_);
+    const auto normalise = type == cnn::DType::f32   ? normalised<float>
+                           : type == cnn::DType::i32 ? normalised<std::int32_t>
+                                                     : normalised<std::uint8_t>;
+    return {type, shape, normalise(pixels, fit_, target_, settings_)};
+  }
+
+ private:
+  Preparation(const Size& stored, const Turn& turn, const Fit& fit, const Target& target,
+              const Preprocess& settings)
+      : turn_(turn),
+        fit_(fit),
+        target_(target),
+        settings_(settings),
+        resizer_(resizer_of(fit, turn, settings.gray ? 1 : 3)),
+        luma_(settings.gray ? static_cast<std::size_t>(stored.width) : 0) {}
+
+  Turn turn_;
+  Fit fit_;
+  Target target_;
+  Preprocess settings_;
+  Resizer resizer_;
+  std::vector<std::uint8_t> luma_;  // of a row
+};
+
+Placement placed(const Size& stored, int orientation, const Preprocess& settings,
+                 const cnn::Value& input) {
+  const Size seen = upright(stored, turn_of(orientation));
+  return placement_in(static_cast<int>(seen.width), static_cast<int>(seen.height), settings, input);
+}
+
+}  // namespace
+
+Result<cnn::Tensor> preprocess(const Image& image, const Preprocess& settings,
+                               const cnn::Value& input) {
+  HYPS_TRY(Preparation preparation,
+           Preparation::of({image.width, image.height}, image.orientation, settings, input));
+  const std::int64_t stride = 3 * std::int64_t{image.width};
+  for (std::int64_t y = 0; y < image.height; ++y) {
+    preparation.add(image.rgb.data() + y * stride);
+  }
+  return preparation.take(input.type, input.shape);
+}
+
+Result<Prepared> prepare(Decoder& decoder, int orientation, const Preprocess& settings,
+                         const cnn::Value& input, std::int64_t most_bytes,
+                         const cnn::Region& part) {
+  const Size stored = decoder.size;
+  HYPS_TRY(Preparation preparation,
+           Preparation::of(stored, orientation, settings, input, part, &decoder));
+  HYPS_CHECK(read_within({most_bytes, preparation.held_bytes()}, decoder,
+                         [&](const std::uint8_t* row) { preparation.add(row); }));
+  cnn::Shape shape = input.shape;
+  for (std::size_t i = 0; i < part.size(); ++i) shape[2 + i] = part[i].size();
+  return Prepared{preparation.take(input.type, shape),
+                  placed(stored, orientation, settings, input)};
+}
+
+Result<Prepared> preprocess(const Blob& file, const Preprocess& settings, const cnn::Value& input,
+                            std::int64_t most_bytes, const cnn::Region& part) {
+  HYPS_TRY(const auto decoder, open(file));
+  const int orientation = settings.upright ? orientation_in(file) : 1;
+  return prepare(*decoder, orientation, settings, input, most_bytes, part);
+}
+
+Result<Placement> placement_in(const Blob& file, const Preprocess& settings,
+                               const cnn::Value& input) {
+  HYPS_TRY(const auto decoder, open(file));
+  const int orientation = settings.upright ? orientation_in(file) : 1;
+  HYPS_TRY(const Target target, target_of(input, settings));
+  const Size seen = upright(decoder->size, turn_of(orientation));
+  HYPS_CHECK(fit_of(seen, settings, target));
+  return placed(decoder->size, orientation, settings, input);
+}
+
+}  // namespace hyps::image

@@ -1,0 +1,53 @@
+// Runs ffmpeg in child processes, without a shell, and reads raw frames from it.
+#pragma once
+
+#include <sys/types.h>
+
+#include <memory>
+#include <optional>
+
+#include "common/base/time.hpp"
+#include "common/vision/video/ffmpeg.hpp"
+#include "common/vision/video/frame_parser.hpp"
+
+namespace hyps::video {
+
+// The error says how to install it.
+Result<std::string> find_ffmpeg();
+
+// The children are killed when this is destroyed, or when the thread that started them dies.
+class Decoder {
+ public:
+  static Result<std::unique_ptr<Decoder>> start(const Source& source);
+  ~Decoder();
+  Decoder(const Decoder&) = delete;
+  Decoder& operator=(const Decoder&) = delete;
+
+  // Returns nothing after the timeout, or if ffmpeg has ended.
+  std::optional<Frame> next(Milliseconds timeout);
+  [[nodiscard]] bool has_ended() const { return children_.empty(); }
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
+  // The end of ffmpeg's log. It may contain passwords.
+  [[nodiscard]] const std::string& log() const { return parser_.log(); }
+  [[nodiscard]] bool is_connected() const { return parser_.is_connected(); }
+  [[nodiscard]] bool has_seen_damage() const { return parser_.has_seen_damage(); }
+
+  [[nodiscard]] double cpu_seconds() const;
+  // ffmpeg's resident memory, without the libraries that all decoders share.
+  [[nodiscard]] std::int64_t memory_bytes() const;
+  // Whether all of ffmpeg's threads are asleep, which means that it has no backlog.
+  [[nodiscard]] bool is_idle() const;
+
+ private:
+  explicit Decoder(bool is_live) : parser_(is_live) {}
+  void read_log();
+  void reap();
+
+  std::vector<pid_t> children_;
+  bool has_failed_ = false;
+  int frames_fd_ = -1;
+  int log_fd_ = -1;
+  FrameParser parser_;
+};
+
+}  // namespace hyps::video
