@@ -12,7 +12,7 @@ if ! git cat-file -e $baseline 2>/dev/null; then
   echo "SKIPPED: linting; this clone does not have commit $baseline"
   exit
 fi
-added=$(git diff --name-only --find-renames -l0 --diff-filter=A $baseline && git ls-files --others --exclude-standard)
+added=$(tests/lint/added.py $baseline)
 
 cpp=() shell=() python=() typed=() scripts=()
 while read -r file; do

@@ -76,13 +76,13 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     return True
 
 
-def units_of(files: list[str], prefix: str, depth: int) -> list[tuple[str, list[str]]]:
-    """Writes one source file for each folder at this depth. A program stays alone."""
+def units_of(files: list[str], prefix: str, **depths: int) -> list[tuple[str, list[str]]]:
+    """Writes one source file for each folder at these depths, or else 2. A program stays alone."""
     groups = defaultdict(list)
     for file in files:
         parts = Path(file).parts
         is_program = re.search(ENTRY_POINT, Path(file).read_text())
-        groups[parts if is_program else parts[:2 if parts[0] == "tests" else depth]].append(file)
+        groups[parts if is_program else parts[:-1][:depths.get(parts[0], 2)]].append(file)
     units = []
     for parts, members in groups.items():
         unit = BUILD / f"{prefix}-{'-'.join(parts)}.cpp"
@@ -100,10 +100,10 @@ def main() -> int:
     files = sys.argv[2:]
     analyzer = [check for check in CHECKS if check.startswith(ANALYZER)]
     together = [check for check in CHECKS if check not in [*analyzer, *MAIN_FILE_CHECKS]]
-    runs = [(*unit, together) for unit in units_of(files, "batch", 1)]
+    runs = [(*unit, together) for unit in units_of(files, "batch", common=1, services=1)]
     # The analyzer follows paths in included source files only if the main file has this name.
     sources = [file for file in files if is_source(file)]
-    runs += [(*unit, analyzer) for unit in units_of(sources, "UnifiedSource", 2)]
+    runs += [(*unit, analyzer) for unit in units_of(sources, "UnifiedSource", common=3)]
     for file in files:
         code = re.sub(r"(?m)^\s*//.*", "", Path(file).read_text())
         checks = [check for check, construct in MAIN_FILE_CHECKS.items()
