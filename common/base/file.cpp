@@ -10,6 +10,8 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "common/base/descriptor.hpp"
+
 namespace hyps {
 
 namespace {
@@ -20,20 +22,6 @@ Error os_error(const std::filesystem::path& path, const char* doing) {
   return {kind, std::string("cannot ") + doing + " " + path.string() + ": " +
                     std::generic_category().message(code)};
 }
-
-class FileDescriptor {
- public:
-  explicit FileDescriptor(int fd) : fd_(fd) {}
-  ~FileDescriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  FileDescriptor(const FileDescriptor&) = delete;
-  FileDescriptor& operator=(const FileDescriptor&) = delete;
-  [[nodiscard]] int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 // Without waiting, should it be a pipe; regular files do not care.
 int open_to_read(const std::filesystem::path& path) {
@@ -51,20 +39,20 @@ Result<std::size_t> regular_file_size(int fd, const std::filesystem::path& path)
 }  // namespace
 
 Result<Blob> map_file(const std::filesystem::path& path) {
-  const FileDescriptor fd(open_to_read(path));
-  if (fd.get() < 0) return os_error(path, "open");
-  HYPS_TRY(const std::size_t size, regular_file_size(fd.get(), path));
+  const Descriptor fd(open_to_read(path));
+  if (fd.number() < 0) return os_error(path, "open");
+  HYPS_TRY(const std::size_t size, regular_file_size(fd.number(), path));
   if (size == 0) return Blob{};
-  void* address = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd.get(), 0);
+  void* address = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, fd.number(), 0);
   if (address == MAP_FAILED) return os_error(path, "map");
   std::shared_ptr<const void> owner(address, [size](void* start) { ::munmap(start, size); });
   return Blob(std::move(owner), {static_cast<const std::byte*>(address), size});
 }
 
 Result<Blob> read_file(const std::filesystem::path& path, std::size_t limit) {
-  const FileDescriptor fd(open_to_read(path));
-  if (fd.get() < 0) return os_error(path, "open");
-  HYPS_TRY(const std::size_t size, regular_file_size(fd.get(), path));
+  const Descriptor fd(open_to_read(path));
+  if (fd.number() < 0) return os_error(path, "open");
+  HYPS_TRY(const std::size_t size, regular_file_size(fd.number(), path));
   if (size > limit) {
     return Error{ErrorKind::invalid, path.string() + " has " + std::to_string(size) +
                                          " bytes, more than the " + std::to_string(limit) +
@@ -73,7 +61,7 @@ Result<Blob> read_file(const std::filesystem::path& path, std::size_t limit) {
   std::vector<std::byte> bytes(size);
   std::size_t done = 0;
   while (done < size) {
-    const ssize_t got = ::read(fd.get(), bytes.data() + done, size - done);
+    const ssize_t got = ::read(fd.number(), bytes.data() + done, size - done);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return os_error(path, "read");
     if (got == 0) break;
@@ -86,11 +74,10 @@ Result<Blob> read_file(const std::filesystem::path& path, std::size_t limit) {
 Status write_file(const std::filesystem::path& path, std::span<const std::byte> bytes) {
   const std::filesystem::path temporary = path.string() + ".tmp" + std::to_string(::getpid());
   {
-    const FileDescriptor fd(
-        ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-    if (fd.get() < 0) return os_error(temporary, "create");
+    const Descriptor fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+    if (fd.number() < 0) return os_error(temporary, "create");
     while (!bytes.empty()) {
-      const ssize_t put = ::write(fd.get(), bytes.data(), bytes.size());
+      const ssize_t put = ::write(fd.number(), bytes.data(), bytes.size());
       if (put < 0 && errno == EINTR) continue;
       if (put < 0) {
         const Error error = os_error(temporary, "write");

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "common/base/descriptor.hpp"
 #include "common/base/digest.hpp"
 #include "common/base/result.hpp"
 
@@ -15,9 +16,6 @@ class FileDigester {
  public:
   // A file that cannot be opened gives errors (not_found, io) later.
   explicit FileDigester(std::filesystem::path path);
-  ~FileDigester();
-  FileDigester(const FileDigester&) = delete;
-  FileDigester& operator=(const FileDigester&) = delete;
 
   Result<Digest> whole();
   // Up to the end of the file, should that come first.
@@ -25,7 +23,7 @@ class FileDigester {
 
  private:
   std::filesystem::path path_;
-  int fd_;
+  Descriptor fd_;
   int error_;
   std::vector<std::byte> buffer_;
 };

@@ -1,13 +1,12 @@
 // This node's etcd member, as a child process. It dies with the thread that started it.
 #pragma once
 
-#include <sys/types.h>
-
 #include <atomic>
 #include <filesystem>
 #include <string>
 #include <vector>
 
+#include "common/base/child_process.hpp"
 #include "services/control/membership.hpp"
 
 namespace hyps::control {
@@ -37,7 +36,8 @@ class EtcdProcess {
 
   const std::filesystem::path folder_;
   std::vector<std::string> arguments_;
-  std::atomic<pid_t> pid_ = 0;
+  ChildProcess child_;
+  std::atomic<pid_t> pid_ = 0;  // For other threads.
   Milliseconds next_start_{0};
 };
 

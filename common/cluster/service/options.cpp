@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdlib>
 
+#include "common/base/child_process.hpp"
 #include "common/base/ids.hpp"
 
 namespace hyps::service {
@@ -12,12 +13,8 @@ namespace hyps::service {
 namespace {
 
 std::filesystem::path user_cache() {
-  const auto from = [](const char* name) {
-    const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): before any thread
-    return std::string(value == nullptr ? "" : value);
-  };
-  if (const std::string cache = from("XDG_CACHE_HOME"); !cache.empty()) return cache;
-  if (const std::string home = from("HOME"); !home.empty() && home != "/") {
+  if (const std::string cache = environment("XDG_CACHE_HOME"); !cache.empty()) return cache;
+  if (const std::string home = environment("HOME"); !home.empty() && home != "/") {
     return std::filesystem::path(home) / ".cache";
   }
   return std::filesystem::temp_directory_path();

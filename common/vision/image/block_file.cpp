@@ -31,12 +31,8 @@ BlockFile& self_of(j_common_ptr info) { return *static_cast<BlockFile*>(info->cl
 
 }  // namespace
 
-BlockFile::~BlockFile() {
-  if (file_ >= 0) ::close(file_);
-}
-
 Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
-  const Result<int> file = open_temporary_file(bytes);
+  auto file = open_temporary_file(bytes);
   if (!file) {
     return Error{
         ErrorKind::io,
@@ -45,7 +41,7 @@ Status BlockFile::take_over(jpeg_decompress_struct& info, std::int64_t bytes) {
                     "failed: {}; free some space there, or set TMPDIR to another folder",
                     static_cast<double>(bytes) / kMega, temporary_folder(), file.error().message)};
   }
-  file_ = *file;
+  file_ = std::move(*file);
   info.mem->request_virt_barray = request;
   info.mem->access_virt_barray = access;
   return {};
@@ -63,7 +59,7 @@ jvirt_barray_ptr BlockFile::request(j_common_ptr info, int pool, boolean /*zeroe
   array->held = info->mem->alloc_barray(info, pool, blocks, most_rows);
   array->most = most_rows;
   self.end_ += static_cast<off_t>(array->row_bytes * rows);
-  if (::ftruncate(self.file_, self.end_) != 0) {
+  if (::ftruncate(self.file_.number(), self.end_) != 0) {
     self.problem_ = errno;
     ERREXIT(info, JERR_TFILE_WRITE);
   }
@@ -92,8 +88,8 @@ void BlockFile::move(j_common_ptr info, const jvirt_barray_control& array, bool 
   for (JDIMENSION row = 0; row < array.count; ++row) {
     const off_t at = array.begin + static_cast<off_t>((array.first + row) * array.row_bytes);
     errno = 0;
-    const ssize_t moved = writes ? ::pwrite(file_, array.held[row], array.row_bytes, at)
-                                 : ::pread(file_, array.held[row], array.row_bytes, at);
+    const ssize_t moved = writes ? ::pwrite(file_.number(), array.held[row], array.row_bytes, at)
+                                 : ::pread(file_.number(), array.held[row], array.row_bytes, at);
     if (moved == static_cast<ssize_t>(array.row_bytes)) continue;
     problem_ = errno != 0 ? errno : ENOSPC;
     ERREXIT(info, writes ? JERR_TFILE_WRITE : JERR_TFILE_READ);

@@ -11,6 +11,7 @@
 #include <jpeglib.h>
 // clang-format on
 
+#include "common/base/descriptor.hpp"
 #include "common/base/result.hpp"
 
 namespace hyps::image {
@@ -18,7 +19,6 @@ namespace hyps::image {
 class BlockFile {
  public:
   BlockFile() = default;
-  ~BlockFile();
   BlockFile(const BlockFile&) = delete;
   BlockFile& operator=(const BlockFile&) = delete;
 
@@ -35,7 +35,7 @@ class BlockFile {
                             JDIMENSION rows, boolean writes);
   void move(j_common_ptr info, const jvirt_barray_control& array, bool writes);
 
-  int file_ = -1;
+  Descriptor file_;
   off_t end_ = 0;
   int problem_ = 0;
 };

@@ -13,11 +13,6 @@ namespace hyps::image {
 class KeptImages::Entry {
  public:
   Entry(Blob source, int divisor) : source_(std::move(source)), divisor_(divisor) {}
-  ~Entry() {
-    if (file_ >= 0) ::close(file_);
-  }
-  Entry(const Entry&) = delete;
-  Entry& operator=(const Entry&) = delete;
 
   [[nodiscard]] bool is(const Blob& source, int divisor) const {
     return divisor == divisor_ && source.size() == source_.size() &&
@@ -39,12 +34,13 @@ class KeptImages::Entry {
       HYPS_CHECK(decoder->read(append, spare_bytes - bytes));
       return true;
     }
-    const Result<int> file = open_temporary_file(bytes);
+    auto file = open_temporary_file(bytes);
     if (!file) return false;
-    file_ = *file;
+    file_ = std::move(*file);
     bool is_written = true;
     const auto write = [&](const std::uint8_t* row) {
-      is_written = is_written && ::write(file_, row, static_cast<std::size_t>(stride_)) == stride_;
+      is_written =
+          is_written && ::write(file_.number(), row, static_cast<std::size_t>(stride_)) == stride_;
     };
     HYPS_CHECK(decoder->read(write, spare_bytes));
     return is_written;
@@ -54,9 +50,9 @@ class KeptImages::Entry {
     std::vector<std::uint8_t> row(3 * static_cast<std::size_t>(region.width));
     for (int y = region.y; y < region.y + region.height; ++y) {
       const std::int64_t at = y * stride_ + 3 * std::int64_t{region.x};
-      if (file_ < 0) {
+      if (file_.number() < 0) {
         std::memcpy(row.data(), memory_.data() + at, row.size());
-      } else if (::pread(file_, row.data(), row.size(), at) != std::ssize(row)) {
+      } else if (::pread(file_.number(), row.data(), row.size(), at) != std::ssize(row)) {
         return Error{ErrorKind::io, "the image's temporary file in " + temporary_folder() +
                                         " cannot be read; check that disk"};
       }
@@ -72,7 +68,7 @@ class KeptImages::Entry {
   int divisor_;
   std::int64_t stride_ = 0;
   std::vector<std::uint8_t> memory_;
-  int file_ = -1;
+  Descriptor file_;
 };
 
 KeptImages::KeptImages() = default;

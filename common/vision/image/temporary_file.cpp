@@ -8,14 +8,13 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "common/base/child_process.hpp"
+
 namespace hyps::image {
 
-std::string temporary_folder() {
-  const char* chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
-}
+std::string temporary_folder() { return environment("TMPDIR", "/var/tmp"); }
 
-Result<int> open_temporary_file(std::int64_t bytes) {
+Result<Descriptor> open_temporary_file(std::int64_t bytes) {
   constexpr std::uint64_t kLeftFree = 64'000'000;
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(temporary_folder(), error);
@@ -29,7 +28,7 @@ Result<int> open_temporary_file(std::int64_t bytes) {
   const int file = ::mkostemp(name.data(), O_CLOEXEC);
   if (file < 0) return Error{ErrorKind::io, std::generic_category().message(errno)};
   ::unlink(name.c_str());
-  return file;
+  return Descriptor(file);
 }
 
 }  // namespace hyps::image

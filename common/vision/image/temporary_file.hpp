@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "common/base/descriptor.hpp"
 #include "common/base/result.hpp"
 
 namespace hyps::image {
@@ -11,7 +12,7 @@ namespace hyps::image {
 // $TMPDIR or /var/tmp, because /tmp is in memory on some systems.
 std::string temporary_folder();
 
-// Returns a descriptor, which the caller closes, if the disk has space for `bytes`. Errors: io.
-Result<int> open_temporary_file(std::int64_t bytes);
+// Succeeds if the disk has space for `bytes`. Errors: io.
+Result<Descriptor> open_temporary_file(std::int64_t bytes);
 
 }  // namespace hyps::image

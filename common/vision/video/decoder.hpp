@@ -1,11 +1,10 @@
 // Runs ffmpeg in child processes, without a shell, and reads raw frames from it.
 #pragma once
 
-#include <sys/types.h>
-
 #include <memory>
 #include <optional>
 
+#include "common/base/child_process.hpp"
 #include "common/base/time.hpp"
 #include "common/vision/video/ffmpeg.hpp"
 #include "common/vision/video/frame_parser.hpp"
@@ -19,9 +18,6 @@ Result<std::string> find_ffmpeg();
 class Decoder {
  public:
   static Result<std::unique_ptr<Decoder>> start(const Source& source);
-  ~Decoder();
-  Decoder(const Decoder&) = delete;
-  Decoder& operator=(const Decoder&) = delete;
 
   // Returns nothing after the timeout, or if ffmpeg has ended.
   std::optional<Frame> next(Milliseconds timeout);
@@ -43,10 +39,10 @@ class Decoder {
   void read_log();
   void reap();
 
-  std::vector<pid_t> children_;
+  std::vector<ChildProcess> children_;
   bool has_failed_ = false;
-  int frames_fd_ = -1;
-  int log_fd_ = -1;
+  Descriptor frames_;
+  Descriptor log_;
   FrameParser parser_;
 };
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <thread>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
@@ -48,10 +49,7 @@ std::string hub_problem() {
 }  // namespace
 
 Status check_etcd_installed() {
-  for (const std::string& folder : split(environment("PATH"), ':')) {
-    std::error_code ignored;
-    if (fs::exists(fs::path(folder) / "etcd", ignored)) return {};
-  }
+  if (find_program("etcd")) return {};
   return Error{ErrorKind::not_found, "control nodes need etcd; run `sudo apt install etcd-server`"};
 }
 

@@ -36,11 +36,6 @@ std::string configured_broker(const std::string& given) {
 
 }  // namespace
 
-std::string environment(const char* name) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return value == nullptr ? "" : value;
-}
-
 bool needs_init(const std::string& given) {
   std::error_code ignored;
   const auto folder = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/child_process.hpp"
 #include "common/base/result.hpp"
 #include "common/cluster/transport/announcement.hpp"
 
@@ -20,7 +21,5 @@ struct BrokerAddress {
 Result<BrokerAddress> find_broker(const std::string& given);
 // Whether this is the package's program, on a machine where nothing names a broker.
 bool needs_init(const std::string& given);
-
-std::string environment(const char* name);  // empty: not set
 
 }  // namespace hyps::cli

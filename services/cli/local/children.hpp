@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/child_process.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
 
@@ -47,7 +48,7 @@ class Children {
     std::string name;
     std::vector<std::string> command;
     bool restart = false;
-    pid_t pid = 0;
+    ChildProcess process = {};
     Milliseconds restart_at{0};
   };
   Status spawn(Child& child);

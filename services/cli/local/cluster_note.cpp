@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/proc_file.hpp"
 
@@ -21,10 +22,7 @@ constexpr const char* kBrokerFile = "broker";
 constexpr const char* kNodes = "nodes";
 constexpr std::size_t kMaxNoteBytes = 64U << 10U;
 
-fs::path note_folder() {
-  const char* home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return fs::path(home == nullptr || *home == '\0' ? "/tmp" : home) / ".hyps";
-}
+fs::path note_folder() { return fs::path(environment("HOME", "/tmp")) / ".hyps"; }
 
 std::string text_of(const Pids& children) {
   std::string text = fmt::format("{} {}\n", kUp, ::getpid());

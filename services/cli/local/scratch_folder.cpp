@@ -24,9 +24,7 @@ std::filesystem::path scratch_root() {
 ScratchFolder::ScratchFolder(std::string_view prefix)
     : folder_((scratch_root() / prefix).string()),
       lock_(::open(path().c_str(), O_RDONLY | O_CLOEXEC)) {
-  ::flock(lock_, LOCK_SH);
+  ::flock(lock_.number(), LOCK_SH);
 }
-
-ScratchFolder::~ScratchFolder() { ::close(lock_); }
 
 }  // namespace hyps::cli

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "common/base/descriptor.hpp"
 #include "common/base/file.hpp"
 
 namespace hyps::cli {
@@ -12,15 +13,12 @@ class ScratchFolder {
  public:
   // Uses the first writable folder among $TMPDIR, /var/tmp, $XDG_CACHE_HOME and /tmp.
   explicit ScratchFolder(std::string_view prefix);
-  ~ScratchFolder();
-  ScratchFolder(const ScratchFolder&) = delete;
-  ScratchFolder& operator=(const ScratchFolder&) = delete;
 
   [[nodiscard]] const std::filesystem::path& path() const { return folder_.path(); }
 
  private:
   TemporaryFolder folder_;
-  int lock_;  // systemd-tmpfiles does not delete old files in a folder that is locked.
+  Descriptor lock_;  // systemd-tmpfiles does not delete old files in a folder that is locked.
 };
 
 }  // namespace hyps::cli

@@ -1,18 +1,14 @@
 #include "services/cli/models/networks.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdio>
-#include <cstdlib>
 #include <sstream>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
 
@@ -24,16 +20,11 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kMaxListBytes = 1U << 20U;
 
-std::string environment_or(const char* name, const std::string& otherwise) {
-  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
-  return value == nullptr || *value == '\0' ? otherwise : value;
-}
-
 // HYPS_MODELS; else beside an installed program, or in the source folder of one that was built.
 Result<fs::path> folder() {
   std::error_code unknown;
   const fs::path programs = fs::read_symlink("/proc/self/exe", unknown).parent_path();
-  const std::array<fs::path, 3> places{environment_or("HYPS_MODELS", ""),
+  const std::array<fs::path, 3> places{environment("HYPS_MODELS", ""),
                                        programs / "../share/hyps/models",
                                        programs / "../../../models"};
   for (const fs::path& place : places) {
@@ -76,22 +67,6 @@ void add_source(const std::string& line, std::vector<Network>& networks) {
   std::from_chars(check.data() + last + 1, check.data() + check.size(), network->bytes);
 }
 
-// The script's exit code; what it says of a fault goes to this process's standard error.
-int run_fetch(const fs::path& script, const std::string& name, const std::string& target) {
-  std::array<std::string, 3> words{script.string(), name, target};
-  std::array<char*, 4> arguments{words[0].data(), words[1].data(), words[2].data(), nullptr};
-  posix_spawn_file_actions_t actions{};
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  pid_t child = 0;
-  const int failed =
-      ::posix_spawn(&child, words[0].c_str(), &actions, nullptr, arguments.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  int status = 0;
-  if (failed != 0 || ::waitpid(child, &status, 0) != child) return -1;
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
-
 }  // namespace
 
 Result<std::vector<Network>> networks() {
@@ -118,8 +93,7 @@ Result<fs::path> coco_labels_file() {
 
 Result<fs::path> fetched(const Network& network) {
   HYPS_TRY(const fs::path models, folder());
-  const fs::path cache =
-      environment_or("XDG_CACHE_HOME", environment_or("HOME", "/tmp") + "/.cache");
+  const fs::path cache = environment("XDG_CACHE_HOME", environment("HOME", "/tmp") + "/.cache");
   const fs::path target = cache / "hyps" / "models";
   const fs::path file = target / (network.name + ".onnx");
   if (!fs::exists(file)) {
@@ -127,7 +101,10 @@ Result<fs::path> fetched(const Network& network) {
                network.licence);
   }
   // What is there and right is not fetched again.
-  if (run_fetch(models / "fetch.sh", network.name, target.string()) == 0) return file;
+  const Descriptor ignored = Descriptor::in_memory();
+  HYPS_TRY(auto script, ChildProcess::start({{models / "fetch.sh", network.name, target},
+                                             {0, ignored.number(), 2}}));
+  if (const auto exit = script.wait(); exit && exit->code == 0) return file;
   return Error{ErrorKind::io, network.name + " could not be fetched; the lines above say why"};
 }
 

@@ -7,7 +7,6 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -16,6 +15,7 @@
 #include <iterator>
 #include <thread>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/cluster/runtime/config.hpp"
 #include "services/gateway/websockets/proxy.hpp"
@@ -126,7 +126,8 @@ std::string trusted_origins() {
   ::_exit(0);
 }
 
-// The kernel sends no death signal for a parent that has changed its user, as Mosquitto may.
+// The supervisor is no ChildProcess, because its parent becomes Mosquitto, and the kernel sends no
+// death signal once that has changed its user.
 Status start_proxy(const std::vector<Endpoint>& endpoints) {
   std::array<int, 2> ends{};
   const pid_t supervisor = ::pipe(ends.data()) == 0 ? ::fork() : -1;
@@ -137,10 +138,8 @@ Status start_proxy(const std::vector<Endpoint>& endpoints) {
   (void)std::signal(SIGPIPE, SIG_IGN);
   (void)std::signal(SIGHUP, SIG_IGN);
   for (;; std::this_thread::sleep_for(Milliseconds(1000))) {
-    const pid_t proxy = ::fork();
-    if (proxy == 0) serve_endpoints(endpoints, ends[0]);
-    int status = 0;
-    if (proxy > 0 && ::waitpid(proxy, &status, 0) == proxy && status == 0) ::_exit(0);
+    auto proxy = ChildProcess::fork([&] { serve_endpoints(endpoints, ends[0]); });
+    if (proxy && proxy->wait().value_or(ChildProcess::Exit()).code == 0) ::_exit(0);
     fmt::print(stderr, "The WebSocket proxy has failed, and restarts.\n");
   }
 }

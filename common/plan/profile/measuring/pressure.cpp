@@ -1,9 +1,6 @@
 #include "common/plan/profile/measuring/pressure.hpp"
 
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -25,9 +22,7 @@ std::int64_t now_ns() {
 }
 
 // In a child of a process that may have had threads: system calls and loops only.
-[[noreturn]] void keep_busy(const Pressure& pressure, pid_t parent) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(0);
+[[noreturn]] void keep_busy(const Pressure& pressure) {
   const std::size_t bytes = std::max(pressure.bytes, kLine);
   void* memory = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) ::_exit(1);
@@ -61,17 +56,10 @@ Pressure pressure_for(std::uint64_t probe, int processors) {
 }
 
 Neighbours::Neighbours(const Pressure& pressure) {
-  const pid_t parent = ::getpid();
   for (int i = 0; i < pressure.processes; ++i) {
-    const pid_t child = ::fork();
-    if (child == 0) keep_busy(pressure, parent);
-    if (child > 0) processes_.push_back(child);
+    auto child = ChildProcess::fork([&] { keep_busy(pressure); });
+    if (child) processes_.push_back(std::move(*child));
   }
-}
-
-Neighbours::~Neighbours() {
-  for (const int process : processes_) ::kill(process, SIGKILL);
-  for (const int process : processes_) ::waitpid(process, nullptr, 0);
 }
 
 }  // namespace hyps::profile

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "common/base/child_process.hpp"
+
 namespace hyps::profile {
 
 struct Pressure {
@@ -21,12 +23,9 @@ Pressure pressure_for(std::uint64_t probe, int processors);
 class Neighbours {
  public:
   explicit Neighbours(const Pressure& pressure);
-  ~Neighbours();
-  Neighbours(const Neighbours&) = delete;
-  Neighbours& operator=(const Neighbours&) = delete;
 
  private:
-  std::vector<int> processes_;
+  std::vector<ChildProcess> processes_;
 };
 
 }  // namespace hyps::profile
