@@ -7,6 +7,7 @@
 #include "common/base/file.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "services/gateway/http/actions.hpp"
+#include "services/gateway/http/login.hpp"
 #include "tests/fuzz/check.hpp"
 
 namespace hyps::gateway {
@@ -22,8 +23,8 @@ const std::filesystem::path& scratch_folder() {
 bool is_expected_word(const std::string& word) {
   const auto is_word = [&](const char* one) { return word == one; };
   const auto is_option = [&](const char* one) { return word.starts_with(one); };
-  return std::ranges::any_of(std::array{"key", "list", "camera", "add", "edit", "remove", "drain",
-                                        "deploy", "--no-wait", "--undo"},
+  return std::ranges::any_of(std::array{"camera", "add", "edit", "remove", "drain", "deploy",
+                                        "--no-wait", "--undo"},
                              is_word) ||
          std::ranges::any_of(
              std::array{"--model=", "--fps=", "--display-name=", "--on=", "--zone=", "--line="},
@@ -43,7 +44,9 @@ void check_uploaded_files(const HypsCommand& command) {
 
 }  // namespace
 
-// Replaces command.cpp, so that nothing is run.
+// These replace login.cpp and command.cpp, so that nothing is run.
+Status check_operator(const runtime::BrokerConfig& /*broker*/) { return {}; }
+
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
 Result<std::string> run_hyps(HypsCommand command) {
   const auto& words = command.arguments;

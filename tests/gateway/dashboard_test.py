@@ -6,7 +6,7 @@ import socket
 import ssl
 import subprocess
 import unittest
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 from installation import Installation, children_of, eventually, is_running
@@ -104,19 +104,27 @@ class Dashboard(unittest.TestCase):
         model = (self.site.start().home / "det.onnx").read_bytes()
         self.expect(200, "new is ready", self.deploy({"new.onnx": model, "libm.so.6": b"broken"}))
 
+    def begin_command(self, pool):
+        """Starts a deployment that waits for the manager, and returns its process."""
+        os.kill(self.site.processes["manager"].pid, signal.SIGSTOP)
+        pool.submit(self.deploy, {"new.onnx": (self.site.home / "det.onnx").read_bytes()})
+
+        def commands():
+            return [pid for pid in children_of(self.site.processes["gateway"].pid)
+                    if "deploy" in Path(f"/proc/{pid}/cmdline").read_text()]
+        return eventually(commands)[0]
+
     def test_actions_are_limited_and_end_with_the_gateway(self):
         site = self.site.start()
         gateway = site.processes["gateway"]
-        os.kill(site.processes["hub"].pid, signal.SIGSTOP)
-        with ThreadPoolExecutor(4) as pool:
-            for _ in range(4):
-                pool.submit(self.act, "check")
-            eventually(lambda: len(children_of(gateway.pid)) == 4)
-            commands = children_of(gateway.pid)
-            self.expect(429, "too many actions", self.act("check"))
+        with ThreadPoolExecutor(5) as pool:
+            command = self.begin_command(pool)
+            os.kill(site.processes["hub"].pid, signal.SIGSTOP)
+            checks = [pool.submit(self.act, "check") for _ in range(4)]
+            self.expect(429, "too many actions", next(as_completed(checks)).result())
             gateway.terminate()
             self.assertEqual(gateway.wait(30), 0)
-        self.assertFalse(any(map(is_running, commands)))
+        self.assertFalse(is_running(command))
 
     def test_the_gateways_own_password_is_never_used(self):
         site = self.site
@@ -128,13 +136,15 @@ class Dashboard(unittest.TestCase):
         with ThreadPoolExecutor(2) as pool:
             logins = {"Hyps-Login": "{}"}, {"Hyps-Login": '{"name": "all", "password": "hunter2"}'}
             replies = [pool.submit(self.act, "drain", {"name": "w1"}, one) for one in logins]
-            for pid in eventually(lambda: children_of(site.processes["gateway"].pid)):
-                self.assertNotIn("hunter2", Path(f"/proc/{pid}/cmdline").read_text())
             for reply in replies:
                 self.expect(503, "refuses this user name or password", reply.result())
         self.login = {"name": "all", "password": "secret"}
         self.expect(200, "w1 holds nothing", self.act("drain", {"name": "w1"}))
         self.assertRegex(site.log("gateway"), "dashboard.action.*drain.*all")
+        with ThreadPoolExecutor(1) as pool:
+            command = self.begin_command(pool)
+            self.assertNotIn("secret", Path(f"/proc/{command}/cmdline").read_text())
+            os.kill(int(command), signal.SIGKILL)
 
     def test_a_cluster_with_certificates_allows_no_action(self):
         site = self.site

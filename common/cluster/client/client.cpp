@@ -205,6 +205,11 @@ bool Client::is_forbidden(const std::string& topic) const {
 
 bool is_refusal(const Error& error) { return error.kind == ErrorKind::unsupported; }
 
+// Paho writes MQTT 5's reason codes so: bad user name or password, and not authorised.
+bool is_login_refusal(const std::string& reason) {
+  return reason.find("[134]") != std::string::npos || reason.find("[135]") != std::string::npos;
+}
+
 std::string random_name() { return fmt::format("{:016x}", random_number()); }
 
 bool Client::consume(const bus::Message& message) {

@@ -167,6 +167,8 @@ class Client {
 
 // The broker lets this user publish pictures, and order nothing.
 bool is_refusal(const Error& error);
+// Whether the reason from wait_for_broker() is a wrong user name or password.
+bool is_login_refusal(const std::string& reason);
 
 // A new random name for a job or client: 16 hex digits.
 std::string random_name();

@@ -88,8 +88,7 @@ Error no_broker(const BrokerAddress& broker, const std::string& reason, bool is_
   if (reason.starts_with(bus::kTlsFailure) || reason.starts_with(bus::kRefusalPrefix)) {
     return {ErrorKind::disconnected, reason};
   }
-  // As Paho writes MQTT 5's reason codes: bad user name or password, not authorized.
-  if (reason.find("[134]") != std::string::npos || reason.find("[135]") != std::string::npos) {
+  if (client::is_login_refusal(reason)) {
     return {ErrorKind::disconnected,
             fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
                         "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",

@@ -11,6 +11,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/announcement.hpp"
+#include "services/gateway/http/login.hpp"
 #include "services/gateway/http/origin.hpp"
 
 namespace hyps::gateway {
@@ -31,25 +32,21 @@ Result<Json> json_object(std::string_view text, const std::string& what) {
   return invalid(what + " must be a JSON object");
 }
 
-// The command gets the broker's address and the user's credentials, and never the gateway's.
-Result<std::vector<std::string>> environment_for(const http::Request& request,
-                                                 const runtime::BrokerConfig& broker) {
+// The broker's address with the user's credentials, and never the gateway's.
+Result<runtime::BrokerConfig> login_of(const http::Request& request, runtime::BrokerConfig broker) {
   HYPS_TRY(const Json login, json_object(request.header("hyps-login"), "the header Hyps-Login"));
+  broker.username = text_in(login, "name");
+  broker.password = text_in(login, "password");
+  return broker;
+}
+
+Result<std::vector<std::string>> environment_for(const runtime::BrokerConfig& broker) {
   HYPS_TRY(const auto others,
            bus::parse_addresses(broker.fallbacks, static_cast<int>(broker.port)));
   std::string brokers = fmt::format("{}:{}", broker.host, broker.port);
   for (const auto& other : others) brokers += fmt::format(",{}:{}", other.host, other.port);
-  return std::vector{"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + text_in(login, "name"),
-                     "HYPS_BROKER_PASSWORD=" + text_in(login, "password")};
-}
-
-// Listing the keys changes nothing, but needs the permission to send commands.
-Status check_operator(const std::vector<std::string>& environment) {
-  const auto listed = run_hyps({.arguments = {"key", "list"}, .environment = environment});
-  if (listed) return {};
-  if (listed.error().kind != ErrorKind::invalid) return listed.error();
-  return Error{ErrorKind::unsupported,
-               "this user may not change the cluster; log in as an operator"};
+  return std::vector{"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + broker.username,
+                     "HYPS_BROKER_PASSWORD=" + broker.password};
 }
 
 // A field's value follows `--option=` or `--`, so it cannot become another option.
@@ -157,18 +154,18 @@ Result<Json> Actions::perform(const http::Request& request) try {
                  "this cluster accepts changes only with an operator's certificate, which the "
                  "dashboard does not have; use the command line"};
   }
-  HYPS_TRY(const auto environment, environment_for(request, options_.broker));
+  HYPS_TRY(const auto login, login_of(request, options_.broker));
+  HYPS_TRY(const auto environment, environment_for(login));
   RequestBudget::Share share(budget_);
   if (!share.hold_request(0)) {
     return Error{ErrorKind::overloaded, "too many actions are in progress; try again later"};
   }
-  HYPS_CHECK(check_operator(environment));
+  HYPS_CHECK(check_operator(login));
   const std::string action = request.path.substr(kActionPath.size());
   if (action == "check") return Json{{"max_model_bytes", options_.max_model_bytes}};
   HYPS_TRY(const std::string output, action == "deploy" ? deploy(request, environment)
                                                         : run_action(action, request, environment));
-  const std::string user = text_in(parse_json(request.header("hyps-login")), "name");
-  runtime::log_info("dashboard.action", {{"action", action}, {"user", user}});
+  runtime::log_info("dashboard.action", {{"action", action}, {"user", login.username}});
   return Json{{"output", output}};
 } catch (const Json::exception&) {
   return invalid("a field is missing or has the wrong type; reload the dashboard");
