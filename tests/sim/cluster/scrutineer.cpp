@@ -80,7 +80,7 @@ void Scrutineer::note_verdict(const hub::State& state, const protocol::Verdict& 
     if (copy.is_awaited()) return;
     if (!copy.done) continue;
     votes.push_back({worker, copy.done->outputs, !is_quarantined(state, worker),
-                     std::ranges::count(verdict.liars, worker) > 0});
+                     std::ranges::count(verdict.liars, worker) > 0, !copy.failure.empty()});
     for (const auto& [name, data] : compute(*part, *inputs, workers_.at(worker).arithmetic)) {
       honest[worker][name] = digest_of(data.bytes());
     }
@@ -106,7 +106,7 @@ void Scrutineer::note_lies(const JobId& job, const std::vector<Vote>& votes, std
       return world_.tolerable_lies.contains(output.second);
     });
     if (of_its_kind >= quorum) must_be_named_.insert(vote.worker);
-    if (all_is_well_ && !tolerable) will_be_named_.emplace(vote.worker, job);
+    if (all_is_well_ && !tolerable && !vote.is_lost) will_be_named_.emplace(vote.worker, job);
   }
 }
 

@@ -40,6 +40,7 @@ class Scrutineer {
     std::vector<protocol::TensorRef> outputs;
     bool counts = true;
     bool is_named = false;  // It may have announced the right digests but sent other bytes.
+    bool is_lost = false;   // The hub has lost the replica, and with it the values.
   };
 
   void note_verdict(const hub::State& state, const protocol::Verdict& verdict);
