@@ -63,7 +63,6 @@ class Core {
   void on(const OutputLost& event);
   void on(const Tick& event);
 
-  void on_reply(const std::string& what, const nlohmann::json& reply);
   void on_refused(const protocol::Refused& refused);
   void on_models(const nlohmann::json& reply);
   void on_workers(const nlohmann::json& reply);

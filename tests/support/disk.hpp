@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/cluster/store/store.hpp"
+#include "tests/support/memory_store.hpp"
 
 namespace hyps::test {
 

@@ -93,6 +93,5 @@ bool is_encrypted(const std::filesystem::path& folder);
 // room to rewrite the store); invalid (it is encrypted, and not with this key).
 Result<std::unique_ptr<Store>> open_rocksdb(const std::filesystem::path& folder,
                                             const Encryption& encryption = {});
-std::unique_ptr<Store> make_memory_store();
 
 }  // namespace hyps::store

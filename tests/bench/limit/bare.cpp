@@ -14,6 +14,16 @@
 namespace hyps::bench {
 namespace {
 
+dnnl::concat::primitive_desc concat_form(const dnnl::engine& engine,
+                                         const dnnl::primitive_attr& attributes, int axis,
+                                         const std::vector<dnnl::memory::desc>& maps) {
+#if DNNL_VERSION_MAJOR < 3
+  return {axis, maps, engine, attributes};
+#else
+  return {engine, axis, maps, attributes};
+#endif
+}
+
 using engine::any_desc;
 using engine::attributes_with;
 using engine::form_of;
@@ -254,8 +264,7 @@ void BareNetwork::make(const engine::Group& group, const cnn::ConcatKernel& kern
     arguments.emplace(DNNL_ARG_MULTIPLE_SRC + static_cast<int>(descs.size()), x);
     descs.push_back(like(x));
   }
-  const auto form =
-      engine::concat_form(engine_, attributes_with({}), static_cast<int>(kernel.axis), descs);
+  const auto form = concat_form(engine_, attributes_with({}), static_cast<int>(kernel.axis), descs);
   const Memory y(form.dst_desc(), engine_);
   arguments.emplace(DNNL_ARG_DST, y);
   finish<dnnl::concat>(group, form, std::move(arguments), y);

@@ -7,6 +7,7 @@
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "tests/bench/support/measure.hpp"
+#include "tests/support/memory_store.hpp"
 
 namespace hyps::bench {
 

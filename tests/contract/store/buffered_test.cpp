@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "common/cluster/store/buffered_store.hpp"
+#include "tests/support/memory_store.hpp"
 
 namespace hyps::store {
 namespace {

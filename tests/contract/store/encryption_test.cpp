@@ -18,6 +18,7 @@
 #include "common/base/random.hpp"
 #include "common/cluster/store/rewriting.hpp"
 #include "common/cluster/store/store.hpp"
+#include "tests/support/memory_store.hpp"
 
 namespace hyps::store {
 namespace {

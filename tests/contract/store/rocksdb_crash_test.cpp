@@ -12,6 +12,7 @@
 
 #include "common/base/file.hpp"
 #include "common/cluster/store/store.hpp"
+#include "tests/support/memory_store.hpp"
 
 namespace hyps::store {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "common/base/file.hpp"
 #include "services/control/conversion.hpp"
+#include "tests/support/memory_store.hpp"
 #include "tests/unit/control/support.hpp"
 
 namespace hyps::control::test {

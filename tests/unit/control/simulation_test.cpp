@@ -6,6 +6,7 @@
 #include "common/base/random.hpp"
 #include "services/control/ledger.hpp"
 #include "services/control/replica.hpp"
+#include "tests/support/memory_store.hpp"
 #include "tests/unit/control/support.hpp"
 
 namespace hyps::control::test {

@@ -8,6 +8,7 @@
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/records.hpp"
 #include "services/hub/storage/restore.hpp"
+#include "tests/support/memory_store.hpp"
 #include "tests/unit/protocol/samples.hpp"
 
 namespace hyps::hub {

@@ -80,16 +80,6 @@ auto form_of(const dnnl::engine& engine, const dnnl::primitive_attr& attributes,
   return chosen_form<Primitive>([](const auto&) {}, engine, attributes, arguments...);
 }
 
-inline dnnl::concat::primitive_desc concat_form(const dnnl::engine& engine,
-                                                const dnnl::primitive_attr& attributes, int axis,
-                                                const std::vector<Desc>& maps) {
-#if DNNL_VERSION_MAJOR < 3
-  return {axis, maps, engine, attributes};
-#else
-  return {engine, axis, maps, attributes};
-#endif
-}
-
 inline void append_eltwise(dnnl::post_ops& ops, dnnl::algorithm algorithm, float alpha,
                            float beta) {
 #if DNNL_VERSION_MAJOR < 3

@@ -1,3 +1,6 @@
+// A Store in memory.
+#pragma once
+
 #include <limits>
 #include <map>
 #include <mutex>
@@ -7,13 +10,11 @@
 
 namespace hyps::store {
 
-namespace {
-
 constexpr std::int64_t kBoundless = std::numeric_limits<std::int64_t>::max();
 
 using Entries = std::map<std::string, Blob, std::less<>>;
 
-void erase_prefix(Entries& entries, const std::string& prefix) {
+inline void erase_prefix(Entries& entries, const std::string& prefix) {
   auto at = entries.lower_bound(prefix);
   while (at != entries.end() && at->first.starts_with(prefix)) at = entries.erase(at);
 }
@@ -86,8 +87,6 @@ class MemoryStore final : public Store {
   Entries entries_;
 };
 
-}  // namespace
-
-std::unique_ptr<Store> make_memory_store() { return std::make_unique<MemoryStore>(); }
+inline std::unique_ptr<Store> make_memory_store() { return std::make_unique<MemoryStore>(); }
 
 }  // namespace hyps::store
