@@ -45,10 +45,10 @@ Error malformed(const std::string& model) {
 }
 
 // The files include the settings for windows, and the second models' own files.
-std::string deployment_of(const Json& reply) { return digest_of(to_text(reply.at("files"))).hex(); }
+std::string deployment_of(const Json& reply) { return digest_of(dump(reply.at("files"))).hex(); }
 
 Status read_tensors(client::Client& client, const Json& reply, Model& model) {
-  HYPS_TRY(const auto plan, partition::plan_from_json(to_text(reply.at("plan_json"))));
+  HYPS_TRY(const auto plan, partition::plan_from_json(dump(reply.at("plan_json"))));
   HYPS_CHECK(partition::check(plan));
   model.inputs = whole_tensors(plan.partitions.front().outputs);
   model.outputs = whole_tensors(plan.partitions.back().inputs);

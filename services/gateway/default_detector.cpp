@@ -43,7 +43,7 @@ Result<std::string> store_default_detector(client::Client& client, const std::st
   if (name && std::ranges::count(second_models, *name) > 0) name = next;
   if (!name) return std::string();
   if (*name != stored) {
-    HYPS_CHECK(client.request(protocol::PutRecord{0, kDefaultDetectorRecord, to_text(*name)}));
+    HYPS_CHECK(client.request(protocol::PutRecord{0, kDefaultDetectorRecord, dump(*name)}));
   }
   return name;
 }

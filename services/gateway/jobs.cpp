@@ -1,6 +1,7 @@
 #include "services/gateway/jobs.hpp"
 
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::gateway {
 
@@ -21,6 +22,13 @@ Status check_outcome(const Json& outcome) {
   const std::string why = outcome.at("error");
   const bool is_overload = why.starts_with("the queue is full") || why.ends_with("per second");
   return Error{is_overload ? ErrorKind::overloaded : ErrorKind::invalid, why};
+}
+
+Result<ImageResult> boxes_in(const Json& outcome) {
+  HYPS_CHECK(check_outcome(outcome));
+  auto result = read_result(outcome);
+  if (result && result->is(ImageResult::Kind::boxes)) return result;
+  return Error{ErrorKind::corrupt, result ? "the result has no boxes" : result.error().message};
 }
 
 }  // namespace hyps::gateway

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/cluster/client/client.hpp"
+#include "common/vision/types/image_result.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
@@ -12,5 +13,7 @@ std::optional<Json> run_job(client::Client& client, const std::string& model, co
                             const char* name, Milliseconds deadline);
 // Fails unless the outcome is a result.
 Status check_outcome(const Json& outcome);
+// Fails unless it is a detector's result.
+Result<ImageResult> boxes_in(const Json& outcome);
 
 }  // namespace hyps::gateway

@@ -101,7 +101,7 @@ class Shell {
     if (auto heartbeat = fleet_.due_heartbeat(*records)) {
       add_api_health((*heartbeat)["health"]);
       (void)client_.publish({.topic = "hyps/gateway/" + name_ + "/beat",
-                             .payload = Blob::of(to_text(*heartbeat)),
+                             .payload = Blob::of(dump(*heartbeat)),
                              .is_expendable = true});
     }
   }

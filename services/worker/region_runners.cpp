@@ -1,26 +1,34 @@
 #include "services/worker/region_runners.hpp"
 
 #include <charconv>
-#include <nlohmann/json.hpp>
+#include <utility>
 
 #include "common/cluster/protocol/refs.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/region.hpp"
+#include "common/vision/regions/jpeg_hints.hpp"
+#include "common/vision/regions/table.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::worker {
 
 namespace {
 
 // A classifier's raw scores would be most of the bytes that a crop causes.
-Result<Blob> region_result(const std::vector<cnn::Value>& outputs,
-                           const std::vector<cnn::Tensor>& tensors, const answer::Reader& reader,
-                           const image::Placement& placement) {
-  HYPS_TRY(std::string text, answer::report(outputs, tensors, reader, kTopLabels, placement));
-  if (answer::task_of(reader, outputs) == answer::Task::tensors) return Blob::of(std::move(text));
-  auto result = nlohmann::ordered_json::parse(text);
-  result.erase("outputs");
-  return Blob::of(result.dump());
+Result<ImageResult> region_result(const std::vector<cnn::Value>& outputs,
+                                  const std::vector<cnn::Tensor>& tensors,
+                                  const answer::Reader& reader, const image::Placement& placement) {
+  HYPS_TRY(ImageResult result,
+           answer::postprocess(outputs, tensors, reader, kTopLabels, placement));
+  if (!result.is(ImageResult::Kind::tensors)) result.outputs.reset();
+  return result;
+}
+
+Result<ImageResult> result_in(const Blob& text) {
+  auto result = parse_result(text.text());
+  if (!result) return regions::malformed(result.error().message);
+  return result;
 }
 
 class RegionRunner final : public Runner {
@@ -83,10 +91,11 @@ class RegionRunner final : public Runner {
   [[nodiscard]] Result<image::Prepared> decode(const std::vector<Blob>& given) const {
     if (given.size() != 3) return invalid("a region needs an image, a list and a number");
     const std::string_view digits = given[2].text();
-    int number = -1;
+    std::size_t number = SIZE_MAX;
     std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    HYPS_TRY(const image::Rect region, regions::region_at(given[1], number));
-    return image::preprocess_region(image::without_base64(given[0]), region, settings_,
+    HYPS_TRY(const auto rows, regions::rows_of(given[1]));
+    if (number >= rows.size()) return invalid("the list of regions lacks this task's number");
+    return image::preprocess_region(image::without_base64(given[0]), rows[number], settings_,
                                     network_input_, image_bytes_, kept_);
   }
 
@@ -94,9 +103,8 @@ class RegionRunner final : public Runner {
                                                      const image::Placement& placement) const {
     std::vector<Blob> outputs;
     if (outputs_.size() == 1) {
-      HYPS_TRY(outputs.emplace_back(),
-               region_result(network_outputs_, tensors, reader_, placement));
-      return outputs;
+      HYPS_TRY(const auto result, region_result(network_outputs_, tensors, reader_, placement));
+      return std::vector{Blob::of(to_json_text(result))};
     }
     for (const cnn::Tensor& tensor : tensors) outputs.push_back(tensor.data);
     outputs.push_back(image::to_tensor(placement).data);
@@ -127,12 +135,17 @@ class StepRunner final : public Runner {
 
   Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
     if (step_.selects_windows && given.size() == 1) {
-      return blobs_of(
-          regions::select_windows(image::without_base64(given[0]), *step_.selects_windows));
+      const Blob file = image::without_base64(given[0]);
+      const regions::Windows& windows = *step_.selects_windows;
+      HYPS_TRY(const image::Rect whole, image::bounds_of(file, windows.upright));
+      return blobs_of(regions::select_windows(whole, regions::hints_of(file), windows));
     }
-    HYPS_TRY(const Blob found, join(given));
-    if (step_.selects_crops) return blobs_of(regions::select_crops(found, *step_.selects_crops));
-    HYPS_TRY(Blob result, regions::finish(found));
+    HYPS_TRY(ImageResult found, join(given));
+    if (step_.selects_crops) {
+      return blobs_of(regions::select_crops(std::move(found), *step_.selects_crops));
+    }
+    found.known.clear();
+    HYPS_TRY(Blob result, blob_of(found));
     return std::vector{std::move(result)};
   }
 
@@ -152,28 +165,42 @@ class StepRunner final : public Runner {
  private:
   static constexpr std::size_t kProgressTensors = 2;
 
-  static Result<std::vector<Blob>> blobs_of(const Result<regions::Progress>& progress) {
-    if (!progress) return progress.error();
-    return std::vector{progress->found, progress->regions};
+  [[nodiscard]] Result<Blob> blob_of(const ImageResult& found) const {
+    constexpr std::size_t kMaxBytes = 8U << 20U;  // Half of what the broker accepts.
+    Blob text = Blob::of(to_json_text(found));
+    if (!step_.attaches || text.size() <= kMaxBytes) return text;
+    return invalid("with " + step_.attaches->model +
+                   ", the result would exceed 8 MB; lower --max-crops");
   }
 
-  [[nodiscard]] Result<Blob> join(std::span<const Blob> given) const {
+  [[nodiscard]] Result<std::vector<Blob>> blobs_of(
+      const Result<regions::Progress>& progress) const {
+    if (!progress) return progress.error();
+    HYPS_TRY(Blob found, blob_of(progress->found));
+    return std::vector{std::move(found), regions::table_of(progress->regions)};
+  }
+
+  [[nodiscard]] Result<ImageResult> join(std::span<const Blob> given) const {
     if (joined_.empty() || given.size() < kProgressTensors ||
         (given.size() - kProgressTensors) % joined_.size() != 0) {
       return invalid("a join needs all outputs of each region");
     }
-    std::vector<Blob> results;
+    std::vector<ImageResult> results;
     for (std::size_t at = kProgressTensors; at < given.size(); at += joined_.size()) {
       HYPS_TRY(results.emplace_back(), result_of(given.subspan(at, joined_.size())));
     }
-    const regions::Progress progress{given[0], given[1]};
-    if (step_.attaches) return regions::attach_crops(progress, results, *step_.attaches);
-    return regions::merge_windows(progress, results,
-                                  step_.merges_windows.value_or(regions::Merging()));
+    regions::Progress progress;
+    HYPS_TRY(progress.found, result_in(given[0]));
+    if (!progress.found.is(ImageResult::Kind::boxes)) return regions::malformed("it has no boxes");
+    HYPS_TRY(progress.regions, regions::rows_of(given[1]));
+    if (step_.attaches)
+      return attach_crops(std::move(progress), std::move(results), *step_.attaches);
+    return merge_windows(std::move(progress), std::move(results),
+                         step_.merges_windows.value_or(regions::Merging()));
   }
 
-  [[nodiscard]] Result<Blob> result_of(std::span<const Blob> region) const {
-    if (!step_.reader) return region.front();
+  [[nodiscard]] Result<ImageResult> result_of(std::span<const Blob> region) const {
+    if (!step_.reader) return result_in(region.front());
     std::vector<cnn::Value> outputs = joined_;
     std::vector<cnn::Tensor> tensors;
     for (std::size_t i = 0; i < outputs.size(); ++i) {

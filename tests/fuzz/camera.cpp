@@ -1,6 +1,8 @@
 // Camera definitions as the hub stores them, and the options --zone and --threshold.
 #include "services/gateway/cameras/camera.hpp"
 
+#include "common/vision/tracking/pipeline.hpp"
+#include "common/vision/types/codec.hpp"
 #include "tests/fuzz/check.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -16,10 +18,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!fuzz::succeeded(tracking::add_zone(camera.zones, option)))
     (void)add_threshold(camera, option);
   if (!fuzz::succeeded(check(camera))) return 0;
-  const auto stored = parse_json(gateway::to_text(camera)).get<Camera>();
+  const auto stored = parse_json(dump(camera)).get<Camera>();
   fuzz::require(check(stored).ok(), "a valid camera is invalid once it is stored");
-  const auto result = parse_json(R"({"picture": {"width": 64, "height": 48},
+  const auto result = parse_result(R"({"picture": {"width": 64, "height": 48},
       "detections": [{"label": "person", "class": 0, "score": 0.5, "box": [1, 2, 30, 40]}]})");
-  fuzz::require(filtered(stored, result)["detections"].size() <= 1, "an invented detection");
+  tracking::Pipeline pipeline({stored});
+  pipeline.update(*result, {});
+  fuzz::require(pipeline.reported().detections.size() <= 1, "an invented detection");
   return 0;
 }

@@ -13,6 +13,7 @@
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/regions/table.hpp"
 
 namespace hyps::bundle {
 

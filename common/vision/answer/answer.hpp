@@ -31,11 +31,13 @@ Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);
 
 inline constexpr std::int64_t kMaxValuesTold = 4096;  // elements of all outputs together
 
-// {"outputs": [{"name","type","shape","digest","values"} …], "top": [{"id","label","score"} …]
-//  or "detections": [{"label","id","score","box"} …]}
 // Numbers print with enough digits to give the same float back. Softmax is not applied: what the
 // model says is told, and only the rows that it found. Errors: invalid, of detect(). REQUIRES: as
 // many tensors as outputs.
+Result<ImageResult> postprocess(const std::vector<cnn::Value>& outputs,
+                                const std::vector<cnn::Tensor>& tensors, const Reader& reader,
+                                int top, const image::Placement& placement);
+// The same as JSON.
 Result<std::string> report(const std::vector<cnn::Value>& outputs,
                            const std::vector<cnn::Tensor>& tensors, const Reader& reader, int top,
                            const image::Placement& placement);

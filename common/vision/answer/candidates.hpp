@@ -11,10 +11,7 @@ namespace hyps::answer {
 struct Candidate {
   int id = 0;
   double score = 0;
-  double x1 = 0;  // corners, in pixels of the network's input
-  double y1 = 0;
-  double x2 = 0;
-  double y2 = 0;
+  Box box = {};                    // In pixels of the network's input.
   std::vector<double> extra = {};  // Keypoints, mask weights or an angle, depending on the task.
 };
 
@@ -40,19 +37,7 @@ Status validate_candidates(const Detector& detector, const Outputs& outputs,
 // Fast NMS: a box also yields to a better one that is itself suppressed. REQUIRES: best first.
 std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidates, double iou,
                                          double iou_across_classes, int limit);
-Candidate enclosing(const Candidate& box);
-OrientedBox oriented_on_image(const Candidate& box, const image::Placement& at);
-
-Candidate around(int id, double score, double x, double y, double width, double height);
-
-// The intersection over union of two candidates or detections.
-template <typename Corners>
-double overlap(const Corners& a, const Corners& b) {
-  const double width = std::min(a.x2, b.x2) - std::max(a.x1, b.x1);
-  const double height = std::min(a.y2, b.y2) - std::max(a.y1, b.y1);
-  if (width <= 0 || height <= 0) return 0;
-  const auto area = [](const Corners& box) { return (box.x2 - box.x1) * (box.y2 - box.y1); };
-  return width * height / (area(a) + area(b) - width * height);
-}
+Box enclosing(const Candidate& oriented);
+OrientedBox oriented_on_image(const Candidate& oriented, const image::Placement& at);
 
 }  // namespace hyps::answer

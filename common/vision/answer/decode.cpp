@@ -26,7 +26,7 @@ using Grids = std::vector<std::vector<Grid>>;  // For each level.
 // Levels that do not have the shape of a grid take as many strides as their cells fill.
 Grids fit_grids(const Outputs& outputs, bool rounds_up) {
   const std::vector<int>& strides = outputs.table.layout.strides;
-  const bool has_priors = outputs.table.layout.box == Box::prior_offsets;
+  const bool has_priors = outputs.table.layout.box == BoxCoding::prior_offsets;
   const auto& priors = outputs.table.layout.priors;
   auto stride = strides.begin();
   Grids grids;
@@ -166,15 +166,13 @@ class Decoder {
   }
 
   void add(const Row& row, int id, double score) {
-    Candidate& box =
-        found_.emplace_back(is_absolute(layout_.box) ? absolute_box(row) : box_in_cell(row));
-    box.id = id;
-    box.score = score;
+    const Box box = is_absolute(layout_.box) ? absolute_box(row) : box_in_cell(row);
+    Candidate& candidate = found_.emplace_back(Candidate{id, score, box});
     const Slice extra = row[Column::extra];
     for (std::int64_t i = 0; i < extra.size; ++i) {
-      box.extra.push_back(detector_.task == Task::pose
-                              ? keypoint_value(row, extra[i], i % detector_.keypoints.values)
-                              : extra[i]);
+      candidate.extra.push_back(detector_.task == Task::pose
+                                    ? keypoint_value(row, extra[i], i % detector_.keypoints.values)
+                                    : extra[i]);
     }
   }
 
@@ -202,27 +200,27 @@ class Decoder {
     return axis == 0 ? (cell.x + value) * cell.across : (cell.y + value) * cell.down;
   }
 
-  [[nodiscard]] Candidate absolute_box(const Row& row) const {
+  [[nodiscard]] Box absolute_box(const Row& row) const {
     const Slice box = row[Column::box];
     const double x = detector_.fractions ? outputs_.width : 1;
     const double y = detector_.fractions ? outputs_.height : 1;
-    if (layout_.box == Box::centre)
-      return around(0, 0, box[0] * x, box[1] * y, box[2] * x, box[3] * y);
-    if (layout_.box == Box::rows_first)
-      return {0, 0, box[1] * x, box[0] * y, box[3] * x, box[2] * y};
-    return {0, 0, box[0] * x, box[1] * y, box[2] * x, box[3] * y};
+    if (layout_.box == BoxCoding::centre)
+      return box_around({box[0] * x, box[1] * y}, box[2] * x, box[3] * y);
+    if (layout_.box == BoxCoding::rows_first)
+      return {box[1] * x, box[0] * y, box[3] * x, box[2] * y};
+    return {box[0] * x, box[1] * y, box[2] * x, box[3] * y};
   }
 
-  [[nodiscard]] Candidate box_in_cell(const Row& row) const {
+  [[nodiscard]] Box box_in_cell(const Row& row) const {
     const Slice box = row[Column::box];
     const Cell cell = cell_of(row);
     const auto at = [&cell](double x, double y, double width, double height) {
-      return around(0, 0, (cell.x + x) * cell.across, (cell.y + y) * cell.down, width, height);
+      return box_around({(cell.x + x) * cell.across, (cell.y + y) * cell.down}, width, height);
     };
-    if (layout_.box == Box::cell_offsets) {
+    if (layout_.box == BoxCoding::cell_offsets) {
       return at(box[0], box[1], std::exp(box[2]) * cell.across, std::exp(box[3]) * cell.down);
     }
-    if (layout_.box == Box::prior_offsets) {
+    if (layout_.box == BoxCoding::prior_offsets) {
       // SSD scales its offsets by these variances, and clips a prior to the input's size.
       constexpr double kCentreVariance = 0.1;
       constexpr double kSizeVariance = 0.2;
@@ -234,22 +232,20 @@ class Decoder {
                 height * std::exp(kSizeVariance * box[3]));
     }
     if (uses_distances(layout_.box)) {
-      const double origin = layout_.box == Box::distances ? 0.5 : 0;
-      return {0,
-              0,
-              (cell.x + origin - distance(box, 0)) * cell.across,
+      const double origin = layout_.box == BoxCoding::distances ? 0.5 : 0;
+      return {(cell.x + origin - distance(box, 0)) * cell.across,
               (cell.y + origin - distance(box, 1)) * cell.down,
               (cell.x + origin + distance(box, 2)) * cell.across,
               (cell.y + origin + distance(box, 3)) * cell.down};
     }
     const auto index = static_cast<std::int64_t>(level_) * row.level.anchors + row.anchor;
     const Anchor& anchor = detector_.anchors[static_cast<std::size_t>(index)];
-    if (layout_.box == Box::anchors_squared) {
+    if (layout_.box == BoxCoding::anchors_squared) {
       const auto twice = [&](std::int64_t i) { return 2 * activated(box[i]); };
       return at(twice(0) - 0.5, twice(1) - 0.5, twice(2) * twice(2) * anchor.width,
                 twice(3) * twice(3) * anchor.height);
     }
-    const bool in_cells = layout_.box == Box::anchors_in_cells;
+    const bool in_cells = layout_.box == BoxCoding::anchors_in_cells;
     return at(activated(box[0]), activated(box[1]),
               std::exp(box[2]) * anchor.width * (in_cells ? cell.across : 1),
               std::exp(box[3]) * anchor.height * (in_cells ? cell.down : 1));

@@ -7,6 +7,7 @@
 #include "common/model/cnn/ops/support/elements.hpp"
 #include "common/vision/answer/candidates.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/masks.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -41,10 +42,11 @@ Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Tab
   return found;
 }
 
-bool is_box(const Candidate& box) {
-  return std::isfinite(box.x1) && std::isfinite(box.y1) && std::isfinite(box.x2) &&
-         std::isfinite(box.y2) && box.x1 < box.x2 && box.y1 < box.y2 &&
-         std::all_of(box.extra.begin(), box.extra.end(), [](double x) { return std::isfinite(x); });
+bool is_box(const Candidate& candidate) {
+  const auto& [x1, y1, x2, y2] = candidate.box;
+  const auto is_finite = [](double value) { return std::isfinite(value); };
+  return std::ranges::all_of(std::array{x1, y1, x2, y2}, is_finite) && x1 < x2 && y1 < y2 &&
+         std::ranges::all_of(candidate.extra, is_finite);
 }
 
 // Of boxes of a class that overlap the best stays. REQUIRES: best first.
@@ -54,49 +56,42 @@ std::vector<Candidate> suppressed(const std::vector<Candidate>& candidates, doub
   for (const Candidate& box : candidates) {
     if (std::ssize(kept) == limit) break;
     const bool is_hidden = std::any_of(kept.begin(), kept.end(), [&](const Candidate& better) {
-      if (better.id == box.id) return overlap(better, box) > iou;
-      return iou_across_classes < 1 && overlap(better, box) > iou_across_classes;
+      if (better.id == box.id) return hyps::iou(better.box, box.box) > iou;
+      return iou_across_classes < 1 && hyps::iou(better.box, box.box) > iou_across_classes;
     });
     if (!is_hidden) kept.push_back(box);
   }
   return kept;
 }
 
-Detection on_picture(const Candidate& box, const image::Placement& at) {
-  const auto x = [&at](double value) {
-    return std::clamp((value - at.left) * at.across, 0.0, static_cast<double>(at.width));
-  };
-  const auto y = [&at](double value) {
-    return std::clamp((value - at.top) * at.down, 0.0, static_cast<double>(at.height));
-  };
-  return {box.id, box.score, x(box.x1), y(box.y1), x(box.x2), y(box.y2)};
+Point on_picture(double x, double y, const image::Placement& at) {
+  return {std::clamp((x - at.left) * at.across, 0.0, static_cast<double>(at.width)),
+          std::clamp((y - at.top) * at.down, 0.0, static_cast<double>(at.height))};
 }
 
-Detection detection_of(const Candidate& box, const Detector& detector,
+Detection detection_of(const Candidate& found, const Detector& detector,
                        const std::vector<cnn::Tensor>& tensors, const image::Placement& at) {
-  Detection detection = on_picture(detector.task == Task::obb ? enclosing(box) : box, at);
+  const Box box = detector.task == Task::obb ? enclosing(found) : found.box;
+  const auto [x1, y1] = on_picture(box.x1, box.y1, at);
+  const auto [x2, y2] = on_picture(box.x2, box.y2, at);
+  Detection detection{found.id, found.score, {x1, y1, x2, y2}};
   if (detector.task == Task::obb) {
-    detection.oriented = oriented_on_image(box, at);
+    detection.oriented = oriented_on_image(found, at);
   } else if (detector.task == Task::segment) {
-    detection.mask = instance_mask(tensors[1], box.extra, {box.x1, box.y1, box.x2, box.y2}, at);
+    detection.mask = instance_mask(tensors[1], found.extra, box, at);
   } else if (detector.task == Task::pose) {
     const double x = detector.fractions ? at.input_width : 1;
     const double y = detector.fractions ? at.input_height : 1;
     const int values = detector.keypoints.values;
-    for (auto point = box.extra.begin(); point != box.extra.end(); point += values) {
-      const Detection placed = on_picture({.x1 = point[0] * x, .y1 = point[1] * y}, at);
-      detection.keypoints.push_back({placed.x1, placed.y1});
-      if (values == 3) detection.keypoints.back().push_back(point[2]);
+    for (auto point = found.extra.begin(); point != found.extra.end(); point += values) {
+      detection.keypoints.push_back({on_picture(point[0] * x, point[1] * y, at)});
+      if (values == 3) detection.keypoints.back().confidence = point[2];
     }
   }
   return detection;
 }
 
 }  // namespace
-
-Candidate around(int id, double score, double x, double y, double width, double height) {
-  return {id, score, x - width / 2, y - height / 2, x + width / 2, y + height / 2};
-}
 
 Result<std::vector<Detection>> detect(const Detector& detector,
                                       const std::vector<cnn::Value>& outputs,
@@ -118,7 +113,7 @@ Result<std::vector<Detection>> detect(const Detector& detector,
   found = suppress(found, iou, detector.iou_across_classes, detector.max_detections);
   for (const Candidate& box : found) {
     detections.push_back(detection_of(box, detector, tensors, placement));
-    const Detection& last = detections.back();
+    const Box& last = detections.back().box;
     // It lies beside the picture, on its padding.
     if (last.x1 >= last.x2 || last.y1 >= last.y2) detections.pop_back();
   }

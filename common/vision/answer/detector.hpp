@@ -9,9 +9,9 @@
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
 #include "common/vision/answer/layout.hpp"
-#include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/task.hpp"
 #include "common/vision/image/image.hpp"
+#include "common/vision/types/image_result.hpp"
 
 namespace hyps::answer {
 
@@ -20,7 +20,7 @@ struct Anchor {
   float height = 0;
 };
 
-// families.cpp has a row for each. Those after `yunet` need release 0.4.0.
+// families.cpp has a row for each.
 enum class Family {
   yolov2,
   yolov3,
@@ -58,7 +58,7 @@ struct Detector {
   bool validates = false;
   bool validates_fully = false;  // Adds the checks of release 0.4.0, for models deployed since.
   float iou_across_classes = 1;  // Like `iou`, for boxes of different classes.
-  int max_detections = 100;
+  int max_detections = 100;      // At most kMaxDetections.
 };
 
 const char* to_string(Family family);
@@ -95,27 +95,6 @@ image::Preprocess usual_preprocess(const Detector& detector, const image::Prepro
 // are no outputs of the layout.
 Result<std::optional<std::int64_t>> classes_of(const Detector& detector,
                                                const std::vector<cnn::Value>& outputs);
-
-struct OrientedBox {
-  double x = 0;  // The centre.
-  double y = 0;
-  double width = 0;
-  double height = 0;
-  double radians = 0;  // Clockwise.
-};
-
-struct Detection {
-  int id = 0;  // of the class
-  double score = 0;
-  double x1 = 0;  // corners, in pixels of the picture as it was sent, clipped to it
-  double y1 = 0;
-  double x2 = 0;
-  double y2 = 0;
-  std::vector<std::vector<double>> keypoints = {};
-  std::optional<Mask> mask = {};
-  std::optional<OrientedBox> oriented = {};
-};
-inline constexpr int kMaxDetections = 1000;  // The limit of Detector::max_detections.
 
 // Best first, at most `max_detections`. Doubles throughout, so that machines whose exp() differs in
 // the last bit tell the same after rounding. Errors: invalid, if the outputs are not of the layout

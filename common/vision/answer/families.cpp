@@ -19,7 +19,9 @@ struct Pixels {
 };
 
 struct Preset {
+  Family family;
   const char* name;
+  Release since;
   Selection (*select)(const Values&);
   Layout layout;
   Pixels pixels = {};
@@ -27,53 +29,61 @@ struct Preset {
   float iou = Detector().iou;
 };
 
-// In the order of Family.
 const std::vector<Preset>& presets() {
   using enum Column;
+  using enum BoxCoding;
+  using enum Family;
+  using enum Release;
   const std::vector with_objectness{box, objectness, scores};
   constexpr Pixels kStretched{Fit::stretch};
   constexpr Pixels kImageNet{Fit::stretch, Range::imagenet};
   constexpr Pixels kImageNetBgr{Fit::stretch, Range::imagenet, true};
   constexpr Pixels kBytesInCorner{Fit::letterbox, Range::zero_to_255, true, true};
-  const auto grids = [&](Box coding, Activation activation) {
+  const auto grids = [&](BoxCoding coding, Activation activation) {
     return Layout{
         .axes = Axes::grid, .columns = with_objectness, .box = coding, .activation = activation};
   };
   // clang-format off
   static const std::vector<Preset> kPresets{
-    {"yolov2", select_each, grids(Box::anchors_in_cells, Activation::softmax), kStretched},
-    {"yolov3", select_each, grids(Box::anchors_exp, Activation::sigmoid), {.pad = 127}},
-    {"yolov5", select_only, {.columns = with_objectness}},
-    {"yolov8", select_only, {.axes = Axes::either}},
-    {"yolox", select_only, {.columns = with_objectness, .box = Box::cell_offsets}, kBytesInCorner},
-    {"ssd", select_ssd, {.box = Box::corners, .background = Background::first},
+    {yolov2, "yolov2", v0_2, select_each, grids(anchors_in_cells, Activation::softmax), kStretched},
+    {yolov3, "yolov3", v0_2, select_each, grids(anchors_exp, Activation::sigmoid), {.pad = 127}},
+    {yolov5, "yolov5", v0_2, select_only, {.columns = with_objectness}},
+    {yolov8, "yolov8", v0_2, select_only, {.axes = Axes::either}},
+    {yolox, "yolox", v0_2, select_only, {.columns = with_objectness, .box = cell_offsets},
+     kBytesInCorner},
+    {ssd, "ssd", v0_2, select_ssd, {.box = corners, .background = Background::first},
      {Fit::stretch, Range::minus_one_to_one}, true},
-    {"finished", select_finished, {.columns = {box, score, class_id}, .box = Box::corners}},
-    {"rtdetr", select_rtdetr, {.activation = Activation::sigmoid, .per_box = PerBox::all},
-     {}, true, 1},
-    {"detr", select_queries, {.activation = Activation::softmax, .background = Background::last},
-     kImageNet, true, 1},
-    {"yunet", select_yunet, {.columns = {scores, objectness, box, extra}, .box = Box::cell_offsets,
-                             .objectness = Objectness::geometric_mean}, kBytesInCorner, false, 0.3F},
-    {"yolov5_grids", select_each, grids(Box::anchors_squared, Activation::sigmoid)},
-    {"yolov7_grids", select_each, grids(Box::anchors_squared, Activation::sigmoid)},
-    {"yolov8_grids", select_each, {.axes = Axes::grid, .box = Box::distances,
-                                   .activation = Activation::sigmoid, .bins = 16}},
-    {"rfdetr", select_rfdetr, {.activation = Activation::sigmoid, .per_box = PerBox::all},
-     kImageNet, true, 1},
-    {"nanodet", select_nanodet, {.columns = {scores, box}, .box = Box::distances, .bins = 8},
-     kImageNetBgr},
-    {"nanodet_plus", select_only, {.columns = {scores, box}, .box = Box::distances_from_corner,
-                                   .bins = 8}, kImageNetBgr},
-    {"ssd_priors", select_ssd, {.box = Box::prior_offsets, .background = Background::first,
-                                .priors = {{10, 16, 24}, {32, 48}, {64, 96}, {128, 192, 256}}},
+    {finished, "finished", v0_2, select_finished,
+     {.columns = {box, score, class_id}, .box = corners}},
+    {rtdetr, "rtdetr", v0_3, select_rtdetr,
+     {.activation = Activation::sigmoid, .per_box = PerBox::all}, {}, true, 1},
+    {detr, "detr", v0_3, select_queries,
+     {.activation = Activation::softmax, .background = Background::last}, kImageNet, true, 1},
+    {yunet, "yunet", v0_3, select_yunet,
+     {.columns = {scores, objectness, box, extra}, .box = cell_offsets,
+      .objectness = Objectness::geometric_mean}, kBytesInCorner, false, 0.3F},
+    {yolov5_grids, "yolov5_grids", v0_4, select_each, grids(anchors_squared, Activation::sigmoid)},
+    {yolov7_grids, "yolov7_grids", v0_4, select_each, grids(anchors_squared, Activation::sigmoid)},
+    {yolov8_grids, "yolov8_grids", v0_4, select_each,
+     {.axes = Axes::grid, .box = distances, .activation = Activation::sigmoid, .bins = 16}},
+    {rfdetr, "rfdetr", v0_4, select_rfdetr,
+     {.activation = Activation::sigmoid, .per_box = PerBox::all}, kImageNet, true, 1},
+    {nanodet, "nanodet", v0_4, select_nanodet,
+     {.columns = {scores, box}, .box = distances, .bins = 8}, kImageNetBgr},
+    {nanodet_plus, "nanodet_plus", v0_4, select_only,
+     {.columns = {scores, box}, .box = distances_from_corner, .bins = 8}, kImageNetBgr},
+    {ssd_priors, "ssd_priors", v0_4, select_ssd,
+     {.box = prior_offsets, .background = Background::first,
+      .priors = {{10, 16, 24}, {32, 48}, {64, 96}, {128, 192, 256}}},
      {Fit::stretch, Range::minus_one_to_one}},
   };
   // clang-format on
   return kPresets;
 }
 
-const Preset& preset_of(Family family) { return presets().at(static_cast<std::size_t>(family)); }
+const Preset& preset_of(Family family) {
+  return *std::ranges::find(presets(), family, &Preset::family);
+}
 
 // The anchors that each family was trained with on COCO, and YOLOv2's on VOC.
 std::vector<Anchor> usual_anchors(Family family, const Values& outputs) {
@@ -136,17 +146,20 @@ Layout family_layout(const Detector& detector, const Values& outputs,
 // Before release 0.4.0, settings had a `box` that most families ignored, usually "centre". Stored
 // ones must keep their meaning, so those families obey such a `box` only together with `columns`.
 bool ignores_old_box(const Detector& detector) {
-  return detector.layout.columns.empty() &&
-         (detector.family < Family::ssd || detector.family == Family::yunet);
+  using enum Family;
+  constexpr std::array kIgnoring{yolov2, yolov3, yolov5, yolov8, yolox, yunet};
+  return detector.layout.columns.empty() && std::ranges::count(kIgnoring, detector.family) > 0;
 }
 
 }  // namespace
 
 const char* to_string(Family family) { return preset_of(family).name; }
 
+Release first_release_of(Family family) { return preset_of(family).since; }
+
 std::vector<Family> all_families() {
   std::vector<Family> families;
-  for (std::size_t i = 0; i < presets().size(); ++i) families.push_back(static_cast<Family>(i));
+  for (const Preset& preset : presets()) families.push_back(preset.family);
   return families;
 }
 
@@ -171,12 +184,12 @@ Layout layout_of(const Detector& detector, const Values& outputs) {
   const bool is_rtdetr_row =
       detector.family == Family::rtdetr && level.size() == 1 && stated.columns.empty();
   if (is_absolute(stated.box) && (ignores_old_box(detector) || is_rtdetr_row))
-    stated.box = Box::usual;
+    stated.box = BoxCoding::usual;
   return completed(completed(stated, family_layout(detector, outputs, level)),
                    {{},
                     Axes::boxes_first,
                     {Column::box, Column::scores},
-                    Box::centre,
+                    BoxCoding::centre,
                     Activation::none,
                     Background::none,
                     Objectness::product,
@@ -185,10 +198,10 @@ Layout layout_of(const Detector& detector, const Values& outputs) {
                     {8, 16, 32, 64}});
 }
 
-Box written_box(const Detector& detector) {
-  if (detector.layout.box != Box::usual) return detector.layout.box;
-  const Box usual = preset_of(detector.family).layout.box;
-  return usual == Box::usual || ignores_old_box(detector) ? Box::centre : usual;
+BoxCoding written_box(const Detector& detector) {
+  if (detector.layout.box != BoxCoding::usual) return detector.layout.box;
+  const BoxCoding usual = preset_of(detector.family).layout.box;
+  return usual == BoxCoding::usual || ignores_old_box(detector) ? BoxCoding::centre : usual;
 }
 
 bool has_new_layout(const Detector& detector) {
@@ -199,8 +212,9 @@ bool has_new_layout(const Detector& detector) {
   const bool had_tasks =
       family == Family::yolov8 || family == Family::finished || family == Family::yunet;
   const Layout old{.columns = has_old_columns ? layout.columns : std::vector<Column>(),
-                   .box = is_absolute(layout.box) ? layout.box : Box::usual};
-  return family > Family::yunet || layout != old || (detector.task != Task::detect && !had_tasks);
+                   .box = is_absolute(layout.box) ? layout.box : BoxCoding::usual};
+  return first_release_of(family) > Release::v0_3 || layout != old ||
+         (detector.task != Task::detect && !had_tasks);
 }
 
 Detector usual_detector(Family family, const Values& outputs) {
@@ -218,7 +232,7 @@ Detector usual_detector(Family family, const Values& outputs) {
     return output.name.starts_with("detection_boxes");
   };
   if (family == Family::finished && std::ranges::any_of(outputs, is_tensorflow)) {
-    detector.layout.box = Box::rows_first;
+    detector.layout.box = BoxCoding::rows_first;
     detector.fractions = true;
   }
   return detector;

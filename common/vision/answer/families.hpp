@@ -11,6 +11,9 @@ namespace hyps::answer {
 
 std::vector<Family> all_families();
 
+enum class Release { v0_2, v0_3, v0_4 };
+Release first_release_of(Family family);
+
 // The outputs that the detector reads: those that it names, or else those that its family finds.
 Selection selection_of(const Detector& detector, const std::vector<cnn::Value>& outputs);
 
@@ -18,7 +21,7 @@ Selection selection_of(const Detector& detector, const std::vector<cnn::Value>& 
 Layout layout_of(const Detector& detector, const std::vector<cnn::Value>& outputs);
 
 // The value that is written for the key `box`.
-Box written_box(const Detector& detector);
+BoxCoding written_box(const Detector& detector);
 
 // Whether the layout needs release 0.4.0.
 bool has_new_layout(const Detector& detector);

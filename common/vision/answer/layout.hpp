@@ -13,7 +13,7 @@ enum class Axes { usual, boxes_first, boxes_last, either, grid, grid_channels_la
 // `extra` holds the keypoints, the mask weights or the angle, depending on the task.
 enum class Column { batch, box, objectness, score, class_id, scores, extra };
 
-enum class Box {
+enum class BoxCoding {
   usual,
   corners,
   centre,
@@ -37,7 +37,7 @@ struct Layout {
   std::vector<std::vector<std::string>> outputs = {};
   Axes axes = Axes::usual;
   std::vector<Column> columns = {};
-  Box box = Box::usual;
+  BoxCoding box = BoxCoding::usual;
   Activation activation = Activation::usual;
   Background background = Background::usual;
   Objectness objectness = Objectness::usual;
@@ -52,9 +52,13 @@ struct Layout {
 };
 
 // Whether a box's four numbers are coordinates on the input, and do not depend on a cell.
-inline bool is_absolute(Box box) { return box >= Box::corners && box <= Box::rows_first; }
-inline bool uses_anchors(Box box) { return box >= Box::anchors_exp && box <= Box::anchors_squared; }
-inline bool uses_distances(Box box) { return box >= Box::distances; }
+inline bool is_absolute(BoxCoding box) {
+  return box >= BoxCoding::corners && box <= BoxCoding::rows_first;
+}
+inline bool uses_anchors(BoxCoding box) {
+  return box >= BoxCoding::anchors_exp && box <= BoxCoding::anchors_squared;
+}
+inline bool uses_distances(BoxCoding box) { return box >= BoxCoding::distances; }
 
 // The YAML lines for the choices that are made, except `box`.
 std::string to_yaml(const Layout& layout);

@@ -184,7 +184,7 @@ std::string quoted_key(const Layout& layout) {
   return "'" + line.substr(0, line.size() - 1) + "'";
 }
 
-const char* to_string(Box box) { return kBoxWords.at(static_cast<std::size_t>(box)); }
+const char* to_string(BoxCoding box) { return kBoxWords.at(static_cast<std::size_t>(box)); }
 
 std::string yaml_quoted(const std::string& text) {
   std::string result = "\"";

@@ -9,7 +9,7 @@ namespace hyps::answer {
 // Leaves the choices that `root` does not state unchanged.
 Status read_layout(const YAML::Node& root, Layout& layout);
 
-const char* to_string(Box box);
+const char* to_string(BoxCoding box);
 std::string yaml_quoted(const std::string& text);
 
 // The YAML line for a layout with one choice, in quotes, as messages give it.

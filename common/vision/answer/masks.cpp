@@ -35,8 +35,8 @@ int nearest_within(double value, double low, double high) {
 // Samples id_at(x, y) on the part of `box` that shows the image. One step of x and y is `across`
 // and `down` input pixels. The resolution is halved until there are at most `max_runs` runs.
 template <typename IdAt>
-Raster rasterise(const std::array<double, 4>& box, double across, double down,
-                 const image::Placement& at, std::size_t max_runs, const IdAt& id_at) {
+Raster rasterise(const Box& box, double across, double down, const image::Placement& at,
+                 std::size_t max_runs, const IdAt& id_at) {
   const auto column = [&](double x) {
     const double shown = std::fmax(at.left, std::fmin(x, at.left + at.width / at.across));
     return nearest_within(shown / across, 0, at.input_width / across);
@@ -45,7 +45,7 @@ Raster rasterise(const std::array<double, 4>& box, double across, double down,
     const double shown = std::fmax(at.top, std::fmin(y, at.top + at.height / at.down));
     return nearest_within(shown / down, 0, at.input_height / down);
   };
-  const Window window{column(box[0]), row(box[1]), column(box[2]), row(box[3])};
+  const Window window{column(box.x1), row(box.y1), column(box.x2), row(box.y2)};
   const int width = window.x2 - window.x1;
   const int height = window.y2 - window.y1;
   Raster raster;
@@ -154,14 +154,14 @@ int class_at(const cnn::Tensor& map, const ClassGrid& grid, int x, int y) {
 }  // namespace
 
 Mask instance_mask(const cnn::Tensor& prototypes, const std::vector<double>& weights,
-                   const std::array<double, 4>& box, const image::Placement& placement) {
+                   const Box& box, const image::Placement& placement) {
   const auto width = static_cast<double>(prototypes.shape[3]);
   const auto height = static_cast<double>(prototypes.shape[2]);
   const double across = placement.input_width / width;
   const double down = placement.input_height / height;
   const Window cells{
-      nearest_within(box[0] / across, 0, width), nearest_within(box[1] / down, 0, height),
-      nearest_within(box[2] / across, 0, width), nearest_within(box[3] / down, 0, height)};
+      nearest_within(box.x1 / across, 0, width), nearest_within(box.y1 / down, 0, height),
+      nearest_within(box.x2 / across, 0, width), nearest_within(box.y2 / down, 0, height)};
   const std::vector<double> sums = combine(prototypes, weights, cells);
   const auto is_inside = [&](int x, int y) {
     return static_cast<int>(bilinear(sums, width,
@@ -169,8 +169,8 @@ Mask instance_mask(const cnn::Tensor& prototypes, const std::vector<double>& wei
                                      std::clamp((y + 0.5) / down - 0.5, 0.0, height - 1)) > 0);
   };
   // Interpolation reaches half a cell beyond the cropped prototypes.
-  const std::array reach{(cells.x1 - 0.5) * across, (cells.y1 - 0.5) * down,
-                         (cells.x2 + 0.5) * across, (cells.y2 + 0.5) * down};
+  const Box reach{(cells.x1 - 0.5) * across, (cells.y1 - 0.5) * down, (cells.x2 + 0.5) * across,
+                  (cells.y2 + 0.5) * down};
   return mask_of(rasterise(reach, 1, 1, placement, kMaxInstanceRuns, is_inside), 1);
 }
 
@@ -181,8 +181,8 @@ bool is_class_map(const cnn::Value& output) {
   return shape.size() == 4 && std::min({shape[1], shape[2], shape[3]}) > 1;
 }
 
-Result<std::vector<Segment>> segments_of(const cnn::Tensor& map,
-                                         const image::Placement& placement) {
+Result<std::vector<Detection>> segments_of(const cnn::Tensor& map,
+                                           const image::Placement& placement) {
   const ClassGrid grid =
       is_class_map({"", map.type, map.shape}) ? class_grid(map.shape, placement) : ClassGrid();
   if (grid.columns == 0) {
@@ -197,14 +197,14 @@ Result<std::vector<Segment>> segments_of(const cnn::Tensor& map,
                 [&](int x, int y) { return class_at(map, grid, x, y); });
   std::map<int, double> cells;
   for (const int id : raster.ids) ++cells[id];
-  std::vector<Segment> segments;
+  std::vector<Detection> segments;
   for (const auto& [id, count] : cells) {
-    if (id >= 0) segments.push_back({id, count / static_cast<double>(raster.ids.size()), {}});
+    if (id >= 0) segments.push_back({id, count / static_cast<double>(raster.ids.size())});
   }
   std::stable_sort(segments.begin(), segments.end(),
-                   [](const Segment& a, const Segment& b) { return a.area > b.area; });
+                   [](const Detection& a, const Detection& b) { return a.score > b.score; });
   if (segments.size() > kMaxSegments) segments.resize(kMaxSegments);
-  for (Segment& segment : segments) segment.mask = mask_of(raster, segment.id);
+  for (Detection& segment : segments) segment.mask = mask_of(raster, segment.id);
   return segments;
 }
 

@@ -18,13 +18,14 @@ struct Gaussian {
   [[nodiscard]] double determinant() const { return xx * yy - xy * xy; }
 };
 
-Gaussian gaussian_of(const Candidate& box) {
-  const double along = std::pow(box.x2 - box.x1, 2) / 12;
-  const double across = std::pow(box.y2 - box.y1, 2) / 12;
-  const double cos = std::cos(box.extra[0]);
-  const double sin = std::sin(box.extra[0]);
-  return {(box.x1 + box.x2) / 2, (box.y1 + box.y2) / 2, along * cos * cos + across * sin * sin,
-          along * sin * sin + across * cos * cos, (along - across) * cos * sin};
+Gaussian gaussian_of(const Candidate& oriented) {
+  const double along = std::pow(oriented.box.width(), 2) / 12;
+  const double across = std::pow(oriented.box.height(), 2) / 12;
+  const double cos = std::cos(oriented.extra[0]);
+  const double sin = std::sin(oriented.extra[0]);
+  const auto [x, y] = oriented.box.centre();
+  return {x, y, along * cos * cos + across * sin * sin, along * sin * sin + across * cos * cos,
+          (along - across) * cos * sin};
 }
 
 // ProbIoU: one minus the Hellinger distance.
@@ -56,21 +57,21 @@ std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidate
   return kept;
 }
 
-Candidate enclosing(const Candidate& box) {
-  const double cos = std::abs(std::cos(box.extra[0]));
-  const double sin = std::abs(std::sin(box.extra[0]));
-  const double width = box.x2 - box.x1;
-  const double height = box.y2 - box.y1;
-  return around(box.id, box.score, (box.x1 + box.x2) / 2, (box.y1 + box.y2) / 2,
-                width * cos + height * sin, width * sin + height * cos);
+Box enclosing(const Candidate& oriented) {
+  const double cos = std::abs(std::cos(oriented.extra[0]));
+  const double sin = std::abs(std::sin(oriented.extra[0]));
+  const double width = oriented.box.width();
+  const double height = oriented.box.height();
+  return box_around(oriented.box.centre(), width * cos + height * sin, width * sin + height * cos);
 }
 
-OrientedBox oriented_on_image(const Candidate& box, const image::Placement& at) {
-  const double cos = std::cos(box.extra[0]);
-  const double sin = std::sin(box.extra[0]);
-  return {((box.x1 + box.x2) / 2 - at.left) * at.across, ((box.y1 + box.y2) / 2 - at.top) * at.down,
-          (box.x2 - box.x1) * std::hypot(cos * at.across, sin * at.down),
-          (box.y2 - box.y1) * std::hypot(sin * at.across, cos * at.down),
+OrientedBox oriented_on_image(const Candidate& oriented, const image::Placement& at) {
+  const double cos = std::cos(oriented.extra[0]);
+  const double sin = std::sin(oriented.extra[0]);
+  const auto [x, y] = oriented.box.centre();
+  return {{(x - at.left) * at.across, (y - at.top) * at.down},
+          {oriented.box.width() * std::hypot(cos * at.across, sin * at.down),
+           oriented.box.height() * std::hypot(sin * at.across, cos * at.down)},
           std::atan2(sin * at.down, cos * at.across)};
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/vision/answer/candidates.hpp"
-
 namespace hyps::answer {
 namespace {
 
@@ -12,7 +10,7 @@ namespace {
 double match(const Detection& box, const std::vector<Detection>& others) {
   double best = 0;
   for (const Detection& other : others) {
-    if (other.id == box.id) best = std::max(best, overlap(box, other));
+    if (other.id == box.id) best = std::max(best, iou(box.box, other.box));
   }
   return std::clamp((best - 0.5) / 0.35, 0.0, 1.0);
 }
@@ -24,12 +22,10 @@ double agreement(const std::vector<Detection>& boxes) {
   double count = 5;
   double sum = 0.9 * count;
   for (auto box = boxes.begin(); box != boxes.end(); ++box) {
-    const double x = (box->x1 + box->x2) / 2;
-    const double y = (box->y1 + box->y2) / 2;
     double best = 0;
     for (auto better = boxes.begin(); better != box; ++better) {
-      const bool contains = x > better->x1 && x < better->x2 && y > better->y1 && y < better->y2;
-      if (contains && better->id == box->id) best = std::max(best, overlap(*box, *better));
+      if (better->id != box->id || !better->box.contains(box->box.centre())) continue;
+      best = std::max(best, iou(box->box, better->box));
     }
     if (best == 0) continue;
     sum += best;

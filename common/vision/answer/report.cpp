@@ -7,22 +7,25 @@
 #include <numeric>
 
 #include "common/base/digest.hpp"
+#include "common/base/json_text.hpp"
 #include "common/model/cnn/limits.hpp"
 #include "common/model/cnn/measured.hpp"
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/answer/ctc.hpp"
 #include "common/vision/answer/embedding.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/masks.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::answer {
 namespace {
 
-using Json = nlohmann::ordered_json;
+using Json = nlohmann::json;
 
 // The double whose shortest form is the float's shortest form: 0.97, not 0.9700000286102295. NaN
 // and infinity, which JSON lacks, become null.
-Json json_number(float value) {
-  if (!std::isfinite(value)) return nullptr;
+double json_number(float value) {
+  if (!std::isfinite(value)) return std::nan("");
   const std::string text = fmt::format("{}", value);
   double number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
@@ -72,13 +75,12 @@ Json values_json(const cnn::Tensor& tensor) {
   return list_of(tensor.values<std::uint8_t>(), [](std::uint8_t byte) { return byte != 0; });
 }
 
-Json output_json(const cnn::Value& output, const cnn::Tensor& tensor, bool with_values) {
-  Json json{{"name", output.name},
-            {"type", cnn::to_string(output.type)},
-            {"shape", output.shape},
-            {"digest", digest_of(tensor.data.bytes()).hex()}};
-  if (with_values) json["values"] = values_json(tensor);
-  return json;
+std::string output_json(const cnn::Value& output, const cnn::Tensor& tensor, bool with_values) {
+  JsonText json;
+  json.open('{').key("name").add(output.name).key("type").add(cnn::to_string(output.type));
+  json.key("shape").raw(dump(output.shape)).key("digest").add(digest_of(tensor.data.bytes()).hex());
+  if (with_values) json.key("values").raw(dump(values_json(tensor)));
+  return json.close('}').take();
 }
 
 std::int64_t elements_of(const std::vector<cnn::Value>& outputs) {
@@ -100,74 +102,23 @@ bool classifies(const std::vector<cnn::Value>& outputs) {
   return outputs.size() == 1 && is_of_classes(outputs[0]);
 }
 
-Json top_json(const cnn::Tensor& scores, const std::vector<std::string>& labels, int top) {
-  Json list = Json::array();
-  for (const std::size_t id : best(scores.f32(), top)) {
-    list.push_back({{"id", id},
-                    {"label", id < labels.size() ? labels[id] : ""},
-                    {"score", json_number(scores.f32()[id])}});
-  }
-  return list;
-}
-
-// To the digits that say something: scores to 1/10000, corners to a tenth of a pixel.
+// To the digits that say something. transform() rounds the coordinates.
 double rounded(double value, double steps) { return std::round(value * steps) / steps; }
 
-constexpr double kPerPixel = 10;
 constexpr double kPerScore = 10000;
 constexpr double kPerComponent = 1000000;  // An embedding is rounded to six decimals.
 
-Json pixels_json(std::initializer_list<double> values) {
-  Json list = Json::array();
-  for (const double value : values) list.push_back(rounded(value, kPerPixel));
-  return list;
-}
-
-Json mask_json(const Mask& mask) {
-  const auto& [x1, y1, x2, y2] = mask.box;
-  return {{"box", pixels_json({x1, y1, x2, y2})},
-          {"width", mask.width},
-          {"height", mask.height},
-          {"runs", mask.runs}};
-}
-
-void add_details(const Detection& detection, Json& json) {
-  for (const std::vector<double>& point : detection.keypoints) {
-    json["keypoints"].push_back(pixels_json({point[0], point[1]}));
-    if (point.size() == 3) json["keypoints"].back().push_back(rounded(point[2], kPerScore));
+void round_values(ImageResult& result) {
+  transform(result, {1, 1}, {});
+  result.text_score = rounded(result.text_score, kPerScore);
+  for (double& value : result.embedding) value = rounded(value, kPerComponent);
+  for (Detection& found : result.detections) {
+    if (!result.is(ImageResult::Kind::classes)) found.score = rounded(found.score, kPerScore);
+    if (found.oriented) found.oriented->radians = rounded(found.oriented->radians, kPerScore);
+    for (Keypoint& point : found.keypoints) {
+      if (point.confidence) point.confidence = rounded(*point.confidence, kPerScore);
+    }
   }
-  if (detection.mask) json["mask"] = mask_json(*detection.mask);
-  if (const auto& box = detection.oriented) {
-    json["centre"] = pixels_json({box->x, box->y});
-    json["size"] = pixels_json({box->width, box->height});
-    json["radians"] = rounded(box->radians, kPerScore);
-  }
-}
-
-Json segments_json(const std::vector<Segment>& segments, const std::vector<std::string>& labels) {
-  Json list = Json::array();
-  for (const Segment& segment : segments) {
-    const auto id = static_cast<std::size_t>(segment.id);
-    list.push_back({{"label", id < labels.size() ? labels[id] : ""},
-                    {"id", id},
-                    {"area", rounded(segment.area, kPerScore)},
-                    {"mask", mask_json(segment.mask)}});
-  }
-  return list;
-}
-
-Json detections_json(const std::vector<Detection>& detections,
-                     const std::vector<std::string>& labels) {
-  Json list = Json::array();
-  for (const Detection& one : detections) {
-    const auto id = static_cast<std::size_t>(one.id);
-    list.push_back({{"label", id < labels.size() ? labels[id] : ""},
-                    {"id", one.id},
-                    {"score", rounded(one.score, kPerScore)},
-                    {"box", pixels_json({one.x1, one.y1, one.x2, one.y2})}});
-    add_details(one, list.back());
-  }
-  return list;
 }
 
 Status check_without_detector(const Reader& reader, const std::vector<cnn::Value>& outputs) {
@@ -220,9 +171,9 @@ Status check(const Reader& reader, const std::vector<cnn::Value>& outputs) {
   return {};
 }
 
-Result<std::string> report(const std::vector<cnn::Value>& declared,
-                           const std::vector<cnn::Tensor>& filled, const Reader& reader, int top,
-                           const image::Placement& placement) {
+Result<ImageResult> postprocess(const std::vector<cnn::Value>& declared,
+                                const std::vector<cnn::Tensor>& filled, const Reader& reader,
+                                int top, const image::Placement& placement) {
   std::vector<cnn::Value> outputs;
   std::vector<cnn::Tensor> tensors;
   for (std::size_t i = 0; i < declared.size(); ++i) {
@@ -230,37 +181,51 @@ Result<std::string> report(const std::vector<cnn::Value>& declared,
     outputs.push_back({declared[i].name, declared[i].type, tensors[i].shape});
   }
   const bool told = elements_of(outputs) <= kMaxValuesTold;
-  Json answer;
-  answer["outputs"] = Json::array();
+  using Kind = ImageResult::Kind;
+  ImageResult result;
+  auto& descriptions = result.outputs.emplace();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
-    answer["outputs"].push_back(output_json(outputs[i], tensors[i], told));
+    descriptions.push_back(output_json(outputs[i], tensors[i], told));
   }
   if (reader.detector || reader.task == Task::semantic) {
-    answer["picture"] = {{"width", static_cast<int>(placement.width)},
-                         {"height", static_cast<int>(placement.height)}};
+    result.picture = {static_cast<int>(placement.width), static_cast<int>(placement.height)};
   }
   if (reader.detector) {
-    HYPS_TRY(const auto detections,
+    result.kind = Kind::boxes;
+    HYPS_TRY(result.detections,
              detect(*reader.detector, outputs, tensors, reader.labels, placement));
-    answer["detections"] = detections_json(detections, reader.labels);
   } else if (reader.task == Task::semantic && !tensors.empty()) {
-    HYPS_TRY(const auto segments, segments_of(tensors[0], placement));
-    answer["segments"] = segments_json(segments, reader.labels);
+    result.kind = Kind::segments;
+    HYPS_TRY(result.detections, segments_of(tensors[0], placement));
   } else if (reader.task == Task::embed) {
+    result.kind = Kind::embedding;
     HYPS_TRY(const std::size_t output, find_embedding(outputs));
-    HYPS_TRY(auto embedding, normalise_embedding(tensors[output]));
-    for (double& value : embedding) value = rounded(value, kPerComponent);
-    answer["embedding"] = embedding;
+    HYPS_TRY(result.embedding, normalise_embedding(tensors[output]));
   } else if (reader.task == Task::text) {
+    result.kind = Kind::text;
     HYPS_CHECK(check_ctc(outputs, reader.labels));
     HYPS_TRY(const Text read, decode_ctc(tensors[0], reader.labels));
-    answer["text"] = read.text;
-    answer["score"] = rounded(read.score, kPerScore);
+    result.text = read.text;
+    result.text_score = read.score;
   } else if (reader.task != Task::tensors && classifies(outputs)) {
-    answer["top"] = top_json(tensors[0], reader.labels, top);
+    result.kind = Kind::classes;
+    for (const std::size_t id : best(tensors[0].f32(), top)) {
+      result.detections.push_back({static_cast<int>(id), json_number(tensors[0].f32()[id])});
+    }
   }
-  // A label in a foreign encoding loses its letters, not the answer.
-  return answer.dump(-1, ' ', false, Json::error_handler_t::replace);
+  for (Detection& found : result.detections) {
+    const auto id = static_cast<std::size_t>(found.id);
+    if (id < reader.labels.size()) found.label = reader.labels[id];
+  }
+  round_values(result);
+  return result;
+}
+
+Result<std::string> report(const std::vector<cnn::Value>& outputs,
+                           const std::vector<cnn::Tensor>& tensors, const Reader& reader, int top,
+                           const image::Placement& placement) {
+  HYPS_TRY(const ImageResult result, postprocess(outputs, tensors, reader, top, placement));
+  return to_json_text(result);
 }
 
 }  // namespace hyps::answer

@@ -38,7 +38,7 @@ std::optional<Detector> detector_for(Task task, const cnn::Graph& graph, const M
   }
   if (shape[2] != 6 || !metadata.is_detr) return recognise(graph.inputs, graph.outputs);
   Detector detector = of(Family::finished);
-  detector.layout.box = Box::centre;
+  detector.layout.box = BoxCoding::centre;
   detector.fractions = true;
   return detector;
 }
@@ -146,7 +146,7 @@ Status adapt_to_graph(const cnn::Graph& graph, const StatedKeys& stated, Detecto
   // Some families obey `box` only together with `columns`. Release 0.3.0 showed "centre" for all,
   // so users' files may have it without meaning it.
   if (stated.names.contains("box") && layout.box != complete.box) {
-    if (layout.box == Box::centre) {
+    if (layout.box == BoxCoding::centre) {
       out.warnings.push_back(
           fmt::format("'box: centre' is ignored, because detector '{}' uses {}; remove it, or add "
                       "{} if the model gives centres and sizes",
@@ -160,7 +160,7 @@ Status adapt_to_graph(const cnn::Graph& graph, const StatedKeys& stated, Detecto
       !ends_in_sigmoid(graph))
     return {};
   layout.activation = Activation::none;
-  if (complete.box == Box::anchors_squared) return {};
+  if (complete.box == BoxCoding::anchors_squared) return {};
   return invalid(
       fmt::format("the grids end in a sigmoid, which detector '{}' does not expect; set 'detector: "
                   "yolov7_grids', or "

@@ -152,7 +152,7 @@ Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs
     detector.task = *task;
   }
   if (implied.keypoints.is_valid()) detector.keypoints = implied.keypoints;
-  if (detector.task == Task::obb) detector.layout.box = Box::centre;
+  if (detector.task == Task::obb) detector.layout.box = BoxCoding::centre;
   HYPS_CHECK(read_rest(root, detector));
   return said;
 }
@@ -178,7 +178,7 @@ Result<std::optional<Task>> parse_task(const std::string& yaml) {
 bool is_known_to_0_2_0(const Reader& reader) {
   if (!reader.detector) return !reader.task;
   const Detector& detector = *reader.detector;
-  return detector.family <= Family::finished && detector.task == Task::detect &&
+  return first_release_of(detector.family) == Release::v0_2 && detector.task == Task::detect &&
          detector.layout.columns.empty() && !has_new_layout(detector);
 }
 

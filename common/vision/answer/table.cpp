@@ -180,7 +180,7 @@ Status check_choices(const Detector& detector, const Layout& layout) {
   }
   if (!is_absolute(layout.box) &&
       (detector.task == Task::obb ||
-       (detector.task == Task::pose && layout.box != Box::cell_offsets))) {
+       (detector.task == Task::pose && layout.box != BoxCoding::cell_offsets))) {
     return invalid(
         "keypoints and angles cannot be decoded with this kind of box; export the model with its "
         "box decoding");

@@ -71,7 +71,7 @@ Status validate_class_numbers(const Outputs& outputs) {
 // Offsets to priors scatter around zero, so many of them would be boxes of negative size.
 Status validate_sizes(const Outputs& outputs) {
   const Level& level = outputs.table.levels[0];
-  const bool has_size = outputs.table.layout.box == Box::centre;
+  const bool has_size = outputs.table.layout.box == BoxCoding::centre;
   const auto inverted = count_rows(level, outputs.values, [has_size](const Row& row) {
     const Slice box = row[Column::box];
     return box[2] < (has_size ? 0 : box[0]) || box[3] < (has_size ? 0 : box[1]);
@@ -123,7 +123,7 @@ Status validate_scores(const Detector& detector, const Outputs& outputs) {
   };
   if (count_rows(level, outputs.values, has_logit) > 0) return {};
   return misread("the scores already lie between 0 and 1, so they are not logits",
-                 layout.box == Box::anchors_exp
+                 layout.box == BoxCoding::anchors_exp
                      ? "set 'activation: none', and also 'detector: yolov5_grids' for a YOLOv5 or "
                        "'detector: yolov7_grids' for a YOLOv7"
                      : "set 'activation: none'");
@@ -135,7 +135,7 @@ Status validate_scores(const Detector& detector, const Outputs& outputs) {
 Status validate_rows(const Detector& detector, const Outputs& outputs) {
   const Layout& layout = outputs.table.layout;
   const bool is_new = detector.validates_fully || has_new_layout(detector);
-  if (layout.box == Box::cell_offsets) HYPS_CHECK(validate_offsets(outputs));
+  if (layout.box == BoxCoding::cell_offsets) HYPS_CHECK(validate_offsets(outputs));
   if (!layout.has(Column::scores)) {
     const bool checks_classes =
         layout.has(Column::class_id) && (is_new || outputs.table.levels[0].is_one_output);
@@ -151,8 +151,9 @@ Status validate_candidates(const Detector& detector, const Outputs& outputs,
   for (const Candidate& box : found) {
     if (!is_probability(box.score)) return bad_score(detector, outputs, box.score);
   }
-  const auto is_tiny = [](const Candidate& box) {
-    return box.x2 > 0 && std::max({-box.x1, -box.y1, box.x2, box.y2}) < 1.5;
+  const auto is_tiny = [](const Candidate& candidate) {
+    const auto& [x1, y1, x2, y2] = candidate.box;
+    return x2 > 0 && std::max({-x1, -y1, x2, y2}) < 1.5;
   };
   if (detector.fractions || found.empty() || !std::ranges::all_of(found, is_tiny)) return {};
   return misread("every box lies in the first pixel", "set 'unit: fractions' and check 'box'");

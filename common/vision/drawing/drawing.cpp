@@ -77,13 +77,13 @@ void line(image::Image& picture, const Point& a, const Point& b, int width, cons
 }
 
 // Tints the mask, and returns the middle of its widest stripe.
-Point tint(image::Image& picture, const answer::Mask& mask, const Colour& colour) {
+Point tint(image::Image& picture, const Mask& mask, const Colour& colour) {
   if (std::min(mask.width, mask.height) < 1 || mask.height > image::kMaxSide) return {};
   const auto x = [&](std::int64_t column) {
-    return pixel(std::lerp(mask.box[0], mask.box[2], static_cast<double>(column) / mask.width));
+    return pixel(std::lerp(mask.box.x1, mask.box.x2, static_cast<double>(column) / mask.width));
   };
   const auto y = [&](std::int64_t row) {
-    return pixel(std::lerp(mask.box[1], mask.box[3], static_cast<double>(row) / mask.height));
+    return pixel(std::lerp(mask.box.y1, mask.box.y2, static_cast<double>(row) / mask.height));
   };
   Rectangle widest;
   std::int64_t at = 0;

@@ -5,15 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "common/vision/answer/masks.hpp"
 #include "common/vision/image/image.hpp"
+#include "common/vision/types/image_result.hpp"
 
 namespace hyps::drawing {
-
-struct Point {
-  double x = 0;
-  double y = 0;
-};
 
 // The label goes above the outline, or else onto the mask, or else into the image's corner.
 struct Mark {
@@ -21,7 +16,7 @@ struct Mark {
   int colour = 0;    // the same number, the same colour
   std::vector<Point> outline = {};
   std::vector<std::optional<Point>> keypoints = {};  // Hidden ones are empty.
-  answer::Mask mask = {};
+  Mask mask = {};
 };
 
 // Lines and letters grow with the image. Labels never overlap: earlier marks choose first, and a

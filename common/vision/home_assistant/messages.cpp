@@ -5,16 +5,15 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/digest.hpp"
+#include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::home_assistant {
 namespace {
 
 using Json = nlohmann::json;
-
-std::string text_of(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
 
 // Names of models and sources may have dots, which are not allowed in an ID.
 std::string id_of(const Device& device) { return "hyps_" + digest_of(device.key).hex(); }
@@ -22,7 +21,7 @@ std::string id_of(const Device& device) { return "hyps_" + digest_of(device.key)
 // `counts` is the state's object that holds the label's count.
 void add_counters(const std::string& name, const std::string& label, const std::string& counts,
                   Json& all) {
-  const std::string count = counts + "[" + text_of(label) + "]";
+  const std::string count = counts + "[" + dump(label) + "]";
   all[digest_of("count " + count).hex()] = {{"platform", "sensor"},
                                             {"name", name + " count"},
                                             {"state_class", "measurement"},
@@ -45,13 +44,13 @@ Json components_of(const Settings& settings, const Device& device) {
         {"platform", "binary_sensor"},
         {"name", label},
         {"value_template",
-         "{{ 'ON' if " + text_of(label) +
+         "{{ 'ON' if " + dump(label) +
              " | lower in value_json.labels | map('lower') | list else 'OFF' }}"}};
     if (!device.counted_zones) continue;
     add_counters(label, label, "value_json.counts", all);
     for (const std::string& zone : *device.counted_zones) {
-      add_counters(fmt::format("{} {}", zone, label), label,
-                   "value_json.zones[" + text_of(zone) + "]", all);
+      add_counters(fmt::format("{} {}", zone, label), label, "value_json.zones[" + dump(zone) + "]",
+                   all);
     }
   }
   for (Json& sensor : all) {
@@ -67,24 +66,6 @@ Json components_of(const Settings& settings, const Device& device) {
   if (settings.show_pictures && device.counted_zones) add_image("event_picture", "latest event");
   for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
   return all;
-}
-
-// Home Assistant records at most 16 kB of attributes. Of each second model, only the label or text
-// that it found first is kept, down to a fixed depth.
-void shorten(Json& found, int depth = 4) {
-  if (!found.is_object()) return;
-  for (const char* large : {"mask", "keypoints"}) found.erase(large);
-  if (depth == 0) found.erase("then");
-  if (!found.contains("then")) return;
-  for (Json& result : found["then"]) {
-    if (!result.is_object()) continue;
-    for (const char* large : {"embedding", "outputs", "segments"}) result.erase(large);
-    for (Json& list : result) {
-      if (!list.is_array() || list.empty()) continue;
-      list.erase(list.begin() + 1, list.end());
-      shorten(list[0], depth - 1);
-    }
-  }
 }
 
 }  // namespace
@@ -137,62 +118,34 @@ std::string discovery_of(const Settings& settings, const Device& device,
                           {{"topic", bridge_topic(settings)},
                            {"payload_available", "1"},
                            {"payload_not_available", "0"}}};
-  return text_of({{"device",
-                   {{"identifiers", id_of(device)},
-                    {"name", device.name},
-                    {"manufacturer", "hyps"},
-                    {"model", device.model}}},
-                  {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
-                  {"availability", availability},
-                  {"availability_mode", "all"},
-                  {"state_topic", topic_of(settings, device, "state")},
-                  {"components", components}});
+  return dump({{"device",
+                {{"identifiers", id_of(device)},
+                 {"name", device.name},
+                 {"manufacturer", "hyps"},
+                 {"model", device.model}}},
+               {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
+               {"availability", availability},
+               {"availability_mode", "all"},
+               {"state_topic", topic_of(settings, device, "state")},
+               {"components", components}});
 }
 
-Json state_of(const Json& result) {
-  if (const auto text = result.find("text"); text != result.end() && text->is_string()) {
-    return {{"answer", text->get_ref<const std::string&>().empty() ? Json("nothing") : *text},
-            {"labels", Json::array()},
-            {"job", result.value("job", Json())},
-            {"score", result.value("score", Json())}};
-  }
-  const bool detects = result.contains("detections");
-  const auto found = result.find(detects ? "detections" : "top");
-  if (found == result.end() || !found->is_array()) return nullptr;
-  Json best = Json::array();
+Json state_of(const ImageResult& result) {
+  constexpr int kDepth = 4;  // Home Assistant records at most 16 kB of attributes.
+  const ImageResult best = brief(result, kDepth);
+  if (best.is(ImageResult::Kind::tensors)) return nullptr;
+  Json state = parse_json(to_json_text(best));
+  state.erase("text");
   std::set<std::string> labels;
-  for (const Json& one : *found) {
-    labels.merge(names_in(label_of(one)));
-    if (best.size() < 3 && one.is_object()) {
-      best.push_back(one);
-      shorten(best.back());
-    }
-    if (!detects) break;
+  for (const Detection& found : (best.is(ImageResult::Kind::boxes) ? result : best).detections) {
+    labels.merge(names_in(found.name()));
   }
-  Json state{{"answer", best.empty() ? "nothing" : label_of(best[0])},
-             {"labels", labels},
-             {"job", result.value("job", Json())},
-             {found.key(), best}};
-  if (!best.empty() && best[0].contains("score")) state["score"] = best[0]["score"];
+  const std::string answer = best.detections.empty() ? best.text : best.detections[0].name();
+  if (!best.detections.empty()) state["score"] = best.detections[0].score;
+  state["answer"] = answer.empty() ? "nothing" : answer;
+  state["labels"] = labels;
+  state["job"] = result.job ? Json(*result.job) : Json();
   return state;
-}
-
-std::set<std::string> names_in(const std::string& text) {
-  std::set<std::string> names;
-  for (const std::string& part : split(text, ',')) {
-    const std::size_t first = part.find_first_not_of(" \t");
-    if (first == std::string::npos) continue;
-    names.insert(part.substr(first, part.find_last_not_of(" \t") + 1 - first));
-  }
-  return names;
-}
-
-std::string label_of(const Json& found) {
-  const auto label = found.find("label");
-  std::string name;
-  if (label != found.end() && label->is_string()) label->get_to(name);
-  const auto id = found.find("id");
-  return name.empty() && id != found.end() ? text_of(*id) : name;
 }
 
 std::vector<std::string> missing_labels(const std::string& watched,

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "common/vision/types/image_result.hpp"
+
 namespace hyps::home_assistant {
 
 struct Settings {
@@ -47,13 +49,9 @@ std::string bridge_topic(const Settings& settings);
 // It also removes the sensors that only `earlier` had.
 std::string discovery_of(const Settings& settings, const Device& device,
                          const std::optional<Device>& earlier = {});
-// The state of the sensors after this result, or null if it has neither classes nor detections.
-nlohmann::json state_of(const nlohmann::json& result);
+// The state of the sensors after this result, or null if it has no classes, boxes or text.
+nlohmann::json state_of(const ImageResult& result);
 
-// Splits "tabby, tabby cat" and trims the parts.
-std::set<std::string> names_in(const std::string& text);
-// The label of a class or detection, or its number if it has none.
-std::string label_of(const nlohmann::json& found);
 // The watched labels that a model with these labels never reports. Case does not matter.
 std::vector<std::string> missing_labels(const std::string& watched,
                                         const std::vector<std::string>& labels);

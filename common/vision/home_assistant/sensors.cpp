@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
 
 namespace hyps::home_assistant {
@@ -96,9 +97,7 @@ void Sensors::tell_state(Effects& effects, Milliseconds now) {
   state["labels"] = labels;
   if (device_.counted_zones) state.update({{"counts", counts_}, {"zones", zone_counts_}});
   have_counts_changed_ = false;
-  effects.state = {topic_of(settings_, device_, "state"),
-                   state.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace),
-                   !is_camera_};
+  effects.state = {topic_of(settings_, device_, "state"), dump(state), !is_camera_};
   told_state_ = state_;
   told_labels_ = std::move(labels);
   refresh_at_ = now + refresh_period();

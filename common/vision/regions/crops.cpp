@@ -1,35 +1,25 @@
 // Chooses the objects that a second model sees, and adds its results to them.
 #include <cmath>
+#include <utility>
 
-#include "common/vision/answer/detector.hpp"
 #include "common/vision/answer/labels.hpp"
-#include "common/vision/regions/results.hpp"
-#include "common/vision/regions/table.hpp"
+#include "common/vision/regions/matching.hpp"
+#include "common/vision/regions/regions.hpp"
 
 namespace hyps::regions {
 namespace {
 
 // Twice as large, so that boxes still overlap after an object has moved by its own size.
-Box enlarged(const Box& box) {
-  const double x = box.width() / 2;
-  const double y = box.height() / 2;
-  return {box.x1 - x, box.y1 - y, box.x2 + x, box.y2 + y};
-}
+Box enlarged(const Box& box) { return box_around(box.centre(), 2 * box.width(), 2 * box.height()); }
 
 // The top-level detections, without those that the camera knows. Labels play no part, so every
 // second model spares the same ones.
-Result<std::vector<Json*>> unknown_objects(Json& found) {
+std::vector<Detection*> unknown_objects(ImageResult& found) {
   constexpr double kMinOverlap = 0.3;
-  HYPS_TRY(auto objects, detections_in(found));
-  if (!found.contains("known")) return objects;
-  std::vector<Box> known;
-  for (const Json& box : list_in(found, "known")) known.push_back(enlarged(box_from(box)));
-  if (std::ssize(known) > answer::kMaxDetections) return malformed("it has too many hints");
-  std::vector<Box> boxes;
-  boxes.reserve(objects.size());
-  for (const Json* object : objects) boxes.push_back(enlarged(box_from(object->at("box"))));
-  const auto matches = match(known.size(), boxes.size(), [&](std::size_t i, std::size_t k) {
-    const double overlap = iou(known[i], boxes[k]);
+  std::vector<Detection*> objects;
+  for (Detection& object : found.detections) objects.push_back(&object);
+  const auto matches = match(found.known.size(), objects.size(), [&](std::size_t i, std::size_t k) {
+    const double overlap = iou(enlarged(found.known[i]), enlarged(objects[k]->box));
     return overlap >= kMinOverlap ? overlap : 0;
   });
   for (const auto& spared : matches) {
@@ -40,102 +30,68 @@ Result<std::vector<Json*>> unknown_objects(Json& found) {
 }
 
 // The objects that the model should see, best first.
-Result<std::vector<Json*>> candidates_for(const Crops& crops, Json& found) {
-  HYPS_TRY(auto objects, unknown_objects(found));
+std::vector<Detection*> candidates_for(const Crops& crops, ImageResult& found) {
+  std::vector<Detection*> objects = unknown_objects(found);
   for (const std::string& parent : crops.parents) {
-    std::vector<Json*> inner;
-    for (Json* object : objects) {
-      if (!object->contains("then") || !object->at("then").contains(parent)) continue;
-      HYPS_TRY(const auto detections, detections_in(object->at("then").at(parent)));
-      inner.insert(inner.end(), detections.begin(), detections.end());
+    for (Detection* object : std::exchange(objects, {})) {
+      if (!object->then.contains(parent)) continue;
+      for (Detection& inner : object->then[parent].detections) objects.push_back(&inner);
     }
-    objects = std::move(inner);
   }
   const std::set<int> ids = answer::ids_of(crops.labels, {});
-  std::erase_if(objects, [&](const Json* object) {
-    const auto is_its_id = [&](int id) { return object->at("id") == id; };
-    return !crops.labels.empty() && std::ranges::none_of(ids, is_its_id) &&
-           std::ranges::count(crops.labels, object->at("label").get<std::string>()) == 0;
+  std::erase_if(objects, [&](const Detection* object) {
+    return !crops.labels.empty() && !ids.contains(object->id) &&
+           std::ranges::count(crops.labels, object->label) == 0;
   });
-  std::ranges::stable_sort(objects, std::greater(),
-                           [](const Json* object) { return object->at("score").get<double>(); });
+  std::ranges::stable_sort(objects, std::greater(), &Detection::score_or_zero);
   return objects;
 }
 
-// The pixels that the box touches, and at least one. REQUIRES: the image is not empty.
-image::Rect pixels_of(const Box& box, const Box& image) {
-  const double x1 = std::clamp(std::floor(box.x1), 0.0, image.x2 - 1);
-  const double y1 = std::clamp(std::floor(box.y1), 0.0, image.y2 - 1);
-  const double x2 = std::clamp(std::ceil(box.x2), x1 + 1, image.x2);
-  const double y2 = std::clamp(std::ceil(box.y2), y1 + 1, image.y2);
+// The pixels that the box touches, and at least one.
+image::Rect pixels_of(const Box& box, Point sides) {
+  const double x1 = std::clamp(std::floor(box.x1), 0.0, sides.x - 1);
+  const double y1 = std::clamp(std::floor(box.y1), 0.0, sides.y - 1);
+  const double x2 = std::clamp(std::ceil(box.x2), x1 + 1, sides.x);
+  const double y2 = std::clamp(std::ceil(box.y2), y1 + 1, sides.y);
   return {static_cast<int>(x1), static_cast<int>(y1), static_cast<int>(x2 - x1),
           static_cast<int>(y2 - y1)};
 }
 
-Result<Box> image_in(const Json& found) {
-  const Box image{0, 0, found.at("picture").at("width"), found.at("picture").at("height")};
-  if (std::min(image.x2, image.y2) < 1 || std::max(image.x2, image.y2) > image::kMaxSide) {
-    return malformed("its image has an impossible size");
-  }
-  return image;
-}
-
-// A model may occur at several places of a plan, so its figures add up.
-void add_to(Json& figure, std::size_t amount) {
-  figure = amount + (figure.is_number_unsigned() ? figure.get<std::size_t>() : 0);
-}
-
 }  // namespace
 
-Result<Progress> select_crops(const Blob& found, const Crops& crops) {
-  return checked([&]() -> Result<Progress> {
-    if (crops.limit < 0) return invalid("the limit on crops must not be negative");
-    HYPS_TRY(Json result, parse_result(found));
-    HYPS_TRY(const Box image, image_in(result));
-    HYPS_TRY(const auto objects, candidates_for(crops, result));
-    std::vector<image::Rect> rows;
-    for (const Json* object : objects) {
-      if (std::ssize(rows) == crops.limit) break;
-      rows.push_back(pixels_of(box_from(object->at("box")), image));
-    }
-    Json& figures = result["crops"][crops.model];
-    add_to(figures["count"], rows.size());
-    add_to(figures["limit"], static_cast<std::size_t>(crops.limit));
-    add_to(figures["omitted"], objects.size() - rows.size());
-    return Progress{to_blob(result), table_of(rows)};
-  });
+Result<Progress> select_crops(ImageResult found, const Crops& crops) {
+  if (crops.limit < 0) return invalid("the limit on crops must not be negative");
+  const auto [width, height] = found.sides();
+  if (!found.picture || std::max(width, height) > image::kMaxSide) {
+    return malformed("its image has an impossible size");
+  }
+  const auto objects = candidates_for(crops, found);
+  std::vector<image::Rect> rows;
+  for (const Detection* object : objects) {
+    if (std::ssize(rows) < crops.limit) rows.push_back(pixels_of(object->box, found.sides()));
+  }
+  // A model may occur at several places of a plan, so its figures add up.
+  CropCounts& counts = found.crops[crops.model];
+  counts.count += rows.size();
+  counts.limit += static_cast<std::size_t>(crops.limit);
+  counts.omitted += objects.size() - rows.size();
+  return Progress{std::move(found), std::move(rows)};
 }
 
-Result<Blob> attach_crops(const Progress& progress, std::span<const Blob> results,
-                          const Crops& crops) {
-  return checked([&]() -> Result<Blob> {
-    HYPS_TRY(Json found, parse_result(progress.found));
-    HYPS_TRY(const auto rows, rows_of(progress.regions, results.size()));
-    HYPS_TRY(const Box image, image_in(found));
-    HYPS_TRY(const auto objects, candidates_for(crops, found));
-    for (std::size_t i = 0; i < rows.size(); ++i) {
-      if (i >= objects.size() || pixels_of(box_from(objects[i]->at("box")), image) != rows[i]) {
-        return malformed("a crop does not belong to its object");
-      }
-      HYPS_TRY(Json result, result_on_image(results[i], rows[i]));
-      result.erase("picture");
-      if (result.size() > 1) result.erase("outputs");  // The task `tensors` has nothing else.
-      (*objects[i])["then"][crops.model] = std::move(result);
+Result<ImageResult> attach_crops(Progress progress, std::vector<ImageResult> results,
+                                 const Crops& crops) {
+  auto& [found, rows] = progress;
+  HYPS_CHECK(move_to_image(results, rows));
+  const auto objects = candidates_for(crops, found);
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (i >= objects.size() || pixels_of(objects[i]->box, found.sides()) != rows[i]) {
+      return malformed("a crop does not belong to its object");
     }
-    Blob text = to_blob(found);
-    constexpr std::size_t kMaxBytes = 8U << 20U;  // Half of what the broker accepts.
-    if (text.size() <= kMaxBytes) return text;
-    return invalid("with " + crops.model + ", the result would exceed 8 MB; lower --max-crops");
-  });
-}
-
-Result<Blob> finish(const Blob& found) {
-  return checked([&]() -> Result<Blob> {
-    HYPS_TRY(Json result, parse_result(found));
-    HYPS_CHECK(detections_in(result));
-    result.erase("known");
-    return to_blob(result);
-  });
+    results[i].picture.reset();
+    if (!results[i].is(ImageResult::Kind::tensors)) results[i].outputs.reset();
+    objects[i]->then[crops.model] = std::move(results[i]);
+  }
+  return std::move(found);
 }
 
 }  // namespace hyps::regions

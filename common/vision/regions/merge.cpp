@@ -1,21 +1,20 @@
 // Merges the detections of the whole image and its windows (README.md).
+#include <fmt/format.h>
+
 #include <utility>
 
-#include "common/vision/answer/detector.hpp"
-#include "common/vision/regions/results.hpp"
-#include "common/vision/regions/table.hpp"
+#include "common/vision/regions/matching.hpp"
+#include "common/vision/regions/regions.hpp"
 
 namespace hyps::regions {
 namespace {
 
 constexpr double kSameObject = 0.5;  // The overlap above which two boxes show one object.
 
-struct Object {  // NOLINT(bugprone-exception-escape): moving a Json does not throw.
-  Json detection;
+struct Object {
+  Detection detection;
   Box box;
-  Box view;  // The region that saw it, or the box around all that saw its pieces.
-  double score = 0;
-  std::int64_t id = 0;
+  Box view;               // The region that saw it, or the box around all that saw its pieces.
   bool is_piece = false;  // No single region saw all of it.
 };
 
@@ -31,14 +30,14 @@ bool is_cut(const Box& box, const Box& view, const Box& image) {
 }
 
 bool is_better(const Object& a, const Object& b) {
-  return std::pair(!a.is_piece, a.score) > std::pair(!b.is_piece, b.score);
+  return std::pair(!a.is_piece, a.detection.score) > std::pair(!b.is_piece, b.detection.score);
 }
 
 bool is_same(const Object& a, const Object& b, const Merging& merging) {
   // Across classes, a small box inside a large one is usually another object.
-  if (a.id != b.id) return merging.across_classes && iou(a.box, b.box) > kSameObject;
-  const double smaller = std::min(a.box.area(), b.box.area());
-  if (intersection(a.box, b.box).area() > kSameObject * smaller) return true;
+  if (a.detection.id != b.detection.id)
+    return merging.across_classes && iou(a.box, b.box) > kSameObject;
+  if (are_nested(a.box, b.box)) return true;
   return a.is_piece && b.is_piece &&
          iou(intersection(a.box, b.view), intersection(b.box, a.view)) > kSameObject;
 }
@@ -49,7 +48,7 @@ void absorb(Object other, Object& object) {
   object.box = enclosing(object.box, other.box);
   object.view = enclosing(object.view, other.view);
   // An oriented box must still agree with the box around it.
-  if (!object.detection.contains("centre")) object.detection["box"] = to_json(object.box);
+  if (!object.detection.oriented) object.detection.box = object.box;
 }
 
 // Matching is one to one, so the objects of one region stay distinct.
@@ -65,61 +64,65 @@ void add_region(std::vector<Object> seen, const Merging& merging, std::vector<Ob
     }
   }
   std::ranges::stable_sort(objects, is_better);
-  if (std::ssize(objects) > answer::kMaxDetections) objects.resize(answer::kMaxDetections);
-}
-
-Result<std::vector<Object>> objects_in(const Blob& text, const image::Rect& region,
-                                       const Box& image) {
-  HYPS_TRY(Json result, result_on_image(text, region));
-  std::vector<Object> objects;
-  for (Json& detection : list_in(result, "detections")) {
-    const Box box = box_from(detection.at("box"));
-    const double score = detection.at("score");
-    const std::int64_t id = detection.at("id");
-    objects.push_back(
-        {std::move(detection), box, box_of(region), score, id, is_cut(box, box_of(region), image)});
-  }
-  return objects;
+  if (std::ssize(objects) > kMaxDetections) objects.resize(kMaxDetections);
 }
 
 // A piece counts if the rest of it may lie in a skipped window, and no other could see it whole.
-bool is_reported(const Object& object, const std::vector<image::Rect>& rows, const Json& skipped) {
+bool is_reported(const Object& object, const std::vector<image::Rect>& rows, const Areas& skipped) {
   const Box image = box_of(rows[0]);
   if (!is_cut(object.box, object.view, image)) return true;
-  const auto overlaps = [&](const Json& window) {
-    return intersection(object.box, box_from(window)).area() > 0;
-  };
   const auto sees_it = [&](const image::Rect& row) {
     return !is_cut(object.box, box_of(row), image);
   };
-  return std::any_of(skipped.begin(), skipped.end(), overlaps) &&
-         std::none_of(rows.begin() + 1, rows.end(), sees_it);
+  return overlaps(skipped, object.box) && std::none_of(rows.begin() + 1, rows.end(), sees_it);
 }
 
 }  // namespace
 
-Result<Blob> merge_windows(const Progress& progress, std::span<const Blob> results,
-                           const Merging& merging) {
-  return checked([&]() -> Result<Blob> {
-    if (merging.max_detections < 1) return invalid("max_detections must be at least 1");
-    HYPS_TRY(Json found, parse_result(progress.found));
-    HYPS_TRY(const auto rows, rows_of(progress.regions, results.size()));
-    if (rows.empty()) return malformed("the whole image is missing");
-    std::vector<Object> objects;
-    for (std::size_t i = 0; i < rows.size(); ++i) {
-      HYPS_TRY(auto seen, objects_in(results[i], rows[i], box_of(rows[0])));
-      add_region(std::move(seen), merging, objects);
-    }
-    const Json skipped = found.contains("windows") ? found["windows"].at("skipped") : Json::array();
-    std::ranges::stable_sort(objects, std::greater(), &Object::score);
-    Json::array_t& detections = list_in(found, "detections");
-    for (Object& object : objects) {
-      if (std::ssize(detections) < merging.max_detections && is_reported(object, rows, skipped)) {
-        detections.push_back(std::move(object.detection));
+Status move_to_image(std::vector<ImageResult>& results, const std::vector<image::Rect>& regions) {
+  if (results.size() != regions.size()) {
+    return invalid(fmt::format("{} results for {} regions", results.size(), regions.size()));
+  }
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const Box region = box_of(regions[i]);
+    for (const Detection& found : results[i].detections) {
+      const auto& [x1, y1, x2, y2] = found.box;
+      if (x1 < 0 || y1 < 0 || x1 > x2 || y1 > y2 || x2 > region.width() || y2 > region.height()) {
+        return malformed("a box is not inside its region");
+      }
+      if (results[i].is(ImageResult::Kind::boxes) && std::isnan(found.score)) {
+        return malformed("a detection has no score");
       }
     }
-    return to_blob(found);
-  });
+    transform(results[i], {1, 1}, {region.x1, region.y1});
+  }
+  return {};
+}
+
+Result<ImageResult> merge_windows(Progress progress, std::vector<ImageResult> results,
+                                  const Merging& merging) {
+  auto& [found, rows] = progress;
+  if (merging.max_detections < 1) return invalid("max_detections must be at least 1");
+  if (rows.empty()) return malformed("the whole image is missing");
+  HYPS_CHECK(move_to_image(results, rows));
+  std::vector<Object> objects;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (!results[i].is(ImageResult::Kind::boxes)) return malformed("it is not a detector's");
+    std::vector<Object> seen;
+    for (Detection& detection : results[i].detections) {
+      const Box box = detection.box;
+      const Box view = box_of(rows[i]);
+      seen.push_back({std::move(detection), box, view, is_cut(box, view, box_of(rows[0]))});
+    }
+    add_region(std::move(seen), merging, objects);
+  }
+  const Areas skipped = found.windows ? found.windows->skipped : Areas();
+  for (Object& object : objects) {
+    if (is_reported(object, rows, skipped)) found.detections.push_back(std::move(object.detection));
+  }
+  std::ranges::stable_sort(found.detections, std::greater(), &Detection::score_or_zero);
+  found.detections.resize(std::min(found.detections.size(), std::size_t(merging.max_detections)));
+  return std::move(found);
 }
 
 }  // namespace hyps::regions

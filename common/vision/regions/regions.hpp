@@ -2,15 +2,23 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
-#include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/vision/image/region.hpp"
+#include "common/vision/types/image_result.hpp"
 
 namespace hyps::regions {
+
+// What a camera knows about a frame, so that windows and crops can be skipped.
+struct Hints {
+  // If set, only the windows that overlap one of these run. The whole image always runs.
+  std::optional<std::vector<image::Rect>> areas = {};
+  // Objects that need no more results of second models. Each spares one detection its crops.
+  std::vector<image::Rect> known = {};
+  bool operator==(const Hints&) const = default;
+};
 
 // How the first model sees the image.
 struct Windows {
@@ -33,31 +41,38 @@ struct Crops {
 
 // What passes from one step of a plan to the next.
 struct Progress {
-  Blob found;    // JSON: the result so far.
-  Blob regions;  // One row of kRowBytes as a header, and then one for each region.
+  ImageResult found;
+  std::vector<image::Rect> regions;
 };
-inline constexpr std::size_t kRowBytes = 20;
 
-// Errors: invalid, if there is no such region.
-Result<image::Rect> region_at(const Blob& regions, int number);
+// The first region is the whole image. Errors: invalid.
+Result<Progress> select_windows(const image::Rect& whole, const Hints& hints,
+                                const Windows& windows);
+// Chooses the objects for the next model. There may be none. Errors: invalid.
+Result<Progress> select_crops(ImageResult found, const Crops& crops);
 
-// The first region is the whole image. Only the file's header and hints are read. Errors: invalid.
-Result<Progress> select_windows(const Blob& file, const Windows& windows);
-
-// These add the JSON result of each region, whose coordinates are relative to that region, and
-// return the new `found`. Errors: invalid.
+// These add the result of each region, whose coordinates are relative to that region, and return
+// the new `found`. Errors: invalid.
 struct Merging {
   int max_detections = 0;
   bool across_classes = false;  // Boxes of different classes can be the same object.
 };
-Result<Blob> merge_windows(const Progress& progress, std::span<const Blob> results,
-                           const Merging& merging);
-Result<Blob> attach_crops(const Progress& progress, std::span<const Blob> results,
-                          const Crops& crops);
+Result<ImageResult> merge_windows(Progress progress, std::vector<ImageResult> results,
+                                  const Merging& merging);
+Result<ImageResult> attach_crops(Progress progress, std::vector<ImageResult> results,
+                                 const Crops& crops);
 
-// Chooses the objects for the next model. There may be none.
-Result<Progress> select_crops(const Blob& found, const Crops& crops);
-// Removes what only the steps need, which leaves the job's result.
-Result<Blob> finish(const Blob& found);
+inline Box box_of(const image::Rect& rect) {
+  const double x = rect.x;
+  const double y = rect.y;
+  return {x, y, x + rect.width, y + rect.height};
+}
+// Moves each region's result to the image's coordinates. Errors: invalid, unless there is one for
+// each region, with its boxes inside it.
+Status move_to_image(std::vector<ImageResult>& results, const std::vector<image::Rect>& regions);
+
+inline Error malformed(const std::string& why) {
+  return invalid("the result of a window or crop is malformed: " + why);
+}
 
 }  // namespace hyps::regions

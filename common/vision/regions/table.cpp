@@ -1,12 +1,9 @@
 #include "common/vision/regions/table.hpp"
 
-#include <fmt/format.h>
-
 #include <array>
 #include <bit>
 #include <cstdint>
 #include <cstring>
-#include <utility>
 
 namespace hyps::regions {
 namespace {
@@ -25,24 +22,6 @@ Words words_at(const Blob& table, std::size_t row) {
   return words;
 }
 
-Error damaged_table() { return invalid("the table of regions is damaged"); }
-
-Result<std::size_t> count_rows(const Blob& table) {
-  if (table.empty() || table.size() % kRowBytes != 0) return damaged_table();
-  const std::size_t count = table.size() / kRowBytes - 1;
-  if (words_at(table, 0) != header_for(count)) return damaged_table();
-  return count;
-}
-
-Result<image::Rect> row_at(const Blob& table, std::size_t number) {
-  const auto [x, y, width, height, unused] = words_at(table, 1 + number);
-  if (x < 0 || y < 0 || width < 1 || height < 1 || unused != 0 || width > image::kMaxSide - x ||
-      height > image::kMaxSide - y) {
-    return damaged_table();
-  }
-  return image::Rect{x, y, width, height};
-}
-
 }  // namespace
 
 Blob table_of(const std::vector<image::Rect>& rows) {
@@ -53,23 +32,21 @@ Blob table_of(const std::vector<image::Rect>& rows) {
   return Blob::of(std::move(table));
 }
 
-Result<std::vector<image::Rect>> rows_of(const Blob& table, std::size_t count) {
-  HYPS_TRY(const std::size_t stated, count_rows(table));
-  if (stated != count) return invalid(fmt::format("{} results for {} regions", count, stated));
+Result<std::vector<image::Rect>> rows_of(const Blob& table) {
+  const Error damaged = invalid("the table of regions is damaged");
+  if (table.empty() || table.size() % kRowBytes != 0) return damaged;
+  const std::size_t count = table.size() / kRowBytes - 1;
+  if (words_at(table, 0) != header_for(count)) return damaged;
   std::vector<image::Rect> rows;
-  for (std::size_t i = 0; i < count; ++i) {
-    HYPS_TRY(const image::Rect row, row_at(table, i));
-    rows.push_back(row);
+  for (std::size_t i = 1; i <= count; ++i) {
+    const auto [x, y, width, height, unused] = words_at(table, i);
+    if (x < 0 || y < 0 || width < 1 || height < 1 || unused != 0 || width > image::kMaxSide - x ||
+        height > image::kMaxSide - y) {
+      return damaged;
+    }
+    rows.push_back({x, y, width, height});
   }
   return rows;
-}
-
-Result<image::Rect> region_at(const Blob& regions, int number) {
-  HYPS_TRY(const std::size_t count, count_rows(regions));
-  if (number < 0 || std::cmp_greater_equal(number, count)) {
-    return invalid(fmt::format("there is no region {} among {}", number, count));
-  }
-  return row_at(regions, static_cast<std::size_t>(number));
 }
 
 }  // namespace hyps::regions

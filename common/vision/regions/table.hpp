@@ -4,12 +4,15 @@
 
 #include <vector>
 
-#include "common/vision/regions/regions.hpp"
+#include "common/base/blob.hpp"
+#include "common/vision/image/region.hpp"
 
 namespace hyps::regions {
 
+inline constexpr std::size_t kRowBytes = 20;
+
 Blob table_of(const std::vector<image::Rect>& rows);
-// Errors: invalid, also unless there are `count` rows.
-Result<std::vector<image::Rect>> rows_of(const Blob& table, std::size_t count);
+// Errors: invalid.
+Result<std::vector<image::Rect>> rows_of(const Blob& table);
 
 }  // namespace hyps::regions

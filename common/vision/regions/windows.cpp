@@ -3,9 +3,7 @@
 
 #include <charconv>
 
-#include "common/vision/regions/hints.hpp"
-#include "common/vision/regions/results.hpp"
-#include "common/vision/regions/table.hpp"
+#include "common/vision/regions/regions.hpp"
 
 namespace hyps::regions {
 namespace {
@@ -78,10 +76,6 @@ bool is_wanted(const image::Rect& window, const Hints& hints) {
   });
 }
 
-Json corners_of(const image::Rect& rect) {
-  return {rect.x, rect.y, rect.x + rect.width, rect.y + rect.height};
-}
-
 }  // namespace
 
 Result<int> max_regions(const std::string& grid) {
@@ -90,33 +84,30 @@ Result<int> max_regions(const std::string& grid) {
   return 1 + parsed.windows();
 }
 
-Result<Progress> select_windows(const Blob& file, const Windows& windows) {
-  HYPS_TRY(const image::Rect whole, image::bounds_of(file, windows.upright));
+Result<Progress> select_windows(const image::Rect& whole, const Hints& hints,
+                                const Windows& windows) {
   HYPS_TRY(const Grid grid,
            windows.grid == "auto" ? choose_grid(whole, windows) : parse_grid(windows.grid));
-  const Hints hints = hints_of(file);
-  std::vector<image::Rect> rows{whole};
-  Json skipped = Json::array();
+  Progress progress{{}, {whole}};
+  WindowCounts counts{fmt::format("{}x{}", grid.columns, grid.rows)};
   for (int i = 0; i < grid.windows(); ++i) {
     const Span x = span_of(i % grid.columns, grid.columns, whole.width);
     const Span y = span_of(i / grid.columns, grid.rows, whole.height);
     const image::Rect window{x.begin, y.begin, x.size, y.size};
     if (is_wanted(window, hints)) {
-      rows.push_back(window);
+      progress.regions.push_back(window);
+      ++counts.count;
     } else {
-      skipped.push_back(corners_of(window));
+      counts.skipped.push_back(box_of(window));
     }
   }
-  Json found{{"outputs", Json::array()},
-             {"picture", {{"width", whole.width}, {"height", whole.height}}},
-             {"detections", Json::array()}};
-  if (!windows.grid.empty()) {
-    found["windows"] = {{"grid", fmt::format("{}x{}", grid.columns, grid.rows)},
-                        {"count", rows.size() - 1},
-                        {"skipped", skipped}};
-  }
-  for (const Hints::Known& known : hints.known) found["known"].push_back(corners_of(known.box));
-  return Progress{to_blob(found), table_of(rows)};
+  ImageResult& found = progress.found;
+  found.kind = ImageResult::Kind::boxes;
+  found.outputs.emplace();
+  found.picture = {whole.width, whole.height};
+  if (!windows.grid.empty()) found.windows = std::move(counts);
+  for (const image::Rect& known : hints.known) found.known.push_back(box_of(known));
+  return progress;
 }
 
 }  // namespace hyps::regions

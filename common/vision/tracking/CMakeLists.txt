@@ -1,1 +1,1 @@
-hyps_component(tracking USES base LINKS nlohmann_json::nlohmann_json)
+hyps_component(tracking USES base types)

@@ -21,7 +21,8 @@ double square(double value) { return value * value; }
 
 MotionModel MotionModel::predicted(double seconds) const {
   MotionModel next = *this;
-  for (const std::size_t axis : {0U, 1U}) next.state_.centre[axis] += velocity_[axis] * seconds;
+  next.state_.centre.x += velocity_.x * seconds;
+  next.state_.centre.y += velocity_.y * seconds;
   const double noise = kAcceleration * seconds;
   next.position_variance_ +=
       seconds * (2 * covariance_ + seconds * (velocity_variance_ + noise / 3));
@@ -35,15 +36,12 @@ MotionModel MotionModel::predicted(double seconds) const {
 }
 
 Box MotionModel::box() const {
-  const auto [x, y] = state_.centre;
-  const double across = std::exp(state_.log_width) / 2;
-  const double down = std::exp(state_.log_height) / 2;
-  return {x - across, y - down, x + across, y + down};
+  return box_around(state_.centre, std::exp(state_.log_width), std::exp(state_.log_height));
 }
 
 double MotionModel::cost(const Measurement& box) const {
   const double offset =
-      square(box.centre[0] - state_.centre[0]) + square(box.centre[1] - state_.centre[1]);
+      square(box.centre.x - state_.centre.x) + square(box.centre.y - state_.centre.y);
   const double shape = kWidthWeight * square(box.log_width - state_.log_width) +
                        square(box.log_height - state_.log_height);
   return base_cost_ + offset * inverse_variance_ / 2 +
@@ -53,10 +51,10 @@ double MotionModel::cost(const Measurement& box) const {
 void MotionModel::correct(const Measurement& box) {
   const double position_gain = position_variance_ / (position_variance_ + kPositionNoise);
   const double velocity_gain = covariance_ / (position_variance_ + kPositionNoise);
-  for (const std::size_t axis : {0U, 1U}) {
-    const double error = box.centre[axis] - state_.centre[axis];
-    state_.centre[axis] += position_gain * error;
-    velocity_[axis] += velocity_gain * error;
+  for (const auto axis : {&Point::x, &Point::y}) {
+    const double error = box.centre.*axis - state_.centre.*axis;
+    state_.centre.*axis += position_gain * error;
+    velocity_.*axis += velocity_gain * error;
   }
   velocity_variance_ -= velocity_gain * covariance_;
   covariance_ *= 1 - position_gain;

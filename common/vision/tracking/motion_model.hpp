@@ -2,7 +2,7 @@
 // box's size, so it works alike for near and distant objects, and in any unit of length.
 #pragma once
 
-#include "common/vision/tracking/geometry.hpp"
+#include "common/vision/types/geometry.hpp"
 
 namespace hyps::tracking {
 

@@ -48,7 +48,7 @@ MotionModel prediction_of(const Track& track, double time_s) {
   return resting.predicted(0);
 }
 
-double penalty_of(const Track& track, const Detection& detection, double time_s) {
+double penalty_of(const Track& track, const Observation& detection, double time_s) {
   const bool has_other_label = detection.label != track.label;
   if (has_other_label && (detection.is_weak || detection.is_class)) return HUGE_VAL;
   // A person in front of a chair is not that chair.
@@ -61,9 +61,9 @@ double penalty_of(const Track& track, const Detection& detection, double time_s)
 }
 
 // For each detection, the better one that shows the same object under another label, or itself.
-std::vector<std::size_t> originals_of(std::span<const Detection> detections) {
+std::vector<std::size_t> originals_of(std::span<const Observation> detections) {
   std::vector<std::size_t> originals;
-  for (const Detection& detection : detections) {
+  for (const Observation& detection : detections) {
     std::size_t i = 0;
     while (i < originals.size() &&
            (originals[i] != i || iou(detections[i].box, detection.box) <= kDuplicateIou ||
@@ -76,7 +76,7 @@ std::vector<std::size_t> originals_of(std::span<const Detection> detections) {
   return originals;
 }
 
-void move(Track& track, const Detection& detection, double time_s) {
+void move(Track& track, const Observation& detection, double time_s) {
   track.motion = prediction_of(track, time_s);
   track.motion.correct(MotionModel::Measurement(detection.box));
   if (detection.is_class || iou(track.place, detection.box) < kSamePlaceIou) {
@@ -101,7 +101,7 @@ void stay(Track& track, double time_s) {
 
 }  // namespace
 
-Track::Track(TrackId number, const Detection& first, double time_s)
+Track::Track(TrackId number, const Observation& first, double time_s)
     : id(number),
       label(first.label),
       latest(first),
@@ -115,12 +115,12 @@ bool Track::is_stationary() const { return !latest.is_class && seen_s - arrived_
 
 Box Track::expected_box(double time_s) const { return prediction_of(*this, time_s).box(); }
 
-std::vector<TrackId> Tracker::update(std::span<const Detection> detections, double time_s,
+std::vector<TrackId> Tracker::update(std::span<const Observation> detections, double time_s,
                                      double skipped_s, const std::set<TrackId>& held) {
   begin_frame(time_s, skipped_s);
   const std::vector<std::size_t> originals = originals_of(detections);
   std::vector<MotionModel::Measurement> boxes;
-  for (const Detection& detection : detections) boxes.emplace_back(detection.box);
+  for (const Observation& detection : detections) boxes.emplace_back(detection.box);
   std::vector<double> costs;
   costs.reserve(tracks_.size() * detections.size());
   for (const Track& track : tracks_) {
@@ -140,7 +140,7 @@ std::vector<TrackId> Tracker::update(std::span<const Detection> detections, doub
   std::vector<bool> is_seen(tracks_.size());
   std::vector<TrackId> ids(detections.size());
   for (std::size_t i = 0; i < detections.size(); ++i) {
-    const Detection& detection = detections[i];
+    const Observation& detection = detections[i];
     std::optional<std::size_t>& match = matches[originals[i]];
     if (originals[i] == i && match) {
       move(tracks_[*match], detection, time_s);
@@ -181,7 +181,7 @@ void Tracker::begin_frame(double time_s, double skipped_s) {
   }
 }
 
-void Tracker::vote(Track& track, const Detection& detection) const {
+void Tracker::vote(Track& track, const Observation& detection) const {
   if (track.votes.size() >= kMaxLabels && !track.votes.contains(detection.label)) {
     track.votes.erase(std::ranges::min_element(track.votes, {}, [&](const auto& entry) {
       return entry.first == track.label ? HUGE_VAL : entry.second.score;
@@ -212,14 +212,13 @@ void Tracker::expire(double time_s) {
   });
 }
 
-void Tracker::restore(TrackId id, const Detection& latest, bool is_stationary) {
+void Tracker::restore(TrackId id, const Observation& latest, bool is_stationary) {
   if (tracks_.size() == kMaxTracks || (!tracks_.empty() && id <= tracks_.back().id)) return;
   constexpr double kRestoredVotes = 1000;
   Track& track = tracks_.emplace_back(id, latest, -kMaxPredictionS - 1);
   track.is_confirmed = true;
   track.votes[latest.label] = {confirm_, kRestoredVotes};
   if (is_stationary) track.arrived_s -= kMaxPatienceS;
-  next_id_ = std::max(next_id_, id + 1);
 }
 
 bool Tracker::needs_frames() const {

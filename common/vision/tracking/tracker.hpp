@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "common/vision/tracking/motion_model.hpp"
+#include "common/vision/types/image_result.hpp"
 
 namespace hyps::tracking {
 
-using TrackId = std::uint64_t;  // From 1.
-
-struct Detection {
+// A detection as the tracker needs it, in any unit of length.
+struct Observation {
   Box box;  // REQUIRES: a positive width and height.
   std::string label;
   double score = 0;
@@ -30,7 +30,7 @@ struct Track {
     double score = 0;  // The sum.
   };
 
-  Track(TrackId number, const Detection& first, double time_s);
+  Track(TrackId number, const Observation& first, double time_s);
   // It has stayed in one place for some seconds.
   [[nodiscard]] bool is_stationary() const;
   [[nodiscard]] Box expected_box(double time_s) const;
@@ -38,7 +38,7 @@ struct Track {
   TrackId id;
   std::string label;  // By vote.
   bool is_confirmed = false;
-  Detection latest;
+  Observation latest;
   int misses = 0;  // Computed frames since the latest detection.
   std::map<std::string, Votes> votes;
   MotionModel motion;
@@ -55,17 +55,17 @@ class Tracker {
   static constexpr std::size_t kMaxTracks = 300;
 
   // A track is confirmed once `confirm` frames agree on its label.
-  explicit Tracker(int confirm, TrackId next_id = 1) : confirm_(confirm), next_id_(next_id) {}
+  explicit Tracker(int confirm) : confirm_(confirm) {}
 
   // Takes a computed frame's detections, best first. Returns the track of each, or 0. `skipped_s`
   // is the time of the latest earlier frame that did not need to be computed. The `held` tracks are
   // in a part of the frame that is unchanged and was not computed; they are neither hit nor missed.
-  std::vector<TrackId> update(std::span<const Detection> detections, double time_s,
+  std::vector<TrackId> update(std::span<const Observation> detections, double time_s,
                               double skipped_s = 0, const std::set<TrackId>& held = {});
   // A frame shows the same scene as the latest computed one.
   void hold(double time_s);
-  // Continues a confirmed track of an earlier tracker. REQUIRES: no frame has been taken.
-  void restore(TrackId id, const Detection& latest, bool is_stationary);
+  // Continues a confirmed track of an earlier tracker. REQUIRES: no frame yet, and skip_past(id).
+  void restore(TrackId id, const Observation& latest, bool is_stationary);
   // Another tracker has used this ID, so new tracks get higher ones.
   void skip_past(TrackId id) { next_id_ = std::max(next_id_, id + 1); }
 
@@ -78,11 +78,11 @@ class Tracker {
 
  private:
   void begin_frame(double time_s, double skipped_s);
-  void vote(Track& track, const Detection& detection) const;
+  void vote(Track& track, const Observation& detection) const;
   void expire(double time_s);
 
   int confirm_;
-  TrackId next_id_;
+  TrackId next_id_ = 1;
   std::vector<Track> tracks_;  // By ID.
   std::optional<double> frame_s_;
   double gap_s_ = 0;

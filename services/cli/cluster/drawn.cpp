@@ -16,87 +16,70 @@ namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
+using Kind = ImageResult::Kind;
 
-std::vector<drawing::Point> outline_of(const json& found) {
-  if (!found.contains("radians")) {
-    const auto [x1, y1, x2, y2] = found.at("box").get<std::array<double, 4>>();
-    return {{x1, y1}, {x2, y1}, {x2, y2}, {x1, y2}};
-  }
-  const auto [x, y] = found.at("centre").get<std::array<double, 2>>();
-  const auto [width, height] = found.at("size").get<std::array<double, 2>>();
-  const double cos = std::cos(found.at("radians").get<double>());
-  const double sin = std::sin(found.at("radians").get<double>());
-  std::vector<drawing::Point> corners;
+std::vector<Point> outline_of(const Detection& found) {
+  const auto& [x1, y1, x2, y2] = found.box;
+  if (!found.oriented) return {{x1, y1}, {x2, y1}, {x2, y2}, {x1, y2}};
+  const auto& [centre, size, radians] = *found.oriented;
+  const double cos = std::cos(radians);
+  const double sin = std::sin(radians);
+  std::vector<Point> corners;
   for (const auto& [u, v] : {std::pair{-0.5, -0.5}, {0.5, -0.5}, {0.5, 0.5}, {-0.5, 0.5}}) {
-    corners.push_back(
-        {x + u * width * cos - v * height * sin, y + u * width * sin + v * height * cos});
+    corners.push_back({centre.x + u * size.x * cos - v * size.y * sin,
+                       centre.y + u * size.x * sin + v * size.y * cos});
   }
   return corners;
 }
 
-drawing::Mark mark_of(const json& found) {
+drawing::Mark mark_of(const Detection& found, bool has_box) {
   constexpr double kVisible = 0.5;
-  drawing::Mark mark;
-  mark.text = findings_of({{"detections", {found}}}, 1)[0].what;
-  mark.colour = found.value("id", 0);
-  if (found.contains("box")) {
-    mark.text += fmt::format(" {:.2f}", found.at("score").get<double>());
+  drawing::Mark mark{
+      .text = name_of(found), .colour = found.id, .mask = found.mask.value_or(Mask())};
+  if (has_box) {
+    mark.text += fmt::format(" {:.2f}", found.score);
     mark.outline = outline_of(found);
   }
-  for (const json& point : found.value("keypoints", json::array())) {
-    auto& keypoint = mark.keypoints.emplace_back();
-    if (point.size() == 2 || point.at(2) >= kVisible) {
-      keypoint = drawing::Point{point.at(0).get<double>(), point.at(1).get<double>()};
-    }
-  }
-  if (const auto mask = found.find("mask"); mask != found.end()) {
-    mask->at("box").get_to(mark.mask.box);
-    mask->at("width").get_to(mark.mask.width);
-    mask->at("height").get_to(mark.mask.height);
-    mask->at("runs").get_to(mark.mask.runs);
+  for (const auto& [at, confidence] : found.keypoints) {
+    mark.keypoints.push_back(confidence.value_or(1) >= kVisible ? std::optional(at) : std::nullopt);
   }
   return mark;
 }
 
-bool has_caption(const json& result) { return result.contains("top") || result.contains("text"); }
+bool has_caption(const ImageResult& result) {
+  return result.is(Kind::classes) || result.is(Kind::text);
+}
 
 // A second model's class or text joins its object's label, and its boxes get marks of their own.
-void add_marks(const json& result, std::vector<drawing::Mark>& marks) {
-  for (const char* key : {"detections", "segments"}) {
-    for (const json& found : result.value(key, json::array())) {
-      const std::size_t own = marks.size();
-      marks.push_back(mark_of(found));
-      for (const json& inner : found.value("then", json::object())) {
-        if (has_caption(inner)) marks[own].text += ", " + findings_of(inner, 1)[0].what;
-        add_marks(inner, marks);
-      }
+void add_marks(const ImageResult& result, std::vector<drawing::Mark>& marks) {
+  if (has_caption(result)) return;
+  for (const Detection& found : result.detections) {
+    const std::size_t own = marks.size();
+    marks.push_back(mark_of(found, result.is(Kind::boxes)));
+    for (const auto& [model, inner] : found.then) {
+      if (has_caption(inner)) marks[own].text += ", " + findings_of(inner, 1)[0].what;
+      add_marks(inner, marks);
     }
   }
 }
 
 }  // namespace
 
-Result<std::vector<drawing::Mark>> marks_of(const json& answer) {
+std::vector<drawing::Mark> marks_of(const ImageResult& result) {
   std::vector<drawing::Mark> marks;
-  try {
-    add_marks(answer, marks);
-    if (has_caption(answer)) marks.push_back({.text = in_one_line(findings_of(answer, 1))});
-  } catch (const json::exception& problem) {
-    return Error{ErrorKind::corrupt, std::string("the result cannot be drawn: ") + problem.what()};
-  }
+  add_marks(result, marks);
+  if (has_caption(result)) marks.push_back({.text = in_one_line(findings_of(result, 1))});
   return marks;
 }
 
-Result<std::string> drawn(const Blob& picture, const json& answer,
+Result<std::string> drawn(const Blob& picture, const ImageResult& result,
                           const std::vector<drawing::Mark>& more) {
   HYPS_TRY(image::Image image, image::decode_upright(picture));
   // A model may have been given the picture as it is stored, and so its boxes.
-  const json size = answer.value("picture", json::object());
-  if (size.value("width", image.width) != image.width) {
+  if (result.picture && result.picture->width != image.width) {
     HYPS_TRY(image, image::decode(picture));
   }
-  HYPS_TRY(auto marks, marks_of(answer));
+  auto marks = marks_of(result);
   marks.insert(marks.end(), more.begin(), more.end());
   drawing::draw(image, marks);
   return image::to_jpeg(image);
@@ -116,8 +99,8 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
   return names;
 }
 
-Status write_drawn(const Blob& picture, const json& answer, const std::string& file) {
-  HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), answer));
+Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file) {
+  HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), result));
   std::error_code error;
   const auto folder = std::filesystem::path(file).parent_path();
   if (!folder.empty()) std::filesystem::create_directories(folder, error);

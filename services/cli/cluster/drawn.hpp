@@ -1,7 +1,6 @@
 // Pictures with what was found drawn in (--draw).
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -11,12 +10,12 @@
 
 namespace hyps::cli {
 
-// What is drawn for a result. Errors: corrupt.
-Result<std::vector<drawing::Mark>> marks_of(const nlohmann::json& answer);
+// What is drawn for a result.
+std::vector<drawing::Mark> marks_of(const ImageResult& result);
 
 // The picture as a JPEG with boxes and names, or with the best class in its corner. Errors: invalid
 // (no picture).
-Result<std::string> drawn(const Blob& picture, const nlohmann::json& answer,
+Result<std::string> drawn(const Blob& picture, const ImageResult& result,
                           const std::vector<drawing::Mark>& more = {});
 
 // A .jpg for each of these files, which may share a name, in this folder.
@@ -24,6 +23,6 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
                                      const std::string& folder);
 
 // Writes it; creates the folder.
-Status write_drawn(const Blob& picture, const nlohmann::json& answer, const std::string& file);
+Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file);
 
 }  // namespace hyps::cli

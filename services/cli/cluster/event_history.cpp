@@ -7,6 +7,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/gateway/records.hpp"
@@ -58,27 +59,23 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
   return events;
 }
 
-Status write_pictures(Client& client, const Events& events, const std::string& folder) {
+Status write_pictures(Client& client, const CameraEvents& events, const std::string& folder) {
   std::size_t count = 0;
-  for (const nlohmann::json& event : events) {
-    if (!event.value("has_picture", false)) continue;
-    const std::string id = event.at("id");
-    const auto reply = client.public_query({{"what", "event_picture"}, {"name", id}});
+  for (const CameraEvent& event : events) {
+    if (!event.has_picture) continue;
+    const auto reply = client.public_query({{"what", "event_picture"}, {"name", event.id}});
     if (!reply && reply.error().kind == ErrorKind::not_found) continue;  // It has just expired.
     if (!reply) return reply.error();
-    nlohmann::json result = nlohmann::json::object();
-    if (event.contains("box")) {
+    ImageResult result;
+    if (const auto& [score, box, picture, times] = event.sighting; box) {
       // The box refers to the whole frame, of which the picture is a smaller copy.
-      const double side = std::max(event.at("picture").value("width", 1.0),
-                                   event.at("picture").value("height", 1.0));
-      nlohmann::json found{{"label", event.at("label")}, {"score", event.at("score")}};
-      for (const double corner : event["box"]) {
-        found["box"].push_back(corner * std::min(gateway::kEventPictureSide / side, 1.0));
-      }
-      result["detections"].push_back(found);
+      const auto [width, height] = picture.sides();
+      const double scale = std::min(gateway::kEventPictureSide / std::max(width, height), 1.0);
+      result.kind = ImageResult::Kind::boxes;
+      result.detections.push_back({0, score, *box * Point{scale, scale}, event.label});
     }
     HYPS_CHECK(write_drawn(Blob::of(reply->at("jpeg").get<std::string>()), result,
-                           drawn_names({id + ".jpg"}, folder)[0]));
+                           drawn_names({event.id + ".jpg"}, folder)[0]));
     ++count;
   }
   fmt::print(stderr, "{} pictures are written{}\n", count,
@@ -90,9 +87,10 @@ Status write_pictures(Client& client, const Events& events, const std::string& f
 
 Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& folder) {
-  HYPS_TRY(const Events events, fetch_events(client, filter));
+  HYPS_TRY(const Events stored, fetch_events(client, filter));
+  HYPS_TRY(const CameraEvents events, read_events(stored));
   fmt::print("{}",
-             cli.json() ? nlohmann::json{{"events", events}}.dump(2) + "\n" : event_table(events));
+             cli.json() ? nlohmann::json{{"events", stored}}.dump(2) + "\n" : event_table(events));
   if (!folder.empty()) HYPS_CHECK(write_pictures(client, events, folder));
   return kOk;
 }

@@ -12,6 +12,7 @@
 #include "common/model/cnn/limits.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "common/plan/partition/plan.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -139,7 +140,8 @@ Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,
   HYPS_TRY(const Blob picture, client.output(job, partition::kImageTensor, kMostBytes));
   const std::string file =
       (std::filesystem::path(folder) / (file_names({job})[0] + ".jpg")).string();
-  HYPS_CHECK(write_drawn(picture, reply.at("answer"), file));
+  HYPS_TRY(const ImageResult result, read_result(reply.at("answer")));
+  HYPS_CHECK(write_drawn(picture, result, file));
   fmt::print("{}\n", cli.json() ? json{{"file", file}}.dump(2) : file);
   return kOk;
 }

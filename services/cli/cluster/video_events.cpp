@@ -5,6 +5,8 @@
 #include <fstream>
 
 #include "common/base/printable.hpp"
+#include "common/vision/tracking/pipeline.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/local/command.hpp"
 #include "services/cli/models/frames.hpp"
@@ -21,34 +23,28 @@ std::vector<std::string> drawn_videos(const VideoEvents& events) {
 }
 
 // Keeps the confirmed tracks, each in its own colour.
-nlohmann::json tracks_in(nlohmann::json result) {
-  if (!result.contains("detections")) return result;
-  std::set<tracking::TrackId> shown;
-  for (nlohmann::json& found : std::exchange(result["detections"], nlohmann::json::array())) {
-    if (!found.contains("track_label")) continue;
-    const tracking::TrackId track = found.at("track");
-    if (!shown.insert(track).second) continue;
-    found["label"] = fmt::format("{} #{}", found["track_label"].get<std::string>(), track);
-    found["id"] = track;
-    result["detections"].push_back(std::move(found));
+ImageResult tracks_in(ImageResult result) {
+  if (!result.is(ImageResult::Kind::boxes)) return result;
+  result = tracking::confirmed(std::move(result));
+  for (Detection& found : result.detections) {
+    found.label += fmt::format(" #{}", found.track);
+    found.id = static_cast<int>(found.track);
   }
   return result;
 }
 
-std::vector<drawing::Mark> region_marks(const tracking::Scene::Options& scene,
-                                        const nlohmann::json& result) {
+std::vector<drawing::Mark> region_marks(const tracking::Rules& rules, const ImageResult& result) {
   std::vector<drawing::Mark> marks;
-  if (!result.contains("picture")) return marks;
-  const double width = result["picture"].at("width");
-  const double height = result["picture"].at("height");
+  if (!result.picture) return marks;
+  const Point sides = result.sides();
   const auto add = [&](const auto& regions) {
     for (const auto& [name, points] : regions) {
       marks.push_back({.text = name});
-      for (const auto& [x, y] : points) marks.back().outline.push_back({x * width, y * height});
+      for (const auto& [x, y] : points) marks.back().outline.push_back({x * sides.x, y * sides.y});
     }
   };
-  add(scene.zones);
-  add(scene.lines);
+  add(rules.zones);
+  add(rules.lines);
   return marks;
 }
 
@@ -106,59 +102,52 @@ Status VideoEvents::check() const {
   return folder.empty() ? Status() : check_outputs(drawn_videos(*this), files);
 }
 
-Status VideoEvents::print(const Cli& cli, nlohmann::json& results) const {
-  std::vector<nlohmann::json> events;
-  for (auto result = results.begin(); result != results.end();) {
+Status VideoEvents::print(const Cli& cli, const std::vector<std::string>& frames,
+                          std::vector<ImageResult>& results) const {
+  using Kind = ImageResult::Kind;
+  CameraEvents events;
+  for (std::size_t i = 0; i < results.size();) {
     // A video's frames are named "clip.mp4#1" and so on.
-    const std::string first = result->at("image");
+    const std::string video = files.size() > 1 ? frames[i].substr(0, frames[i].rfind('#')) : "";
     const auto earlier = std::ssize(events);
-    tracking::Scene video(scene);
-    const auto add = [&](tracking::Scene::Events more) {
-      for (nlohmann::json& event : more) {
-        if (files.size() > 1) event["video"] = first.substr(0, first.rfind('#'));
-        events.push_back(std::move(event));
-      }
+    tracking::Pipeline pipeline({rules});
+    const auto add = [&](CameraEvents more) {
+      for (CameraEvent& event : more) events.emplace_back(std::move(event)).video = video;
     };
     do {
-      if (result->value("state", "") != "done") {
-        fmt::print(stderr, "{}: {}\n", printable(result->value("image", "")),
-                   printable(result->value("error", "no result")));
-      } else if (!result->contains("detections") && !result->contains("top")) {
+      ImageResult& result = results[i];
+      if (result.is(Kind::boxes) || result.is(Kind::classes)) {
+        add(pipeline.update(result, {result.times.time_s.value_or(0)}));
+        result = pipeline.tracked();
+      } else if (result.job) {
         return invalid("--events needs a detector or a classifier");
-      } else {
-        add(video.update(*result, result->value("time_s", 0.0)));
       }
-    } while (++result != results.end() && result->contains("time_s") &&
-             !result->value("image", "").ends_with("#1"));
-    add(video.finish());
+    } while (++i < results.size() && results[i].times.time_s && !frames[i].ends_with("#1"));
+    add(pipeline.scene().finish());
     // That an object has left is known only later.
-    std::ranges::stable_sort(
-        events.begin() + earlier, events.end(), {},
-        [](const nlohmann::json& event) { return event.value("time_s", 0.0); });
+    std::ranges::stable_sort(events.begin() + earlier, events.end(), {},
+                             [](const CameraEvent& event) { return event.sighting.times.time_s; });
   }
-  for (std::size_t i = 0; i < events.size(); ++i) events[i]["id"] = std::to_string(i + 1);
-  if (!cli.json()) {
-    fmt::print("{}", event_table(events));
-    return {};
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    events[i].id = std::to_string(i + 1);
+    if (cli.json()) fmt::print("{}\n", to_json_text(events[i]));
   }
-  for (const nlohmann::json& event : events) {
-    fmt::print("{}\n", event.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
-  }
+  if (!cli.json()) fmt::print("{}", event_table(events));
   return {};
 }
 
-Status VideoEvents::draw(const nlohmann::json& results) const {
+Status VideoEvents::draw(const std::vector<ImageResult>& results) const {
   const auto names = drawn_videos(*this);
   std::optional<VideoWriter> writer;
   Frames frames(files, fps);
-  for (const nlohmann::json& result : results) {
+  for (const ImageResult& result : results) {
     const auto frame = frames.next();
     if (!frame || !frame->data) continue;
     if (writer && frame->number == 1) HYPS_CHECK(writer->finish());
     if (!writer || frame->number == 1) writer.emplace(names[frame->file]);
     HYPS_TRY(const std::string jpeg,
-             drawn(*frame->data, tracks_in(result), region_marks(scene, result)));
-    writer->add(jpeg, result.value("time_s", 0.0));
+             drawn(*frame->data, tracks_in(result), region_marks(rules, result)));
+    writer->add(jpeg, result.times.time_s.value_or(0));
   }
   return writer ? writer->finish() : Status();
 }

@@ -1,7 +1,7 @@
 // hyps infer --events: tracks the objects in the results of videos.
 #pragma once
 
-#include "common/vision/tracking/scene.hpp"
+#include "common/vision/tracking/rules.hpp"
 #include "services/cli/cli.hpp"
 
 namespace hyps::cli {
@@ -9,15 +9,17 @@ namespace hyps::cli {
 struct VideoEvents {
   // Fails unless all files are videos, and none would be overwritten.
   [[nodiscard]] Status check() const;
-  // Prints the events and any failures. `results` has one for each frame, and gains the tracks.
-  Status print(const Cli& cli, nlohmann::json& results) const;
+  // Prints the events. `results` has one for each of `frames`, and gains the tracks. That of a
+  // failed frame is empty.
+  Status print(const Cli& cli, const std::vector<std::string>& frames,
+               std::vector<ImageResult>& results) const;
   // Writes a copy of each video with the tracks that print() has added.
-  [[nodiscard]] Status draw(const nlohmann::json& results) const;
+  [[nodiscard]] Status draw(const std::vector<ImageResult>& results) const;
 
   std::vector<std::string> files;
   double fps = 0;
   std::string folder;  // For draw().
-  tracking::Scene::Options scene;
+  tracking::Rules rules;
 };
 
 }  // namespace hyps::cli

@@ -10,7 +10,6 @@
 
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "common/vision/tracking/scene.hpp"
 #include "common/vision/video/address.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/commands/region_options.hpp"
@@ -127,7 +126,7 @@ Result<gateway::Camera> camera_of(const CameraOptions& options) {
   camera.has_fixed_size = options.size != kNoSize;
   if (camera.has_fixed_size) camera.max_side = options.size;
   if (camera.display_name.empty()) camera.display_name = camera.name;
-  HYPS_CHECK(options.regions.read(camera.zones, camera.lines));
+  HYPS_CHECK(options.regions.read(camera));
   for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
   camera.revision = random_name();
   HYPS_CHECK(check(camera));
@@ -174,8 +173,8 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   }
   HYPS_CHECK(choose_gateway(cli, camera));
   HYPS_CHECK(check(camera));
-  HYPS_CHECK(client->request(
-      protocol::PutRecord{0, gateway::kCameraRecords + camera.name, gateway::to_text(camera)}));
+  HYPS_CHECK(
+      client->request(protocol::PutRecord{0, gateway::kCameraRecords + camera.name, dump(camera)}));
   fmt::print(stderr, "{} is added; its results appear on {}\n", camera.name,
              gateway::camera_topic(camera.name, "result"));
   if (options.no_wait) return kOk;
@@ -196,11 +195,10 @@ Result<int> edit_camera(const Cli& cli, const CameraOptions& options) {
     return Error{ErrorKind::not_found, "no camera is called '" + name + "'"};
   }
   gateway::Camera& camera = found->second;
-  HYPS_CHECK(options.regions.read(camera.zones, camera.lines));
+  HYPS_CHECK(options.regions.read(camera));
   camera.revision = random_name();
   HYPS_CHECK(check(camera));
-  HYPS_CHECK(client->request(
-      protocol::PutRecord{0, gateway::kCameraRecords + name, gateway::to_text(camera)}));
+  HYPS_CHECK(client->request(protocol::PutRecord{0, gateway::kCameraRecords + name, dump(camera)}));
   const auto counted = [](std::size_t count, const char* noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
   };

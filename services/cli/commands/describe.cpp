@@ -96,7 +96,7 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
   fmt::print("{}", plain_text(reply));
   if (reply.contains("reputation")) fmt::print("{}", reputation_text(reply.at("reputation")));
   if (reply.value("state", "") == "done" && reply.value("answer", nlohmann::json()).is_object()) {
-    fmt::print("{:<18} {}\n", "answer", in_one_line(findings_of(reply.at("answer"), 0)));
+    fmt::print("{:<18} {}\n", "answer", in_one_line(findings_in(reply.at("answer"), 0)));
   }
   if (reply.contains("timeline")) fmt::print("\n{}", timeline_text(reply.at("timeline")));
   if (options.what == "job") {

@@ -6,6 +6,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/vision/image/image.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/drawn.hpp"
@@ -47,7 +48,7 @@ void add_rows(Table& table, const std::string& image, const nlohmann::json& answ
                                 answer.value("job", ""), time,
                                 recoveries > 0 ? fmt::format("{} recoveries", recoveries) : ""};
   std::string name = image;
-  for (const Finding& found : findings_of(answer, top)) {
+  for (const Finding& found : findings_in(answer, top)) {
     table.add({std::exchange(name, ""), found.what, found.score, found.box, found.then, rest[0],
                rest[1], rest[2], rest[3]});
     rest.assign(rest.size(), "");
@@ -70,20 +71,20 @@ nlohmann::json no_answer(const std::string& job, int timeout_s, const std::strin
 }
 
 // Those that were answered; what was sent may be a tensor.
-Status draw_all(const std::vector<std::string>& files, const nlohmann::json& answers,
+Status draw_all(const std::vector<std::string>& files, const std::vector<ImageResult>& results,
                 const InferOptions& options) {
   const auto names = drawn_names(files, options.draw);
   Frames frames(files, options.fps);
-  for (const auto& answer : answers) {
+  for (const ImageResult& result : results) {
     const auto frame = frames.next();
-    if (!frame || answer.value("state", "") != "done") continue;
+    if (!frame || !result.job) continue;
     HYPS_TRY(const Blob picture, frame->data);
     std::string name = names[frame->file];
     if (frame->number > 0) {
       name.insert(name.rfind('.'), fmt::format("-{:06}", frame->number));
       HYPS_CHECK(check_outputs({name}, files));
     }
-    if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, answer, name));
+    if (image::looks_like_image(picture)) HYPS_CHECK(write_drawn(picture, result, name));
   }
   return {};
 }
@@ -91,7 +92,7 @@ Status draw_all(const std::vector<std::string>& files, const nlohmann::json& ans
 Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto files, pictures_of(options.images));
   VideoEvents events{files, options.fps, options.draw, {.confirm = options.confirm}};
-  HYPS_CHECK(options.regions.read(events.scene.zones, events.scene.lines));
+  HYPS_CHECK(options.regions.read(events.rules));
   if (options.events) {
     HYPS_CHECK(events.check());
   } else if (!options.draw.empty()) {
@@ -115,6 +116,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
       answers.size() < images.size() ? problem_of(*client, manner.model) : "";
   Table table({"IMAGE", "ANSWER", "SCORE", "BOX", "THEN", "MS", "JOB", "TIME", ""});
   nlohmann::json all = nlohmann::json::array();
+  std::vector<ImageResult> results(images.size());  // They stay empty for failures.
   int code = kOk;
   for (std::size_t i = 0; i < images.size(); ++i) {
     const std::string key = std::to_string(i);
@@ -124,7 +126,14 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
                                       : no_answer(unanswered[key], options.timeout_s, problem);
     if (found == answers.end()) code = kDisconnected;
     const std::string state = answer.value("state", "");
-    if (code == kOk && state != "done" && state != "superseded") code = kBadResult;
+    auto result =
+        state == "done" ? read_result(answer) : invalid(answer.value("error", "no result"));
+    if (result) results[i] = std::move(*result);
+    if (!result && code == kOk && state != "superseded") code = kBadResult;
+    if (!result && options.events) {
+      fmt::print(stderr, "{}: {}\n", printable(images[i]), printable(result.error().message));
+    }
+    results[i].times.time_s = frames.time_of(i);
     all.push_back(answer);
     all.back()["image"] = images[i];
     if (const auto time_s = frames.time_of(i)) all.back()["time_s"] = *time_s;
@@ -134,20 +143,20 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   table.drop_if_empty("BOX");
   table.drop_if_empty("THEN");
   if (options.events) {
-    HYPS_CHECK(events.print(cli, all));
+    HYPS_CHECK(events.print(cli, images, results));
   } else {
     fmt::print("{}", cli.json()
                          ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
                          : table.text());
   }
-  fmt::print(stderr, "{}", omitted_crops_notice(all));
+  fmt::print(stderr, "{}", omitted_crops_notice(results));
   for (const std::string& video : frames.damaged()) {
     fmt::print(stderr,
                "{}: the video is damaged; some frames may be missing or have wrong results\n",
                printable(video));
   }
   if (options.draw.empty()) return code;
-  HYPS_CHECK(options.events ? events.draw(all) : draw_all(files, all, options));
+  HYPS_CHECK(options.events ? events.draw(results) : draw_all(files, results, options));
   return code;
 }
 

@@ -51,7 +51,7 @@ Inspection inspect_settings(const Model& model) {
   }
   if (const auto& detector = model.reader.detector) {
     // For the sake of earlier releases, the stored `box` is not always the one in use.
-    const answer::Box box = answer::layout_of(*detector, model.graph.outputs).box;
+    const answer::BoxCoding box = answer::layout_of(*detector, model.graph.outputs).box;
     if (box != answer::written_box(*detector)) {
       settings["box"]["value"] = answer::to_string(box);
       settings["box"]["source"] = model.family + " defaults";

@@ -24,8 +24,8 @@ Result<int> create_key(const Cli& cli, const KeyOptions& options) {
   for (const std::string& model : options.models) HYPS_CHECK(client->check_model(model));
   const std::string secret = gateway::new_secret();
   const gateway::ApiKey key{gateway::hash_of_secret(secret), options.models};
-  HYPS_CHECK(client->request(
-      protocol::PutRecord{0, gateway::kKeyRecords + options.name, gateway::to_text(key)}));
+  HYPS_CHECK(
+      client->request(protocol::PutRecord{0, gateway::kKeyRecords + options.name, dump(key)}));
   fmt::print("{}\n", cli.json() ? nlohmann::json{{"key", secret}}.dump() : secret);
   fmt::print(stderr,
              "Save this key; it cannot be shown again. It takes effect within two seconds.\n");

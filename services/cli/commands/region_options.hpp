@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/arguments/arguments.hpp"
-#include "common/vision/tracking/regions.hpp"
+#include "common/vision/tracking/rules.hpp"
 
 namespace hyps::cli {
 
@@ -19,13 +19,13 @@ class RegionOptions {
   }
   [[nodiscard]] bool empty() const { return zones_.empty() && lines_.empty(); }
 
-  // Replaces both maps.
-  Status read(tracking::Zones& zones, tracking::Lines& lines) const {
-    zones.clear();
-    lines.clear();
-    for (const std::string& zone : zones_) HYPS_CHECK(tracking::add_zone(zones, zone));
-    for (const std::string& line : lines_) HYPS_CHECK(tracking::add_line(lines, line));
-    return tracking::check(zones, lines);
+  // Replaces the zones and lines.
+  Status read(tracking::Rules& rules) const {
+    rules.zones.clear();
+    rules.lines.clear();
+    for (const std::string& zone : zones_) HYPS_CHECK(tracking::add_zone(rules.zones, zone));
+    for (const std::string& line : lines_) HYPS_CHECK(tracking::add_line(rules.lines, line));
+    return tracking::check(rules);
   }
 
  private:

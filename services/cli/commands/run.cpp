@@ -12,6 +12,7 @@
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/models/inputs.hpp"
@@ -27,6 +28,7 @@ namespace hyps::cli {
 namespace {
 
 using nlohmann::json;
+using Kind = ImageResult::Kind;
 
 constexpr std::size_t kMaxPayloadBytes = 256U << 20U;
 
@@ -112,25 +114,23 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
   return run_folder(options.files.model, payload, engine);
 }
 
-void print_classes(const json& classes, int top) {
+void print_classes(const std::vector<Detection>& classes, int top) {
   Table table({"score", "id", "label"});
   int rows = 0;
-  for (const auto& entry : classes) {
+  for (const Detection& entry : classes) {
     if (rows++ == top) break;
-    const auto& score = entry.at("score");
-    table.add({score.is_number() ? fmt::format("{:.6f}", score.get<double>()) : "nan",
-               fmt::format("{}", entry.at("id").get<int>()), entry.value("label", "")});
+    table.add({fmt::format("{:.6f}", entry.score), std::to_string(entry.id), entry.label});
   }
   fmt::print("{}", table.text());
 }
 
-void print_findings(const json& answer) {
-  Table table({answer.contains("segments") ? "area" : "score",
-               answer.contains("text") ? "text" : "label", "box", "then"});
+void print_findings(const ImageResult& answer) {
+  Table table({answer.is(Kind::segments) ? "area" : "score",
+               answer.is(Kind::text) ? "text" : "label", "box", "then"});
   for (const Finding& found : findings_of(answer, std::numeric_limits<int>::max())) {
     table.add({found.score, found.what, found.box, found.then});
   }
-  if (!answer.contains("detections")) table.drop_if_empty("box");
+  if (!answer.is(Kind::boxes)) table.drop_if_empty("box");
   table.drop_if_empty("then");
   fmt::print("{}", table.text());
 }
@@ -154,24 +154,23 @@ void print_outputs(const json& outputs) {
 }
 
 void print_answer(const Cli& cli, const RunOptions& options, const std::string& text,
-                  const json& answer) {
+                  const ImageResult& answer) {
   if (cli.json()) {
     fmt::print("{}\n", text);
-  } else if (answer.contains("detections") || answer.contains("segments") ||
-             answer.contains("text")) {
-    print_findings(answer);
-  } else if (answer.contains("embedding")) {
+  } else if (answer.is(Kind::embedding)) {
     fmt::print("{}: {}\n", in_one_line(findings_of(answer, 1)),
-               first_values({{"values", answer["embedding"]}}));
-  } else if (answer.contains("top")) {
-    print_classes(answer.at("top"), options.top);
+               first_values({{"values", answer.embedding}}));
+  } else if (answer.is(Kind::classes)) {
+    print_classes(answer.detections, options.top);
+  } else if (answer.is(Kind::tensors)) {
+    print_outputs(parse_json(text).at("outputs"));
   } else {
-    print_outputs(answer.at("outputs"));
+    print_findings(answer);
   }
-  fmt::print(stderr, "{}", omitted_crops_notice(json::array({answer})));
+  fmt::print(stderr, "{}", omitted_crops_notice({answer}));
 }
 
-Status draw_answer(const RunOptions& options, const json& answer) {
+Status draw_answer(const RunOptions& options, const ImageResult& answer) {
   HYPS_TRY(const Inputs inputs, parse_inputs(options.files.inputs));
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
   return write_drawn(payload, answer, drawn_names({inputs.payload}, options.draw)[0]);
@@ -194,7 +193,7 @@ Result<int> run(const Cli& cli, const RunOptions& options) {
            is_folder ? run_bundles(options, *engine) : run_model(options, *engine));
   for (cnn::Tensor& output : result.outputs) output = cnn::without_filling(output);
   if (!options.output.empty()) HYPS_CHECK(write_outputs(options.output, result));
-  const json answer = parse_json(result.answer);
+  HYPS_TRY(const ImageResult answer, parse_result(result.answer));
   print_answer(cli, options, result.answer, answer);
   if (!options.draw.empty()) HYPS_CHECK(draw_answer(options, answer));
   return kOk;

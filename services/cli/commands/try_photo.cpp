@@ -10,6 +10,7 @@
 #include "common/base/printable.hpp"
 #include "common/vision/answer/rating.hpp"
 #include "common/vision/image/payload.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/models/settings_search.hpp"
 #include "services/cli/output/findings.hpp"
@@ -23,28 +24,17 @@ constexpr double kUsualPrior = 0.8;  // Any unusual preprocessing has less.
 constexpr std::size_t kMaxPhotoBytes = 256U << 20U;
 
 // The result that `hyps run` gives with this YAML file.
-Result<nlohmann::json> result_with(Model model, const std::string& yaml,
-                                   engine::Executable& network, const Blob& photo) {
+Result<ImageResult> result_with(Model model, const std::string& yaml, engine::Executable& network,
+                                const Blob& photo) {
   model.yaml = yaml;
   HYPS_CHECK(apply_settings(model));
   HYPS_TRY(const auto input,
            image::ingest(photo, model.preprocess, model.graph.inputs, &onnx::parse_tensor));
   HYPS_TRY(const auto outputs, network.run(input.tensors));
-  HYPS_TRY(const std::string text,
-           answer::report(model.graph.outputs, outputs, model.reader, 0, input.placement));
-  return parse_json(text);
+  return answer::postprocess(model.graph.outputs, outputs, model.reader, 0, input.placement);
 }
 
-void print_candidates(const nlohmann::json& candidates, bool is_convincing, const Model& model) {
-  int rank = 0;
-  for (const nlohmann::json& each : candidates) {
-    const std::string text = fmt::format(
-        "# {}. Rating {:.2f}{}, drawn in {}\n# {} found: {}\n{}\n", ++rank,
-        each.value("rating", 0.0), each.value("usual", true) ? "" : " with unusual preprocessing",
-        each.value("drawn", ""), each.at("detections").size(), in_one_line(findings_of(each, 5)),
-        each.value("yaml", ""));
-    fmt::print("{}", printable(text, "\n"));
-  }
+void print_verdict(bool is_convincing, const Model& model) {
   if (is_convincing) {
     fmt::print("Compare the drawings, and save the best settings as {}.\n",
                printable(model.yaml_name));
@@ -77,15 +67,22 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
   auto candidates = nlohmann::json::array();
   for (const RatedSettings& settings : rated) {
     if (candidates.size() == kShownSettings) break;
-    const auto result = result_with(model, settings.yaml, *network, file);
+    auto result = result_with(model, settings.yaml, *network, file);
     if (!result) continue;  // The search's preprocessing differs slightly, as in its rounding.
     const std::string& drawing = drawings[candidates.size()];
     HYPS_CHECK(write_drawn(file, *result, drawing));
-    candidates.push_back({{"rating", std::round(settings.rating * 100) / 100},
-                          {"usual", settings.prior > kUsualPrior},
-                          {"yaml", settings.yaml},
-                          {"drawn", drawing},
-                          {"detections", result->at("detections")}});
+    const double rating = std::round(settings.rating * 100) / 100;
+    const bool is_usual = settings.prior > kUsualPrior;
+    result->outputs.reset();
+    result->picture.reset();
+    candidates.push_back(parse_json(to_json_text(*result)));
+    candidates.back().update(
+        {{"rating", rating}, {"usual", is_usual}, {"yaml", settings.yaml}, {"drawn", drawing}});
+    const std::string text =
+        fmt::format("# {}. Rating {:.2f}{}, drawn in {}\n# {} found: {}\n{}\n", candidates.size(),
+                    rating, is_usual ? "" : " with unusual preprocessing", drawing,
+                    result->detections.size(), in_one_line(findings_of(*result, 5)), settings.yaml);
+    if (!cli.json()) fmt::print("{}", printable(text, "\n"));
   }
   const bool is_convincing =
       !candidates.empty() && candidates[0].value("rating", 0.0) >= answer::kConvincingRating;
@@ -93,7 +90,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
     const nlohmann::json all{{"convincing", is_convincing}, {"candidates", candidates}};
     fmt::print("{}\n", all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
   } else {
-    print_candidates(candidates, is_convincing, model);
+    print_verdict(is_convincing, model);
   }
   return is_convincing ? kOk : kBadResult;
 }

@@ -17,7 +17,7 @@
 namespace hyps::cli {
 namespace {
 
-using Detections = std::vector<answer::Detection>;
+using Detections = std::vector<Detection>;
 
 // A copy of the photo in which the point (x, y) lies at (left * width + x * across, y * down).
 struct PhotoView {
@@ -128,7 +128,7 @@ class ViewRunner {
     detector.score /= 2;  // A box just above the threshold may fall below it in another view.
     for (std::size_t view = 1; view + 1 < kViews.size(); ++view) {
       HYPS_TRY(seen.in_views.emplace_back(), detect(detector, view));
-      for (answer::Detection& box : seen.in_views.back()) move_back(box, kViews.at(view));
+      for (Detection& found : seen.in_views.back()) move_back(found.box, kViews.at(view));
     }
     return answer::rate(seen);
   }
@@ -141,7 +141,7 @@ class ViewRunner {
         image::placement_in(views_[0].width, views_[0].height, settings_, graph_.inputs[0]));
   }
 
-  void move_back(answer::Detection& box, const PhotoView& view) const {
+  void move_back(Box& box, const PhotoView& view) const {
     for (double* x : {&box.x1, &box.x2}) *x = (*x - view.left * views_[0].width) / view.across;
     for (double* y : {&box.y1, &box.y2}) *y /= view.down;
     if (view.across < 0) std::swap(box.x1, box.x2);

@@ -6,33 +6,17 @@
 #include <utility>
 
 #include "common/base/printable.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
+using Kind = ImageResult::Kind;
 
-std::string name_of(const json& entry) {
-  const std::string label = printable(entry.value("label", ""));
-  return label.empty() ? fmt::format("class {}", entry.value("id", -1)) : label;
-}
-
-std::string score_of(const json& entry) {
-  const auto& score = entry.at(entry.contains("area") ? "area" : "score");
-  return score.is_number() ? fmt::format("{:.4f}", score.get<double>()) : "nan";
-}
-
-std::string box_of(const json& entry) {
-  const auto box = entry.value("box", std::vector<double>());
-  if (box.size() != 4) return "";
-  return fmt::format("{:.0f},{:.0f} {:.0f},{:.0f}", box[0], box[1], box[2], box[3]);
-}
-
-std::string then_of(const json& entry) {
+std::string then_of(const Detection& found) {
   std::string line;
-  const json results = entry.value("then", json::object());
-  for (const auto& [model, result] : results.items()) {
+  for (const auto& [model, result] : found.then) {
     line += fmt::format("{}{}: {}", line.empty() ? "" : "; ", printable(model),
                         in_one_line(findings_of(result, 0)));
   }
@@ -41,27 +25,38 @@ std::string then_of(const json& entry) {
 
 }  // namespace
 
-std::vector<Finding> findings_of(const json& answer, int top) {
-  if (answer.contains("text")) {
-    return {{fmt::format("\"{}\"", printable(answer.value("text", ""))), score_of(answer), ""}};
+std::string name_of(const Detection& found) {
+  return found.label.empty() ? fmt::format("class {}", found.id) : printable(found.label);
+}
+
+std::vector<Finding> findings_of(const ImageResult& result, int top) {
+  if (result.is(Kind::text)) {
+    return {{'"' + printable(result.text) + '"', fmt::format("{:.4f}", result.text_score), ""}};
   }
-  if (answer.contains("embedding")) {
-    return {{fmt::format("embedding of {} values", answer["embedding"].size()), "", ""}};
+  if (result.is(Kind::embedding)) {
+    return {{fmt::format("embedding of {} values", result.embedding.size()), "", ""}};
   }
-  const std::string key = answer.contains("detections") ? "detections"
-                          : answer.contains("segments") ? "segments"
-                                                        : "top";
-  const bool detects = key != "top";
+  const bool detects = result.is(Kind::boxes) || result.is(Kind::segments);
   const int most = top > 0 ? top : detects ? 10 : 1;
   std::vector<Finding> findings;
-  for (const auto& entry : answer.value(key, json::array())) {
+  for (const Detection& found : result.detections) {
     if (std::cmp_equal(findings.size(), most)) break;
-    findings.push_back({name_of(entry), score_of(entry), box_of(entry), then_of(entry)});
+    const auto& [x1, y1, x2, y2] = found.box;
+    findings.push_back(
+        {name_of(found), fmt::format("{:.4f}", found.score),
+         result.is(Kind::boxes) ? fmt::format("{:.0f},{:.0f} {:.0f},{:.0f}", x1, y1, x2, y2) : "",
+         then_of(found)});
   }
   if (!findings.empty()) return findings;
   if (detects) return {{"nothing found", "", ""}};
-  const auto outputs = answer.value("outputs", json::array());
-  return {{outputs.size() == 1 ? "1 output" : fmt::format("{} outputs", outputs.size()), "", ""}};
+  const std::size_t outputs = result.outputs ? result.outputs->size() : 0;
+  return {{outputs == 1 ? "1 output" : fmt::format("{} outputs", outputs), "", ""}};
+}
+
+std::vector<Finding> findings_in(const nlohmann::json& answer, int top) {
+  const auto result = read_result(answer);
+  return result ? findings_of(*result, top)
+                : std::vector<Finding>{{result.error().message, "", ""}};
 }
 
 std::string in_one_line(const std::vector<Finding>& findings) {
@@ -74,17 +69,14 @@ std::string in_one_line(const std::vector<Finding>& findings) {
   return line;
 }
 
-std::string omitted_crops_notice(const json& answers) {
-  std::map<std::string, std::int64_t> omitted;
-  for (const json& answer : answers) {
-    const json crops = answer.value("crops", json::object());
-    for (const auto& [model, figures] : crops.items()) {
-      omitted[model] += figures.value("omitted", 0);
-    }
+std::string omitted_crops_notice(const std::vector<ImageResult>& results) {
+  std::map<std::string, std::size_t> omitted;
+  for (const ImageResult& result : results) {
+    for (const auto& [model, counts] : result.crops) omitted[model] += counts.omitted;
   }
   std::string notice;
   for (const auto& [model, count] : omitted) {
-    if (count <= 0) continue;
+    if (count == 0) continue;
     notice += fmt::format(
         "{} did not see {} object{}, because it reached the limit on crops per image; run or "
         "deploy the first model with a higher --max-crops\n",

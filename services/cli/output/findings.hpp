@@ -1,9 +1,11 @@
 // What an answer says, for people: the best classes, or what was found where.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <vector>
+
+#include "common/vision/types/image_result.hpp"
 
 namespace hyps::cli {
 
@@ -15,12 +17,16 @@ struct Finding {
 };
 
 // At most `top` of them, at least one; 0: one class, or ten detections.
-std::vector<Finding> findings_of(const nlohmann::json& answer, int top);
+std::vector<Finding> findings_of(const ImageResult& result, int top);
+
+// The same for a result from the hub, which may be malformed.
+std::vector<Finding> findings_in(const nlohmann::json& answer, int top);
+std::string name_of(const Detection& found);
 
 // All in one line: "dog 0.8285, car 0.8094, …"
 std::string in_one_line(const std::vector<Finding>& findings);
 
 // One line for each second model that missed objects in these results because of its limit.
-std::string omitted_crops_notice(const nlohmann::json& answers);
+std::string omitted_crops_notice(const std::vector<ImageResult>& results);
 
 }  // namespace hyps::cli

@@ -5,6 +5,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/units.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -117,8 +118,9 @@ Table models_table(const json& reply) {
 
 // Of a list's entry: the best of it, or why there is none.
 std::string answer_text(const json& job) {
-  const bool has_any = job.contains("top") || job.contains("detections") || job.contains("text");
-  return has_any ? in_one_line(findings_of(job, 3)) : text(job, "error");
+  const auto best = read_result(job);
+  if (!best || best->is(ImageResult::Kind::tensors)) return text(job, "error");
+  return in_one_line(findings_of(*best, 3));
 }
 
 Table jobs_table(const json& reply) {

@@ -2,37 +2,22 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdlib>
 
 #include "common/base/ids.hpp"
 #include "common/base/printable.hpp"
-#include "common/base/text.hpp"
-#include "common/vision/home_assistant/messages.hpp"
-#include "common/vision/tracking/scene.hpp"
 #include "common/vision/video/address.hpp"
+
+namespace hyps {
+
+void to_json(nlohmann::json& json, const Point& point) { json = {point.x, point.y}; }
+void from_json(const nlohmann::json& json, Point& point) { point = {json.at(0), json.at(1)}; }
+
+}  // namespace hyps
 
 namespace hyps::gateway {
 namespace {
 
 constexpr std::size_t kMaxPublicBytes = 2500;  // A camera's state must fit a dashboard packet.
-
-bool is_fraction(double value) { return value >= 0 && value <= 1; }
-
-double number_or_nan(const std::string& text) {
-  char* end = nullptr;
-  const double value = std::strtod(text.c_str(), &end);
-  return text.empty() || *end != '\0' ? std::nan("") : value;
-}
-
-Json zones_of(const Camera& camera, const Json& found, const Json& picture) {
-  const auto [x1, y1, x2, y2] = found.at("box").get<std::array<double, 4>>();
-  const auto foot = tracking::foot_of({x1, y1, x2, y2}, picture.at("width"), picture.at("height"));
-  Json names = Json::array();
-  for (const auto& [name, polygon] : camera.zones) {
-    if (tracking::encloses(polygon, foot)) names.push_back(name);
-  }
-  return names;
-}
 
 }  // namespace
 
@@ -51,14 +36,20 @@ void to_json(Json& json, const Camera& camera) {
 }
 
 void from_json(const Json& json, Camera& camera) {
-  camera = {json.at("name"),    json.at("display_name"), json.at("url"),      json.at("model"),
-            json.at("gateway"), json.at("fps"),          json.at("rotation"), json.at("max_side"),
-            json.at("zones"),   json.at("thresholds"),   json.at("revision")};
+  camera = {{json.at("zones"), json.value("lines", tracking::Lines()), json.at("thresholds"),
+             json.value("confirm", 1)},
+            json.at("name"),
+            json.at("display_name"),
+            json.at("url"),
+            json.at("model"),
+            json.at("gateway"),
+            json.at("fps"),
+            json.at("rotation"),
+            json.at("max_side"),
+            json.at("revision")};
   camera.motion = json.value("motion", camera.motion);
   camera.sensitivity = json.value("sensitivity", camera.sensitivity);
   camera.asks_for_mjpeg = json.value("mjpeg", false);
-  camera.lines = json.value("lines", camera.lines);
-  camera.confirm = json.value("confirm", camera.confirm);
   camera.has_fixed_size = json.value("fixed_size", false);
 }
 
@@ -79,25 +70,24 @@ Status check(const Camera& camera) {
   if (camera.max_side < 32 || camera.max_side > kMaxFrameSide) {
     return invalid("--size must be from 32 to 4096");
   }
-  if (!is_fraction(camera.sensitivity)) return invalid("--sensitivity must be from 0 to 1");
-  if (camera.confirm < 1 || camera.confirm > tracking::kMaxConfirm) {
-    return invalid("--confirm must be from 1 to " + std::to_string(tracking::kMaxConfirm));
+  if (!(camera.sensitivity >= 0 && camera.sensitivity <= 1)) {
+    return invalid("--sensitivity must be from 0 to 1");
   }
-  HYPS_CHECK(tracking::check(camera.zones, camera.lines));
-  for (const auto& [label, score] : camera.thresholds) {
-    if (!is_fraction(score)) return invalid("the threshold of '" + label + "' must be from 0 to 1");
-  }
-  if (to_text(public_json(camera)).size() <= kMaxPublicBytes) return {};
+  HYPS_CHECK(tracking::check(camera));
+  if (dump(public_json(camera)).size() <= kMaxPublicBytes) return {};
   return invalid("the camera's definition is too long; use fewer points, digits or thresholds");
 }
 
-Status add_threshold(Camera& camera, const std::string& text) {
-  const auto parts = split(text, '=');
-  if (parts.size() != 2) return invalid("--threshold " + text + ": write LABEL=SCORE");
-  for (const std::string& label : home_assistant::names_in(lower_case(parts[0]))) {
-    camera.thresholds[label] = number_or_nan(parts[1]);
+int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max_image_bytes) {
+  // Another size could change a device's field of view, and with it the meaning of the zones.
+  if (camera.has_fixed_size || camera.max_side != kDefaultFrameSide || camera.asks_for_mjpeg) {
+    return camera.max_side;
   }
-  return {};
+  // Three 4K frames have as many pixels as twelve in 1080p.
+  const double for_memory = cameras <= 3 ? kMaxFrameSide : cameras <= 12 ? 1920 : 0;
+  // A video's JPEG has well under one byte per pixel.
+  const double for_hub = std::sqrt(static_cast<double>(std::max<std::int64_t>(max_image_bytes, 0)));
+  return std::max(static_cast<int>(std::min(for_memory, for_hub)), camera.max_side);
 }
 
 Json public_json(const Camera& camera) {
@@ -110,30 +100,6 @@ Json public_json(const Camera& camera) {
 
 std::string camera_topic(const std::string& camera, const char* what) {
   return "hyps/camera/" + camera + "/" + what;
-}
-
-bool reaches_threshold(const Camera& camera, const Json& found) {
-  const auto names = home_assistant::names_in(lower_case(home_assistant::label_of(found)));
-  return std::ranges::none_of(camera.thresholds, [&](const auto& threshold) {
-    return names.contains(threshold.first) && found.at("score") < threshold.second;
-  });
-}
-
-Json filtered(const Camera& camera, Json result) {
-  if (result.contains("top") && !result["top"].empty() &&
-      !reaches_threshold(camera, result["top"].at(0))) {
-    result["top"].clear();
-  }
-  if (!result.contains("detections")) return result;
-  for (Json& found : std::exchange(result["detections"], Json::array())) {
-    if (!reaches_threshold(camera, found)) continue;
-    if (!camera.zones.empty()) {
-      found["zones"] = zones_of(camera, found, result.at("picture"));
-      if (found["zones"].empty()) continue;
-    }
-    result["detections"].push_back(std::move(found));
-  }
-  return result;
 }
 
 }  // namespace hyps::gateway

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <cmath>
-#include <cstdlib>
 
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/video/diagnosis.hpp"
 
 namespace hyps::gateway {
@@ -24,15 +24,14 @@ constexpr Milliseconds kMeasuringTime{5000};  // A silent camera holds up others
 Milliseconds steady_now() { return runtime::now().steady; }
 
 video::Source source_of(const Camera& camera) {
-  // systemd sets it for the package's unit.
-  const char* folder = std::getenv("RUNTIME_DIRECTORY");  // NOLINT(concurrency-mt-unsafe)
   return {.url = camera.url,
           .kind = *video::kind_of(camera.url),
           .is_live = true,
           .fps = camera.fps,
           .rotation = camera.rotation,
           .asks_for_mjpeg = camera.asks_for_mjpeg,
-          .is_sandboxed = folder != nullptr && std::string_view(folder) == "/run/hyps-gateway"};
+          // systemd sets it for the package's unit.
+          .is_sandboxed = environment("RUNTIME_DIRECTORY") == "/run/hyps-gateway"};
 }
 
 // The other kinds consist of JPEGs or raw frames, so they have nothing to skip.
@@ -273,8 +272,12 @@ void Feed::execute(const Sampler::Effects& effects) {
   if (!effects.submit) return;
   budget_.on_submit();
   last_job_ = effects.submit->job;
+  Blob jpeg = effects.submit->jpeg;
+  if (const regions::Hints& hints = effects.submit->hints; hints != regions::Hints()) {
+    jpeg = Blob::of(regions::with_hints(std::string(jpeg.text()), hints));
+  }
   client_.submit_with_options(
-      {.submit = {last_job_, model, camera_.name, "newest", {}, effects.submit->jpeg},
+      {.submit = {last_job_, model, camera_.name, "newest", {}, std::move(jpeg)},
        .durable = false,
        .discoverable = false});
 }

@@ -9,7 +9,6 @@
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {
 namespace {

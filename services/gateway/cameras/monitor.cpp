@@ -4,8 +4,8 @@
 
 #include <cmath>
 
+#include "common/vision/types/codec.hpp"
 #include "common/vision/video/address.hpp"
-#include "services/gateway/cameras/windows.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -22,54 +22,19 @@ home_assistant::Device device_of(const Camera& camera) {
   return device;
 }
 
-tracking::Scene::Options scene_options_of(const Camera& camera, std::string id_prefix) {
-  return {
-      .zones = camera.zones,
-      .lines = camera.lines,
-      .confirm = camera.confirm,
-      .id_prefix = std::move(id_prefix),
-      .is_weak = [camera](const Json& found) { return !reaches_threshold(camera, found); },
-      .view = fmt::format("{} {} {}", video::redacted(camera.url), camera.rotation, camera.model)};
-}
-
-// Keeps only the objects whose tracks are confirmed, under their voted labels.
-Json confirmed(Json result) {
-  const auto has_track = [](const Json& found) { return found.contains("track_label"); };
-  if (result.contains("top") && !result["top"].empty() && !has_track(result["top"][0])) {
-    result["top"].clear();
-  }
-  if (!result.contains("detections")) return result;
-  for (Json& found : std::exchange(result["detections"], Json::array())) {
-    if (!has_track(found)) continue;
-    found["label"] = found["track_label"];
-    result["detections"].push_back(std::move(found));
-  }
-  return result;
-}
-
-Areas untracked_weak_boxes(const Camera& camera, const Json& result) {
-  Areas boxes;
-  if (!result.contains("crops")) return boxes;
-  for (const Json& found : result.at("detections")) {
-    if (found.contains("track") || reaches_threshold(camera, found)) continue;
-    boxes.push_back(fractions_of(found.at("box"), result));
-  }
-  return boxes;
+std::string view_of(const Camera& camera) {
+  return fmt::format("{} {} {}", video::redacted(camera.url), camera.rotation, camera.model);
 }
 
 // Suggests a smaller input if at least a quarter of this one is padding.
-std::optional<std::string> padding_advice(const Json& result,
+std::optional<std::string> padding_advice(const ImageSize& image,
                                           const std::vector<std::int64_t>& input) {
-  const auto side = [&](const char* name) {
-    const Json::json_pointer path("/picture/" + std::string(name));
-    return result.contains(path) && result[path].is_number() ? result[path].get<double>() : 0;
-  };
-  if (input.size() != 4 || side("height") < 1 || side("width") < 1) return std::nullopt;
+  if (input.size() != 4 || image.height < 1 || image.width < 1) return std::nullopt;
   const auto rows = static_cast<double>(input[2]);
   const auto columns = static_cast<double>(input[3]);
-  const double scale = std::min(rows / side("height"), columns / side("width"));
-  const double height = std::round(scale * side("height"));
-  const double width = std::round(scale * side("width"));
+  const double scale = std::min(rows / image.height, columns / image.width);
+  const double height = std::round(scale * image.height);
+  const double width = std::round(scale * image.width);
   const double padding = 1 - height * width / (rows * columns);
   constexpr double kStride = 32;
   const auto covering = [](double pixels) { return std::ceil(pixels / kStride) * kStride; };
@@ -105,7 +70,7 @@ Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings se
     : camera_(std::move(camera)),
       gateway_(std::move(gateway)),
       settings_(std::move(sensors)),
-      scene_(scene_options_of(camera_, std::move(id_prefix))),
+      pipeline_({camera_, std::move(id_prefix), view_of(camera_)}),
       sensors_(settings_, device_of(camera_), home_assistant::Sensors::Source::camera) {}
 
 Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
@@ -115,17 +80,15 @@ Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
   return std::exchange(effects_, {});
 }
 
-std::optional<protocol::PutEvents> Monitor::take_history() {
-  auto scene = scene_.take_snapshot();
-  if (!scene) return std::nullopt;
-  return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), std::move(*scene)};
+// The objects of a malformed snapshot are announced again.
+void Monitor::restore(const std::string& snapshot) {
+  if (const auto scene = parse_snapshot(snapshot)) pipeline_.scene().restore(*scene);
 }
 
-Sampler::Focus Monitor::focus(double captured_s) const {
-  if (windows_ == 0 && !result_.contains("crops")) return {};
-  Sampler::Focus focus{windows_, scene_.outlook(captured_s)};
-  focus.tracks.known.insert(focus.tracks.known.end(), ignored_.begin(), ignored_.end());
-  return focus;
+std::optional<protocol::PutEvents> Monitor::take_history() {
+  const auto scene = pipeline_.scene().take_snapshot();
+  if (!scene) return std::nullopt;
+  return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), to_json_text(*scene)};
 }
 
 Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
@@ -149,13 +112,11 @@ void Monitor::on(const Frame& frame) {
   source_problem_.clear();
   frames_.add(now_);
   if (!waiting_since_) waiting_since_ = now_;
-  if (!frame.reuses_result || result_.is_null() || !problem().empty()) return;
-  result_["reused"] = true;
-  result_["time_s"] = frame.time_s;
-  result_["captured_unix_ms"] = frame.captured_unix_ms;
+  if (!frame.reuses_result || result_times_.empty() || !problem().empty()) return;
+  CameraEvents events = pipeline_.repeat({frame.time_s, frame.captured_unix_ms}, frame.captured_s);
   reused_.add(now_);
   publish_result();
-  publish_events(scene_.hold(result_, frame.captured_s));
+  publish_events(std::move(events));
 }
 
 void Monitor::on(const SourceFailed& failure) {
@@ -164,31 +125,30 @@ void Monitor::on(const SourceFailed& failure) {
 }
 
 void Monitor::on(const Outcome& outcome) {
-  try {
-    if (outcome.json.at("state") == "done") {
-      if (outcome.frame) take_result(outcome.json, *outcome.frame);
-    } else if (outcome.json.at("state") != "superseded") {
-      job_problem_ = outcome.json.at("error").get<std::string>().substr(0, 300);
-    }
-  } catch (const Json::exception&) {
-    job_problem_ = "a worker returned a malformed result";
+  const std::string state = text_in(outcome.json, "state");
+  if (state == "superseded" || (state == "done" && !outcome.frame)) return;
+  auto result = read_result(outcome.json);
+  if (result && result->is(ImageResult::Kind::boxes) && !result->picture) {
+    result = invalid("it has no 'picture'");
+  }
+  if (!result) {
+    job_problem_ = "a worker returned a malformed result: " + result.error().message;
+  } else if (state == "done") {
+    take_result(std::move(*result), *outcome.frame);
+  } else {
+    job_problem_ = text_in(outcome.json, "error").substr(0, 300);
   }
 }
 
-void Monitor::take_result(Json result, const Sampler::Sent& frame) {
-  result.update({{"time_s", frame.time_s}, {"captured_unix_ms", frame.captured_unix_ms}});
-  windows_ = count_windows(result);
-  if (result_.contains("picture") && result_["picture"] == result.value("picture", Json())) {
-    hold_skipped(camera_, detections_, frame.areas, result);
-  }
-  auto events = scene_.update(result, frame.captured_s, frame.skipped_s);
-  detections_ = windows_ > 0 ? result.at("detections") : Json();
-  ignored_ = untracked_weak_boxes(camera_, result);
-  result_ = filtered(camera_, std::move(result));
+void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
+  result.times = sent.times;
+  CameraEvents events = pipeline_.update(std::move(result), sent.frame);
   if (!settings_.prefix.empty()) {
-    sensor_state_ = home_assistant::state_of(camera_.confirm > 1 ? confirmed(result_) : result_);
+    const ImageResult reported = pipeline_.reported();
+    sensor_state_ =
+        home_assistant::state_of(camera_.confirm > 1 ? tracking::confirmed(reported) : reported);
   }
-  previous_frame_ = std::exchange(frame_, frame.jpeg);
+  previous_frame_ = std::exchange(frame_, sent.jpeg);
   job_problem_.clear();
   waiting_since_.reset();
   computed_.add(now_);
@@ -196,17 +156,20 @@ void Monitor::take_result(Json result, const Sampler::Sent& frame) {
   publish_events(std::move(events));
 }
 
-void Monitor::publish_events(tracking::Scene::Events events) {
-  for (Json& event : events) {
-    event["camera"] = camera_.name;
-    const bool is_of_latest = event["captured_unix_ms"] == result_["captured_unix_ms"];
-    const Blob frame = event["event"] == "leave" ? Blob() : is_of_latest ? frame_ : previous_frame_;
-    unrecorded_.push_back({to_text(tracking::abridged(event, kMaxStoredEventBytes)), frame});
-    effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_text(event))});
+void Monitor::publish_events(CameraEvents events) {
+  for (CameraEvent& event : events) {
+    event.camera = camera_.name;
+    const bool is_of_latest =
+        event.sighting.times.captured_unix_ms == pipeline_.tracked().times.captured_unix_ms;
+    const Blob frame = event.kind == CameraEvent::Kind::leave ? Blob()
+                       : is_of_latest                         ? frame_
+                                                              : previous_frame_;
+    unrecorded_.push_back({to_json_text(event, kMaxStoredEventBytes), frame});
+    effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
     if (frame.empty()) continue;
     event_frame_ = frame;
     is_event_frame_new_ = true;
-    if (!is_of_latest) sensors_.add_label(event["label"], now_);
+    if (!is_of_latest) sensors_.add_label(event.label, now_);
   }
 }
 
@@ -215,16 +178,14 @@ void Monitor::publish_result() {
   while (result_times_.size() > 2 && now_ - result_times_.front() > kRateWindow) {
     result_times_.pop_front();
   }
-  effects_.push_back({camera_topic(camera_.name, "result"), Blob::of(to_text(result_))});
+  effects_.push_back(
+      {camera_topic(camera_.name, "result"), Blob::of(to_json_text(pipeline_.reported()))});
   if (!sensor_state_.is_null()) sensors_.add_result(sensor_state_, now_);
 }
 
 void Monitor::on(const History& history) {
-  try {
-    publish_events(scene_.close_abandoned(history.events));
-  } catch (const Json::exception&) {
-    return;  // Such events do not come from a gateway.
-  }
+  const auto events = read_events(history.events);  // Malformed ones do not come from a gateway.
+  if (events) publish_events(pipeline_.scene().close_abandoned(*events));
 }
 
 void Monitor::on(const Rediscover& /*event*/) {
@@ -237,7 +198,7 @@ void Monitor::on(const Tick& tick) {
   decoding_ = tick.decoding;
   if (!tick.deployment.empty()) {
     const std::string earlier = std::exchange(deployment_, tick.deployment);
-    if (!earlier.empty() && earlier != deployment_) scene_.forget_readings();
+    if (!earlier.empty() && earlier != deployment_) pipeline_.scene().forget_readings();
   }
   const std::string why = problem();
   Json state = public_json(camera_);
@@ -245,7 +206,8 @@ void Monitor::on(const Tick& tick) {
   state.update(health());
   state["warnings"] = tick.warnings;
   if (decoding_ != Decoding::all_frames) state["warnings"].push_back(warning_for(decoding_));
-  if (const auto advice = padding_advice(result_, tick.letterbox)) state["advice"] = *advice;
+  const ImageSize image = pipeline_.tracked().picture.value_or(ImageSize());
+  if (const auto advice = padding_advice(image, tick.letterbox)) state["advice"] = *advice;
   state["decoding"] = to_string(decoding_);
   state["motion"] = camera_.motion;
   state["confirm"] = camera_.confirm;
@@ -255,7 +217,7 @@ void Monitor::on(const Tick& tick) {
   state["measured_fps"] = why.empty() ? measured_fps() : 0;
   if (!result_times_.empty()) state["age_ms"] = (now_ - result_times_.back()).count();
   effects_.push_back({.topic = camera_topic(camera_.name, "state"),
-                      .payload = Blob::of(to_text(state)),
+                      .payload = Blob::of(dump(state)),
                       .is_expendable = true});
 }
 
@@ -296,8 +258,8 @@ double Monitor::measured_fps() const {
 
 void Monitor::update_sensors() {
   std::map<std::string, home_assistant::Counts> by_zone;
-  for (const auto& [name, polygon] : camera_.zones) by_zone[name] = scene_.counts(name);
-  sensors_.set_counts(scene_.counts(), by_zone);
+  for (const auto& [name, polygon] : camera_.zones) by_zone[name] = pipeline_.scene().counts(name);
+  sensors_.set_counts(pipeline_.scene().counts(), by_zone);
   auto told = sensors_.step(problem().empty(), now_);
   for (auto& message : told.announcements) effects_.push_back(to_bus(std::move(message)));
   if (std::exchange(is_event_frame_new_, false) && settings_.show_pictures) {

@@ -10,7 +10,6 @@
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/transport/bus.hpp"
 #include "common/vision/home_assistant/sensors.hpp"
-#include "common/vision/tracking/scene.hpp"
 #include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
 #include "services/gateway/cameras/sampler.hpp"
@@ -50,12 +49,14 @@ class Monitor {
   Monitor(Camera camera, std::string gateway, home_assistant::Settings sensors,
           std::string id_prefix = {});
   // Continues the scene of the camera's previous reader. REQUIRES: no frame has been taken.
-  void restore(const std::string& scene) { scene_.restore(scene); }
+  void restore(const std::string& snapshot);
   Effects step(const Event& event, Milliseconds now);
   // What the steps since the last call have added to the history. Events have their whole frames.
   std::optional<protocol::PutEvents> take_history();
-  [[nodiscard]] bool needs_frames() const { return scene_.needs_frames(); }
-  [[nodiscard]] Sampler::Focus focus(double captured_s) const;
+  [[nodiscard]] bool needs_frames() const { return pipeline_.scene().needs_frames(); }
+  [[nodiscard]] Sampler::Focus focus(double captured_s) const {
+    return pipeline_.focus(captured_s);
+  }
   void add_to(protocol::CameraReport& report) const;
   // The keys `state` and `problem` of the camera's state.
   [[nodiscard]] Json health() const;
@@ -73,9 +74,9 @@ class Monitor {
   void on(const History& history);
   void on(const Rediscover& event);
   void on(const Tick& tick);
-  void take_result(Json result, const Sampler::Sent& frame);
+  void take_result(ImageResult result, const Sampler::Sent& sent);
   void publish_result();
-  void publish_events(tracking::Scene::Events events);
+  void publish_events(CameraEvents events);
   void update_sensors();
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
@@ -92,17 +93,13 @@ class Monitor {
   std::string job_problem_;
   std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
   std::deque<Milliseconds> result_times_;
-  Json result_;      // The latest, filtered.
-  Json detections_;  // Those of the latest result, unfiltered.
-  int windows_ = 0;
-  Areas ignored_;  // Detections that are too weak for a track, and so need no crops.
   std::string deployment_;
   RateMeter frames_;
   RateMeter computed_;
   RateMeter reused_;
   Decoding decoding_ = Decoding::all_frames;
 
-  tracking::Scene scene_;
+  tracking::Pipeline pipeline_;
   std::vector<protocol::PutEvents::Event> unrecorded_;
   Blob frame_;           // The one that has the latest result.
   Blob previous_frame_;  // A track can be confirmed when it is no longer in view.

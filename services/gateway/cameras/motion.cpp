@@ -8,9 +8,6 @@
 namespace hyps::gateway {
 namespace {
 
-using tracking::Box;
-using tracking::Point;
-
 constexpr int kThumbnailRows = 100;
 constexpr int kMaxCellSide = 256;  // A column of a cell then sums to less than 2^16.
 
@@ -30,22 +27,11 @@ std::vector<Point> changed_cells(const Camera& camera, const Thumbnail& before,
     for (int x = 0; x < after.width; ++x) {
       if (std::abs(*cell++ - *old++) <= min_levels) continue;
       const Point centre{(x + 0.5) / after.width, (y + 0.5) / after.height};
-      const auto has_centre = [&](const Box& area) {
-        return centre[0] > area.x1 && centre[0] < area.x2 && centre[1] > area.y1 &&
-               centre[1] < area.y2;
-      };
+      const auto has_centre = [&](const Box& area) { return area.contains(centre); };
       if (std::ranges::any_of(watched, has_centre)) centres.push_back(centre);
     }
   }
   return centres;
-}
-
-constexpr Box kNowhere{1, 1, 0, 0};
-
-// Extends the box over a point, and a margin around that.
-void cover(Box& box, const Point& point, const Point& margin) {
-  box = {std::min(box.x1, point[0] - margin[0]), std::min(box.y1, point[1] - margin[1]),
-         std::max(box.x2, point[0] + margin[0]), std::max(box.y2, point[1] + margin[1])};
 }
 
 }  // namespace
@@ -69,23 +55,6 @@ Thumbnail thumbnail_of(const image::YuvImage& frame) {
   return thumbnail;
 }
 
-bool overlaps(const Areas& areas, const Box& box) {
-  return std::ranges::any_of(areas, [&](const Box& area) { return intersection(area, box) > 0; });
-}
-
-Areas watched_areas(const Camera& camera) {
-  // An object must be followed on both sides of a line.
-  if (camera.zones.empty() || !camera.lines.empty()) return {Box{0, 0, 1, 1}};
-  // An object's box can end a little beyond the pixels that it changes.
-  constexpr Point kMargin{0.05, 0.05};
-  Areas areas;
-  for (const auto& [name, polygon] : camera.zones) {
-    Box& area = areas.emplace_back(kNowhere);
-    for (const Point& point : polygon) cover(area, point, kMargin);
-  }
-  return areas;
-}
-
 bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after,
                  int windows) {
   if (!are_comparable(before, after)) return true;
@@ -100,9 +69,10 @@ Areas changed_areas(const Camera& camera, const Thumbnail& before, const Thumbna
   constexpr double kTilesPerSide = 8;
   std::map<Point, Box> tiles;
   for (const Point& centre : changed_cells(camera, before, after, HUGE_VAL)) {
-    const Point tile{std::floor(centre[0] * kTilesPerSide), std::floor(centre[1] * kTilesPerSide)};
-    cover(tiles.try_emplace(tile, kNowhere).first->second, centre,
-          {1.0 / after.width, 1.0 / after.height});
+    const Point tile{std::floor(centre.x * kTilesPerSide), std::floor(centre.y * kTilesPerSide)};
+    const Box cell = box_around(centre, 2.0 / after.width, 2.0 / after.height);
+    Box& box = tiles.try_emplace(tile, cell).first->second;
+    box = enclosing(box, cell);
   }
   Areas areas;
   for (const auto& [tile, box] : tiles) areas.push_back(box);

@@ -18,17 +18,11 @@ struct Thumbnail {
 };
 Thumbnail thumbnail_of(const image::YuvImage& frame);
 
-using Areas = std::vector<tracking::Box>;  // In fractions of the frame's width and height.
-bool overlaps(const Areas& areas, const tracking::Box& box);
-
-// The surroundings of the camera's zones, or the whole frame if it has lines or no zones. Changes
-// elsewhere do not count.
-Areas watched_areas(const Camera& camera);
-
-// A model with several windows finds smaller objects, so a smaller change counts.
+// Only changes in the watched areas count. A model with several windows finds smaller objects, so a
+// smaller change counts.
 bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after,
                  int windows = 1);
-// At most 64 boxes that cover every changed cell.
+// At most 64 boxes that cover every changed cell, in fractions of the frame.
 Areas changed_areas(const Camera& camera, const Thumbnail& before, const Thumbnail& after);
 
 }  // namespace hyps::gateway

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "common/vision/regions/hints.hpp"
-
 namespace hyps::gateway {
 namespace {
 
@@ -15,20 +13,16 @@ constexpr Milliseconds kPendingLifetime{30'000};
 constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 constexpr std::size_t kMaxOverdueFrames = 16;
 
-image::Rect pixels_of(const tracking::Box& box, const image::YuvImage& frame) {
+// Leaves out what is outside the frame.
+std::vector<image::Rect> pixels_of(const Areas& areas, const image::YuvImage& frame) {
   const auto pixel = [](double fraction, int side) {
     return static_cast<int>(std::lround(std::clamp(fraction, 0.0, 1.0) * side));
   };
-  const int x = pixel(box.x1, frame.width);
-  const int y = pixel(box.y1, frame.height);
-  return {x, y, pixel(box.x2, frame.width) - x, pixel(box.y2, frame.height) - y};
-}
-
-// Leaves out what is outside the frame.
-std::vector<image::Rect> pixels_of(const Areas& areas, const image::YuvImage& frame) {
   std::vector<image::Rect> rects;
-  for (const tracking::Box& area : areas) {
-    const image::Rect rect = pixels_of(area, frame);
+  for (const auto& [x1, y1, x2, y2] : areas) {
+    const int x = pixel(x1, frame.width);
+    const int y = pixel(y1, frame.height);
+    const image::Rect rect{x, y, pixel(x2, frame.width) - x, pixel(y2, frame.height) - y};
     if (rect.width > 0 && rect.height > 0) rects.push_back(rect);
   }
   return rects;
@@ -117,7 +111,7 @@ Areas Sampler::active_areas() const {
   const Areas watched = watched_areas(camera_);
   Areas areas;
   std::ranges::copy_if(focus_.tracks.unsettled, std::back_inserter(areas),
-                       [&](const tracking::Box& box) { return overlaps(watched, box); });
+                       [&](const Box& box) { return overlaps(watched, box); });
   const auto add_changes = [&](const Thumbnail& before) {
     std::ranges::copy(changed_areas(camera_, before, thumbnail_), std::back_inserter(areas));
   };
@@ -140,17 +134,12 @@ std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   Areas areas = is_partial ? active_areas() : watched_areas(camera_);
   regions::Hints hints;
   if (focus_.windows > 0) hints.areas = pixels_of(areas, frame_.image);
-  for (const image::Rect& box : pixels_of(focus_.tracks.known, frame_.image)) {
-    hints.known.push_back({box});
-  }
-  if (hints != regions::Hints()) *jpeg = regions::with_hints(*jpeg, hints);
+  hints.known = pixels_of(focus_.tracks.known, frame_.image);
   const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)),
                   Blob::of(std::move(*jpeg)),
-                  frame_.time_s,
-                  frame_.captured_unix_ms,
-                  frame_.captured_s,
-                  skipped_s_,
-                  std::move(areas)};
+                  {frame_.time_s, frame_.captured_unix_ms},
+                  {frame_.captured_s, skipped_s_, std::move(areas)},
+                  std::move(hints)};
   const bool is_refresh = !shows_change();
   pending_.push_back({sent, thumbnail_, is_refresh, now, is_partial});
   if (!is_partial) refreshed_at_ = now;

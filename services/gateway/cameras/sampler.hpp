@@ -6,7 +6,8 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
-#include "common/vision/tracking/scene.hpp"
+#include "common/vision/regions/regions.hpp"
+#include "common/vision/tracking/pipeline.hpp"
 #include "common/vision/video/frame_parser.hpp"
 #include "services/gateway/cameras/motion.hpp"
 
@@ -18,17 +19,11 @@ class Sampler {
   struct Sent {
     JobId job;
     Blob jpeg;
-    double time_s = 0;
-    std::int64_t captured_unix_ms = 0;
-    double captured_s = 0;
-    double skipped_s = 0;  // When the latest earlier frame that was not wanted was captured.
-    Areas areas = {};      // The windows that overlap none of these are skipped.
+    FrameTimes times = {};
+    tracking::Pipeline::Frame frame = {};
+    regions::Hints hints = {};
   };
-  // What the results so far say about the newest frame.
-  struct Focus {
-    int windows = 0;  // The model's.
-    tracking::Scene::Outlook tracks = {};
-  };
+  using Focus = tracking::Pipeline::Focus;
   struct Effects {
     bool is_wanted = false;                  // The frame should be computed.
     bool reuse = false;                      // The latest result still describes the scene.

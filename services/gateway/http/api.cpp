@@ -41,7 +41,7 @@ int http_status_of(const Error& error) {
 }
 
 http::Reply json_reply(const Json& json, int status) {
-  http::Reply reply{status, to_text(json) + "\n", "application/json"};
+  http::Reply reply{status, dump(json) + "\n", "application/json"};
   if (status == 401) reply.headers["WWW-Authenticate"] = "Bearer";
   if (status == 429 || status == 503) reply.headers["Retry-After"] = "1";
   return reply;

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "common/vision/home_assistant/messages.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -34,36 +34,34 @@ Result<DetectionRequest> parse_detection_request(const http::Form& form) {
   return invalid("min_confidence must be a number from 0 to 1");
 }
 
-Json detection_reply(const Json& result, double min_confidence) {
+Json detection_reply(const ImageResult& result, double min_confidence) {
   Json predictions = Json::array();
-  for (const Json& found : result.at("detections")) {  // Best first.
-    if (found.at("score") < min_confidence || predictions.size() == kMaxPredictions) break;
-    const auto pixel = [&](std::size_t i) {
-      return std::lround(found.at("box").at(i).get<double>());
-    };
-    predictions.push_back({{"label", coco_spelling(home_assistant::label_of(found))},
-                           {"confidence", found.at("score")},
-                           {"x_min", pixel(0)},
-                           {"y_min", pixel(1)},
-                           {"x_max", pixel(2)},
-                           {"y_max", pixel(3)}});
-    if (found.contains("then")) predictions.back()["then"] = found["then"];
+  for (const Detection& found : result.detections) {  // Best first.
+    if (!(found.score >= min_confidence) || predictions.size() == kMaxPredictions) break;
+    predictions.push_back({{"label", coco_spelling(found.name())},
+                           {"confidence", found.score},
+                           {"x_min", std::lround(found.box.x1)},
+                           {"y_min", std::lround(found.box.y1)},
+                           {"x_max", std::lround(found.box.x2)},
+                           {"y_max", std::lround(found.box.y2)}});
+    if (!found.then.empty()) predictions.back()["then"] = parse_json(to_json_text(found.then));
   }
-  const Json& ms = result.at("latency_ms");
+  const std::int64_t ms = result.latency_ms.value_or(0);
   Json reply{{"success", true},
              {"predictions", predictions},
              {"count", predictions.size()},
              {"message", ""},
              {"command", "detect"},
-             {"moduleId", result.at("model")},
+             {"moduleId", result.model.value_or("")},
              {"executionProvider", "CPU"},
              {"canUseGPU", false},
              {"inferenceMs", ms},
              {"processMs", ms},
              {"analysisRoundTripMs", ms}};
-  for (const char* key : {"windows", "crops"}) {
-    if (result.contains(key)) reply[key] = result[key];
-  }
+  ImageResult counts;
+  counts.windows = result.windows;
+  counts.crops = result.crops;
+  reply.update(parse_json(to_json_text(counts)));
   return reply;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/cluster/http/form.hpp"
+#include "common/vision/types/image_result.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
@@ -12,7 +13,6 @@ struct DetectionRequest {
 };
 
 Result<DetectionRequest> parse_detection_request(const http::Form& form);
-// Throws Json::exception for a malformed result.
-Json detection_reply(const Json& result, double min_confidence);
+Json detection_reply(const ImageResult& result, double min_confidence);
 
 }  // namespace hyps::gateway

@@ -186,7 +186,7 @@ std::string ultralytics_metadata(const Model& model) {
   }
   std::string names;
   for (std::size_t i = 0; i < model.labels.size(); ++i) {
-    names += fmt::format("{}: {}, ", i, to_text(model.labels[i]));
+    names += fmt::format("{}: {}, ", i, dump(model.labels[i]));
   }
   return text + (names.empty() ? "}" : ", 'names': {" + names + "}}");
 }
@@ -240,13 +240,13 @@ http::Reply tensor_reply(const Model& model, const TensorRequest& request,
                          const std::vector<cnn::Tensor>& tensors) {
   http::Reply reply{200,
                     fmt::format(R"({{"model_name":{},"model_version":"1","id":{},"outputs":[)",
-                                to_text(model.name), to_text(request.id)),
+                                dump(model.name), dump(request.id)),
                     "application/json"};
   std::vector<Blob> binary;
   for (std::size_t i = 0; i < tensors.size(); ++i) {
     const cnn::Tensor& tensor = tensors[i];
     reply.text += fmt::format(R"({}{{"name":{},"datatype":"{}","shape":[{}],)", i == 0 ? "" : ",",
-                              to_text(request.outputs[i].value.name), datatype_of(tensor.type),
+                              dump(request.outputs[i].value.name), datatype_of(tensor.type),
                               fmt::join(tensor.shape, ","));
     if (request.outputs[i].is_binary) {
       reply.text += fmt::format(R"("parameters":{{"binary_data_size":{}}}}})", tensor.data.size());

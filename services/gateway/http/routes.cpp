@@ -60,8 +60,8 @@ Result<http::Reply> Api::detect(const Call& call, const std::string& name) {
   HYPS_TRY(const ModelPtr model, wants_default ? default_detector(call) : model_for(call, name));
   if (model->layout.empty()) return invalid(model->name + " is not a detector");
   HYPS_TRY(const Json outcome, run_job(call, *model, request.image));
-  HYPS_CHECK(check_outcome(outcome));
-  return json_reply(detection_reply(outcome, request.min_confidence));
+  HYPS_TRY(const ImageResult result, boxes_in(outcome));
+  return json_reply(detection_reply(result, request.min_confidence));
 }
 
 Result<http::Reply> Api::kserve(const Call& call, std::vector<std::string> path) {

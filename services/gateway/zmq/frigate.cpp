@@ -37,7 +37,7 @@ Result<Layout> layout_of(const Json& shape) {
   return invalid(fmt::format(
       "the shape is {}, but must be [1,H,W,3] or [1,3,H,W] with sides of at most {}; check "
       "Frigate's input_tensor",
-      to_text(shape), kMaxImageSide));
+      dump(shape), kMaxImageSide));
 }
 
 // Frigate's `float` ranges up to 1 and its `float_denorm` up to 255, with the same header.
@@ -114,14 +114,15 @@ Result<std::string> detector_for(const std::string& file,
                            file, fmt::join(detectors, ", "))};
 }
 
-std::string detection_rows(const Json& result, const image::Image& image) {
+std::string detection_rows(const ImageResult& result, const image::Image& image) {
+  const auto single = [](double value) { return static_cast<float>(value); };
+  const float width = single(image.width);
+  const float height = single(image.height);
   std::vector<Row> rows;
-  for (const Json& found : result.at("detections")) {  // Best first.
-    const auto fraction = [&](std::size_t corner, int side) {
-      return found.at("box").at(corner).get<float>() / static_cast<float>(side);
-    };
-    rows.push_back({found.at("id"), found.at("score"), fraction(1, image.height),
-                    fraction(0, image.width), fraction(3, image.height), fraction(2, image.width)});
+  for (const Detection& found : result.detections) {  // Best first.
+    const auto& [x1, y1, x2, y2] = found.box;
+    rows.push_back({single(found.id), single(found.score_or_zero()), single(y1) / height,
+                    single(x1) / width, single(y2) / height, single(x2) / width});
   }
   rows.resize(kRows);
   return std::string(Blob::of(std::move(rows)).text());

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/vision/image/image.hpp"
+#include "common/vision/types/image_result.hpp"
 #include "services/gateway/json.hpp"
 
 namespace hyps::gateway::frigate {
@@ -19,8 +20,7 @@ Result<std::string> detector_for(const std::string& file,
                                  const std::vector<std::string>& detectors);
 
 // Twenty rows of six floats: class, score, top, left, bottom and right, in fractions of the image.
-// Throws Json::exception for a malformed result.
-std::string detection_rows(const Json& result, const image::Image& image);
+std::string detection_rows(const ImageResult& result, const image::Image& image);
 // The protocol has no errors, so this also stands for a failure.
 std::string empty_rows();
 

@@ -115,8 +115,8 @@ Result<std::string> ZmqServer::detect(Call& call) {
   HYPS_TRY(std::string jpeg, image::to_full_chroma_jpeg(image));
   const auto outcome = run_job(client_, model, Blob::of(std::move(jpeg)), "zmq", call.deadline);
   if (!outcome) return frigate::empty_rows();  // It is late.
-  HYPS_CHECK(check_outcome(*outcome));
-  return frigate::detection_rows(*outcome, image);
+  HYPS_TRY(const ImageResult result, boxes_in(*outcome));
+  return frigate::detection_rows(result, image);
 }
 
 void ZmqServer::finish(const Call& call, Result<std::string> rows) {

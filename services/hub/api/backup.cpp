@@ -1,6 +1,6 @@
 #include "services/hub/api/backup.hpp"
 
-#include "services/hub/storage/json_text.hpp"
+#include "common/base/json_text.hpp"
 
 namespace hyps::hub {
 

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/home_assistant/messages.hpp"
 #include "services/hub/api/pictures.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

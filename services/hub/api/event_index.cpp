@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

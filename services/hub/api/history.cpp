@@ -6,8 +6,8 @@
 #include <charconv>
 #include <limits>
 
+#include "common/base/json_text.hpp"
 #include "services/hub/storage/job_store.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/storage/job_store.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -66,7 +66,7 @@ void HomeAssistant::restore_sensors() {
 }
 
 // Returns null if Home Assistant is not told of the job.
-json HomeAssistant::state_of(const JobSummary& job, const json& result) const {
+json HomeAssistant::state_of(const JobSummary& job, const ImageResult& result) const {
   if (s_.config.home_assistant.empty() || !job.is_discoverable || is_internal(job)) return nullptr;
   return home_assistant::state_of(result);
 }
@@ -86,7 +86,7 @@ HomeAssistant::Source& HomeAssistant::source_of(const Line& line) {
   return sources_.emplace(line, std::move(source)).first->second;
 }
 
-void HomeAssistant::on_answered(const JobSummary& job, const json& result) {
+void HomeAssistant::on_answered(const JobSummary& job, const ImageResult& result) {
   const Line line = line_of(job);
   const json state = state_of(job, result);
   if (state.is_null()) return;
@@ -98,7 +98,7 @@ void HomeAssistant::on_answered(const JobSummary& job, const json& result) {
   if (job.is_durable) io_.put(last_answer_key(line.first, line.second), Blob::of(dump(state)));
 }
 
-void HomeAssistant::on_finished(const JobSummary& job, const json& result) {
+void HomeAssistant::on_finished(const JobSummary& job, const ImageResult& result) {
   json state = state_of(job, result);
   const auto found = sources_.find(line_of(job));
   if (state.is_null() || found == sources_.end()) return;

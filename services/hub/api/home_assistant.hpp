@@ -21,8 +21,8 @@ class HomeAssistant {
 
   void restore(std::map<Line, std::string> last_answers);
   // Stores the source's new state in the same write as the job's outcome.
-  void on_answered(const JobSummary& job, const nlohmann::json& result);
-  void on_finished(const JobSummary& job, const nlohmann::json& result);
+  void on_answered(const JobSummary& job, const ImageResult& result);
+  void on_finished(const JobSummary& job, const ImageResult& result);
   // Returns whether births() has changed.
   bool on_message(const std::string& topic, const Blob& payload, const ClientRecords& records);
   // Deletes the devices of cameras and models that have been removed. REQUIRES: a connection.
@@ -53,7 +53,7 @@ class HomeAssistant {
     JobId job;
     bool is_alert = false;  // It has turned a sensor on.
   };
-  [[nodiscard]] nlohmann::json state_of(const JobSummary& job, const nlohmann::json& result) const;
+  [[nodiscard]] nlohmann::json state_of(const JobSummary& job, const ImageResult& result) const;
   [[nodiscard]] bool may_have(const Line& line) const;
   Source& source_of(const Line& line);
   void restore_sensors();

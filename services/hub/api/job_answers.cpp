@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "services/hub/jobs/results.hpp"
 #include "services/hub/storage/job_json.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 

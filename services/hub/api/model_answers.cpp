@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 
@@ -40,7 +40,7 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
   for (const auto& [place, job] : s.jobs.active()) {
     if (job.summary().plan != plan) continue;
     for (const Task& task : job.tasks()) {
-      if (!task.is(Task::State::idle) && !task.is(Task::State::stored))
+      if (!task.is_waiting() && !task.is(Task::State::stored))
         ++counts[job.is_fused() ? 1 : task.plan().declared_index(task.index())];
     }
   }

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/job_store.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.hpp"
 #include "services/hub/api/api.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/job_answers.hpp"
@@ -12,7 +13,6 @@
 #include "services/hub/api/worker_answers.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/storage/job_store.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -4,13 +4,13 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "services/hub/api/advice.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/verification/spot_checker.hpp"
 
 namespace hyps::hub {

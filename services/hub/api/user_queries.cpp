@@ -4,11 +4,11 @@
 
 #include <utility>
 
+#include "common/base/json_text.hpp"
 #include "services/hub/api/history.hpp"
 #include "services/hub/api/parsed_question.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/jobs/results.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 

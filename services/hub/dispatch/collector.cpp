@@ -99,6 +99,7 @@ void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& d
     return reject(*task, worker, "the outputs differ from those that the worker announced");
   }
   const bool is_first = attempt->report(done, s_.now.steady);
+  delivery_.on_computed(*task, worker);
   // A repeated report means that the request for the outputs may have been lost.
   bool must_ask = !is_first && attempt->may_ask_again(s_.now.steady);
   // An output that arrived before the report may stem from other inputs.
@@ -188,19 +189,18 @@ void Collector::adopt_chained(Job& job) {
     if (!has_chained_outputs(task) || !task.is_ready()) continue;
     Attempt chained = task.unchain();
     const protocol::Route* route = task.route_to(chained.worker);
-    const protocol::TaskDone& done = *chained.done;
+    // The report is handled again, now that it counts.
+    const protocol::TaskDone done = *std::exchange(chained.done, std::nullopt);
     if (route == nullptr || route->epoch != chained.epoch ||
         done.made_of != protocol::digest_of_inputs(task.inputs()) ||
         objection_to_partition(s_, task.plan(), task.partition(), chained.worker, As::alone) !=
             Objection::none) {
       continue;
     }
-    Attempt& attempt = task.become_dispatched(attempts_.begin(task, *route));
+    Attempt& attempt = task.become_dispatched(attempts_.begin(task, std::move(chained)));
     attempt.given -= Milliseconds(done.compute_us / 1000);
     attempt.made_of = done.made_of;
-    attempt.kept = std::move(chained.kept);
-    attempt.received = std::move(chained.received);
-    on_task_done(chained.worker, done);
+    on_task_done(WorkerId(attempt.worker), done);
   }
 }
 

@@ -20,7 +20,7 @@ bool may_have_more(const partition::Plan& plan, const partition::Partition& part
 
 bool waits(const State& s, const Task& task) {
   if (!may_have_more(task.plan().plan, task.partition())) return false;
-  if (task.is(Task::State::idle)) return task.is_due(s.now.steady) && task.is_ready();
+  if (task.is_waiting()) return task.is_due(s.now.steady) && task.is_ready();
   const Attempt* attempt = movable_attempt(s, task);
   if (attempt == nullptr) return false;
   const Worker& worker = s.workers.at(attempt->worker);

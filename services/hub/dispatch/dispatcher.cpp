@@ -183,7 +183,8 @@ void Dispatcher::dispatch(Task& task, const protocol::Route& route, const Worker
   const Crowd* crowd = s_.crowds.find({task.key().plan, task.key().partition});
   if (crowd != nullptr && crowd->wanted > 0 && route != task.routes().front())
     attempts_.request_backup(task.key());
-  delivery_.assign(task, task.become_dispatched(attempts_.begin(task, route, taken_from)), route);
+  Attempt attempt = attempts_.begin(task, {route.worker, route.epoch}, taken_from);
+  delivery_.assign(task, task.become_dispatched(std::move(attempt)), route);
 }
 
 // ---- Rebalancing --------------------------------------------------------------------------------

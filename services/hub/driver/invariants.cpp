@@ -61,6 +61,14 @@ std::string broken_of_job(const State& s, const Job& job) {
   if (s.jobs.find(job.id()) != &job) return "a job is misplaced";
   if (std::ssize(job.record().timeline) > s.config.max_timeline_events)
     return "a timeline is too long";
+  for (const auto& [name, tensor] : job.tensors()) {
+    if (name == partition::kImageTensor) continue;  // It can outlast its readers.
+    for (const auto& [worker, partition] : tensor.readers) {
+      const Task* task = s.jobs.find_task({job.id(), job.summary().plan, partition});
+      const Attempt* attempt = task == nullptr ? nullptr : task->with(worker);
+      if (attempt == nullptr || attempt->done) return "a tensor has a reader without an attempt";
+    }
+  }
   const JobId* newest = lookup(s.jobs.newest(), line_of(job.summary()));
   if (job.is(JobState::waiting) && job.is_frame() && (newest == nullptr || *newest != job.id())) {
     return "a frame waits, although a newer one of its source does";

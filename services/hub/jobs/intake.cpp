@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "common/base/json_text.hpp"
 #include "common/base/units.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -12,6 +12,7 @@ namespace hyps::hub {
 Lifecycle::Lifecycle(State& state, JobStore& store, Publisher& publisher)
     : Rules(state),
       jobs_(state.jobs),
+      tensors_(state.tensors),
       workers_(state.workers),
       ballots_(state.ballots),
       suspects_(state.suspects),
@@ -86,11 +87,10 @@ void Lifecycle::finish(const JobId& id) {
   if (is_internal(job->summary())) {
     return notices_.push_back({Notice::Kind::internal_job_ended, id});
   }
-  const std::shared_ptr<nlohmann::json> result = job->result();
+  const std::shared_ptr<const ImageResult> result = job->result();
   release_all(*job);
   Finished finished = store_.finish(*job);
   const JobSummary& summary = finished.summary;
-  if (result) (*result)["latency_ms"] = summary.latency_ms;
   count_outcome(summary);
   // A verdict may have been recorded after the outcome.
   for (const TimelineEvent& event : finished.timeline) {
@@ -203,10 +203,15 @@ void Lifecycle::release_held_results() {
 
 // ---- What a job holds ---------------------------------------------------------------------------
 
+void Lifecycle::end_attempt(Task& task, const WorkerId& worker) {
+  task.end_attempt(worker);
+  tensors_.remove_reader(task.key(), worker);
+}
+
 void Lifecycle::release_attempts(Task& task, const WorkerId& except) {
   for (const WorkerId& id : task.workers()) {
     if (id == except) continue;
-    task.end_attempt(id);
+    end_attempt(task, id);
     workers_.release_credit(id, task.key());
     const Worker* worker = workers_.find(id);
     if (worker == nullptr || worker->straggles_with != task.key()) {

@@ -52,6 +52,7 @@ class Lifecycle : Rules {
   void release_held_results();
 
   // These free what a job holds on workers: credits, memory and ballots.
+  void end_attempt(Task& task, const WorkerId& worker);
   void release_attempts(Task& task, const WorkerId& except = {});
   void release_replica(const protocol::TaskKey& key, Attempt& replica);
   void close_ballot(const protocol::TaskKey& key);
@@ -66,6 +67,7 @@ class Lifecycle : Rules {
   bool must_wait(const Job& result, Job& older);
 
   JobTable& jobs_;
+  TensorTable& tensors_;
   WorkerRegistry& workers_;
   BallotBox& ballots_;
   SuspectTable& suspects_;

@@ -12,7 +12,7 @@ constexpr Milliseconds kGivenUp{30'000};  // a worker may come back in that time
 
 bool is_at_rest(const Job& job) {
   return std::ranges::all_of(job.tasks(), [](const Task& task) {
-    return task.is(Task::State::idle) || task.is(Task::State::stored);
+    return task.is_waiting() || task.is(Task::State::stored);
   });
 }
 

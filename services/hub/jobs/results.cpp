@@ -3,34 +3,16 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
-#include "services/hub/storage/json_text.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::hub {
 
 using nlohmann::json;
 
 namespace {
-
-// What lists of jobs show of a result: one class, a few detections, or its text.
-std::string best_of(const json& answer) {
-  json best;
-  for (const auto& [key, most] : {std::pair{"top", 1U}, std::pair{"detections", 3U}}) {
-    const auto entries = answer.find(key);
-    if (entries == answer.end() || !entries->is_array()) continue;
-    best[key] = *entries;
-    while (best[key].size() > most) best[key].erase(best[key].size() - 1);
-    for (json& entry : best[key]) {
-      if (!entry.is_object()) continue;
-      for (const char* large : {"mask", "keypoints", "then"}) entry.erase(large);
-    }
-  }
-  for (const char* key : {"text", "score"}) {
-    if (answer.contains(key)) best[key] = answer[key];
-  }
-  return best.is_null() ? "" : dump(best);
-}
 
 json header_of(const JobSummary& job, const char* state) {
   json header{{"job", job.id.text}, {"model", job.model.text}, {"state", state}};
@@ -48,9 +30,13 @@ void set_result(const State& s, Job& job, json report) {
   report["latency_ms"] = summary.latency_ms;
   report["recoveries"] = summary.recoveries;
   report["votes"] = summary.votes;
-  const auto result = std::make_shared<json>(std::move(report));
-  job.set_answer(dump(*result), best_of(*result), result,
-                 job.is_fused() ? deployment_of(s, summary.plan) : "");
+  std::string text = dump(report);
+  report.erase("outputs");  // They can be large, and only subscribers need them.
+  auto read = read_result(report);
+  auto result = std::make_shared<const ImageResult>(read ? std::move(*read) : ImageResult());
+  const ImageResult best = brief(*result, 0);
+  job.set_answer(std::move(text), best.is(ImageResult::Kind::tensors) ? "" : to_json_text(best),
+                 std::move(result), job.is_fused() ? deployment_of(s, summary.plan) : "");
 }
 
 std::string failure_text(const JobSummary& job, const char* state, const std::string& error) {

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 
+#include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
 #include "services/hub/models/successors.hpp"
-#include "services/hub/storage/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

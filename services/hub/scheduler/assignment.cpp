@@ -59,8 +59,8 @@ void add_followers(const State& s, const Task& first, const Worker& worker,
   for (const Task& next : first.job().tasks().subspan(first.index() + 1)) {
     const partition::Partition& partition = next.partition();
     const protocol::Route* route = next.route_to(worker.info.id);
-    if (route == nullptr || !next.is(Task::State::idle) || next.is_replicated() ||
-        partition.overlaps || !std::ranges::all_of(partition.inputs, is_produced) ||
+    if (route == nullptr || !next.is_waiting() || next.is_replicated() || partition.overlaps ||
+        !std::ranges::all_of(partition.inputs, is_produced) ||
         objection_to_partition(s, next.plan(), partition, route->worker, As::alone) !=
             Objection::none ||
         !is_best_to_continue(s, next, worker)) {
@@ -133,23 +133,8 @@ std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,
 
 bool is_on_worker(const State& s, const Task& task, const Tensor& input, const Worker& worker) {
   if (input.ref.bytes <= static_cast<std::uint64_t>(s.config.share_inputs_above)) return false;
-  if (input.holder == Maker{worker.info.id, worker.info.incarnation}) return true;
-  if (has_image(task, input, worker)) return true;
-  return std::ranges::any_of(task.job().tasks(), [&](const Task& other) {
-    const Attempt* attempt =
-        other.is(Task::State::dispatched) ? other.with(worker.info.id) : nullptr;
-    return &other != &task && attempt != nullptr && !attempt->done &&
-           has_tensor(other.partition().inputs, input.ref.tensor);
-  });
-}
-
-bool has_image(const Task& task, const Tensor& input, const Worker& worker) {
-  if (!task.plan().has_regions() || input.ref.tensor != partition::kImageTensor) return false;
-  return std::ranges::any_of(task.job().tasks(), [&](const Task& other) {
-    const bool was_there = other.with(worker.info.id) != nullptr ||
-                           (other.maker() && other.maker()->worker == worker.info.id);
-    return was_there && &other != &task && has_tensor(other.partition().inputs, input.ref.tensor);
-  });
+  return input.holder == Maker{worker.info.id, worker.info.incarnation} ||
+         input.has_other_reader(worker.info.id, task.key().partition);
 }
 
 Reuse choose_reuse(const State& s, const Task& task, const Worker& worker) {

@@ -33,10 +33,6 @@ std::vector<AssignedTask> plan_assignment(const State& s, const Task& first,
 // task. If not, it replies with Lacking. Small inputs never count, because they cost no packet.
 bool is_on_worker(const State& s, const Task& task, const Tensor& input, const Worker& worker);
 
-// Whether the input is the image of a job with regions, and the worker has had it for another task.
-// Workers keep such an image for a while.
-bool has_image(const Task& task, const Tensor& input, const Worker& worker);
-
 // Whether a tile takes its neighbours' overlaps as inputs, computes them, or waits for them.
 enum class Reuse { no, yes, wait };
 Reuse choose_reuse(const State& s, const Task& task, const Worker& worker);

@@ -156,18 +156,19 @@ double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey&
 }  // namespace
 
 double transfer_ms(const Task& task, const Worker& worker) {
-  const auto is_producer = [&](const std::string& tensor) {
-    const std::size_t* index = lookup(task.plan().producer, tensor);
-    if (index == nullptr) return false;
-    const Task& producer = task.job().task(*index);
-    return producer.maker() ? producer.maker()->worker == worker.info.id
-                            : producer.with(worker.info.id) != nullptr;
+  const WorkerId& id = worker.info.id;
+  const auto will_have = [&](const std::string& name) {
+    const std::size_t* index = lookup(task.plan().producer, name);
+    return index != nullptr && task.job().task(*index).with(id) != nullptr;
+  };
+  const auto has = [&](const Tensor& tensor) {
+    const bool is_kept = task.plan().has_regions() && tensor.ref.tensor == partition::kImageTensor;
+    return tensor.maker == id || (is_kept && tensor.has_other_reader(id, task.key().partition));
   };
   double bytes = 0;
   for (const auto& input : task.partition().inputs) {
-    if (is_producer(input.name)) continue;
     const Tensor* stored = lookup(task.job().tensors(), input.name);
-    if (stored != nullptr && has_image(task, *stored, worker)) continue;
+    if (stored != nullptr ? has(*stored) : will_have(input.name)) continue;
     bytes += stored != nullptr ? static_cast<double>(stored->ref.bytes)
                                : static_cast<double>(input.bytes());
   }

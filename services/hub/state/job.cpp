@@ -80,9 +80,7 @@ std::span<Task> Job::tasks() {
   return is_fused_ ? std::span(tasks_).last(1) : std::span(tasks_).first(plan_->declared().size());
 }
 
-bool Job::is_idle() const {
-  return std::ranges::all_of(tasks_, [](const Task& task) { return task.is(Task::State::idle); });
-}
+bool Job::is_idle() const { return std::ranges::all_of(tasks_, &Task::is_waiting); }
 
 void Job::set_state(JobState state, std::initializer_list<JobState> from) {
   require(std::ranges::count(from, summary().state) > 0, id(), "a job changes state out of order");
@@ -158,11 +156,14 @@ void Job::set_pending(const TimelineEvent& event, bool is_pending) {
 void Job::set_fused(bool is_fused) {
   require(is(JobState::running) && plan_->fused && is_idle(), id(),
           "a job changes its form while a task has begun");
+  for (Task& task : tasks_) {
+    if (is_fused != is_fused_ && task.is(Task::State::chained)) task.unchain();
+  }
   is_fused_ = is_fused;
 }
 
-void Job::set_answer(std::string answer, std::string best, std::shared_ptr<nlohmann::json> result,
-                     std::string deployment) {
+void Job::set_answer(std::string answer, std::string best,
+                     std::shared_ptr<const ImageResult> result, std::string deployment) {
   require(is(JobState::closing) && record_.answer.empty(), id(), "a job gets a second result");
   record_.answer = std::move(answer);
   record_.summary.best = std::move(best);
@@ -210,7 +211,7 @@ bool Task::is_needed() const {
 }
 
 bool Task::is_ready() const {
-  return is(State::idle) && job_->is(JobState::running) && is_needed() && has_inputs();
+  return is_waiting() && job_->is(JobState::running) && is_needed() && has_inputs();
 }
 
 bool Task::has_inputs() const { return job_->has_all(partition().inputs); }
@@ -243,21 +244,34 @@ void Task::set_state(State state) {
   const std::int64_t partitions = index_ == plan_->fused ? job_->summary().partitions : 1;
   if (is(State::stored)) job_->record_.summary.stored -= partitions;
   state_ = state;
+  if (!is(State::chained)) chained_.reset();
   if (is(State::stored)) job_->record_.summary.stored += partitions;
   if (plan_->has_regions()) job_->count_partitions();
   check_invariants();
 }
 
+void Task::become_chained(Attempt attempt) {
+  require(is_waiting() && !is_replicated(),
+          "a task is chained after it has begun, or needs a vote");
+  chained_ = std::move(attempt);
+  set_state(State::chained);
+}
+
+Attempt Task::unchain() {
+  require(is(State::chained), "a task has no chained attempt");
+  Attempt attempt = std::move(*chained_);
+  set_state(State::idle);
+  return attempt;
+}
+
 void Task::become_voting() {
   require(is_ready() && is_replicated(), "a vote begins on a task that is not ready for one");
-  attempts_.clear();
   set_state(State::voting);
 }
 
 Attempt& Task::become_dispatched(Attempt attempt) {
   require(!is(State::storing) && !is(State::stored), "a task is dispatched after it was computed");
   require(with(attempt.worker) == nullptr, "a worker gets a task that it has already");
-  if (!is(State::dispatched)) attempts_.clear();
   attempts_.push_back(std::move(attempt));
   set_state(State::dispatched);
   return attempts_.back();
@@ -293,21 +307,12 @@ void Task::reset() {
 }
 
 void Task::set_reuse(bool reuses) {
-  require(is(State::idle), "a task changes its inputs after it has begun");
+  require(is_waiting(), "a task changes its inputs after it has begun");
   reuses_ = reuses;
 }
 
-void Task::chain(Attempt attempt) {
-  require(is(State::idle), "a task is chained after it has begun");
-  attempts_ = {std::move(attempt)};
-}
-
-Attempt Task::unchain() {
-  require(chained() != nullptr, "a task has no chained attempt");
-  return std::move(std::exchange(attempts_, {}).front());
-}
-
 void Task::check_invariants() const {
+  require(is(State::chained) == chained_.has_value(), "a chained attempt does not fit its state");
   const std::size_t count = attempts().size();
   if (is(State::dispatched)) {
     require(count == 1 || count == 2, "a task is not assigned to one or two workers");

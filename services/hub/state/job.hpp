@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <nlohmann/json_fwd.hpp>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,6 +18,10 @@
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/spot_check.hpp"
 #include "services/hub/state/task.hpp"
+
+namespace hyps {
+struct ImageResult;
+}
 
 namespace hyps::hub {
 
@@ -160,13 +164,13 @@ class Job {
   // These two also find the tasks of the other form, which are idle.
   [[nodiscard]] const Task& task(std::size_t index) const { return tasks_[index]; }
   Task& task(std::size_t index) { return tasks_[index]; }
-  [[nodiscard]] bool is_idle() const;  // No task has begun.
+  [[nodiscard]] bool is_idle() const;  // All its tasks are waiting.
   [[nodiscard]] bool is_fused() const { return is_fused_; }
   [[nodiscard]] bool has_restarted() const { return has_restarted_; }
   [[nodiscard]] bool has_recomputed() const { return has_recomputed_; }
   [[nodiscard]] const std::optional<Hold>& hold() const { return hold_; }
   // The result as it was parsed from the worker's output. It is null unless the job has succeeded.
-  [[nodiscard]] const std::shared_ptr<nlohmann::json>& result() const { return result_; }
+  [[nodiscard]] const std::shared_ptr<const ImageResult>& result() const { return result_; }
   [[nodiscard]] bool is_pending(const TimelineEvent& event) const {
     return pending_events_.contains(event.n);
   }
@@ -187,7 +191,7 @@ class Job {
     return std::exchange(hold_, std::move(hold));
   }
   void set_answer(std::string answer, std::string best = {},
-                  std::shared_ptr<nlohmann::json> result = {}, std::string deployment = {});
+                  std::shared_ptr<const ImageResult> result = {}, std::string deployment = {});
 
   void check_invariants() const;
 
@@ -217,7 +221,7 @@ class Job {
   bool has_recomputed_ = false;
   std::set<std::uint64_t> pending_events_;
   std::optional<Hold> hold_;
-  std::shared_ptr<nlohmann::json> result_;
+  std::shared_ptr<const ImageResult> result_;
 };
 
 }  // namespace hyps::hub

@@ -37,7 +37,7 @@ struct Notice {
   };
   Kind kind;
   JobId job;
-  std::shared_ptr<const nlohmann::json> result = {};  // Once the job has succeeded.
+  std::shared_ptr<const ImageResult> result = {};  // Once the job has succeeded.
 };
 
 struct Managers {

@@ -1,7 +1,8 @@
 // Task: the part of a job between two checkpoints.
 //
-//     idle ──▶ dispatched ──▶ storing ──▶ stored       Any state can return to idle.
-//       └──▶ voting ──┘
+//       ┌──▶ chained ──┐
+//     idle ──────▶ dispatched ──▶ storing ──▶ stored       Any state can return to idle.
+//       └──▶ voting ───┘
 //
 // Each transition checks its preconditions, and throws InvariantViolation. They are in job.cpp.
 #pragma once
@@ -21,7 +22,8 @@ class Job;
 class Task {
  public:
   enum class State {
-    idle,        // It waits for its inputs or a worker. It may have one chained attempt.
+    idle,        // It waits for its inputs or a worker.
+    chained,     // It waits too, but a worker computes it from its own outputs meanwhile.
     voting,      // Its replicas have it, and there is no verdict yet. The ballot has the attempts.
     dispatched,  // It has one attempt, or two if the first is late.
     storing,     // The outputs of its only attempt are being written.
@@ -51,6 +53,7 @@ class Task {
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] bool is(State state) const { return state_ == state; }
+  [[nodiscard]] bool is_waiting() const { return is(State::idle) || is(State::chained); }
   // False for the tasks of the job's other form, and for those beyond its number of regions.
   [[nodiscard]] bool is_needed() const;
   // Whether the running job needs this task, no worker has it, and its inputs are stored.
@@ -67,9 +70,7 @@ class Task {
   [[nodiscard]] const std::optional<Maker>& maker() const { return maker_; }
 
   // The attempts that were assigned to workers. A chained attempt is not among them.
-  [[nodiscard]] std::span<const Attempt> attempts() const {
-    return std::span(attempts_).first(is(State::idle) ? 0 : attempts_.size());
-  }
+  [[nodiscard]] std::span<const Attempt> attempts() const { return attempts_; }
   // The workers of those attempts, for a loop that may end them.
   [[nodiscard]] std::vector<WorkerId> workers() const;
   [[nodiscard]] const Attempt* with(const WorkerId& worker) const;
@@ -81,11 +82,11 @@ class Task {
     return is(State::dispatched) ? with(worker) : nullptr;
   }
   // The attempt of a later step of an assignment. It counts only once the task's inputs are stored.
-  [[nodiscard]] const Attempt* chained() const {
-    return is(State::idle) && !attempts_.empty() ? attempts_.data() : nullptr;
-  }
-  Attempt* chained() { return const_cast<Attempt*>(std::as_const(*this).chained()); }
+  [[nodiscard]] const Attempt* chained() const { return chained_ ? &*chained_ : nullptr; }
+  Attempt* chained() { return chained_ ? &*chained_ : nullptr; }
 
+  void become_chained(Attempt attempt);  // It replaces an earlier chained attempt.
+  Attempt unchain();                     // The task becomes idle.
   void become_voting();
   Attempt& become_dispatched(Attempt attempt);
   void become_storing(Maker maker);
@@ -96,8 +97,6 @@ class Task {
   void reset();
 
   void set_reuse(bool reuses);
-  void chain(Attempt attempt);
-  Attempt unchain();
   void end_attempt(const WorkerId& worker) {  // REQUIRES: `worker` is not part of the attempt.
     std::erase_if(attempts_, [&](const Attempt& attempt) { return attempt.worker == worker; });
   }
@@ -127,6 +126,7 @@ class Task {
   State state_ = State::idle;
   bool reuses_ = false;
   std::vector<Attempt> attempts_;
+  std::optional<Attempt> chained_;
   std::optional<Maker> maker_;
   std::optional<bool> is_checked_;
   Milliseconds not_before_{0};

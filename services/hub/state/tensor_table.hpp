@@ -1,6 +1,7 @@
 // TensorTable: where each tensor of each job is (tasks/README.md, "Where a tensor is").
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 
@@ -21,6 +22,14 @@ struct Tensor {
   Location location = Location::store;
   Blob data = {};                    // If it is in memory.
   std::optional<Maker> holder = {};  // The process that produced it and keeps it for a while.
+  WorkerId maker = {};               // The worker that produced it, even if it does not keep it.
+  // The workers that have received it, each with the task for which it holds it.
+  std::set<std::pair<WorkerId, PartitionName>> readers = {};
+
+  [[nodiscard]] bool has_other_reader(const WorkerId& worker, const PartitionName& task) const {
+    return std::ranges::any_of(
+        readers, [&](const auto& one) { return one.first == worker && one.second != task; });
+  }
 };
 using Tensors = std::map<std::string, Tensor>;
 
@@ -61,6 +70,15 @@ class TensorTable {
   }
   void put(const JobId& job, const Tensor& tensor) { jobs_[job][tensor.ref.tensor] = tensor; }
   void erase(const JobId& job, const std::string& name) { jobs_.at(job).erase(name); }
+  void add_reader(const protocol::TaskKey& task, const std::string& name, const WorkerId& worker) {
+    jobs_.at(task.job).at(name).readers.emplace(worker, task.partition);
+  }
+  void remove_reader(const protocol::TaskKey& task, const WorkerId& worker,
+                     const std::string& except = {}) {
+    for (auto& [name, tensor] : jobs_.at(task.job)) {
+      if (!tensor.readers.empty() && name != except) tensor.readers.erase({worker, task.partition});
+    }
+  }
 
   [[nodiscard]] const std::map<std::uint64_t, Relay>& relays() const { return relays_; }
   // The relay of this input of the task or, by default, of any of its inputs.

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "services/hub/storage/hex.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 namespace hyps::hub {
 

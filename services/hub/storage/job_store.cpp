@@ -162,7 +162,7 @@ Task* JobStore::find_storing(const protocol::TaskKey& key, const Outputs& output
 void JobStore::add_to_table(const Task& task, const Outputs& outputs) {
   const Worker* worker = s_.workers.find(task.maker()->worker);
   for (const auto& [ref, data] : outputs) {
-    Tensor tensor{ref};
+    Tensor tensor{.ref = ref, .maker = task.maker()->worker};
     if (!task.job().is_durable()) {
       tensor.location = data ? Tensor::Location::memory : Tensor::Location::worker;
       tensor.data = data.value_or(Blob());

@@ -7,10 +7,10 @@
 #include <sstream>
 
 #include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/protocol/compat.hpp"
 #include "common/cluster/protocol/model_options_json.hpp"
-#include "services/hub/storage/json_text.hpp"
 
 // What is kept as JSON, by name: a field that is not there has its default, and one that is not
 // known is left alone.

@@ -31,27 +31,24 @@ void Attempts::for_each_task(Visit visit) {
   }
 }
 
-Attempt Attempts::begin(Task& task, const protocol::Route& route, const WorkerId& taken_from) {
-  for (const protocol::TaskKey& vote : owed_votes(s_, task, route.worker)) {
-    replicas_.lose(vote, route.worker,
+Attempt Attempts::begin(Task& task, Attempt attempt, const WorkerId& taken_from) {
+  for (const protocol::TaskKey& vote : owed_votes(s_, task, attempt.worker)) {
+    replicas_.lose(vote, attempt.worker,
                    "the worker receives the result as an input, so its vote no longer counts");
-    io_.send_worker(route.worker, protocol::Forget{vote});
+    io_.send_worker(attempt.worker, protocol::Forget{vote});
   }
-  const Worker& worker = workers_.at(route.worker);
+  const Worker& worker = workers_.at(attempt.worker);
   const Milliseconds now = s_.now.steady;
-  Attempt attempt{
-      .worker = route.worker,
-      .epoch = route.epoch,
-      .given = now,
-      .queued_ms = worker.credits.backlog_ms(now),
-      .turnaround_ms = task.plan().costs.turnaround_ms(task.index(), worker.device, now),
-      .as_suspect = suspects_.contains(task.key())};
+  attempt.given = now;
+  attempt.queued_ms = worker.credits.backlog_ms(now);
+  attempt.turnaround_ms = task.plan().costs.turnaround_ms(task.index(), worker.device, now);
+  attempt.as_suspect = suspects_.contains(task.key());
   attempt.lease.begin(now);
   const Milliseconds transfer(std::llround(transfer_ms(task, worker)));
-  workers_.credits(route.worker)
+  workers_.credits(attempt.worker)
       .take({task.key(), compute_ms(s_, task, worker), now + transfer, task.job().is_frame(), now},
             max_small_tasks(s_, task, worker) > 0);
-  TimelineEvent started{.event = "started", .worker = route.worker.text};
+  TimelineEvent started{.event = "started", .worker = attempt.worker.text};
   if (!taken_from.empty())
     started.detail = "taken from " + taken_from.text + ", where it was queued";
   if (task.reuses()) started.detail += taken_from.empty() ? "reuses overlaps" : "; reuses overlaps";
@@ -68,7 +65,7 @@ void Attempts::revoke(Task& task, const WorkerId& worker, const std::string& why
   workers_.release_credit(worker, task.key());
   replicas_.lose(task.key(), worker, why);
   if (cause != Cause::lost) io_.send_worker(worker, protocol::Forget{task.key()});
-  task.end_attempt(worker);
+  lifecycle_.end_attempt(task, worker);
   lifecycle_.requeue(task, worker, why, cause);
 }
 
@@ -183,7 +180,7 @@ void Attempts::recompute(Job& job, const std::string& tensor, const std::string&
     if (reader.is(Task::State::dispatched) || reader.is(Task::State::voting)) {
       revoke_all(reader, "its input " + tensor + " is being recomputed", Cause::moved);
     }
-    if (reader.is(Task::State::idle)) lifecycle_.close_ballot(reader.key());
+    if (reader.is_waiting()) lifecycle_.close_ballot(reader.key());
   }
   if (!job.is(JobState::running)) return;
   store_.discard(job, {tensor});

@@ -10,9 +10,9 @@ class Attempts : Rules {
   Attempts(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& delivery,
            Replicas& replicas);
 
-  // Takes a credit of the worker, and records the start. The caller adds the attempt to its task or
-  // ballot, and sends it. `taken_from` names the worker from which the task was stolen.
-  Attempt begin(Task& task, const protocol::Route& route, const WorkerId& taken_from = {});
+  // Takes a credit of the attempt's worker, and records the start. The caller adds the attempt to
+  // its task or ballot, and sends it. `taken_from` names the worker from which the task was stolen.
+  Attempt begin(Task& task, Attempt attempt, const WorkerId& taken_from = {});
   // The attempt failed through its worker's fault, so that worker ranks last for the partition.
   void fail(Task& task, const WorkerId& worker, const std::string& why);
   // The task was late, slow or failed, so its partition should have a second worker for a minute.

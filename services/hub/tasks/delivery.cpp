@@ -43,7 +43,7 @@ bool has_receiver(const State& s, const Relay& relay) {
     return false;
   }
   const Task* reader = s.jobs.find_task(relay.task);
-  if (reader == nullptr || !reader->is(Task::State::idle)) return false;
+  if (reader == nullptr || !reader->is_waiting()) return false;
   const protocol::Route* route = reader->route_to(relay.to);
   return route != nullptr && route->epoch == relay.epoch;
 }
@@ -85,7 +85,8 @@ void Delivery::assign(Task& task, Attempt& attempt, const protocol::Route& route
     for (const auto& input : next.partition().inputs) step.shared.push_back(input.name);
     step.kept.assign(assigned.kept.begin(), assigned.kept.end());
     followers.push_back(std::move(step));
-    next.chain({.worker = route.worker, .epoch = assigned.epoch, .kept = std::move(assigned.kept)});
+    next.become_chained(
+        {.worker = route.worker, .epoch = assigned.epoch, .kept = std::move(assigned.kept)});
   }
   send(task, attempt, Inputs::missing, /*digests_only=*/false, std::move(followers));
 }
@@ -100,6 +101,9 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
   std::vector<const Tensor*> to_send;
   for (const protocol::TensorRef& input : step.inputs) {
     const Tensor& tensor = task.job().tensors().at(input.tensor);
+    if (task.is(Task::State::dispatched) && !attempt.done) {
+      tensors_.add_reader(task.key(), input.tensor, attempt.worker);
+    }
     if (relayed.contains(input.tensor)) continue;
     if (tensor.location == Tensor::Location::worker) {
       step.shared.push_back(input.tensor);
@@ -118,6 +122,12 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
     io_.emit(SendCheckpoint{attempt.worker, task.key(), attempt.epoch, tensor->ref,
                             tensors_.data(task.key().job, tensor->ref.tensor)});
   }
+}
+
+void Delivery::on_computed(const Task& task, const WorkerId& worker) {
+  // Workers keep the image of a job with regions for a while.
+  tensors_.remove_reader(task.key(), worker,
+                         task.plan().has_regions() ? partition::kImageTensor : "");
 }
 
 void Delivery::on_lacking(const WorkerId& worker, const protocol::Lacking& lacking) {
@@ -178,7 +188,7 @@ void Delivery::on_stream_began(const TensorComing& event) {
     return;
   }
   for (const Task& reader : task->job().tasks()) {
-    if (reader.is(Task::State::idle) && reader.is_needed() && reader.is_due(s_.now.steady) &&
+    if (reader.is_waiting() && reader.is_needed() && reader.is_due(s_.now.steady) &&
         !reader.is_replicated() && has_tensor(reader.partition().inputs, event.tensor) &&
         tensors_.find_relay(reader.key(), event.tensor) == nullptr &&
         lacks_nothing_else(s_, reader, event.tensor)) {

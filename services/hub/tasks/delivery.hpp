@@ -27,6 +27,7 @@ class Delivery : Rules {
   // Sends one task, possibly again. A worker ignores what it has already.
   void send(const Task& task, Attempt& attempt, Inputs inputs, bool digests_only = false,
             std::vector<protocol::TaskAssignment::Step> followers = {});
+  void on_computed(const Task& task, const WorkerId& worker);
   void on_lacking(const WorkerId& worker, const protocol::Lacking& lacking);
   void on_input_sent(const InputSent& input);
 

@@ -44,8 +44,7 @@ bool is_awaited(const State& s, const WorkerId& worker, const protocol::TaskKey&
   // A late heartbeat or output must not cause a second Forget, which would drop resident tensors.
   if (task->is(Task::State::stored)) return task->job().has_resident(task->partition().outputs);
   // After a restart of the hub, an idle task may go to the same worker, which has begun it.
-  return task->is(Task::State::idle) ? task->route_to(worker) != nullptr
-                                     : task->with(worker) != nullptr;
+  return task->is_waiting() ? task->route_to(worker) != nullptr : task->with(worker) != nullptr;
 }
 
 void Replicas::send_ballot(const protocol::TaskKey& key) {

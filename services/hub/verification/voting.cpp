@@ -95,7 +95,8 @@ void Voting::open_ballot(Task& task) {
   ballot.outputs = task.partition().outputs.size();
   ballot.inputs = task.inputs();
   for (const protocol::Route& route : asked) {
-    Attempt& replica = ballot.copies[route.worker] = attempts_.begin(task, route);
+    Attempt& replica = ballot.copies[route.worker] =
+        attempts_.begin(task, {route.worker, route.epoch});
     delivery_.send(task, replica, Inputs::all, /*digests_only=*/true);
   }
 }

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "services/hub/storage/json_text.hpp"
+#include "common/base/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {

@@ -60,7 +60,7 @@ void crowd(Bench& b) {
   double first_mb = 0;
   double began_ms = now_ms(false);
   for (int frame = 1; frame <= kFrames; ++frame) {
-    std::vector<tracking::Detection> people;
+    std::vector<tracking::Observation> people;
     for (int i = 0; i < 100; ++i) {
       const int row = i / 10;
       const double x = (frame * (10 + row) + i * 190) % 1900 + static_cast<double>(random.below(4));
@@ -98,7 +98,7 @@ class ReplayedCamera {
         sampler_.on_frame(frame, gateway::Sampler::Hub::with_offers, now, monitor_.needs_frames());
     step(gateway::Monitor::Frame{frame.time_s, effects.reuse, now.count(), frame.time_s}, now);
     if (auto sent = sampler_.on_permit(now).submit) {
-      sent->captured_s = frame.time_s;
+      sent->frame.captured_s = frame.time_s;
       running_.push_back({sent->job, now + Milliseconds(500), {result, sent}});
     }
   }

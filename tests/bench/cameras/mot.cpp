@@ -42,7 +42,7 @@ Frames read(const std::string& path) {
     std::istringstream(line) >> frame >> id >> x1 >> y1 >> x2 >> y2 >> object.score;
     x2 += x1;
     y2 += y1;
-    object.id = static_cast<tracking::TrackId>(std::max(id, 0));
+    object.id = static_cast<TrackId>(std::max(id, 0));
     frames.resize(std::max(frames.size(), frame));
     frames.at(frame - 1).push_back(object);
   }
@@ -59,7 +59,7 @@ Frames track(const Frames& detections, double fps, int confirm, Boxes boxes) {
   tracking::Tracker tracker(confirm);
   Frames tracks;
   for (std::vector<Object> frame : detections) {
-    std::vector<tracking::Detection> people;
+    std::vector<tracking::Observation> people;
     people.reserve(frame.size());
     for (const Object& one : frame) people.push_back({one.box, "person", one.score});
     tracker.update(people, static_cast<double>(tracks.size()) / fps);
@@ -77,7 +77,7 @@ Frames track_by_overlap(const Frames& detections, double fps) {
   constexpr double kMinIou = 0.3;
   Frames tracks;
   std::vector<Object> latest;  // Each score is the number of frames since the box.
-  tracking::TrackId last_id = 0;
+  TrackId last_id = 0;
   for (std::vector<Object> frame : detections) {
     std::erase_if(latest, [&](Object& one) { return ++one.score > std::max(fps, 2.0); });
     const auto matches = pair_up(latest, frame, [](const Object& a, const Object& b) {
@@ -94,7 +94,7 @@ Frames track_by_overlap(const Frames& detections, double fps) {
 }
 
 double mota(const Frames& truth, const Frames& tracks) {
-  std::map<tracking::TrackId, tracking::TrackId> latest_track;
+  std::map<TrackId, TrackId> latest_track;
   double errors = count_of(truth) + count_of(tracks);
   for (std::size_t i = 0; i < truth.size(); ++i) {
     // An object keeps its track for as long as they overlap.
@@ -105,8 +105,8 @@ double mota(const Frames& truth, const Frames& tracks) {
     for (std::size_t column = 0; column < matches.size(); ++column) {
       const auto row = matches[column];
       if (!row) continue;
-      const tracking::TrackId now = tracks[i][column].id;
-      const tracking::TrackId before = std::exchange(latest_track[truth[i][*row].id], now);
+      const TrackId now = tracks[i][column].id;
+      const TrackId before = std::exchange(latest_track[truth[i][*row].id], now);
       errors -= before == 0 || before == now ? 2 : 1;
     }
   }
@@ -115,7 +115,7 @@ double mota(const Frames& truth, const Frames& tracks) {
 
 double idf1(const Frames& truth, const Frames& tracks) {
   const auto id_limit = [](const Frames& frames) {
-    tracking::TrackId highest = 0;
+    TrackId highest = 0;
     for (const auto& frame : frames) {
       for (const Object& one : frame) highest = std::max(highest, one.id);
     }

@@ -10,8 +10,8 @@
 namespace hyps::bench::mot {
 
 struct Object {
-  tracking::TrackId id = 0;
-  tracking::Box box;
+  TrackId id = 0;
+  Box box;
   double score = 0;
 };
 using Frames = std::vector<std::vector<Object>>;

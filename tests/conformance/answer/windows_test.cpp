@@ -1,29 +1,28 @@
 // Windows find the small people in a frame of MOT17.
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "common/base/json.hpp"
 #include "common/model/onnx/onnx.hpp"
-#include "common/vision/regions/boxes.hpp"
+#include "common/vision/regions/matching.hpp"
 #include "common/vision/regions/regions.hpp"
+#include "common/vision/types/codec.hpp"
 #include "tests/conformance/answer/trained.hpp"
 
 namespace hyps::answer {
 namespace {
 
 // The pedestrians of the first frame, clipped to it as detections are.
-std::vector<regions::Box> pedestrians_in(std::string table) {
+std::vector<Box> pedestrians_in(std::string table) {
   std::ranges::replace(table, ',', ' ');
   std::istringstream rows(table);
-  std::vector<regions::Box> people;
+  std::vector<Box> people;
   image::Rect box;
   for (double frame = 0, id = 0, flag = 0, kind = 0, visible = 0;
        rows >> frame >> id >> box.x >> box.y >> box.width >> box.height >> flag >> kind >>
        visible;) {
     if (frame != 1 || kind != 1) continue;
-    people.push_back(regions::intersection(regions::box_of(box), {0, 0, 1920, 1080}));
+    people.push_back(intersection(regions::box_of(box), {0, 0, 1920, 1080}));
   }
   return people;
 }
@@ -35,20 +34,19 @@ TEST_F(Trained, WindowsFindMostPeopleInACrowd) {
   const auto people = pedestrians_in(std::string(asset("video/mot17-04/gt.txt").text()));
   ASSERT_EQ(people.size(), 42U);
   const auto right_and_wrong = [&](const std::string& grid) {
-    const auto progress = regions::select_windows(frame, {grid, 416, 416}).value();
-    std::vector<Blob> results;
-    while (const auto region =
-               regions::region_at(progress.regions, static_cast<int>(results.size()))) {
-      results.push_back(Blob::of(run(frame, *region).value()));
+    const auto progress = regions::select_windows({0, 0, 1920, 1080}, {}, {grid, 416, 416}).value();
+    std::vector<ImageResult> results;
+    for (const image::Rect& region : progress.regions) {
+      results.push_back(parse_result(run(frame, region).value()).value());
     }
-    const Blob merged = regions::merge_windows(progress, results, {100}).value();
-    const nlohmann::json found = parse_json(merged.text()).at("detections");
+    const auto found = regions::merge_windows(progress, results, {100}).value().detections;
     if (grid.empty()) {
-      EXPECT_EQ(found, parse_json(results[0].text()).at("detections"));
+      ImageResult merged = results[0];
+      merged.detections = found;
+      EXPECT_EQ(to_json_text(merged), to_json_text(results[0]));
     }
     const auto matches = regions::match(found.size(), people.size(), [&](auto i, auto k) {
-      const auto& box = found[i]["box"];
-      const double overlap = regions::iou({box[0], box[1], box[2], box[3]}, people[k]);
+      const double overlap = iou(found[i].box, people[k]);
       return overlap >= 0.5 ? overlap : 0;
     });
     const auto wrong = std::count(matches.begin(), matches.end(), std::nullopt);

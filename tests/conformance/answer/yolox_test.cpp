@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct Box {
+struct Expected {
   std::string label;
   double score = 0;
   std::vector<double> corners;
@@ -32,15 +32,15 @@ Blob content_of(const fs::path& path) {
   return file.ok() ? *file : Blob();
 }
 
-std::map<std::string, std::vector<Box>> expected_in(const fs::path& table) {
-  std::map<std::string, std::vector<Box>> boxes;
+std::map<std::string, std::vector<Expected>> expected_in(const fs::path& table) {
+  std::map<std::string, std::vector<Expected>> boxes;
   std::ifstream file(table);
   std::string line;
   std::getline(file, line);
   while (std::getline(file, line)) {
     std::istringstream columns(line);
     std::string photo;
-    Box box;
+    Expected box;
     std::string number;
     std::getline(columns, photo, '\t');
     std::getline(columns, box.label, '\t');
@@ -52,7 +52,8 @@ std::map<std::string, std::vector<Box>> expected_in(const fs::path& table) {
   return boxes;
 }
 
-void expect_same(const Box& expected, const nlohmann::json& found, const image::Placement& photo) {
+void expect_same(const Expected& expected, const nlohmann::json& found,
+                 const image::Placement& photo) {
   EXPECT_EQ(found.at("label"), expected.label);
   EXPECT_NEAR(found.at("score").get<double>(), expected.score, 0.01);
   for (std::size_t i = 0; i < 4; ++i) {

@@ -96,6 +96,11 @@ void Ledger::before(const hub::State& state, const hub::Event& event) {
   }
 }
 
+// Being chained takes no result.
+static TaskState progress_of(const hub::Task& task) {
+  return task.is_waiting() ? TaskState::idle : task.state();
+}
+
 // What workers have said and sent of it.
 std::size_t Ledger::results_of(const hub::Task& task) {
   std::size_t results = 0;
@@ -115,22 +120,23 @@ void Ledger::claim(const hub::State& state, const std::string& worker,
     const auto copy = votes.copies.find(WorkerId(worker));
     return copy != votes.copies.end() && copy->second.epoch == epoch;
   };
-  const bool ahead = known->state() == TaskState::idle && known->chained() &&
+  const bool ahead = known->is(TaskState::chained) &&
                      known->chained()->worker == WorkerId(worker) &&
                      known->chained()->epoch == epoch;
   const bool given =
       ahead ||
       (known->state() == TaskState::dispatched && with != nullptr && with->epoch == epoch) ||
       (ballot != nullptr && asked(*ballot));
-  claim_ = Claim{task, given, results_of(*known), known->state()};
+  claim_ = Claim{task, given, results_of(*known), progress_of(*known)};
 }
 
 // The fence: a result counts only from the worker the task was given to, in the epoch it was given.
 void Ledger::check_claim(const hub::State& state) {
   if (!claim_ || claim_->legitimate) return;
   const hub::Task* task = state.jobs.find_task(claim_->task);
-  const bool moved_on = task == nullptr || results_of(*task) > claim_->results ||
-                        (task->state() != claim_->state && task->state() != TaskState::dispatched);
+  const bool moved_on =
+      task == nullptr || results_of(*task) > claim_->results ||
+      (progress_of(*task) != claim_->state && task->state() != TaskState::dispatched);
   if (!moved_on) return;
   world_.violate("a result of " + claim_->task.partition.text + " of " + claim_->task.job.text +
                  " was taken from a worker or epoch it was not given to");

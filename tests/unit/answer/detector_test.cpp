@@ -34,10 +34,10 @@ void expect_the_dog(const Detector& detector, const Made& outputs) {
   const Detection& dog = found->front();
   EXPECT_EQ(dog.id, 1);
   EXPECT_NEAR(dog.score, kObjectness * kClass, 1e-6);
-  EXPECT_NEAR(dog.x1, 32, 1e-3);
-  EXPECT_NEAR(dog.y1, 20, 1e-3);
-  EXPECT_NEAR(dog.x2, 48, 1e-3);
-  EXPECT_NEAR(dog.y2, 28, 1e-3);
+  EXPECT_NEAR(dog.box.x1, 32, 1e-3);
+  EXPECT_NEAR(dog.box.y1, 20, 1e-3);
+  EXPECT_NEAR(dog.box.x2, 48, 1e-3);
+  EXPECT_NEAR(dog.box.y2, 28, 1e-3);
 }
 
 constexpr std::int64_t kCells = 64 + 16 + 4;  // of strides 8, 16 and 32
@@ -233,7 +233,7 @@ TEST(Detector, KeepsTheBestOfBoxesThatOverlapWithinAClass) {
   ASSERT_EQ(found.size(), 3U);
   EXPECT_NEAR(found[0].score, 0.9, 1e-6);
   EXPECT_EQ(found[1].id, 2) << "of another class";
-  EXPECT_NEAR(found[2].x1, 45, 1e-6);
+  EXPECT_NEAR(found[2].box.x1, 45, 1e-6);
   Detector only_cats;
   only_cats.classes = {"cat"};
   EXPECT_EQ(found_in(boxes, only_cats).size(), 1U);
@@ -247,13 +247,13 @@ TEST(Detector, PutsBoxesOnThePictureAsItWasSent) {
                                {32, 5, 10, 4, 1, 0, 0, 0.9F}},
                               {}, wide);
   ASSERT_EQ(found.size(), 2U) << "one lies on the padding";
-  EXPECT_NEAR(found[0].x1, 44, 1e-6);
-  EXPECT_NEAR(found[0].y1, 22, 1e-6);
-  EXPECT_NEAR(found[0].x2, 84, 1e-6);
-  EXPECT_NEAR(found[0].y2, 42, 1e-6);
-  EXPECT_EQ(found[1].x1, 0) << "clipped";
-  EXPECT_EQ(found[1].x2, 128);
-  EXPECT_EQ(found[1].y1, 0);
+  EXPECT_NEAR(found[0].box.x1, 44, 1e-6);
+  EXPECT_NEAR(found[0].box.y1, 22, 1e-6);
+  EXPECT_NEAR(found[0].box.x2, 84, 1e-6);
+  EXPECT_NEAR(found[0].box.y2, 42, 1e-6);
+  EXPECT_EQ(found[1].box.x1, 0) << "clipped";
+  EXPECT_EQ(found[1].box.x2, 128);
+  EXPECT_EQ(found[1].box.y1, 0);
 }
 
 TEST(Detector, SurvivesWhatIsNoNumber) {

@@ -3,14 +3,14 @@
 
 #include <gmock/gmock.h>
 
-#include "common/base/json.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 
 namespace hyps::cli {
 namespace {
 
-nlohmann::json car_with_plate() {
-  return parse_json(R"({"crops": {"plates": {"omitted": 2}, "reader": {"omitted": 0}},
+ImageResult car_with_plate() {
+  return *parse_result(R"({"crops": {"plates": {"omitted": 2}, "reader": {"omitted": 0}},
     "detections": [{"label": "car", "id": 2, "score": 0.9, "box": [0, 0, 90, 60], "then": {
       "colour": {"top": [{"id": 0, "label": "blue", "score": 0.7}, {"id": 1, "score": 0.3}]},
       "plates": {"detections": [{"label": "plate", "id": 0, "score": 0.8, "box": [9, 40, 50, 50],
@@ -25,17 +25,17 @@ TEST(Findings, IncludeThoseOfSecondModels) {
 }
 
 TEST(Findings, OfSecondModelsAreDrawn) {
-  const auto marks = marks_of(car_with_plate()).value();
+  const auto marks = marks_of(car_with_plate());
   ASSERT_EQ(marks.size(), 2U);
   EXPECT_EQ(marks[0].text, "car 0.90, blue");
   EXPECT_EQ(marks[1].text, "plate 0.80, \"AB\\x1b1\"");
   EXPECT_EQ(marks[1].outline.at(0).y, 40);
-  EXPECT_EQ(marks_of({{"text", "AB"}, {"score", 1}})->at(0).text, "\"AB\" 1.0000");
+  EXPECT_EQ(marks_of(*parse_result(R"({"text": "AB", "score": 1})")).at(0).text, "\"AB\" 1.0000");
 }
 
 TEST(Findings, SayHowManyObjectsGotNoCrop) {
-  const nlohmann::json failed{{"state", "failed"}};
-  EXPECT_EQ(omitted_crops_notice(nlohmann::json::array({failed})), "");
+  const ImageResult failed;
+  EXPECT_EQ(omitted_crops_notice({failed}), "");
   EXPECT_THAT(omitted_crops_notice({car_with_plate(), failed, car_with_plate()}),
               ::testing::MatchesRegex("plates did not see 4 objects[^\n]*--max-crops\n"));
 }

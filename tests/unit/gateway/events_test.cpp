@@ -24,7 +24,7 @@ class CameraEvents : public testing::Test {
     if (label != nullptr)
       result["detections"].push_back({{"label", label}, {"score", 0.9}, {"box", {10, 10, 30, 50}}});
     const Monitor::Outcome outcome{
-        result, Sampler::Sent{{}, Blob::of(std::to_string(ms)), 0, ms, ms / 1000.0}};
+        result, Sampler::Sent{{}, Blob::of(std::to_string(ms)), {0, ms}, {ms / 1000.0}}};
     for (const bus::Message& message : monitor_.step(outcome, Milliseconds(ms))) {
       if (message.topic == "hyps/camera/yard/state") continue;
       latest_[message.topic.substr(message.topic.rfind('/') + 1)] = message.payload.text();

@@ -48,9 +48,10 @@ TEST(Frigate, RefusesMalformedTensors) {
 }
 
 TEST(Frigate, RowsAreFractionsWithTheTopFirstAndAlwaysTwenty) {
-  const Json found{{"id", 16}, {"score", 0.5}, {"box", {20, 25, 100, 75}}};
+  ImageResult result;
   for (const std::size_t count : {1U, 30U}) {
-    const std::string rows = detection_rows({{"detections", Json(count, found)}}, {200, 100, {}});
+    result.detections.assign(count, {16, 0.5, {20, 25, 100, 75}});
+    const std::string rows = detection_rows(result, {200, 100, {}});
     std::array<std::array<float, 6>, 20> values{};
     ASSERT_EQ(rows.size(), sizeof values);
     std::memcpy(values.data(), rows.data(), rows.size());

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/random.hpp"
+#include "common/vision/types/codec.hpp"
 #include "common/vision/video/diagnosis.hpp"
 #include "services/gateway/cameras/assignment.hpp"
 #include "services/gateway/cameras/monitor.hpp"
@@ -28,7 +29,9 @@ TEST(Camera, ZonesMayBeConcaveAndReachTheBorder) {
   Camera camera = door();
   ASSERT_TRUE(tracking::add_zone(camera.zones, "l=0,0,0.5,0,0.5,0.5,1,0.5,1,1,0,1"));
   const auto count = [&](double x, double y) {
-    return filtered(camera, person_at(x, y))["detections"].size();
+    tracking::Pipeline pipeline({camera});
+    pipeline.update(*read_result(person_at(x, y)), {});
+    return pipeline.reported().detections.size();
   };
   EXPECT_EQ(count(25, 25), 1U);
   EXPECT_EQ(count(75, 49), 0U);
@@ -185,7 +188,7 @@ class Monitoring : public testing::Test {
   }
   void result_at(int seconds, const Json& result) {
     at(seconds,
-       Monitor::Outcome{result, Sampler::Sent{.job = {}, .jpeg = {}, .captured_s = 1.0 * seconds}});
+       Monitor::Outcome{result, Sampler::Sent{.job = {}, .jpeg = {}, .frame = {1.0 * seconds}}});
   }
 
   Monitor monitor_{door(), "pi", {"ha", "person", "hub", 30}};
@@ -252,7 +255,7 @@ TEST_F(Monitoring, ReportsMissingAndMalformedResults) {
   EXPECT_EQ(state_["state"], "failed");
   result_at(32, 7);
   at(32, Monitor::Tick{});
-  EXPECT_EQ(state_["problem"], "a worker returned a malformed result");
+  EXPECT_EQ(state_["problem"], "a worker returned a malformed result: this is not a result");
   result_at(33, person_at(50, 50));
   at(33, Monitor::Tick{});
   EXPECT_EQ(state_["state"], "online");
@@ -261,14 +264,14 @@ TEST_F(Monitoring, ReportsMissingAndMalformedResults) {
 TEST(DeepStack, ReturnsAtMostTwentyPredictions) {
   Json result = person_at(50, 50);
   result["detections"] = Json(30, result["detections"][0]);
-  EXPECT_EQ(detection_reply(result, 0.5)["predictions"].size(), 20U);
+  EXPECT_EQ(detection_reply(*read_result(result), 0.5)["predictions"].size(), 20U);
 }
 
 TEST(DeepStack, PassesOnTheResultsOfSecondModels) {
   Json result = person_at(50, 50);
   result["detections"][0]["then"]["reader"]["text"] = "AB123";
-  result["crops"]["reader"]["omitted"] = 2;
-  Json reply = detection_reply(result, 0.5);
+  result["crops"]["reader"] = {{"count", 1}, {"limit", 1}, {"omitted", 2}};
+  Json reply = detection_reply(*read_result(result), 0.5);
   EXPECT_EQ(reply["predictions"][0]["then"]["reader"]["text"], "AB123");
   EXPECT_EQ(reply["crops"], result["crops"]);
   EXPECT_FALSE(reply.contains("windows"));

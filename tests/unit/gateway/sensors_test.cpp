@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "common/base/json.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 
 namespace hyps::home_assistant {
@@ -12,23 +13,24 @@ namespace {
 using nlohmann::json;
 using testing::ElementsAre;
 
-json result_with(const std::vector<std::string>& labels) {
-  json result{{"state", "done"}, {"detections", json::array()}};
-  for (const std::string& label : labels) result["detections"].push_back({{"label", label}});
+ImageResult result_with(const std::vector<std::string>& labels) {
+  ImageResult result;
+  result.kind = ImageResult::Kind::boxes;
+  for (const std::string& label : labels) result.detections.push_back({.label = label});
   return result;
 }
 
 TEST(SensorState, HasTheTextOfAReader) {
-  EXPECT_EQ(state_of({{"job", "j"}, {"text", "AB1"}, {"score", 0.5}}),
+  EXPECT_EQ(state_of(*parse_result(R"({"job": "j", "text": "AB1", "score": 0.5})")),
             parse_json(R"({"answer": "AB1", "labels": [], "job": "j", "score": 0.5})"));
-  EXPECT_EQ(state_of({{"text", ""}})["answer"], "nothing");
+  EXPECT_EQ(state_of(*parse_result(R"({"text": ""})"))["answer"], "nothing");
 }
 
 TEST(SensorState, ShortensTheResultsOfSecondModels) {
-  const json state = state_of(parse_json(R"({"detections": [{"then": {"a": {"embedding": [1]},
-      "b": {"detections": [{"mask": 1, "then": {"c": {"text": "AB1"}}}, {}]}, "d": 7}}]})"));
-  EXPECT_EQ(state["detections"][0]["then"], parse_json(R"({"a": {},
-      "b": {"detections": [{"then": {"c": {"text": "AB1"}}}]}, "d": 7})"));
+  const json state = state_of(*parse_result(R"({"top": [{"then": {"a": {"embedding": [1]},
+      "b": {"top": [{"mask": {}, "then": {"c": {"text": "AB1"}}}, {}]}}}]})"));
+  EXPECT_EQ(state["top"][0]["then"], parse_json(R"({"a": {}, "b": {"top": [
+      {"id": 0, "label": "", "score": 0, "then": {"c": {"text": "AB1", "score": 0}}}]}})"));
 }
 
 // Gives a device one result per second for `busy_s`, and returns the seconds of its states.
@@ -80,7 +82,9 @@ TEST(Sensors, ACamerasPictureIsTheAnalysedFrameOrNone) {
   gateway::Monitor monitor({}, "pi", {"ha", "dog", "hub", 30, 0, true});
   const auto picture_for = [&](const std::vector<std::string>& labels, const char* jpeg) {
     std::string picture = "none";
-    const gateway::Monitor::Outcome outcome{result_with(labels),
+    json result = parse_json(to_json_text(result_with(labels)));
+    result.update({{"state", "done"}, {"picture", {{"width", 9}, {"height", 9}}}});
+    const gateway::Monitor::Outcome outcome{result,
                                             gateway::Sampler::Sent{{}, Blob::copy_of(jpeg)}};
     for (const bus::Message& message : monitor.step(outcome, Milliseconds(0))) {
       if (message.topic.ends_with("/picture")) picture = message.payload.text();

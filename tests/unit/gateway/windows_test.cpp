@@ -1,9 +1,6 @@
 // A camera whose model has windows and a second model.
-#include "services/gateway/cameras/windows.hpp"
-
 #include <gmock/gmock.h>
 
-#include "common/vision/regions/hints.hpp"
 #include "services/gateway/cameras/monitor.hpp"
 
 namespace hyps::gateway {
@@ -50,9 +47,9 @@ class WindowedCamera : public testing::Test {
 
   // Does what the cluster would. The whole image shows only the objects in `coarse_`.
   void compute(const Sampler::Sent& sent, const std::vector<int>& objects) {
-    const regions::Hints hints = regions::hints_of(sent.jpeg);
+    const regions::Hints hints = sent.hints;
     Json result = parse_json(R"({"state": "done", "picture": {"width": 400, "height": 200},
-        "detections": [], "windows": {"skipped": []}, "crops": {}})");
+        "detections": [], "windows": {"skipped": []}, "crops": {"reader": {}}})");
     std::map<int, int> shifts;  // How far each detected object's box is moved.
     for (const int x : coarse_) shifts[x] = 4;
     for (const int left : {0, 180}) {
@@ -72,7 +69,7 @@ class WindowedCamera : public testing::Test {
     for (const auto& [left, shift] : shifts) {
       const int x = left + shift;
       Json found{{"label", "car"}, {"score", 0.9}, {"box", {x, kTop, x + kSide, kTop + kSide}}};
-      const auto is_known = [x](const auto& known) { return std::abs(known.box.x - x) < kSide; };
+      const auto is_known = [x](const auto& known) { return std::abs(known.x - x) < kSide; };
       if (std::ranges::none_of(hints.known, is_known)) {
         found["then"] = then_;
         ++crops_;
@@ -166,7 +163,7 @@ TEST_F(WindowedCamera, AHeldDetectionIsNoHit) {
   for (int i = 0; i < 5; ++i) {
     step(Monitor::Outcome{parse_json(R"({"state": "done", "picture": {"width": 400, "height": 200},
         "detections": [], "windows": {"count": 1, "skipped": [[0, 0, 220, 200]]}})"),
-                          Sampler::Sent{{}, {}, 0, 0, first->captured_s + 0.2 * i}});
+                          Sampler::Sent{{}, {}, {0, 0}, {first->frame.captured_s + 0.2 * i}}});
   }
   EXPECT_EQ(detection_of(1)["reused"], true);
   EXPECT_THAT(events_, IsEmpty());
@@ -216,7 +213,7 @@ TEST_F(WindowedCamera, AnotherDeploymentGetsNewCrops) {
   step(Monitor::Tick{.deployment = "first"});
   show_with_traffic({}, 10);
   EXPECT_EQ(crops_, 3);
-  then_ = parse_json(R"({"colour": {"top": [{"label": "red", "score": 0.9}]}})");
+  then_ = parse_json(R"({"colour": {"top": [{"id": 0, "label": "red", "score": 0.9}]}})");
   step(Monitor::Tick{.deployment = "second"});
   show_with_traffic({}, 10);
   EXPECT_EQ(crops_, 6);

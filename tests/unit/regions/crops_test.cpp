@@ -6,19 +6,21 @@ namespace {
 
 using ::testing::ElementsAre;
 
-Blob found_objects(const std::vector<json>& objects, const Hints& hints = {}) {
+ImageResult found_objects(const std::vector<json>& objects, const Hints& hints = {}) {
   return merge_windows(small_scene("", hints), std::vector{detected(objects)}, {100}).value();
 }
 
-Blob after_model(const Blob& found, const Crops& crops, const std::vector<Blob>& results) {
+ImageResult after_model(const ImageResult& found, const Crops& crops,
+                        const std::vector<ImageResult>& results) {
   const auto attached = attach_crops(select_crops(found, crops).value(), results, crops);
   EXPECT_TRUE(attached.ok()) << attached.error().message;
-  return attached.ok() ? *attached : Blob();
+  return attached.ok() ? *attached : ImageResult();
 }
 
 TEST(Crops, GoToTheBestMatchingObjectsUpToTheLimit) {
-  const Blob found = found_objects({object({1.5, 2.5, 9.1, 9}, 0.9), object({20, 0, 30, 9}, 0.8, 2),
-                                    object({360, 100, 360, 100}, 0.7), object({40, 0, 50, 9})});
+  const ImageResult found =
+      found_objects({object({1.5, 2.5, 9.1, 9}, 0.9), object({20, 0, 30, 9}, 0.8, 2),
+                     object({360, 100, 360, 100}, 0.7), object({40, 0, 50, 9})});
   const Progress people = select_crops(found, {"m", {}, {"person"}, 2}).value();
   EXPECT_THAT(regions_in(people), ElementsAre(Rect{1, 2, 9, 7}, Rect{359, 99, 1, 1}));
   EXPECT_EQ(parsed(people.found)["crops"],
@@ -30,18 +32,19 @@ TEST(Crops, GoToTheBestMatchingObjectsUpToTheLimit) {
 }
 
 TEST(Crops, CarryTheirResultsInTheCoordinatesOfTheImage) {
-  Blob found = found_objects({object({10, 10, 50, 50}, 0.9), object({100, 20, 200, 90}, 0.8, 2)});
+  ImageResult found =
+      found_objects({object({10, 10, 50, 50}, 0.9), object({100, 20, 200, 90}, 0.8, 2)});
   found = after_model(found, {"plates", {}, {"car"}, 9},
                       {detected({object({5, 6, 30, 16}, 0.3), object({50, 6, 70, 16}, 0.6)})});
   const Crops reader{"reader", {"plates"}, {}, 1};
   EXPECT_THAT(regions_in(*select_crops(found, reader)), ElementsAre(Rect{150, 26, 20, 10}));
   found =
-      after_model(found, reader, {Blob::copy_of(R"({"outputs": [], "text": "[\"", "score": 1})")});
+      after_model(found, reader, {*parse_result(R"({"outputs": [], "text": "[\"", "score": 1})")});
   found = after_model(
       found, {"other", {}, {}, 9},
-      {Blob::copy_of(R"({"outputs": [7]})"),
-       Blob::copy_of(R"({"outputs": [], "segments": [{"mask": {"box": [0, 0, 1, 1]}}]})")});
-  const json objects = parsed(finish(found))["detections"];
+      {*parse_result(R"({"outputs": [7]})"),
+       *parse_result(R"({"outputs": [], "segments": [{"mask": {"box": [0, 0, 1, 1]}}]})")});
+  const json objects = parsed(found)["detections"];
   EXPECT_EQ(objects[0]["then"], parse_json(R"({"other": {"outputs": [7]}})"));
   json read = object({150, 26, 170, 36}, 0.6);
   read["then"]["reader"] = {{"text", "[\""}, {"score", 1}};
@@ -51,21 +54,21 @@ TEST(Crops, CarryTheirResultsInTheCoordinatesOfTheImage) {
 }
 
 TEST(Crops, AreSparedForKnownObjectsOneToOne) {
-  const Hints hints{{}, {{{102, 10, 20, 60}}, {{216, 10, 20, 60}}, {{300, 10, 20, 60}}}};
-  const Blob found = found_objects({object({95, 10, 115, 70}, 0.9), object({100, 10, 120, 70}, 0.8),
-                                    object({200, 10, 220, 70}, 0.7), object({305, 30, 310, 40})},
-                                   hints);
+  const Hints hints{{}, {{102, 10, 20, 60}, {216, 10, 20, 60}, {300, 10, 20, 60}}};
+  const ImageResult found =
+      found_objects({object({95, 10, 115, 70}, 0.9), object({100, 10, 120, 70}, 0.8),
+                     object({200, 10, 220, 70}, 0.7), object({305, 30, 310, 40})},
+                    hints);
   const Progress progress = select_crops(found, {"m", {}, {}, 2}).value();
   EXPECT_THAT(regions_in(progress), ElementsAre(Rect{95, 10, 20, 60}, Rect{305, 30, 5, 10}));
-  const json result = parsed(finish(progress.found));
+  const json result = parsed(progress.found);
   EXPECT_EQ(result["crops"]["m"]["omitted"], 0);
-  EXPECT_FALSE(result.contains("known"));
 }
 
 TEST(Crops, MustBelongToTheirObjects) {
   const Crops crops{"m", {}, {}, 9};
-  const Blob table = select_crops(found_objects({object({0, 0, 9, 9})}), crops)->regions;
-  for (const Blob& other : {found_objects({}), found_objects({object({0, 0, 8, 9})})}) {
+  const auto table = select_crops(found_objects({object({0, 0, 9, 9})}), crops)->regions;
+  for (const ImageResult& other : {found_objects({}), found_objects({object({0, 0, 8, 9})})}) {
     EXPECT_FALSE(attach_crops({other, table}, std::vector{detected({})}, crops).ok());
   }
 }
@@ -74,8 +77,8 @@ TEST(Crops, MustBelongToTheirObjects) {
 TEST(Crops, SurviveAnyWrongValue) {
   const Crops inner{"inner", {"m"}, {"0", "car"}, 9};
   const std::vector results{detected({object({1, 1, 5, 5})})};
-  const Blob found = after_model(found_objects({object({0, 0, 9, 9})}, {{}, {{{99, 9, 9, 9}}}}),
-                                 {"m", {}, {}, 9}, results);
+  const ImageResult found = after_model(
+      found_objects({object({0, 0, 9, 9})}, {{}, {{99, 9, 9, 9}}}), {"m", {}, {}, 9}, results);
   const Progress progress = select_crops(found, inner).value();
   const json state = parsed(progress.found);
   const json leaves = state.flatten();
@@ -85,12 +88,13 @@ TEST(Crops, SurviveAnyWrongValue) {
       for (const json& wrong : parse_json(R"([null, "x", -1e308, 1e308, [], {}, true])")) {
         json changed = state;
         changed[at] = wrong;
-        const Blob text = Blob::of(changed.dump());
-        const auto selected = select_crops(text, inner);
+        const auto read = read_result(changed);
+        refused += read ? 0 : 1;
+        if (!read) continue;
+        const auto selected = select_crops(*read, inner);
         if (selected) regions_in(*selected);
-        for (const auto& next :
-             {attach_crops({text, progress.regions}, results, inner), finish(text),
-              merge_windows({text, small_scene("").regions}, {&text, 1}, {100})}) {
+        for (const auto& next : {attach_crops({*read, progress.regions}, results, inner),
+                                 merge_windows({*read, small_scene("").regions}, {*read}, {100})}) {
           refused += next.ok() ? 0 : 1;
           EXPECT_TRUE(!next.ok() || parsed(next).is_object());
         }

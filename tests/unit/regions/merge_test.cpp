@@ -4,7 +4,7 @@
 namespace hyps::regions {
 namespace {
 
-json merged(const std::vector<Blob>& results, const Merging& merging = {100},
+json merged(const std::vector<ImageResult>& results, const Merging& merging = {100},
             const Hints& hints = {}) {
   return parsed(merge_windows(small_scene("2x1", hints), results, merging))["detections"];
 }
@@ -24,8 +24,8 @@ TEST(Merge, DropsBoxesThatAnInnerEdgeCuts) {
 }
 
 TEST(Merge, JoinsThePiecesOfAnObjectThatIsWiderThanTheOverlap) {
-  const Blob left = detected({object({100, 10, 200, 40}, 0.6)});
-  const Blob right = detected({object({0, 11, 100, 41}, 0.7)});
+  const ImageResult left = detected({object({100, 10, 200, 40}, 0.6)});
+  const ImageResult right = detected({object({0, 11, 100, 41}, 0.7)});
   EXPECT_EQ(merged({detected({}), left, right}), json::array({object({100, 10, 260, 41}, 0.7)}));
   const json whole = object({99, 9, 261, 42}, 0.3);
   EXPECT_EQ(merged({detected({whole}), left, right}), json::array({whole}));
@@ -55,39 +55,31 @@ TEST(Merge, JoinsClassesOnlyOnRequest) {
   EXPECT_EQ(merged(results).size(), 2U);
   EXPECT_EQ(merged(results, {100, true}).size(), 1U);
   EXPECT_EQ(merged(results, {1}), json::array({object({10, 10, 60, 90}, 0.9)}));
-  const Blob inside = detected({object({20, 20, 30, 30}, 0.8, 2)});
+  const ImageResult inside = detected({object({20, 20, 30, 30}, 0.8, 2)});
   EXPECT_EQ(merged({results[0], inside, results[2]}, {100, true}).size(), 2U);
 }
 
 TEST(Merge, MovesKeypointsMasksAndOrientedBoxes) {
   json seen = object({50, 10, 70.7, 30});
   seen.update(parse_json(R"({"keypoints": [[50.3, 11, 0.25], [60, 12]], "centre": [60.1, 20],
-      "size": [9, 8], "radians": 0.5, "mask": {"box": [49, 9, 71, 31], "width": 2, "runs": [1, 1]}})"));
+      "size": [9, 8], "radians": 0.5, "mask": {"box": [49, 9, 71, 31], "width": 2, "height": 1, "runs": [1, 1]}})"));
   json moved = object({210, 10, 230.7, 30});
   moved.update(parse_json(R"({"keypoints": [[210.3, 11, 0.25], [220, 12]], "centre": [220.1, 20],
-      "size": [9, 8], "radians": 0.5, "mask": {"box": [209, 9, 231, 31], "width": 2, "runs": [1, 1]}})"));
+      "size": [9, 8], "radians": 0.5, "mask": {"box": [209, 9, 231, 31], "width": 2, "height": 1, "runs": [1, 1]}})"));
   EXPECT_EQ(merged({detected({}), detected({}), detected({seen})}), json::array({moved}));
 }
 
 TEST(Merge, RefusesMalformedResults) {
   const Progress progress = small_scene("");
-  std::string many_keys = R"({"detections": [])";
-  for (int i = 0; i < 1000; ++i) many_keys += ",\"" + std::to_string(i) + "\":0";
-  for (const Blob& result :
-       {Blob(), Blob::copy_of("[]"), Blob::copy_of("{}"), Blob::copy_of("]]"),
-        Blob::copy_of(R"({"detections": {}})"), Blob::of(many_keys + "}"),
-        Blob::of(R"({"detections": [], "a":)" + std::string(99'999, '[') +
-                 std::string(99'999, ']') + "}"),
-        detected({7}), detected({object({1, 2, 3})}), detected({object({0, 0, 361, 9})}),
-        detected({object({9, 0, 1, 9})}), detected(std::vector(1001, object({0, 0, 9, 9})))}) {
-    EXPECT_FALSE(merge_windows(progress, {&result, 1}, {100}).ok()) << result.text().substr(0, 99);
+  for (const ImageResult& result :
+       {ImageResult(), detected({object({0, 0, 361, 9})}), detected({object({9, 0, 1, 9})}),
+        detected({object({0, 0, 9, 9}, NAN)})}) {
+    EXPECT_FALSE(merge_windows(progress, {result}, {100}).ok()) << to_json_text(result);
   }
-  const Blob good = detected({});
   EXPECT_FALSE(merge_windows(progress, {}, {100}).ok());
-  for (std::size_t size = 0; size < progress.regions.size(); ++size) {
-    const Progress cut{progress.found, progress.regions.slice(0, size)};
-    EXPECT_FALSE(merge_windows(cut, {&good, 1}, {100}).ok());
-  }
+  const Blob table = table_of(progress.regions);
+  for (std::size_t size = 0; size < table.size(); ++size)
+    EXPECT_FALSE(rows_of(table.slice(0, size)));
 }
 
 }  // namespace

@@ -6,8 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
-#include "common/vision/regions/hints.hpp"
+#include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/regions/regions.hpp"
+#include "common/vision/regions/table.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::regions {
 
@@ -21,30 +23,25 @@ inline std::string blank_jpeg(int width, int height) {
 
 // The windows of "2x1" span x from 0 to 200 and from 160 to 360 of its 360 x 100 pixels.
 inline Progress small_scene(const std::string& grid, const Hints& hints = {}) {
-  return select_windows(Blob::of(with_hints(blank_jpeg(360, 100), hints)), {grid, 64, 64}).value();
+  return select_windows({0, 0, 360, 100}, hints, {grid, 64, 64}).value();
 }
 
 inline std::vector<Rect> regions_in(const Progress& progress) {
-  std::vector<Rect> regions;
-  while (const auto region = region_at(progress.regions, static_cast<int>(regions.size()))) {
-    regions.push_back(*region);
-  }
-  EXPECT_EQ(progress.regions.size(), (1 + regions.size()) * kRowBytes);
-  return regions;
+  return rows_of(table_of(progress.regions)).value();
 }
 
 inline json object(const std::vector<double>& box, double score = 0.5, int id = 0) {
   return {{"label", id == 0 ? "person" : "car"}, {"id", id}, {"score", score}, {"box", box}};
 }
 
-inline Blob detected(const std::vector<json>& objects) {
-  const json result{{"outputs", {1}}, {"picture", json::object()}, {"detections", objects}};
-  return Blob::of(result.dump());
+inline ImageResult detected(const std::vector<json>& objects) {
+  return read_result({{"outputs", {1}}, {"picture", json::object()}, {"detections", objects}})
+      .value();
 }
 
-inline json parsed(const Result<Blob>& found) {
+inline json parsed(const Result<ImageResult>& found) {
   EXPECT_TRUE(found.ok()) << found.error().message;
-  return found.ok() ? parse_json(found->text()) : json();
+  return found.ok() ? parse_json(to_json_text(*found)) : json();
 }
 
 }  // namespace hyps::regions

@@ -6,23 +6,19 @@ namespace {
 
 using ::testing::ElementsAre;
 
-// Only the header is read, so the pixels can be missing.
 Progress windows_of(int width, int height, const std::string& grid, int input = 416) {
-  const std::string header =
-      "P6 " + std::to_string(width) + " " + std::to_string(height) + " 255\n";
-  return select_windows(Blob::of(header), {grid, input, input}).value();
+  return select_windows({0, 0, width, height}, {}, {grid, input, input}).value();
 }
 
 TEST(Windows, OverlapByAFifthAfterTheWholeImage) {
   const Progress progress = small_scene("2x1");
   EXPECT_THAT(regions_in(progress),
               ElementsAre(Rect{0, 0, 360, 100}, Rect{0, 0, 200, 100}, Rect{160, 0, 200, 100}));
-  EXPECT_EQ(parsed(finish(progress.found)), parse_json(R"({"outputs": [], "detections": [],
+  EXPECT_EQ(parsed(progress.found), parse_json(R"({"outputs": [], "detections": [],
       "picture": {"width": 360, "height": 100},
       "windows": {"grid": "2x1", "count": 2, "skipped": []}})"));
   EXPECT_THAT(regions_in(small_scene("")), ElementsAre(Rect{0, 0, 360, 100}));
   EXPECT_FALSE(parsed(small_scene("").found).contains("windows"));
-  EXPECT_FALSE(region_at(progress.regions, -1).ok());
 }
 
 TEST(Windows, CoverImagesOfAnySize) {
@@ -53,7 +49,7 @@ TEST(Windows, AutoFollowsTheSizesOfTheImageAndTheNetwork) {
   EXPECT_EQ(grid(3840, 2160, 416), "4x3");
   EXPECT_EQ(grid(65'500, 1, 1), "12x1");
   EXPECT_EQ(regions_in(windows_of(768, 576, "auto")).size(), 1U);
-  EXPECT_FALSE(select_windows(Blob::of(blank_jpeg(8, 8)), {"auto", 0, 0}).ok());
+  EXPECT_FALSE(select_windows({0, 0, 8, 8}, {}, {"auto", 0, 0}).ok());
 }
 
 TEST(Windows, RefuseBadGridsAndFiles) {
@@ -65,7 +61,7 @@ TEST(Windows, RefuseBadGridsAndFiles) {
        {"5x5", "0x2", "2x0", "-2x-2", "2", "2x", "x2", "2x2x2", "2x2 ", "65536x65536", "Auto"}) {
     EXPECT_FALSE(max_regions(grid).ok()) << grid;
   }
-  EXPECT_FALSE(select_windows(Blob::copy_of("no image"), {"2x2", 64, 64}).ok());
+  EXPECT_FALSE(image::bounds_of(Blob::copy_of("no image"), false).ok());
 }
 
 TEST(Windows, OutsideTheHintedAreasAreSkipped) {
@@ -78,7 +74,7 @@ TEST(Windows, OutsideTheHintedAreasAreSkipped) {
 
 TEST(Hints, TravelInAJpegWithoutChangingIt) {
   const std::string jpeg = blank_jpeg(16, 16);
-  const Hints hints{std::vector<Rect>{{1, 2, 300, 65'000}}, {{{5, 6, 7, 8}}, {{255, 217, 1, 1}}}};
+  const Hints hints{std::vector<Rect>{{1, 2, 300, 65'000}}, {{5, 6, 7, 8}, {255, 217, 1, 1}}};
   const std::string file = with_hints(jpeg, hints);
   EXPECT_EQ(hints_of(Blob::of(file)), hints);
   EXPECT_EQ(image::decode(Blob::of(file))->rgb, image::decode(Blob::of(jpeg))->rgb);
@@ -89,9 +85,9 @@ TEST(Hints, TravelInAJpegWithoutChangingIt) {
 }
 
 TEST(Hints, ThatDoNotFitOnlyCauseMoreWork) {
-  const Hints many{std::vector<Rect>(9000), std::vector<Hints::Known>(9000, {{-5, 0, 9, 9}})};
+  const Hints many{std::vector<Rect>(9000), std::vector<Rect>(9000, {-5, 0, 9, 9})};
   const Hints read = hints_of(Blob::of(with_hints(blank_jpeg(8, 8), many)));
-  EXPECT_EQ(read, (Hints{std::nullopt, std::vector<Hints::Known>(1000, {{0, 0, 4, 9}})}));
+  EXPECT_EQ(read, (Hints{std::nullopt, std::vector<Rect>(1000, {0, 0, 4, 9})}));
 }
 
 TEST(Hints, ThatAreDamagedAreIgnored) {

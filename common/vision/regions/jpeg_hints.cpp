@@ -1,6 +1,6 @@
 // The hints are an APP9 segment of 16-bit big-endian numbers: after the mark, the number of areas
 // or kNoAreas, then x, y, width and height of each area, and of each known object.
-#include "common/vision/regions/hints.hpp"
+#include "common/vision/regions/jpeg_hints.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -66,7 +66,7 @@ std::string with_hints(const std::string& jpeg, const Hints& hints) {
     put_word(kNoAreas, data);
   }
   for (std::size_t i = 0; i < std::min(hints.known.size(), kMaxRects); ++i) {
-    put_rect(hints.known[i].box, data);
+    put_rect(hints.known[i], data);
   }
   const Segment old = find_hints(jpeg);
   std::string file = jpeg.substr(0, old.begin);
@@ -92,11 +92,7 @@ Hints hints_of(const Blob& file) {
     const std::size_t at = header + i * kRectBytes;
     const image::Rect rect{word_at(bytes, at), word_at(bytes, at + 2), word_at(bytes, at + 4),
                            word_at(bytes, at + 6)};
-    if (i < areas) {
-      hints.areas->push_back(rect);
-    } else {
-      hints.known.push_back({rect});
-    }
+    (i < areas ? *hints.areas : hints.known).push_back(rect);
   }
   return hints;
 }

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-namespace hyps::hub {
+namespace hyps {
 
 class JsonText {
  public:
@@ -49,4 +49,4 @@ std::string dump(const nlohmann::json& json);
 // It builds no tree of values, which would take many times the size of the text.
 bool is_json_object(std::string_view text);
 
-}  // namespace hyps::hub
+}  // namespace hyps

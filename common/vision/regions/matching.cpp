@@ -1,27 +1,9 @@
-#include "common/vision/regions/boxes.hpp"
+#include "common/vision/regions/matching.hpp"
 
+#include <algorithm>
 #include <tuple>
 
 namespace hyps::regions {
-
-Box box_of(const image::Rect& rect) {
-  const double x = rect.x;
-  const double y = rect.y;
-  return {x, y, x + rect.width, y + rect.height};
-}
-
-Box intersection(const Box& a, const Box& b) {
-  return {std::max(a.x1, b.x1), std::max(a.y1, b.y1), std::min(a.x2, b.x2), std::min(a.y2, b.y2)};
-}
-
-Box enclosing(const Box& a, const Box& b) {
-  return {std::min(a.x1, b.x1), std::min(a.y1, b.y1), std::max(a.x2, b.x2), std::max(a.y2, b.y2)};
-}
-
-double iou(const Box& a, const Box& b) {
-  const double shared = intersection(a, b).area();
-  return shared > 0 ? shared / (a.area() + b.area() - shared) : 0;
-}
 
 std::vector<std::optional<std::size_t>> match(
     std::size_t count, std::size_t partners,

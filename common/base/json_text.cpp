@@ -1,12 +1,9 @@
-#include "services/hub/storage/json_text.hpp"
+#include "common/base/json_text.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cmath>
 #include <nlohmann/json.hpp>
 
-namespace hyps::hub {
+namespace hyps {
 
 namespace {
 
@@ -45,15 +42,7 @@ JsonText& JsonText::add(std::string_view value) {
   return *this;
 }
 
-JsonText& JsonText::add(double value) {
-  if (!std::isfinite(value)) return raw("null");
-  std::array<char, 32> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr;
-  const std::string_view text(digits.data(), static_cast<std::size_t>(end - digits.data()));
-  raw(text);
-  if (text.find_first_of(".e") == std::string_view::npos) text_ += ".0";
-  return *this;
-}
+JsonText& JsonText::add(double value) { return raw(dump(value)); }
 
 std::string dump(const nlohmann::json& value) {
   return value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -63,4 +52,4 @@ bool is_json_object(std::string_view text) {
   return text.starts_with('{') && nlohmann::json::accept(text);
 }
 
-}  // namespace hyps::hub
+}  // namespace hyps
