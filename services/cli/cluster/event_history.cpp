@@ -88,9 +88,10 @@ Status write_pictures(Client& client, const CameraEvents& events, const std::str
 Result<int> get_events(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& folder) {
   HYPS_TRY(const Events stored, fetch_events(client, filter));
+  if (cli.json()) fmt::print("{}\n", nlohmann::json{{"events", stored}}.dump(2));
+  if (cli.json() && folder.empty()) return kOk;
   HYPS_TRY(const CameraEvents events, read_events(stored));
-  fmt::print("{}",
-             cli.json() ? nlohmann::json{{"events", stored}}.dump(2) + "\n" : event_table(events));
+  if (!cli.json()) fmt::print("{}", event_table(events));
   if (!folder.empty()) HYPS_CHECK(write_pictures(client, events, folder));
   return kOk;
 }
