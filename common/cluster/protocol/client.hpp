@@ -216,6 +216,17 @@ struct FrameOffer {
   }
 };
 
+// Something moves in front of this camera. The gateway repeats this every second.
+struct CameraUrgent {
+  ModelName model;
+  std::string source;
+  bool operator==(const CameraUrgent&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(model, source);
+  }
+};
+
 struct FramePermit {
   std::string source;
   double idle_share = 0;  // The share of the last seconds in which workers had no task.

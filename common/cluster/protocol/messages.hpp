@@ -24,7 +24,8 @@ struct Message
                    ReadsPalettes, Drain, Draining, Condition, Conditions, KeepProfile, Sources,
                    SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces, Capabilities,
                    DeployWithOptions, HubReport, SubmitWithOptions, PutRecord, FrameOffer,
-                   FramePermit, CameraReport, RecordsChanged, TaskAssignment, PutEvents> {
+                   FramePermit, CameraReport, RecordsChanged, TaskAssignment, PutEvents,
+                   CameraUrgent> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

@@ -269,6 +269,7 @@ void Feed::execute(const Sampler::Effects& effects) {
     const auto period_ms = static_cast<std::uint32_t>(effects.offer->count());
     client_.notify(protocol::FrameOffer{model, camera_.name, period_ms});
   }
+  if (effects.is_urgent) client_.notify(protocol::CameraUrgent{model, camera_.name});
   if (!effects.submit) return;
   budget_.on_submit();
   last_job_ = effects.submit->job;

@@ -9,6 +9,7 @@ namespace {
 // With its latency, an unchanged scene gets a new result at least every ten seconds.
 constexpr Milliseconds kRefreshInterval{7000};
 constexpr Milliseconds kResendInterval{5000};
+constexpr Milliseconds kUrgentInterval{1000};
 constexpr Milliseconds kPendingLifetime{30'000};
 constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 constexpr std::size_t kMaxOverdueFrames = 16;
@@ -39,6 +40,8 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
   Effects effects{
       .is_wanted = is_new || now - refreshed_at_ >= kRefreshInterval,
       .reuse = !is_new && reference_ && std::ranges::all_of(pending_, &Pending::is_refresh)};
+  effects.is_urgent = is_needed && hub == Hub::with_offers && now >= urgent_until_;
+  if (effects.is_urgent) urgent_until_ = now + kUrgentInterval;
   if (!effects.is_wanted) {
     skipped_s_ = frame_.captured_s;
     return effects;

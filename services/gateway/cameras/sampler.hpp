@@ -29,6 +29,7 @@ class Sampler {
     bool reuse = false;                      // The latest result still describes the scene.
     std::optional<Milliseconds> offer = {};  // With the period of the frames.
     std::optional<Sent> submit = {};
+    bool is_urgent = false;  // Ask the hub for a larger share.
   };
 
   // Job IDs begin with `job_prefix`.
@@ -37,6 +38,7 @@ class Sampler {
 
   void set_focus(Focus focus) { focus_ = std::move(focus); }
   // `is_needed` asks for the frame even if it shows no change, unless another is being computed.
+  // It also makes the camera urgent.
   Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
   Effects on_permit(Milliseconds now);
   // Returns the job's frame. There is none for a repeated outcome, or for a job of another reader.
@@ -73,6 +75,7 @@ class Sampler {
   Milliseconds refreshed_at_{0};  // When the latest frame that is not partial was sent.
   std::optional<Milliseconds> offered_at_;
   Milliseconds paused_until_{0};
+  Milliseconds urgent_until_{0};
 };
 
 }  // namespace hyps::gateway

@@ -143,6 +143,11 @@ void Dispatcher::on_offer(const Peer& gateway, const protocol::FrameOffer& offer
   due_.schedule = true;
 }
 
+void Dispatcher::on_urgent(const protocol::CameraUrgent& camera) {
+  const auto offers = offers_.find(camera.model);
+  if (offers != offers_.end()) offers->second.favour(camera.source, s_.now.steady);
+}
+
 void Dispatcher::update_frame_load(bool has_backlog) {
   std::erase_if(offers_, [&](const auto& one) { return !models_.contains(one.first); });
   for (auto& [model, offers] : offers_) offers.expire(s_.now.steady);

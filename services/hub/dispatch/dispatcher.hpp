@@ -16,6 +16,7 @@ class Dispatcher : Rules {
   // Starts waiting jobs while there is capacity, and assigns ready tasks, oldest job first.
   void schedule();
   void on_offer(const Peer& gateway, const protocol::FrameOffer& offer);
+  void on_urgent(const protocol::CameraUrgent& camera);
   // Expires offers, and samples the load for the status.
   void update_frame_load(bool has_backlog);
   // Speculative execution: gives overdue tasks to a second worker.

@@ -106,6 +106,7 @@ struct FromClient {
     api.events.put(peer, m, api.records.cameras());
   }
   void operator()(const protocol::FrameOffer& m) const { path.dispatcher.on_offer(peer, m); }
+  void operator()(const protocol::CameraUrgent& m) const { path.dispatcher.on_urgent(m); }
   void operator()(const protocol::CameraReport& m) const {
     s.frame_load.report(peer.id, m, s.now.steady);
   }

@@ -14,6 +14,8 @@ constexpr double kMaxDeficit = 3;
 // A frame that is this much older costs its camera one turn. This serves cameras that deliver only
 // key frames just after one has arrived.
 constexpr double kMsPerTurn = 1000;
+constexpr double kFavouredFramesPerTurn = 4;
+constexpr Milliseconds kFavourLifetime{2000};
 
 }  // namespace
 
@@ -27,6 +29,11 @@ void OfferQueue::add(const bus::Peer& gateway, const protocol::FrameOffer& offer
   camera.period = Milliseconds(std::max(offer.period_ms, 1U));
   camera.offered_at = now;
   camera.has_offer = true;
+}
+
+void OfferQueue::favour(const std::string& source, Milliseconds now) {
+  const auto found = cameras_.find(source);
+  if (found != cameras_.end()) found->second.favoured_until = now + kFavourLifetime;
 }
 
 const OfferQueue::Cameras::value_type* OfferQueue::permit(
@@ -45,7 +52,8 @@ const OfferQueue::Cameras::value_type* OfferQueue::permit(
     }
   }
   if (best == nullptr) return nullptr;
-  clock_ = std::max(clock_, best->second.turn++);
+  clock_ = std::max(clock_, best->second.turn);
+  best->second.turn += now < best->second.favoured_until ? 1 / kFavouredFramesPerTurn : 1;
   permitted_.add(now);
   best->second.has_offer = false;
   best->second.permitted_at = now;

@@ -20,6 +20,7 @@ class OfferQueue {
     double turn = 0;  // In virtual time, which advances by one per frame of each source.
     Milliseconds period{1};
     Milliseconds offered_at{0};
+    Milliseconds favoured_until{0};
     bool has_offer = false;
     std::optional<Milliseconds> permitted_at;  // Until the frame arrives.
     JobId frame;                               // The latest that arrived with a permit.
@@ -27,6 +28,8 @@ class OfferQueue {
   using Cameras = std::map<std::string, Camera>;
 
   void add(const bus::Peer& gateway, const protocol::FrameOffer& offer, Milliseconds now);
+  // For a short time, the camera gets several frames for each turn.
+  void favour(const std::string& source, Milliseconds now);
   // Permits the next eligible offer, if there is one. While other sources have waiting jobs, a
   // camera gets no more than each of them.
   const Cameras::value_type* permit(const std::function<bool(const std::string&)>& is_eligible,

@@ -59,6 +59,17 @@ TEST_F(Offers, KeepTheWorkersBusyInEqualSharesAndWasteNoFrame) {
   EXPECT_LE(jobs_.size(), 36U);
 }
 
+TEST_F(Offers, AnUrgentCameraGetsFourSharesUntilItsNoticesStop) {
+  w.request(protocol::CameraUrgent{ModelName("unknown"), "camera0"});
+  watch(6, 21, [&] { w.request(protocol::CameraUrgent{kNet, "camera0"}); });
+  EXPECT_GE(count("done")["camera0"], 2 * count("done")["camera1"]);
+  EXPECT_THAT(count("done"), testing::Each(testing::Pair(testing::_, testing::Ge(5))));
+  watch(6, 4);
+  jobs_.clear();
+  watch(6, 11);
+  EXPECT_LE(count("done")["camera0"], count("done")["camera1"] + 1);
+}
+
 TEST_F(Offers, ShareTheWorkersEquallyWithOtherSources) {
   for (const char* keep : {"newest", "all"}) {
     jobs_.clear();

@@ -103,6 +103,7 @@ inline std::vector<Message> samples() {
       TaskAssignment{
           {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}}, {task, 8, {}, true, {"t"}}}},
       PutEvents{9, "door", {{"{}", Blob::copy_of("jpeg")}}, "{}"},
+      CameraUrgent{model, "door"},
   };
 }
 
