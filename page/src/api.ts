@@ -203,11 +203,13 @@ export interface Camera {
   revision?: string;
   zones: Record<string, Point[]>;
   lines?: Record<string, Point[]>;
+  masks?: Record<string, Point[]>;
+  only?: string[];
   thresholds: Record<string, number>;
 }
 
 export interface CameraEvent {
-  event: 'enter' | 'leave' | 'cross';
+  event: 'enter' | 'leave' | 'cross' | 'update';
   id: string;
   sequence: number;
   camera: string;

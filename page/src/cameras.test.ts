@@ -15,6 +15,9 @@ test('a detection must reach its threshold and stand in a zone', () => {
   const dog = (score: number, bottom: number): Finding => ({id: 1, label: 'hound, Dog', score, box: [0, 0, 10, bottom]});
   const answer = {job: '', state: 'done', picture: {width: 100, height: 100}, detections: [dog(0.6, 100), dog(0.5, 100), dog(0.9, 40)]};
   assert.deepEqual(filtered(answer, camera).detections, [dog(0.6, 100)]);
+  assert.deepEqual(filtered(answer, {...camera, only: ['person']}).detections, []);
+  assert.deepEqual(filtered(answer, {...camera, only: ['animal']}).detections, [dog(0.6, 100)]);
+  assert.deepEqual(filtered(answer, {...camera, masks: camera.zones}).detections, []);
 });
 
 test('a quiet source stays beside a busy one, and only measured rates are shown', () => {

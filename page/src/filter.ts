@@ -1,6 +1,11 @@
-// Applies a camera's thresholds and zones, as filtered() in services/gateway/cameras/camera.cpp does.
+// Applies a camera's rules, as common/vision/tracking does, to a result that has no tracks.
 import type {Answer, Camera, Finding, Point} from './api';
 
+const GROUPS = new Map(Object.entries({
+  person: 'person,people,pedestrian',
+  vehicle: 'bicycle,car,motorcycle,motorbike,bus,truck,van',
+  animal: 'bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox',
+}));
 const MARGIN = 1e-6;  // Keeps a clipped box inside a zone that reaches the border.
 const clamp = (fraction: number) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
 
@@ -12,12 +17,15 @@ function encloses(polygon: Point[], [x, y]: Point): boolean {
   return crossings.length % 2 === 1;
 }
 
-export function filtered(answer: Answer, {zones, thresholds}: Pick<Camera, 'zones' | 'thresholds'>): Answer {
+const namesOf = ({label, id}: Finding) => (label || String(id)).replace(/[A-Z]/g, letter => letter.toLowerCase()).split(',').map(name => name.trim());
+
+export function filtered(answer: Answer, {zones, thresholds, only, masks = {}}: Pick<Camera, 'zones' | 'thresholds' | 'only' | 'masks'>): Answer {
   const {picture, top, detections} = answer;
-  const polygons = Object.values(zones);
-  const isWeak = ({label, id, score = 0}: Finding) =>
-    (label || String(id)).replace(/[A-Z]/g, letter => letter.toLowerCase()).split(',').some(name => score < (thresholds[name.trim()] ?? 0));
-  const isInZone = ({box}: Finding) => polygons.length === 0 || (box && picture && polygons.some(
-    polygon => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)])));
-  return {...answer, top: top?.[0] && isWeak(top[0]) ? [] : top, detections: detections?.filter(found => !isWeak(found) && isInZone(found))};
+  const wanted = only?.flatMap(name => [name, ...GROUPS.get(name)?.split(',') ?? []]);
+  const counts = (found: Finding) =>
+    namesOf(found).every(name => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some(name => wanted.includes(name)));
+  const isIn = (polygons: Record<string, Point[]>, {box}: Finding) => box && picture && Object.values(polygons).some(
+    polygon => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)]));
+  const isWatched = (found: Finding) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found));
+  return {...answer, top: top?.[0] && !counts(top[0]) ? [] : top, detections: detections?.filter(found => counts(found) && isWatched(found))};
 }

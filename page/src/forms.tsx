@@ -26,6 +26,7 @@ function AddCamera({state}: {state: State}) {
       <label>Address <input name="address" required autocomplete="off" spellcheck={false} placeholder="rtsp://user:password@192.168.1.30/stream" /></label>
       <label>Model <select name="model">{models.map(model => <option key={model.name}>{model.name}</option>)}</select></label>
       {models.length === 0 && <p class="warning">Deploy a model first.</p>}
+      <label>Report only <input name="only" defaultValue="person,vehicle,animal" placeholder="all labels" spellcheck={false} /></label>
       <label>Frames per second (optional) <input name="fps" type="number" min="0.01" max="60" step="any" /></label>
       <label>Display name (optional) <input name="display-name" /></label>
       {gateways.length > 1 && (

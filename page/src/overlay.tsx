@@ -69,6 +69,7 @@ export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
   return (
     <svg viewBox={`0 0 ${width} ${height}`} aria-hidden="true">
       {Object.entries(camera?.zones ?? {}).map(([name, points]) => <polygon class="zone" points={inPixels(points)}><title>{name}</title></polygon>)}
+      {Object.entries(camera?.masks ?? {}).map(([name, points]) => <polygon class="mask" points={inPixels(points)}><title>{name}</title></polygon>)}
       {Object.entries(camera?.lines ?? {}).map(([name, points]) => <polyline class="line" points={inPixels(points)}><title>{name}</title></polyline>)}
       {objects.slice(MAX_DETAILED, MAX_OUTLINED).map(found => <g style={{color: colourOf(found)}}><Outline found={found} /></g>)}
       {findings.map((found, i) => (

@@ -1,16 +1,15 @@
-// A camera's zones and lines while they are being edited.
+// A camera's zones, lines and masks while they are being edited.
 import type {Camera, Point} from './api';
 
 export interface Shape {
-  kind: 'zone' | 'line';
+  kind: 'zone' | 'line' | 'mask';
   name: string;
   text: string;  // X,Y,X,Y as on the command line. It can be typed, so it may be incomplete.
 }
 
-export const shapesOf = ({zones, lines = {}}: Pick<Camera, 'zones' | 'lines'>): Shape[] => [
-  ...Object.entries(zones).map(([name, points]): Shape => ({kind: 'zone', name, text: points.join()})),
-  ...Object.entries(lines).map(([name, points]): Shape => ({kind: 'line', name, text: points.join()})),
-];
+export const shapesOf = ({zones, lines = {}, masks = {}}: Pick<Camera, 'zones' | 'lines' | 'masks'>): Shape[] =>
+  ([['zone', zones], ['line', lines], ['mask', masks]] as const).flatMap(([kind, shapes]) =>
+    Object.entries(shapes).map(([name, points]): Shape => ({kind, name, text: points.join()})));
 
 export function newShape(kind: Shape['kind'], others: Shape[]): Shape {
   let number = 1;
@@ -23,8 +22,10 @@ export function pointsOf({text}: Shape): Point[] {
   return numbers.map((x, i): Point => [x, numbers[i + 1] ?? NaN]).filter((point, i) => i % 2 === 0 && point.every(Number.isFinite));
 }
 
-// Three digits keep a camera's definition short.
-const rounded = (fraction: number) => Number(Math.min(Math.max(fraction, 0), 1).toFixed(3));
+const SNAP = 0.015;
+
+// A point near an edge moves onto it. Three digits keep a camera's definition short.
+const rounded = (fraction: number) => (fraction < SNAP ? 0 : fraction > 1 - SNAP ? 1 : Number(fraction.toFixed(3)));
 
 /** Moves the point with this index, or else adds one. A third point starts a line again. */
 export function withPoint(shape: Shape, [x, y]: Point, index?: number): Shape {

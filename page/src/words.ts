@@ -28,6 +28,7 @@ export const finding = (found: Finding) =>
 export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day: 'numeric', month: 'short'})} ${time(at)}`;
 
 export function eventText({event, label, track, zone, line, direction}: CameraEvent): string {
+  if (event === 'update') return `${label} #${track} has a new reading`;
   const what = event === 'cross' ? `crossed ${line}, going ${direction}` : `${event === 'enter' ? 'entered' : 'left'} ${zone ?? ''}`;
   return `${label} #${track} ${what}`.trim();
 }

@@ -1,4 +1,4 @@
-// Lets the user draw a camera's zones and lines on its live image, or type their points.
+// Lets the user draw a camera's zones, lines and masks on its live image, or type their points.
 import {useRef, useState} from 'preact/hooks';
 
 import type {Camera, Picture, Point} from './api';
@@ -54,22 +54,23 @@ export function ZoneEditor({camera, picture}: {camera: Camera; picture?: Picture
   const definitions = (kind: Shape['kind']) => shapes.filter(shape => shape.kind === kind).map(definitionOf);
   return (
     <ActionForm submit="Save" command={['camera', 'edit', camera.name, ...shapes.flatMap(shape => [`--${shape.kind}`, definitionOf(shape)])]}
-                run={() => perform('edit-camera', {name: camera.name, zone: definitions('zone'), line: definitions('line')})}>
+                run={() => perform('edit-camera', {name: camera.name, zone: definitions('zone'), line: definitions('line'), mask: definitions('mask')})}>
       <p class="buttons">
         <button type="button" class="button" ref={addZone} autofocus onClick={() => add('zone')}>Add zone</button>
         <button type="button" class="button" onClick={() => add('line')}>Add line</button>
+        <button type="button" class="button" onClick={() => add('mask')}>Add mask</button>
         <button type="button" class="button" onClick={() => edit(index, withoutLastPoint)}>Undo point</button>
       </p>
       <Canvas picture={picture} shapes={shapes} selected={selected} onPoint={(point, at) => edit(index, shape => withPoint(shape, point, at))} />
       <p class="dim">
-        {selected ? `Click the ${selected.kind === 'zone' ? 'corners' : 'two ends'} of ${selected.name}, or drag a point. ` : 'Add a zone or a line. '}
-        An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored.
+        {selected ? `Click the ${selected.kind === 'line' ? 'two ends' : 'corners'} of ${selected.name}, or drag a point. ` : 'Add a zone, a line or a mask. '}
+        An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored. So are motion and objects in a mask.
       </p>
       {!picture && <p class="warning">There is no image. It needs a camera that is live, and the hub’s setting <code>show_pictures</code>.</p>}
       <ul class="shapes">
         {shapes.map((shape, i) => (
           <li key={i} class={i === index ? 'selected' : ''} onFocusIn={() => select(i)}>
-            <label>{shape.kind === 'zone' ? 'Zone' : 'Line'}
+            <label>{{zone: 'Zone', line: 'Line', mask: 'Mask'}[shape.kind]}
               <input required value={shape.name} onInput={({currentTarget: {value}}) => edit(i, old => ({...old, name: value}))} />
             </label>
             <label>Points

@@ -281,6 +281,7 @@
   var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
   var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
   function eventText({ event, label: label2, track, zone, line, direction }) {
+    if (event === "update") return `${label2} #${track} has a new reading`;
     const what = event === "cross" ? `crossed ${line}, going ${direction}` : `${event === "enter" ? "entered" : "left"} ${zone ?? ""}`;
     return `${label2} #${track} ${what}`.trim();
   }
@@ -755,6 +756,11 @@
   }
 
   // src/filter.ts
+  var GROUPS = new Map(Object.entries({
+    person: "person,people,pedestrian",
+    vehicle: "bicycle,car,motorcycle,motorbike,bus,truck,van",
+    animal: "bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox"
+  }));
   var MARGIN = 1e-6;
   var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
   function encloses(polygon, [x3, y3]) {
@@ -764,14 +770,16 @@
     });
     return crossings.length % 2 === 1;
   }
-  function filtered(answer, { zones, thresholds }) {
+  var namesOf = ({ label: label2, id }) => (label2 || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").map((name) => name.trim());
+  function filtered(answer, { zones, thresholds, only, masks = {} }) {
     const { picture, top: top2, detections } = answer;
-    const polygons = Object.values(zones);
-    const isWeak = ({ label: label2, id, score = 0 }) => (label2 || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").some((name) => score < (thresholds[name.trim()] ?? 0));
-    const isInZone = ({ box }) => polygons.length === 0 || box && picture && polygons.some(
+    const wanted = only?.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]);
+    const counts = (found) => namesOf(found).every((name) => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some((name) => wanted.includes(name)));
+    const isIn = (polygons, { box }) => box && picture && Object.values(polygons).some(
       (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)])
     );
-    return { ...answer, top: top2?.[0] && isWeak(top2[0]) ? [] : top2, detections: detections?.filter((found) => !isWeak(found) && isInZone(found)) };
+    const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found));
+    return { ...answer, top: top2?.[0] && !counts(top2[0]) ? [] : top2, detections: detections?.filter((found) => counts(found) && isWatched(found)) };
   }
 
   // src/results.ts
@@ -857,6 +865,7 @@
     const inPixels = (points) => points.map(([x3, y3]) => `${x3 * width},${y3 * height}`).join(" ");
     return /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true", children: [
       Object.entries(camera?.zones ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "zone", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
+      Object.entries(camera?.masks ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "mask", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
       Object.entries(camera?.lines ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polyline", { class: "line", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
       objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
       findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
@@ -1169,10 +1178,7 @@
   }
 
   // src/shapes.ts
-  var shapesOf = ({ zones, lines = {} }) => [
-    ...Object.entries(zones).map(([name, points]) => ({ kind: "zone", name, text: points.join() })),
-    ...Object.entries(lines).map(([name, points]) => ({ kind: "line", name, text: points.join() }))
-  ];
+  var shapesOf = ({ zones, lines = {}, masks = {} }) => [["zone", zones], ["line", lines], ["mask", masks]].flatMap(([kind, shapes]) => Object.entries(shapes).map(([name, points]) => ({ kind, name, text: points.join() })));
   function newShape(kind, others) {
     let number = 1;
     while (others.some(({ name }) => name === `${kind}${number}`)) number++;
@@ -1182,7 +1188,8 @@
     const numbers = text.split(",").map(parseFloat);
     return numbers.map((x3, i3) => [x3, numbers[i3 + 1] ?? NaN]).filter((point, i3) => i3 % 2 === 0 && point.every(Number.isFinite));
   }
-  var rounded = (fraction) => Number(Math.min(Math.max(fraction, 0), 1).toFixed(3));
+  var SNAP = 0.015;
+  var rounded = (fraction) => fraction < SNAP ? 0 : fraction > 1 - SNAP ? 1 : Number(fraction.toFixed(3));
   function withPoint(shape, [x3, y3], index) {
     const points = pointsOf(shape);
     if (index === void 0 && shape.kind === "line" && points.length >= 2) points.length = 0;
@@ -1237,17 +1244,18 @@
       {
         submit: "Save",
         command: ["camera", "edit", camera.name, ...shapes.flatMap((shape) => [`--${shape.kind}`, definitionOf(shape)])],
-        run: () => perform("edit-camera", { name: camera.name, zone: definitions("zone"), line: definitions("line") }),
+        run: () => perform("edit-camera", { name: camera.name, zone: definitions("zone"), line: definitions("line"), mask: definitions("mask") }),
         children: [
           /* @__PURE__ */ a3("p", { class: "buttons", children: [
             /* @__PURE__ */ a3("button", { type: "button", class: "button", ref: addZone, autofocus: true, onClick: () => add("zone"), children: "Add zone" }),
             /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("line"), children: "Add line" }),
+            /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => add("mask"), children: "Add mask" }),
             /* @__PURE__ */ a3("button", { type: "button", class: "button", onClick: () => edit(index, withoutLastPoint), children: "Undo point" })
           ] }),
           /* @__PURE__ */ a3(Canvas, { picture, shapes, selected, onPoint: (point, at) => edit(index, (shape) => withPoint(shape, point, at)) }),
           /* @__PURE__ */ a3("p", { class: "dim", children: [
-            selected ? `Click the ${selected.kind === "zone" ? "corners" : "two ends"} of ${selected.name}, or drag a point. ` : "Add a zone or a line. ",
-            "An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored."
+            selected ? `Click the ${selected.kind === "line" ? "two ends" : "corners"} of ${selected.name}, or drag a point. ` : "Add a zone, a line or a mask. ",
+            "An object counts where the middle of its lower edge is. With zones, objects outside all of them are ignored. So are motion and objects in a mask."
           ] }),
           !picture && /* @__PURE__ */ a3("p", { class: "warning", children: [
             "There is no image. It needs a camera that is live, and the hub’s setting ",
@@ -1256,7 +1264,7 @@
           ] }),
           /* @__PURE__ */ a3("ul", { class: "shapes", children: shapes.map((shape, i3) => /* @__PURE__ */ a3("li", { class: i3 === index ? "selected" : "", onFocusIn: () => select(i3), children: [
             /* @__PURE__ */ a3("label", { children: [
-              shape.kind === "zone" ? "Zone" : "Line",
+              { zone: "Zone", line: "Line", mask: "Mask" }[shape.kind],
               /* @__PURE__ */ a3("input", { required: true, value: shape.name, onInput: ({ currentTarget: { value } }) => edit(i3, (old) => ({ ...old, name: value })) })
             ] }),
             /* @__PURE__ */ a3("label", { children: [
@@ -1301,6 +1309,10 @@
             /* @__PURE__ */ a3("select", { name: "model", children: models.map((model) => /* @__PURE__ */ a3("option", { children: model.name }, model.name)) })
           ] }),
           models.length === 0 && /* @__PURE__ */ a3("p", { class: "warning", children: "Deploy a model first." }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Report only ",
+            /* @__PURE__ */ a3("input", { name: "only", defaultValue: "person,vehicle,animal", placeholder: "all labels", spellcheck: false })
+          ] }),
           /* @__PURE__ */ a3("label", { children: [
             "Frames per second (optional) ",
             /* @__PURE__ */ a3("input", { name: "fps", type: "number", min: "0.01", max: "60", step: "any" })

@@ -26,9 +26,9 @@ bool is_expected_word(const std::string& word) {
   return std::ranges::any_of(std::array{"camera", "add", "edit", "remove", "drain", "deploy",
                                         "--no-wait", "--undo"},
                              is_word) ||
-         std::ranges::any_of(
-             std::array{"--model=", "--fps=", "--display-name=", "--on=", "--zone=", "--line="},
-             is_option);
+         std::ranges::any_of(std::array{"--model=", "--fps=", "--display-name=", "--on=", "--zone=",
+                                        "--line=", "--mask=", "--only="},
+                             is_option);
 }
 
 void check_uploaded_files(const HypsCommand& command) {

@@ -105,15 +105,19 @@ describe('A cluster with passwords and roles', () => {
     await page.mouse.down();
     await page.mouse.move(...await at(0.5, 0.95));
     await page.mouse.up();
+    await button(panel, 'Add mask').click();
+    await click([0.005, 0.005], [0.2, 0.005], [0.005, 0.2]);
     await shoot(page, 'zones', false);
     await submit(panel, 'Save', 'road');
 
-    const [{zones, lines, url, fps}] = await cameras();
+    const [{zones, lines, masks, only, url, fps}] = await cameras();
     const rounded = points => points.flat().map(fraction => Number(fraction.toFixed(2)));
     assert.deepEqual(rounded(zones.street), [0.02, 0.1, 0.98, 0.1, 0.98, 0.98, 0.02, 0.98]);
     assert.deepEqual(rounded(lines.line1), [0.5, 0.05, 0.5, 0.95]);
+    assert.deepEqual(rounded(masks.mask1), [0, 0, 0.2, 0, 0, 0.2]);
+    assert.deepEqual(only, ['animal', 'person', 'vehicle']);
     assert.deepEqual([url, fps], [model('traffic.mp4'), 5]);
-    for (const shape of ['.zone', '.line']) await page.locator(`.camera ${shape}`).waitFor({state: 'attached'});
+    for (const shape of ['.zone', '.line', '.mask']) await page.locator(`.camera ${shape}`).waitFor({state: 'attached'});
   });
 
   test('a guest sees events with their images, and filters them', async () => {

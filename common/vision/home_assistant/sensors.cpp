@@ -47,7 +47,7 @@ Counts Sensors::of_watched_labels(const Counts& counts) const {
 void Sensors::set_counts(const Counts& total, const std::map<std::string, Counts>& by_zone) {
   const auto set = [this](Counts& target, const Counts& counts) {
     const Counts watched = of_watched_labels(counts);
-    if (std::exchange(target, watched) != watched) have_counts_changed_ = true;
+    if (std::exchange(target, watched) != watched) has_news_ = true;
   };
   set(counts_, total);
   for (const auto& [zone, counts] : by_zone) set(zone_counts_[zone], counts);
@@ -78,8 +78,7 @@ Sensors::Effects Sensors::step(bool is_available, Milliseconds now) {
 
 bool Sensors::has_changed() const {
   const auto label = [](const auto& seen) -> const std::string& { return seen.first; };
-  if (!told_state_ || have_counts_changed_ ||
-      !std::ranges::equal(last_seen_, told_labels_, {}, label))
+  if (!told_state_ || has_news_ || !std::ranges::equal(last_seen_, told_labels_, {}, label))
     return true;
   return !is_camera_ && state_->at("answer") != told_state_->at("answer");
 }
@@ -96,7 +95,7 @@ void Sensors::tell_state(Effects& effects, Milliseconds now) {
   nlohmann::json state = *state_;
   state["labels"] = labels;
   if (device_.counted_zones) state.update({{"counts", counts_}, {"zones", zone_counts_}});
-  have_counts_changed_ = false;
+  has_news_ = false;
   effects.state = {topic_of(settings_, device_, "state"), dump(state), !is_camera_};
   told_state_ = state_;
   told_labels_ = std::move(labels);

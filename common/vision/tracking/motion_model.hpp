@@ -1,5 +1,6 @@
-// A Kalman filter for a box that moves at a constant velocity. Its noise is proportional to the
-// box's size, so it works alike for near and distant objects, and in any unit of length.
+// A Kalman filter for the box of an object that moves at a constant velocity in the world, so that
+// it speeds up in the image as it approaches. Its noise is proportional to the box's size, so it
+// works alike for near and distant objects, and in any unit of length.
 #pragma once
 
 #include "common/vision/types/geometry.hpp"
@@ -19,7 +20,7 @@ class MotionModel {
     double log_height;
   };
 
-  explicit MotionModel(const Measurement& first) : state_(first) {}
+  explicit MotionModel(const Measurement& first);
 
   [[nodiscard]] Box box() const;
   [[nodiscard]] MotionModel predicted(double seconds) const;
@@ -30,15 +31,23 @@ class MotionModel {
   void stop();
 
  private:
+  // The variances of a value and of its rate per second.
+  struct Uncertainty {
+    double value = 0;
+    double covariance = 0;
+    double rate = 0;
+    void predict(double seconds, double rate_noise);
+    // Returns the shares of an error that go to the value and to the rate.
+    std::pair<double, double> correct(double noise);
+  };
+
   Measurement state_;
   Point velocity_{};
-  // Both axes share these variances, in units of the box's size and of seconds.
-  double position_variance_ = 0.01;
-  double covariance_ = 0;
-  double velocity_variance_ = 2.25;
-  double shape_variance_ = 0.02;
+  double growth_ = 0;     // Of the box's sides, as a share per second.
+  Uncertainty position_;  // For both axes, in units of the box's size.
+  Uncertainty scale_;     // For the logarithms of both sides.
   // predicted() derives these, so that cost() is cheap.
-  double inverse_variance_ = 0;
+  Point inverse_variance_{};
   double base_cost_ = 0;
 };
 

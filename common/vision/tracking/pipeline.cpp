@@ -55,10 +55,12 @@ void Pipeline::hold_skipped(const Areas& areas, ImageResult& result) const {
 ImageResult Pipeline::reported() const {
   const Rules& rules = scene_.rules();
   return filtered(tracked_, [&](Detection& found) {
-    if (!reaches_threshold(rules, found)) return false;
+    if (!reaches_threshold(rules, found) ||
+        !is_wanted(rules, found.track_label.value_or(found.name())))
+      return false;
     if (rules.zones.empty() || !tracked_.is(ImageResult::Kind::boxes)) return true;
     for (const auto& [name, polygon] : rules.zones) {
-      if (encloses(polygon, foot_of(found.box, tracked_.sides()))) found.zones.push_back(name);
+      if (stands_in(polygon, foot_of(found.box, tracked_.sides()))) found.zones.push_back(name);
     }
     return !found.zones.empty();
   });

@@ -28,7 +28,7 @@ class Pipeline {
 
   // The latest result, with its tracks.
   [[nodiscard]] const ImageResult& tracked() const { return tracked_; }
-  // The same without what is below its label's threshold or outside all zones.
+  // The same without what is unwanted, below its label's threshold or outside all zones.
   [[nodiscard]] ImageResult reported() const;
   [[nodiscard]] Focus focus(double captured_s) const;
   [[nodiscard]] const Scene& scene() const { return scene_; }

@@ -1,5 +1,7 @@
 #include "common/vision/tracking/polygon.hpp"
 
+#include <utility>
+
 namespace hyps::tracking {
 
 bool encloses(const Polygon& polygon, const Point& point) {
@@ -34,6 +36,18 @@ double signed_distance(const Line& line, const Point& point) {
   const auto& [a, b] = line;
   return ((b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x)) /
          std::hypot(b.x - a.x, b.y - a.y);
+}
+
+bool intersect(const Line& a, const Line& b) {
+  return signed_distance(a, b[0]) * signed_distance(a, b[1]) <= 0 &&
+         signed_distance(b, a[0]) * signed_distance(b, a[1]) <= 0;
+}
+
+bool crosses(const Polygon& polygon, const Line& segment) {
+  Point previous = polygon.back();
+  return std::ranges::any_of(polygon, [&](const Point& point) {
+    return intersect({std::exchange(previous, point), point}, segment);
+  });
 }
 
 }  // namespace hyps::tracking

@@ -17,4 +17,8 @@ double distance_to_border(const Polygon& polygon, const Point& point);
 // looking from the first point to the second.
 double signed_distance(const Line& line, const Point& point);
 
+// Whether the segments between their points meet.
+bool intersect(const Line& a, const Line& b);
+bool crosses(const Polygon& polygon, const Line& segment);
+
 }  // namespace hyps::tracking

@@ -5,6 +5,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/tracking/groups.hpp"
 
 namespace hyps::tracking {
 namespace {
@@ -36,10 +37,10 @@ bool is_in_image(const Point& point) { return is_fraction(point.x) && is_fractio
 
 }  // namespace
 
-Status add_zone(Zones& zones, const std::string& text) {
+Status add_zone(Zones& zones, const std::string& text, const std::string& option) {
   const auto [name, points] = parse_points(text);
   if (!points.empty() && zones.emplace(name, points).second) return {};
-  return invalid("--zone " + text + ": write NAME=X,Y,X,Y,X,Y, and use each name once");
+  return invalid(option + " " + text + ": write NAME=X,Y,X,Y,X,Y, and use each name once");
 }
 
 Status add_line(Lines& lines, const std::string& text) {
@@ -60,13 +61,21 @@ Status add_threshold(Rules& rules, const std::string& text) {
   return {};
 }
 
+Status set_only(Rules& rules, const std::string& text) {
+  rules.only = names_in(lower_case(text));
+  if (!rules.only.empty() && printable(text) == text) return {};
+  return invalid("--only " + printable(text) +
+                 ": write labels or groups, such as person,vehicle,animal");
+}
+
 Status check(const Rules& rules) {
   if (rules.confirm < 1 || rules.confirm > kMaxConfirm) {
     return invalid("--confirm must be from 1 to " + std::to_string(kMaxConfirm));
   }
-  for (const auto& [name, polygon] : rules.zones) {
-    if (polygon.size() < 3 || !std::ranges::all_of(polygon, is_in_image)) {
-      return invalid("the zone '" + name +
+  for (const auto& [kind, polygons] : {std::pair{"zone", &rules.zones}, {"mask", &rules.masks}}) {
+    for (const auto& [name, polygon] : *polygons) {
+      if (polygon.size() >= 3 && std::ranges::all_of(polygon, is_in_image)) continue;
+      return invalid("the " + std::string(kind) + " '" + name +
                      "' needs at least three points, with coordinates from 0 to 1");
     }
   }
@@ -82,11 +91,55 @@ Status check(const Rules& rules) {
   return {};
 }
 
+Status check_only(const Rules& rules, const std::vector<std::string>& labels) {
+  const auto matches = [&](const std::string& name) {
+    if (labels.empty()) return name.find_first_not_of("0123456789") == std::string::npos;
+    const Rules one{.only = {name}};
+    return std::ranges::any_of(labels,
+                               [&](const std::string& label) { return is_wanted(one, label); });
+  };
+  for (const std::string& name : rules.only) {
+    const bool is_group = group_named(name) != Group::none;
+    if (is_group ? std::ranges::any_of(rules.only, matches) : matches(name)) continue;
+    return invalid("--only: the model has no label for '" + name + "'; " +
+                   (labels.empty() ? "deploy it with --labels, or name its classes by number"
+                                   : "name its labels, such as '" + printable(labels[0]) +
+                                         "', or omit the option"));
+  }
+  return {};
+}
+
+std::optional<double> threshold_of(const Rules& rules, const Detection& found) {
+  std::optional<double> highest;
+  for (const auto& [label, score] : rules.thresholds) {
+    if (names_in(lower_case(found.name())).contains(label))
+      highest = std::max(highest.value_or(0), score);
+  }
+  return highest;
+}
+
 bool reaches_threshold(const Rules& rules, const Detection& found) {
-  return std::ranges::all_of(rules.thresholds, [&](const auto& threshold) {
-    return found.score >= threshold.second ||
-           !names_in(lower_case(found.name())).contains(threshold.first);
+  const auto threshold = threshold_of(rules, found);
+  return !threshold || found.score >= *threshold;
+}
+
+bool is_wanted(const Rules& rules, const std::string& label) {
+  if (rules.only.empty()) return true;
+  const auto names = names_in(lower_case(label));
+  const Group group = group_of(label);
+  return std::ranges::any_of(rules.only, [&](const std::string& name) {
+    return names.contains(name) || (group != Group::none && group == group_named(name));
   });
+}
+
+bool is_masked(const Rules& rules, Point point) {
+  return std::ranges::any_of(rules.masks,
+                             [&](const auto& mask) { return encloses(mask.second, point); });
+}
+
+bool stands_in(const Polygon& zone, Point foot) {
+  constexpr double kEdge = 0.021;
+  return encloses(zone, foot) || encloses(zone, {foot.x, std::min(foot.y, 1 - kEdge)});
 }
 
 Point foot_of(const Box& box, Point image) {

@@ -18,17 +18,28 @@ struct Rules {
   Lines lines = {};
   std::map<std::string, double> thresholds = {};  // By label, in lower case.
   int confirm = 1;  // The frames needed to confirm an object. It is 1 for cameras before 0.4.0.
+  std::set<std::string> only = {};  // Labels and groups, in lower case. Empty for all.
+  Zones masks = {};                 // Objects and motion in these are ignored.
   bool operator==(const Rules&) const = default;
 };
 
-Status add_zone(Zones& zones, const std::string& text);       // "yard=0,0.5,1,0.5,1,1"
+Status add_zone(Zones& zones, const std::string& text,
+                const std::string& option = "--zone");        // "yard=0,0.5,1,0.5,1,1"
 Status add_line(Lines& lines, const std::string& text);       // "gate=0.5,0,0.5,1"
 Status add_threshold(Rules& rules, const std::string& text);  // "person=0.6"
+Status set_only(Rules& rules, const std::string& text);       // "person,vehicle"
 Status check(const Rules& rules);
+// Fails if `only` names a label that a model with these lacks, or matches none of them.
+Status check_only(const Rules& rules, const std::vector<std::string>& labels);
 
+std::optional<double> threshold_of(const Rules& rules, const Detection& found);
 bool reaches_threshold(const Rules& rules, const Detection& found);
+bool is_wanted(const Rules& rules, const std::string& label);
+bool is_masked(const Rules& rules, Point point);
 // Where an object stands: the middle of its box's lower edge. `box` is in pixels.
 Point foot_of(const Box& box, Point image);
+// A foot at the edge of the image may lie beyond it, and so counts for a zone that comes close.
+bool stands_in(const Polygon& zone, Point foot);
 // The surroundings of the zones, or the whole image if there are lines or no zones.
 Areas watched_areas(const Rules& rules);
 

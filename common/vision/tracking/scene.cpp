@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <utility>
 
 namespace hyps::tracking {
@@ -12,8 +13,8 @@ using Kind = CameraEvent::Kind;
 // Boxes jitter, so an object must be this far from a border, relative to its size.
 constexpr double kZoneMargin = 0.25;
 constexpr double kLineMargin = 0.15;
-// After a longer gap, an object on the other side of a line may well be another one.
-constexpr double kMaxCrossingGapS = 5;
+// Most false boxes score less, and so do the objects that a detector sees only now and then.
+constexpr double kCertainScore = 0.5;
 constexpr std::size_t kMaxLabelBytes = 200;
 constexpr std::size_t kMaxRecentLeaves = 1000;
 
@@ -40,11 +41,13 @@ Box with_area(const Box& box) {
 }
 
 // The tracker measures in image heights, so that a stream may change its resolution.
-Observation observation_of(const Sighting& sighting, const std::string& label) {
+Observation observation_of(const Sighting& sighting, const std::string& label, const Rules& rules) {
   const double unit = sighting.picture.sides().y;
   return {.box = sighting.box ? with_area(*sighting.box) / Point{unit, unit} : Box{0, 0, 1, 1},
           .label = label.substr(0, kMaxLabelBytes),
           .score = sighting.score,
+          .group = group_of(label),
+          .is_wanted = is_wanted(rules, label),
           .is_class = !sighting.box};
 }
 
@@ -56,6 +59,9 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
   std::vector<Detection*> found;
   std::vector<Sighting> sightings;
   std::vector<Observation> observations;
+  std::erase_if(result.detections, [&](const Detection& one) {
+    return has_boxes && is_masked(rules(), foot_of(one.box, result.sides()));
+  });
   for (Detection& one : result.detections) {
     if (one.reused) {
       held.insert(one.track);
@@ -64,15 +70,21 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
       sightings.push_back({one.score_or_zero(),
                            has_boxes ? std::optional(with_area(one.box)) : std::nullopt,
                            result.picture.value_or(ImageSize()), result.times});
-      observations.push_back(observation_of(sightings.back(), one.name()));
+      observations.push_back(observation_of(sightings.back(), one.name(), rules()));
+      observations.back().is_doubtful = has_boxes && rules().confirm > 1 &&
+                                        one.score < kCertainScore && !threshold_of(rules(), one);
       observations.back().is_weak = !reaches_threshold(rules(), one);
     }
   }
   // A restored object that is gone has left by now, and not when the snapshot was taken.
   if (!std::exchange(has_frames_, true)) stamp_visible(result.times);
+  if (has_boxes) tracker_.set_image({0, 0, result.sides().x / result.sides().y, 1});
   const std::vector<TrackId> ids = tracker_.update(observations, time_s, skipped_s, held);
   for (auto& [id, object] : objects_) {
-    if (tracker_.gap_s() > kMaxCrossingGapS) object.sides.clear();
+    if (tracker_.gap_s() > Tracker::kMaxGapS || tracker_.has_turned()) {
+      object.sides.clear();
+      object.foot.reset();
+    }
     if (held.contains(id)) object.latest.times = result.times;
   }
   for (std::size_t i = ids.size(); i-- > 0;) {  // The best box of a track comes last.
@@ -81,7 +93,7 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
     Object& object = objects_[track.id];
     object.latest = sightings[i];
     if (const auto& box = object.latest.box) {
-      object.readings.add(found[i]->then, *box, object.latest.score, result.crops);
+      object.readings.add(found[i]->then, *box, object.latest.score, result.crops, time_s);
     }
     found[i]->track = track.id;
     if (track.is_confirmed) found[i]->track_label = track.label;
@@ -109,7 +121,7 @@ Scene::Outlook Scene::outlook(double time_s) const {
     if (!track.is_confirmed || !track.is_stationary() || track.misses > 0) {
       outlook.unsettled.push_back(expected);
     }
-    if (object.readings.suffice(*object.latest.box)) outlook.known.push_back(expected);
+    if (object.readings.suffice(*object.latest.box, time_s)) outlook.known.push_back(expected);
   }
   return outlook;
 }
@@ -153,11 +165,19 @@ CameraEvents Scene::reconcile() {
         if (!object.label.empty()) object.readings.renew();  // Other second models may apply now.
       }
       object.label = track.label;
-      move_to(places_of(track, object), track.id, object, events);
+      const auto places = track.winner().is_wanted ? places_of(track, object) : std::set<Place>();
+      if (track.winner().is_wanted) pass_zones(track, places, object, events);
+      move_to(places, track.id, object, events);
+      const std::string words = object.readings.words();
+      if (!object.places.empty() && !words.empty() && words != object.words) {
+        events.push_back(event_of(Kind::update, track.id, object));
+      }
       const bool was_stationary = std::exchange(object.is_stationary, track.is_stationary());
       if (object.is_stationary && !was_stationary && !object.places.empty()) has_changed_ = true;
     }
     cross_lines(track, object, events);
+    const Point image = object.latest.picture.sides();
+    if (track.is_confirmed || !object.foot) object.foot = foot_of(estimate_of(track, image), image);
   }
   return events;
 }
@@ -169,7 +189,7 @@ std::set<Scene::Place> Scene::places_of(const Track& track, const Object& object
   const Point foot = foot_of(box, image);
   std::set<Place> places;
   for (const auto& [name, polygon] : rules().zones) {
-    if (encloses(polygon, foot)) {
+    if (stands_in(polygon, foot)) {
       places.insert(name);
     } else if (object.places.contains(name)) {
       Polygon border = polygon;
@@ -179,6 +199,25 @@ std::set<Scene::Place> Scene::places_of(const Track& track, const Object& object
     }
   }
   return places;
+}
+
+// A step can carry an object through a zone in which no frame shows it.
+void Scene::pass_zones(const Track& track, const std::set<Place>& next, Object& object,
+                       CameraEvents& events) {
+  if (!object.foot || !object.latest.box) return;
+  const Point image = object.latest.picture.sides();
+  const Box box = estimate_of(track, image);
+  const Line step{*object.foot, foot_of(box, image)};
+  const Point way = in_pixels({step[1].x - step[0].x, step[1].y - step[0].y}, image);
+  if (std::hypot(way.x, way.y) < kZoneMargin * box.size()) return;
+  std::set<Place> passed;
+  for (const auto& [name, polygon] : rules().zones) {
+    if (!object.places.contains(name) && !next.contains(name) && crosses(polygon, step))
+      passed.insert(name);
+  }
+  if (passed.empty()) return;
+  std::ranges::set_intersection(object.places, next, std::inserter(passed, passed.end()));
+  move_to(passed, track.id, object, events);
 }
 
 void Scene::move_to(const std::set<Place>& places, TrackId id, Object& object,
@@ -211,18 +250,18 @@ void Scene::cross_lines(const Track& track, Object& object, CameraEvents& events
                                             in_pixels(foot, image));
     if (std::abs(distance) < kLineMargin * box.size()) continue;
     Point& side = object.sides.try_emplace(name, foot).first->second;
-    if (!track.is_confirmed) continue;
+    if (!track.is_confirmed || !track.winner().is_wanted) continue;
     const Line path{std::exchange(side, foot), foot};
-    if ((signed_distance(line, path[0]) > 0) == (distance > 0)) continue;
-    if (signed_distance(path, line[0]) * signed_distance(path, line[1]) > 0) continue;
+    if (!intersect(line, path)) continue;
     events.push_back(event_of(Kind::cross, track.id, object));
     events.back().line = name;
     events.back().direction = direction_of(line, distance > 0);
   }
 }
 
-CameraEvent Scene::event_of(Kind kind, TrackId id, const Object& object) {
+CameraEvent Scene::event_of(Kind kind, TrackId id, Object& object) {
   has_changed_ = true;
+  if (kind == Kind::enter || kind == Kind::update) object.words = object.readings.words();
   return {.kind = kind,
           .id = options_.id_prefix + std::to_string(++events_),
           .track = id,
@@ -261,7 +300,8 @@ void Scene::restore(const SceneSnapshot& snapshot) {
   tracker_.skip_past(std::max(snapshot.next_track, TrackId{1}) - 1);
   if (snapshot.view != options_.view) return;
   for (const auto& [id, object] : objects_) {
-    tracker_.restore(id, observation_of(object.latest, object.label), object.is_stationary);
+    tracker_.restore(id, observation_of(object.latest, object.label, rules()),
+                     object.is_stationary);
   }
 }
 

@@ -66,6 +66,9 @@ class Scene {
     std::map<std::string, Point> sides;
     bool is_stationary = false;
     Readings readings = {};
+    std::string words = {};  // Of the readings, as announced.
+    std::optional<Point> foot =
+        {};  // In the previous frame, or where it was before its confirmation.
   };
 
   [[nodiscard]] std::uint64_t own_number_of(const CameraEvent& event) const;
@@ -73,8 +76,10 @@ class Scene {
   CameraEvents reconcile();
   [[nodiscard]] std::set<Place> places_of(const Track& track, const Object& object) const;
   void move_to(const std::set<Place>& places, TrackId id, Object& object, CameraEvents& events);
+  void pass_zones(const Track& track, const std::set<Place>& next, Object& object,
+                  CameraEvents& events);
   void cross_lines(const Track& track, Object& object, CameraEvents& events);
-  CameraEvent event_of(CameraEvent::Kind kind, TrackId id, const Object& object);
+  CameraEvent event_of(CameraEvent::Kind kind, TrackId id, Object& object);
 
   const Options options_;
   Tracker tracker_;

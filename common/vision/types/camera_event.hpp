@@ -16,7 +16,7 @@ struct Sighting {
 };
 
 struct CameraEvent {
-  enum class Kind : std::uint8_t { enter, leave, cross, unknown /* to this release */ };
+  enum class Kind : std::uint8_t { enter, leave, cross, update, unknown /* to this release */ };
   Kind kind = Kind::unknown;
   std::string id = {};
   TrackId track = 0;
@@ -33,7 +33,8 @@ struct CameraEvent {
 using CameraEvents = std::vector<CameraEvent>;
 
 inline const char* name_of(CameraEvent::Kind kind) {
-  return std::array{"enter", "leave", "cross", "unknown"}.at(static_cast<std::size_t>(kind));
+  return std::array{"enter", "leave", "cross", "update", "unknown"}.at(
+      static_cast<std::size_t>(kind));
 }
 
 // What a camera's next reader needs in order not to announce its objects again.

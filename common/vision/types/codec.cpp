@@ -11,7 +11,7 @@ using Kind = ImageResult::Kind;
 
 CameraEvent::Kind kind_named(const std::string& name) {
   using enum CameraEvent::Kind;
-  for (const auto kind : {enter, leave, cross}) {
+  for (const auto kind : {enter, leave, cross, update}) {
     if (name == name_of(kind)) return kind;
   }
   return unknown;

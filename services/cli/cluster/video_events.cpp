@@ -23,9 +23,11 @@ std::vector<std::string> drawn_videos(const VideoEvents& events) {
 }
 
 // Keeps the confirmed tracks, each in its own colour.
-ImageResult tracks_in(ImageResult result) {
+ImageResult tracks_in(ImageResult result, const tracking::Rules& rules) {
   if (!result.is(ImageResult::Kind::boxes)) return result;
   result = tracking::confirmed(std::move(result));
+  std::erase_if(result.detections,
+                [&](const Detection& found) { return !is_wanted(rules, found.label); });
   for (Detection& found : result.detections) {
     found.label += fmt::format(" #{}", found.track);
     found.id = static_cast<int>(found.track);
@@ -45,6 +47,7 @@ std::vector<drawing::Mark> region_marks(const tracking::Rules& rules, const Imag
   };
   add(rules.zones);
   add(rules.lines);
+  add(rules.masks);
   return marks;
 }
 
@@ -146,7 +149,7 @@ Status VideoEvents::draw(const std::vector<ImageResult>& results) const {
     if (writer && frame->number == 1) HYPS_CHECK(writer->finish());
     if (!writer || frame->number == 1) writer.emplace(names[frame->file]);
     HYPS_TRY(const std::string jpeg,
-             drawn(*frame->data, tracks_in(result), region_marks(rules, result)));
+             drawn(*frame->data, tracks_in(result, rules), region_marks(rules, result)));
     writer->add(jpeg, result.times.time_s.value_or(0));
   }
   return writer ? writer->finish() : Status();

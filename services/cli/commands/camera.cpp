@@ -50,6 +50,12 @@ void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
     state["warnings"].push_back(
         "--motion has no effect, because the camera's gateway is older than 0.4.0; upgrade it");
   }
+  if (state.contains("only") != reported.contains("only") ||
+      state.contains("masks") != reported.contains("masks")) {
+    state["warnings"].push_back(
+        "--only and --mask have no effect, because the camera's gateway is older than 0.5.0; "
+        "upgrade it");
+  }
   if (!reported.contains("confirm")) {
     state["warnings"].push_back(
         "there are no tracks or events, because the camera's gateway is older than 0.4.0; upgrade "
@@ -167,6 +173,7 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   HYPS_TRY(const auto client, watch_cameras(cli));
   HYPS_CHECK(gateway::fetch_records(*client));  // An earlier hub would not reply to PutRecord.
   HYPS_TRY(camera.model, choose_model(*client, camera.model));
+  HYPS_CHECK(check_only(*client, camera.model, camera));
   camera.motion = options.motion == "on";
   if (options.motion.empty()) {
     HYPS_TRY(camera.motion, gateway::is_detector(*client, camera.model));
@@ -202,8 +209,9 @@ Result<int> edit_camera(const Cli& cli, const CameraOptions& options) {
   const auto counted = [](std::size_t count, const char* noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
   };
-  fmt::print("{} has {} and {}\n", name, counted(camera.zones.size(), "zone"),
-             counted(camera.lines.size(), "line"));
+  fmt::print("{} has {} and {}{}\n", name, counted(camera.zones.size(), "zone"),
+             counted(camera.lines.size(), "line"),
+             camera.masks.empty() ? "" : ", and " + counted(camera.masks.size(), "mask"));
   return kOk;
 }
 
@@ -252,6 +260,7 @@ void add_camera(Cli& cli) {
   adding.option("--size", &options->size,
                 "Scale frames down to at most this many pixels per side [1280; up to 4096 for a "
                 "model with --windows or --then]");
+  options->regions.declare_only(adding);
   options->regions.declare(adding);
   camera.confirm = tracking::kDefaultConfirm;
   adding
@@ -273,8 +282,8 @@ void add_camera(Cli& cli) {
   adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
 
-  const Arguments editing =
-      verb.verb("edit", "Replace all zones and lines of a camera, and keep its other settings");
+  const Arguments editing = verb.verb(
+      "edit", "Replace all zones, lines and masks of a camera, and keep its other settings");
   editing.option("name", &camera.name, "Name of the camera").required();
   options->regions.declare(editing);
   cli.when_given(editing, [&cli, options] { return edit_camera(cli, *options); });

@@ -101,6 +101,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
+  HYPS_CHECK(check_only(*client, manner.model, events.rules));
   if (manner.durability == "none") {
     const auto supported = hub_takes_options(*client, manner.durability);
     // A role that may not query the hub cannot find out.
@@ -182,6 +183,7 @@ void add_infer(Cli& cli) {
       .between(0.01, 1000.0);
   verb.flag("--events", &options->events,
             "Track the objects in videos, and print when they enter, leave and cross lines");
+  options->regions.declare_only(verb);
   options->regions.declare(verb);
   verb.option("--confirm", &options->confirm,
               "Frames that must show an object before it causes an event")
@@ -190,7 +192,9 @@ void add_infer(Cli& cli) {
   verb.check([options] {
     const bool is_tuned =
         !options->regions.empty() || options->confirm != tracking::kDefaultConfirm;
-    return is_tuned && !options->events ? "--zone, --line and --confirm need --events" : "";
+    return is_tuned && !options->events
+               ? "--only, --mask, --zone, --line and --confirm need --events"
+               : "";
   });
   verb.option("--batch", &options->manner.batch,
               "Send images in batches of this size, and wait for each batch's results")

@@ -1,8 +1,9 @@
-// The options --zone and --line, for cameras and for video files.
+// The options --zone, --line, --mask and --only, for cameras and for video files.
 #pragma once
 
 #include "common/base/arguments/arguments.hpp"
 #include "common/vision/tracking/rules.hpp"
+#include "services/gateway/catalog.hpp"
 
 namespace hyps::cli {
 
@@ -16,13 +17,27 @@ class RegionOptions {
     verb.option("--line", &lines_,
                 "Report objects that cross this line: NAME=X,Y,X,Y, from 0 to 1 (repeatable)")
         .one_at_a_time();
+    verb.option(
+            "--mask", &masks_,
+            "Ignore motion and objects in this polygon: NAME=X,Y,X,Y,X,Y, from 0 to 1 (repeatable)")
+        .one_at_a_time();
   }
-  [[nodiscard]] bool empty() const { return zones_.empty() && lines_.empty(); }
+  void declare_only(const Arguments& verb) {
+    verb.option("--only", &only_,
+                "Report only these labels and groups, such as person,vehicle,animal [all]");
+  }
+  [[nodiscard]] bool empty() const {
+    return zones_.empty() && lines_.empty() && masks_.empty() && only_.empty();
+  }
 
-  // Replaces the zones and lines.
+  // Replaces the zones, lines and masks.
   Status read(tracking::Rules& rules) const {
     rules.zones.clear();
     rules.lines.clear();
+    rules.masks.clear();
+    if (!only_.empty()) HYPS_CHECK(tracking::set_only(rules, only_));
+    for (const std::string& mask : masks_)
+      HYPS_CHECK(tracking::add_zone(rules.masks, mask, "--mask"));
     for (const std::string& zone : zones_) HYPS_CHECK(tracking::add_zone(rules.zones, zone));
     for (const std::string& line : lines_) HYPS_CHECK(tracking::add_line(rules.lines, line));
     return tracking::check(rules);
@@ -31,6 +46,17 @@ class RegionOptions {
  private:
   std::vector<std::string> zones_;
   std::vector<std::string> lines_;
+  std::vector<std::string> masks_;
+  std::string only_;
 };
+
+// A misspelt label would silence a camera. The check needs a model that is ready, and the right to
+// ask.
+inline Status check_only(client::Client& client, const std::string& name,
+                         const tracking::Rules& rules) {
+  if (rules.only.empty()) return {};
+  const auto model = gateway::Catalog(client).available(name);
+  return model ? tracking::check_only(rules, (*model)->labels) : Status();
+}
 
 }  // namespace hyps::cli

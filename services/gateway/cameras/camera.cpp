@@ -32,6 +32,8 @@ void to_json(Json& json, const Camera& camera) {
   if (camera.asks_for_mjpeg) json["mjpeg"] = true;
   if (!camera.lines.empty()) json["lines"] = camera.lines;
   if (camera.confirm != 1) json["confirm"] = camera.confirm;
+  if (!camera.only.empty()) json["only"] = camera.only;
+  if (!camera.masks.empty()) json["masks"] = camera.masks;
   if (camera.has_fixed_size) json["fixed_size"] = true;
 }
 
@@ -50,6 +52,8 @@ void from_json(const Json& json, Camera& camera) {
   camera.motion = json.value("motion", camera.motion);
   camera.sensitivity = json.value("sensitivity", camera.sensitivity);
   camera.asks_for_mjpeg = json.value("mjpeg", false);
+  camera.only = json.value("only", camera.only);
+  camera.masks = json.value("masks", camera.masks);
   camera.has_fixed_size = json.value("fixed_size", false);
 }
 

@@ -166,6 +166,7 @@ void Monitor::publish_events(CameraEvents events) {
                                                               : previous_frame_;
     unrecorded_.push_back({to_json_text(event, kMaxStoredEventBytes), frame});
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
+    if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
     if (frame.empty()) continue;
     event_frame_ = frame;
     is_event_frame_new_ = true;

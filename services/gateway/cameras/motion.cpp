@@ -1,6 +1,7 @@
 #include "services/gateway/cameras/motion.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <numeric>
@@ -15,10 +16,39 @@ bool are_comparable(const Thumbnail& a, const Thumbnail& b) {
   return a.width == b.width && a.height == b.height && a.cell_side == b.cell_side;
 }
 
-// The centres of the watched cells that differ by more than 25 grey levels, by default.
+using Histogram = std::array<std::size_t, 256>;
+
+double quantile(const Histogram& counts, double share) {
+  double left =
+      share * static_cast<double>(std::accumulate(counts.begin(), counts.end(), std::size_t{0}));
+  std::size_t level = 0;
+  while (level + 1 < counts.size() && (left -= static_cast<double>(counts[level])) > 0) ++level;
+  return static_cast<double>(level);
+}
+
+// By default, a cell must change by 25 grey levels. In a dark or hazy scene, less is enough, as
+// long as it stands out from the noise.
+double min_change(const Camera& camera, const Thumbnail& before, const Thumbnail& after) {
+  constexpr double kUsualContrast = 120;
+  constexpr double kMinContrast = 0.2 * kUsualContrast;
+  constexpr double kNoiseFactor =
+      7;  // The median difference is two thirds of a standard deviation.
+  Histogram levels{};
+  Histogram differences{};
+  for (std::size_t i = 0; i < after.cells.size(); ++i) {
+    ++levels[after.cells[i]];
+    ++differences[static_cast<std::size_t>(std::abs(after.cells[i] - before.cells[i]))];
+  }
+  const double usual = 40 - 30 * camera.sensitivity;
+  const double contrast = std::max(quantile(levels, 0.95) - quantile(levels, 0.05), kMinContrast);
+  return std::min(usual, std::max(usual * contrast / kUsualContrast,
+                                  kNoiseFactor * quantile(differences, 0.5)));
+}
+
+// The centres of the watched cells that have changed.
 std::vector<Point> changed_cells(const Camera& camera, const Thumbnail& before,
                                  const Thumbnail& after, double enough) {
-  const double min_levels = 40 - 30 * camera.sensitivity;
+  const double min_levels = min_change(camera, before, after);
   const Areas watched = watched_areas(camera);
   std::vector<Point> centres;
   auto old = before.cells.begin();
@@ -28,7 +58,8 @@ std::vector<Point> changed_cells(const Camera& camera, const Thumbnail& before,
       if (std::abs(*cell++ - *old++) <= min_levels) continue;
       const Point centre{(x + 0.5) / after.width, (y + 0.5) / after.height};
       const auto has_centre = [&](const Box& area) { return area.contains(centre); };
-      if (std::ranges::any_of(watched, has_centre)) centres.push_back(centre);
+      if (std::ranges::any_of(watched, has_centre) && !is_masked(camera, centre))
+        centres.push_back(centre);
     }
   }
   return centres;

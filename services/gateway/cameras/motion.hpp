@@ -18,8 +18,8 @@ struct Thumbnail {
 };
 Thumbnail thumbnail_of(const image::YuvImage& frame);
 
-// Only changes in the watched areas count. A model with several windows finds smaller objects, so a
-// smaller change counts.
+// Only changes in the watched areas and outside the masks count. A model with several windows finds
+// smaller objects, so a smaller change counts.
 bool has_changed(const Camera& camera, const Thumbnail& before, const Thumbnail& after,
                  int windows = 1);
 // At most 64 boxes that cover every changed cell, in fractions of the frame.

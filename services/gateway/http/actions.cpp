@@ -62,11 +62,11 @@ Result<HypsCommand> command_for(const std::string& action, const Json& fields) {
   };
   if (action == "add-camera") {
     words = {"camera", "add", "--no-wait"};
-    for (const char* option : {"model", "fps", "display-name", "on"}) add_option(option);
+    for (const char* option : {"model", "fps", "display-name", "on", "only"}) add_option(option);
     command.input = text_in(fields, "address");  // It may hold a password.
   } else if (action == "edit-camera") {
     words = {"camera", "edit"};
-    for (const char* option : {"zone", "line"}) add_option(option);
+    for (const char* option : {"zone", "line", "mask"}) add_option(option);
   } else if (action == "remove-camera") {
     words = {"camera", "remove"};
   } else if (action == "drain") {

@@ -17,12 +17,14 @@ class CameraEvents : public testing::Test {
     return camera;
   }
   // The frame's content is its time.
-  void show(int ms, const char* label) {
+  void show(int ms, const char* label, const char* plate = nullptr) {
     Json result{{"state", "done"},
                 {"detections", Json::array()},
                 {"picture", {{"width", 100}, {"height", 100}}}};
     if (label != nullptr)
       result["detections"].push_back({{"label", label}, {"score", 0.9}, {"box", {10, 10, 30, 50}}});
+    if (plate != nullptr)
+      result["detections"][0]["then"]["reader"] = {{"text", plate}, {"score", 0.9}};
     const Monitor::Outcome outcome{
         result, Sampler::Sent{{}, Blob::of(std::to_string(ms)), {0, ms}, {ms / 1000.0}}};
     for (const bus::Message& message : monitor_.step(outcome, Milliseconds(ms))) {
@@ -72,6 +74,13 @@ TEST_F(CameraEvents, OnlyAConfirmedObjectTurnsASensorOnAndIsCounted) {
   for (int ms = 1000; ms <= 3000; ms += 500) show(ms, nullptr);
   EXPECT_EQ(sensors()["counts"]["Person"], 0);
   EXPECT_EQ(sensors()["labels"], Json::array({"person"})) << "it turns off later";
+}
+
+TEST_F(CameraEvents, ANewReadingReachesHomeAssistantAtOnce) {
+  for (const int ms : {0, 200, 400}) show(ms, "person", "");
+  show(600, "person", "AB123");
+  EXPECT_EQ(latest_event()["event"], "update");
+  EXPECT_EQ(sensors()["detections"][0]["then"]["reader"]["text"], "AB123");
 }
 
 TEST_F(CameraEvents, AnObjectThatASlowCameraSawOnceHasItsOwnPicture) {

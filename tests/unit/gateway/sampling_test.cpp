@@ -44,6 +44,21 @@ TEST(Motion, IgnoresNoiseAndFollowsTheSensitivityAndTheZones) {
   EXPECT_TRUE(moves(camera, scene(0), {{1, 1, false, Blob::of(std::string(3, 'x'))}}));
 }
 
+TEST(Motion, IgnoresMasksAndAdaptsToTheDark) {
+  Camera camera = gated_camera();
+  const auto dimmed = [](video::Frame frame) {
+    std::string bytes(frame.image.bytes.text());
+    for (char& byte : bytes) byte = static_cast<char>(static_cast<std::uint8_t>(byte) / 10);
+    frame.image.bytes = Blob::of(std::move(bytes));
+    return frame;
+  };
+  EXPECT_FALSE(moves(camera, dimmed(scene(0)), dimmed(scene(0))));
+  EXPECT_TRUE(moves(camera, dimmed(scene(0)), dimmed(scene(40)))) << "by 13 grey levels";
+  ASSERT_TRUE(tracking::add_zone(camera.masks, "bush=0,0,0.5,0,0.5,1,0,1"));
+  EXPECT_FALSE(moves(camera, scene(0), scene(100)));
+  EXPECT_TRUE(moves(camera, scene(0), scene(400)));
+}
+
 class Sampling : public testing::Test {
  protected:
   Sampler::Effects show(int x, Sampler::Hub hub = Sampler::Hub::with_offers) {
@@ -71,6 +86,16 @@ TEST_F(Sampling, OffersOnceAndSendsNothingWithoutAPermit) {
   EXPECT_TRUE(sampler_.on_permit(now_).submit);
   EXPECT_FALSE(sampler_.on_permit(now_).submit);
   EXPECT_FALSE(show(500, Sampler::Hub::unreachable).offer);
+}
+
+TEST_F(Sampling, ACameraThatNeedsFramesIsUrgentOncePerSecond) {
+  const auto is_urgent = [&](Milliseconds now, bool is_needed) {
+    return sampler_.on_frame(scene(0), Sampler::Hub::with_offers, now, is_needed).is_urgent;
+  };
+  EXPECT_FALSE(is_urgent(1000ms, false));
+  EXPECT_TRUE(is_urgent(1200ms, true));
+  EXPECT_FALSE(is_urgent(2000ms, true));
+  EXPECT_TRUE(is_urgent(2200ms, true));
 }
 
 TEST_F(Sampling, AStillSceneIsReusedAndRefreshed) {

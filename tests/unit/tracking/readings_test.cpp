@@ -25,22 +25,22 @@ TEST(Readings, TextAndClassesWinByVote) {
   const auto add = [&](const char* text, const char* colour, double score) {
     SecondResults then = plate(text, score);
     then.merge(one("colour", {{"top", json::array({{{"label", colour}, {"score", score}}})}}));
-    readings.add(then, kCar, 0.9, {});
+    readings.add(then, kCar, 0.9, {}, 0);
   };
   add("AB123", "red", 0.6);
   add("A8123", "pink", 0.9);
   add("AB123", "red", 0.7);
-  for (int i = 0; i < 3; ++i) readings.add(plate("", 1), kCar, 0.9, {});
+  for (int i = 0; i < 3; ++i) readings.add(plate("", 1), kCar, 0.9, {}, 0);
   EXPECT_EQ(to_json_text(readings.best(kCar)["reader"]), R"({"text":"AB123","score":0.7})");
   EXPECT_EQ(summary_of(readings.best(kCar)["colour"]), "red");
-  for (int i = 0; i < 100; ++i) readings.add(plate(std::to_string(i), 0.5), kCar, 0.9, {});
+  for (int i = 0; i < 100; ++i) readings.add(plate(std::to_string(i), 0.5), kCar, 0.9, {}, 0);
   EXPECT_EQ(readings.best(kCar)["reader"].text, "AB123") << "it is never the one to be evicted";
 }
 
 TEST(Readings, TheLargestCropGivesTheEmbedding) {
   Readings readings;
   for (const double side : {10.0, 30.0, 20.0}) {
-    readings.add(one("reid", {{"embedding", json::array({side})}}), {0, 0, side, side}, 0.9, {});
+    readings.add(one("reid", {{"embedding", json::array({side})}}), {0, 0, side, side}, 0.9, {}, 0);
   }
   EXPECT_EQ(readings.best(kCar)["reid"].embedding.at(0), 30);
 }
@@ -48,24 +48,24 @@ TEST(Readings, TheLargestCropGivesTheEmbedding) {
 TEST(Readings, ThreeSufficeUntilTheObjectHasGrown) {
   Readings readings;
   for (int i = 0; i < 3; ++i) {
-    EXPECT_FALSE(readings.suffice(kCar));
-    readings.add(plate("far", 0.4), kCar, 0.9, {});
+    EXPECT_FALSE(readings.suffice(kCar, 0));
+    readings.add(plate("far", 0.4), kCar, 0.9, {}, 0);
   }
-  EXPECT_TRUE(readings.suffice({0, 0, 140, 50}));
+  EXPECT_TRUE(readings.suffice({0, 0, 140, 50}, 0));
   const Box near{0, 0, 200, 100};
-  EXPECT_FALSE(readings.suffice(near));
-  readings.add(plate("near", 0.9), near, 0.9, {});
-  EXPECT_TRUE(readings.suffice(near));
+  EXPECT_FALSE(readings.suffice(near, 0));
+  readings.add(plate("near", 0.9), near, 0.9, {}, 0);
+  EXPECT_TRUE(readings.suffice(near, 0));
   EXPECT_EQ(readings.best(near)["reader"].text, "near");
 }
 
 TEST(Readings, AnObjectWaitsTenFramesForAModelThatReachedItsLimit) {
   Readings readings;
   for (int i = 0; i < 10; ++i) {
-    EXPECT_FALSE(readings.suffice(kCar));
-    readings.add(plate("AB123", 1), kCar, 0.9, {{"colour", {.omitted = 1}}});
+    EXPECT_FALSE(readings.suffice(kCar, 0));
+    readings.add(plate("AB123", 1), kCar, 0.9, {{"colour", {.omitted = 1}}}, 0);
   }
-  EXPECT_TRUE(readings.suffice(kCar));
+  EXPECT_TRUE(readings.suffice(kCar, 0));
 }
 
 TEST(Readings, NestedDetectionsFollowTheirObject) {
@@ -74,7 +74,7 @@ TEST(Readings, NestedDetectionsFollowTheirObject) {
       "box": [110, 120, 130, 130], "keypoints": [[110, 120, 0.5]], "centre": [120, 125],
       "size": [20, 10], "mask": {"box": [110, 120, 130, 130], "runs": [0, 4]},
       "then": {"reader": {"text": "AB123", "score": 0.9}}}]})")),
-               kCar, 0.9, {});
+               kCar, 0.9, {}, 0);
   const ImageResult moved = readings.best({400, 0, 600, 100})["plates"];
   EXPECT_EQ(parse_json(to_json_text(moved))["detections"][0],
             parse_json(R"({"label": "plate", "id": 0, "score": 0.8,

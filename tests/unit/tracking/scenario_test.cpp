@@ -80,6 +80,8 @@ class Player {
         rules.confirm = std::stoi(value);
       } else {
         status = name == "--zone"        ? add_zone(rules.zones, value)
+                 : name == "--mask"      ? add_zone(rules.masks, value)
+                 : name == "--only"      ? set_only(rules, value)
                  : name == "--line"      ? add_line(rules.lines, value)
                  : name == "--threshold" ? add_threshold(rules, value)
                                          : invalid("there is no option " + name);

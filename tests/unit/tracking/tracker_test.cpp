@@ -45,5 +45,19 @@ TEST(Rules, AnErrorNamesTheZoneOrLine) {
   }
 }
 
+TEST(Rules, OnlyMustNameWhatTheModelKnows) {
+  const auto accepts = [](const char* text, const std::vector<std::string>& labels) {
+    Rules rules;
+    return set_only(rules, text) && check_only(rules, labels);
+  };
+  EXPECT_TRUE(accepts("Person, vehicle,animal", {"motorbike"}));
+  EXPECT_TRUE(accepts("tabby cat", {"tabby, Tabby Cat"}));
+  EXPECT_TRUE(accepts("0,17", {}));
+  for (const char* text : {",", "person,persn", "vehicle,animal", "person\x1b"}) {
+    EXPECT_FALSE(accepts(text, {"person"})) << text;
+  }
+  EXPECT_FALSE(accepts("person", {}));
+}
+
 }  // namespace
 }  // namespace hyps::tracking
