@@ -1,14 +1,10 @@
 // Measures tracks and camera events.
 #include "common/base/random.hpp"
-#include "common/base/text.hpp"
 #include "common/vision/tracking/scene.hpp"
-#include "common/vision/video/decoder.hpp"
-#include "services/gateway/cameras/monitor.hpp"
-#include "services/gateway/cameras/sampler.hpp"
 #include "tests/bench/cameras/mot.hpp"
 #include "tests/bench/cameras/parts.hpp"
+#include "tests/bench/cameras/replay.hpp"
 #include "tests/bench/cameras/rig.hpp"
-#include "tests/bench/cameras/roles.hpp"
 
 namespace hyps::bench {
 namespace {
@@ -77,82 +73,30 @@ void crowd(Bench& b) {
   add_figure(b, "its growth over a million frames", "MB", growth_mb, median_at_most(0.1));
 }
 
-// A gateway's cores for one camera, with a cluster that takes half a second for each frame.
-class ReplayedCamera {
- public:
-  explicit ReplayedCamera(bool motion)
-      : camera_([motion] {
-          gateway::Camera camera;
-          camera.motion = motion;
-          camera.confirm = tracking::kDefaultConfirm;
-          return camera;
-        }()) {}
-
-  void show(const video::Frame& frame, const json& result) {
-    const Milliseconds now(std::llround(1000 * frame.time_s));
-    for (; !running_.empty() && running_.front().due <= now; running_.pop_front()) {
-      sampler_.on_outcome(running_.front().job, "done", now);
-      step(running_.front().outcome, now);
-    }
-    const auto effects =
-        sampler_.on_frame(frame, gateway::Sampler::Hub::with_offers, now, monitor_.needs_frames());
-    step(gateway::Monitor::Frame{frame.time_s, effects.reuse, now.count(), frame.time_s}, now);
-    if (auto sent = sampler_.on_permit(now).submit) {
-      sent->frame.captured_s = frame.time_s;
-      running_.push_back({sent->job, now + Milliseconds(500), {result, sent}});
-    }
-  }
-  std::map<std::string, double> counts;  // By event and label.
-
- private:
-  struct Running {
-    JobId job;
-    Milliseconds due;
-    gateway::Monitor::Outcome outcome;
-  };
-  void step(const gateway::Monitor::Event& event, Milliseconds now) {
-    for (const bus::Message& message : monitor_.step(event, now)) {
-      if (!message.topic.ends_with("/events")) continue;
-      const json one = parse_json(message.payload.text());
-      ++counts[one.value("event", "") + " " + one.value("label", "")];
-    }
-  }
-
-  gateway::Camera camera_;
-  gateway::Sampler sampler_{camera_, ""};
-  gateway::Monitor monitor_{camera_, "", {}};
-  std::deque<Running> running_;
-};
-
 void visits(Bench& b) {
-  const auto detect = load_detector(b.model);
-  const auto labels =
-      split(read_text_file(test::assets_folder() + "/detectors/coco.labels.txt", 1U << 20U).value(),
-            '\n');
+  const Detector detect(b.model);
   for (const double fps : {2, 5}) {
-    const auto decoder = video::Decoder::start({.url = video_file(kVisitors), .fps = fps});
-    if (!decoder) fail(decoder.error().message);
-    ReplayedCamera plain(false);
-    ReplayedCamera gated(true);
-    while (auto frame = (*decoder)->next(std::chrono::minutes(1))) {
-      frame->captured_s = frame->time_s;
-      json result = parse_json(detect(Blob::of(image::to_jpeg(frame->image).value())));
-      result["state"] = "done";
-      for (json& found : result.at("detections")) found["label"] = labels.at(found.at("id"));
-      plain.show(*frame, result);
-      gated.show(*frame, result);
-    }
-    for (ReplayedCamera* camera : {&plain, &gated}) {
+    ReplayedCamera plain({}, false);
+    ReplayedCamera gated({}, true);
+    for_each_frame(video_file(kVisitors), fps, [&](const video::Frame& frame) {
+      const json result = detect(frame.image);
+      plain.show(frame, result);
+      gated.show(frame, result);
+    });
+    for (const ReplayedCamera* camera : {&plain, &gated}) {
+      std::map<std::string, double> counts;  // By event and label.
+      for (const json& event : camera->events())
+        ++counts[event.value("event", "") + " " + event.value("label", "")];
       const auto what =
           fmt::format("visitors at {} frames/s{}", fps, camera == &gated ? ", gated" : "");
-      fmt::print(stderr, "{}: {}\n", what, json(camera->counts).dump());
+      fmt::print(stderr, "{}: {}\n", what, json(counts).dump());
       double animals = 0;
       constexpr std::size_t kBird = 14;
       constexpr std::size_t kGiraffe = 23;
       for (std::size_t id = kBird; id <= kGiraffe; ++id)
-        animals += camera->counts["enter " + labels.at(id)];
-      const double wrong = std::abs(camera->counts["enter person"] - 6) +
-                           std::abs(camera->counts["leave person"] - 6) + animals;
+        animals += counts["enter " + detect.label(id)];
+      const double wrong =
+          std::abs(counts["enter person"] - 6) + std::abs(counts["leave person"] - 6) + animals;
       b.add(what + ", wrong events of people and animals", "", {"hyps", {wrong}}, {},
             max_at_most(0));
     }

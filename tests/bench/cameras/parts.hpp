@@ -70,5 +70,6 @@ struct Part {
 std::vector<Part> rtsp_parts();
 std::vector<Part> publisher_parts();
 std::vector<Part> event_parts();
+std::vector<Part> footage_parts();
 
 }  // namespace hyps::bench
