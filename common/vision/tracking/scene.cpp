@@ -27,6 +27,11 @@ Box estimate_of(const Track& track, Point image) {
   return track.motion.box() * Point{image.y, image.y};
 }
 
+double distance_of(Point foot, const Line& line, Point image) {
+  return signed_distance({in_pixels(line[0], image), in_pixels(line[1], image)},
+                         in_pixels(foot, image));
+}
+
 const char* direction_of(const Line& line, bool ends_on_the_right) {
   const double across = line[1].x - line[0].x;
   const double down = line[1].y - line[0].y;
@@ -144,7 +149,7 @@ void Scene::stamp_visible(const FrameTimes& times) {
 CameraEvents Scene::finish() {
   CameraEvents events;
   for (const Track& track : tracker_.tracks()) {
-    if (track.misses > 0) move_to({}, track.id, objects_[track.id], events);
+    if (track.misses > 0) end(track.id, objects_[track.id], events);
   }
   return events;
 }
@@ -154,7 +159,7 @@ CameraEvents Scene::reconcile() {
   for (auto at = objects_.begin(); at != objects_.end();) {
     const bool has_ended =
         !std::ranges::binary_search(tracker_.tracks(), at->first, {}, &Track::id);
-    if (has_ended) move_to({}, at->first, at->second, events);
+    if (has_ended) end(at->first, at->second, events);
     at = has_ended ? objects_.erase(at) : std::next(at);
   }
   for (const Track& track : tracker_.tracks()) {
@@ -172,6 +177,7 @@ CameraEvents Scene::reconcile() {
       if (!object.places.empty() && !words.empty() && words != object.words) {
         events.push_back(event_of(Kind::update, track.id, object));
       }
+      object.may_cross = track.winner().is_wanted && !track.is_stationary();
       const bool was_stationary = std::exchange(object.is_stationary, track.is_stationary());
       if (object.is_stationary && !was_stationary && !object.places.empty()) has_changed_ = true;
     }
@@ -246,17 +252,35 @@ void Scene::cross_lines(const Track& track, Object& object, CameraEvents& events
   const Box box = estimate_of(track, image);
   const Point foot = foot_of(box, image);
   for (const auto& [name, line] : rules().lines) {
-    const double distance = signed_distance({in_pixels(line[0], image), in_pixels(line[1], image)},
-                                            in_pixels(foot, image));
-    if (std::abs(distance) < kLineMargin * box.size()) continue;
-    Point& side = object.sides.try_emplace(name, foot).first->second;
-    if (!track.is_confirmed || !track.winner().is_wanted) continue;
-    const Line path{std::exchange(side, foot), foot};
-    if (!intersect(line, path)) continue;
-    events.push_back(event_of(Kind::cross, track.id, object));
-    events.back().line = name;
-    events.back().direction = direction_of(line, distance > 0);
+    if (std::abs(distance_of(foot, line, image)) < kLineMargin * box.size()) continue;
+    Side& side = object.sides.try_emplace(name, Side{foot}).first->second;
+    if (track.is_confirmed && track.winner().is_wanted) {
+      step_to(foot, name, track.id, object, events);
+    } else if (!intersect(line, {side.foot, foot})) {
+      side.early.reset();
+    } else if (!side.early) {
+      side.early = object.latest;
+    }
   }
+}
+
+void Scene::step_to(Point foot, const std::string& line, TrackId id, Object& object,
+                    CameraEvents& events) {
+  const Line& ends = rules().lines.at(line);
+  const Side before = std::exchange(object.sides.at(line), {foot});
+  if (!intersect(ends, {before.foot, foot})) return;
+  CameraEvent& event = events.emplace_back(event_of(Kind::cross, id, object));
+  event.sighting = before.early.value_or(object.latest);
+  event.line = line;
+  event.direction = direction_of(ends, distance_of(foot, ends, object.latest.picture.sides()) > 0);
+}
+
+// A moving object that was last seen just beyond a line can no longer jitter back.
+void Scene::end(TrackId id, Object& object, CameraEvents& events) {
+  for (const auto& [line, side] : object.sides) {
+    if (object.may_cross && object.foot) step_to(*object.foot, line, id, object, events);
+  }
+  move_to({}, id, object, events);
 }
 
 CameraEvent Scene::event_of(Kind kind, TrackId id, Object& object) {

@@ -58,17 +58,21 @@ class Scene {
  private:
   using Place = std::optional<std::string>;  // A zone, or the whole image if there are none.
   using Visit = std::tuple<TrackId, std::string, Place>;  // The string is the label.
+  struct Side {
+    Point foot;                          // The latest that was clearly on one side of the line.
+    std::optional<Sighting> early = {};  // When it crossed, if that was before its confirmation.
+  };
   struct Object {
     Sighting latest;
-    std::string label;       // As announced.
-    std::set<Place> places;  // That it has entered.
-    // By line, its latest foot point that was clearly on one side.
-    std::map<std::string, Point> sides;
+    std::string label;                  // As announced.
+    std::set<Place> places;             // That it has entered.
+    std::map<std::string, Side> sides;  // By line.
     bool is_stationary = false;
     Readings readings = {};
     std::string words = {};  // Of the readings, as announced.
-    std::optional<Point> foot =
-        {};  // In the previous frame, or where it was before its confirmation.
+    // In the previous frame, or where it was before its confirmation.
+    std::optional<Point> foot = {};
+    bool may_cross = false;  // It is confirmed and wanted, and it moves.
   };
 
   [[nodiscard]] std::uint64_t own_number_of(const CameraEvent& event) const;
@@ -79,6 +83,9 @@ class Scene {
   void pass_zones(const Track& track, const std::set<Place>& next, Object& object,
                   CameraEvents& events);
   void cross_lines(const Track& track, Object& object, CameraEvents& events);
+  void step_to(Point foot, const std::string& line, TrackId id, Object& object,
+               CameraEvents& events);
+  void end(TrackId id, Object& object, CameraEvents& events);
   CameraEvent event_of(CameraEvent::Kind kind, TrackId id, Object& object);
 
   const Options options_;

@@ -80,6 +80,17 @@ bool is_part_of(const Observation& part, const Box& whole, Group group) {
                                 }) >= 3;
 }
 
+// The one of these detections that contains the part.
+std::optional<std::size_t> whole_of(const Observation& part,
+                                    std::span<const Observation> detections,
+                                    const std::vector<std::size_t>& candidates) {
+  for (const std::size_t i : candidates) {
+    const Observation& whole = detections[i];
+    if (whole.box.area() > part.box.area() && is_part_of(part, whole.box, whole.group)) return i;
+  }
+  return std::nullopt;
+}
+
 double penalty_of(const Track& track, const Observation& detection, double time_s) {
   const Group group = track.winner().group;
   const bool is_other = !are_alike(detection.label, detection.group, track.label, group);
@@ -154,22 +165,22 @@ std::vector<TrackId> Tracker::update(std::span<const Observation> detections, do
   std::vector<bool> is_part(detections.size());
   for (const std::size_t i : others) {
     const Observation& detection = detections[i];
-    const auto contains_it = [&](std::size_t k) {
-      const Observation& whole = detections[k];
-      return whole.box.area() > detection.box.area() &&
-             is_part_of(detection, whole.box, whole.group);
-    };
     const auto owner = owner_of(detection);
     if (owner && (seen.contains(*owner) || tracks_[*owner].is_stationary())) {
       matches[i] = owner;
       is_part[i] = true;
     } else if (!matches[i] && tracks_.size() < kMaxTracks &&
-               std::ranges::none_of(others, contains_it)) {
+               !whole_of(detection, detections, others)) {
       matches[i] = tracks_.size();
       seen.insert(tracks_.size());
       tracks_.emplace_back(next_id_++, detection, time_s);
     }
     if (const auto track = matches[i]) see(*track, i);
+  }
+  // A part without a track says what its whole may be.
+  for (const std::size_t i : others) {
+    const auto whole = whole_of(detections[i], detections, others);
+    if (!matches[i] && whole && matches[*whole]) vote(tracks_[*matches[*whole]], detections[i]);
   }
   std::vector<TrackId> ids(detections.size());
   for (std::size_t i = 0; i < detections.size(); ++i) {

@@ -10,6 +10,7 @@
 namespace hyps::gateway {
 namespace {
 
+constexpr std::size_t kFramesForEvents = 4;
 constexpr Milliseconds kResultTimeout{30'000};
 constexpr Milliseconds kRateWindow{10'000};
 constexpr std::size_t kMaxStoredEventBytes = 4096;  // The hub refuses more.
@@ -148,7 +149,8 @@ void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
     sensor_state_ =
         home_assistant::state_of(camera_.confirm > 1 ? tracking::confirmed(reported) : reported);
   }
-  previous_frame_ = std::exchange(frame_, sent.jpeg);
+  frames_seen_.emplace_front(sent.times.captured_unix_ms.value_or(0), sent.jpeg);
+  if (frames_seen_.size() > kFramesForEvents) frames_seen_.pop_back();
   job_problem_.clear();
   waiting_since_.reset();
   computed_.add(now_);
@@ -156,14 +158,22 @@ void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
   publish_events(std::move(events));
 }
 
+// It is empty if the frame is too old.
+Blob Monitor::frame_at(std::int64_t captured_unix_ms) const {
+  for (const auto& [unix_ms, jpeg] : frames_seen_) {
+    if (unix_ms <= captured_unix_ms) return jpeg;
+  }
+  return {};
+}
+
 void Monitor::publish_events(CameraEvents events) {
   for (CameraEvent& event : events) {
     event.camera = camera_.name;
     const bool is_of_latest =
         event.sighting.times.captured_unix_ms == pipeline_.tracked().times.captured_unix_ms;
-    const Blob frame = event.kind == CameraEvent::Kind::leave ? Blob()
-                       : is_of_latest                         ? frame_
-                                                              : previous_frame_;
+    const Blob frame = event.kind == CameraEvent::Kind::leave
+                           ? Blob()
+                           : frame_at(event.sighting.times.captured_unix_ms.value_or(0));
     unrecorded_.push_back({to_json_text(event, kMaxStoredEventBytes), frame});
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
     if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
@@ -267,8 +277,9 @@ void Monitor::update_sensors() {
     effects_.push_back({topic_of(settings_, device_of(camera_), "event_picture"), event_frame_});
   }
   if (!told.state) return;
-  if (settings_.show_pictures && !frame_.empty()) {
-    effects_.push_back({topic_of(settings_, device_of(camera_), "picture"), frame_});
+  if (settings_.show_pictures && !frames_seen_.empty() && !frames_seen_[0].second.empty()) {
+    effects_.push_back(
+        {topic_of(settings_, device_of(camera_), "picture"), frames_seen_[0].second});
   }
   effects_.push_back(to_bus(std::move(*told.state)));
 }

@@ -77,6 +77,7 @@ class Monitor {
   void take_result(ImageResult result, const Sampler::Sent& sent);
   void publish_result();
   void publish_events(CameraEvents events);
+  [[nodiscard]] Blob frame_at(std::int64_t captured_unix_ms) const;
   void update_sensors();
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
@@ -101,9 +102,10 @@ class Monitor {
 
   tracking::Pipeline pipeline_;
   std::vector<protocol::PutEvents::Event> unrecorded_;
-  Blob frame_;           // The one that has the latest result.
-  Blob previous_frame_;  // A track can be confirmed when it is no longer in view.
-  Blob event_frame_;     // That of the latest event with a picture.
+  // The latest frames that have results, newest first, with their captured_unix_ms. An event can be
+  // known only some frames after it has happened.
+  std::deque<std::pair<std::int64_t, Blob>> frames_seen_;
+  Blob event_frame_;  // That of the latest event with a picture.
   bool is_event_frame_new_ = false;
   Json sensor_state_;
   home_assistant::Sensors sensors_;

@@ -194,7 +194,7 @@ void live(Bench& b) {
     Client client(site.cluster().port(), {fmt::format("hyps/camera/{}/+", number)});
     add_camera(number, site.camera_device() + 1, clips[i].line);
     Json events = Json::array();
-    for (double time_s = 0; time_s < server->period_s() - kPadS / 2;) {
+    for (double time_s = 0; time_s < server->clip_s() - kPadS / 2;) {
       const auto seen = client.next(Client::Clock::now() + std::chrono::minutes(1));
       if (!seen) fail("the camera is silent");
       Json message = parse_json(seen->message.payload.text());

@@ -21,8 +21,7 @@ class RtspServer {
   // When the camera sent the frame with this timestamp, in its latest session that had reached the
   // timestamp by `before_ms`. Times are those of now_ms().
   [[nodiscard]] double sent_ms(int camera, double time_s, double before_ms);
-  // The length of the clip.
-  [[nodiscard]] double period_s() const { return period_s_; }
+  [[nodiscard]] double clip_s() const { return static_cast<double>(packets_.size()) * period_s_; }
 
  private:
   struct Packet {  // One frame, in decoding order.
