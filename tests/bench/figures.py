@@ -139,11 +139,35 @@ def cameras():
 def events():
     noticed = only("cameras-events", ".* on one of 12 cameras, noticed")
     delay = only("cameras-events", ".* from appearing to the event")
-    mota = only("cameras-events", "TUD-Campus, MOTA")
     return (f"With YOLOX-nano, a person who shows for 3 s on one of twelve still cameras is "
             f"noticed in {median(noticed)} trials, after {median(delay)}.\n"
-            f"The tracking accuracy (MOTA) on TUD-Campus is {median(mota)}; its constants were "
-            "chosen on that sequence, among others.\n" + sources("bench_cameras-events"))
+            + sources("bench_cameras-events"))
+
+
+def footage():
+    def scores(pattern, side="a"):
+        return [f"{value(only('cameras-footage', pattern.format(fps)), side):.2f}"
+                for fps in (5, 2)]
+
+    clips, dark = ".*, clips at {} frames/s, ", ".*, dark clips at {} frames/s, F1"
+    body = [["hyps", *scores(clips + "F1")],
+            ["hyps with motion gating", *scores(clips + "F1 with gating")],
+            *([peer, *scores(f"{clips}F1 against {peer}", "b")]
+              for peer in ("ByteTrack", "Norfair")),
+            ["hyps, mirrored and dark", *scores(dark, "b")],
+            ["The same with motion gating", *scores(dark)]]
+    error = value(only("cameras-footage", clips.format(5) + "error of enter events"))
+    rain = only("cameras-footage", ".* rain, enter events")
+    return (table(["F1 of crossings", "5 frames/s", "2 frames/s"], body) +
+            f"\nAt 5 frames/s, the number of `enter` events differs from the number of objects by "
+            f"{error:.0%}. Ten minutes of drawn rain on an empty road cause {median(rain)} "
+            "events.\n" + sources("bench_cameras-footage"))
+
+
+def live():
+    f1 = value(only("cameras-live", ".* live beside .*"))
+    return (f"As a live camera beside eleven still ones on the six devices, the clips score "
+            f"{f1:.2f}.\n" + sources("bench_cameras-live"))
 
 
 def regions():
@@ -352,8 +376,8 @@ def profile():
 
 
 BLOCKS = {block.__name__: block for block in (
-    headline, cameras, events, regions, estimates, accuracy, recovery, memory, footprint,
-    hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
+    headline, cameras, events, footage, live, regions, estimates, accuracy, recovery, memory,
+    footprint, hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
