@@ -6,6 +6,7 @@ const GROUPS = new Map(Object.entries({
   vehicle: 'bicycle,car,motorcycle,motorbike,bus,truck,van',
   animal: 'bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox',
 }));
+const EDGE = 0.021;  // A zone that comes this close to the lower edge reaches it.
 const MARGIN = 1e-6;  // Keeps a clipped box inside a zone that reaches the border.
 const clamp = (fraction: number) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
 
@@ -24,8 +25,8 @@ export function filtered(answer: Answer, {zones, thresholds, only, masks = {}}: 
   const wanted = only?.flatMap(name => [name, ...GROUPS.get(name)?.split(',') ?? []]);
   const counts = (found: Finding) =>
     namesOf(found).every(name => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some(name => wanted.includes(name)));
-  const isIn = (polygons: Record<string, Point[]>, {box}: Finding) => box && picture && Object.values(polygons).some(
-    polygon => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)]));
-  const isWatched = (found: Finding) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found));
+  const isIn = (polygons: Record<string, Point[]>, {box}: Finding, lowest = 1) => box && picture && Object.values(polygons).some(
+    polygon => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))]));
+  const isWatched = (found: Finding) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
   return {...answer, top: top?.[0] && !counts(top[0]) ? [] : top, detections: detections?.filter(found => counts(found) && isWatched(found))};
 }

@@ -761,6 +761,7 @@
     vehicle: "bicycle,car,motorcycle,motorbike,bus,truck,van",
     animal: "bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox"
   }));
+  var EDGE = 0.021;
   var MARGIN = 1e-6;
   var clamp = (fraction) => Math.min(Math.max(fraction, MARGIN), 1 - MARGIN);
   function encloses(polygon, [x3, y3]) {
@@ -775,10 +776,10 @@
     const { picture, top: top2, detections } = answer;
     const wanted = only?.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]);
     const counts = (found) => namesOf(found).every((name) => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some((name) => wanted.includes(name)));
-    const isIn = (polygons, { box }) => box && picture && Object.values(polygons).some(
-      (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(box[3] / picture.height)])
+    const isIn = (polygons, { box }, lowest = 1) => box && picture && Object.values(polygons).some(
+      (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
     );
-    const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found));
+    const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
     return { ...answer, top: top2?.[0] && !counts(top2[0]) ? [] : top2, detections: detections?.filter((found) => counts(found) && isWatched(found)) };
   }
 

@@ -167,7 +167,7 @@ describe('A cluster with passwords and roles', () => {
       assert.equal(await panel.locator('.primary').count(), 0);
       assert.ok(await fitsScreen(phone), name);
       await shoot(phone, `guest-${name.split(' ')[0].toLowerCase()}`, false);
-      if (name.startsWith('Zones')) await panel.getByText(/^hyps camera edit road --zone street=\S+ --line line1=\S+$/).waitFor();
+      if (name.startsWith('Zones')) await panel.getByText(/^hyps camera edit road --zone street=\S+ --line line1=\S+ --mask mask1=\S+$/).waitFor();
       await escape(phone);
     }
     const statuses = await phone.evaluate(async () => {

@@ -23,8 +23,10 @@ Group group_of(const std::string& label) {
     }
     return groups;
   }();
-  const auto found = kGroups.find(lower_case(label));
-  return found == kGroups.end() ? Group::none : found->second;
+  for (const std::string& name : names_in(lower_case(label))) {
+    if (const auto found = kGroups.find(name); found != kGroups.end()) return found->second;
+  }
+  return Group::none;
 }
 
 }  // namespace hyps::tracking

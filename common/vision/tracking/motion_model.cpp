@@ -101,6 +101,7 @@ void MotionModel::correct(const Measurement& box) {
                             ? kWidthWeight * wider
                             : std::clamp(0.0, std::min(wider, higher), std::max(wider, higher));
   growth_ += growth_gain * larger;
+  if (std::abs(larger) < kExact) growth_ /= 2;  // Nothing shows that it still grows.
 }
 
 void MotionModel::stop() {

@@ -174,6 +174,7 @@ CameraEvents Scene::reconcile() {
       if (track.winner().is_wanted) pass_zones(track, places, object, events);
       move_to(places, track.id, object, events);
       const std::string words = object.readings.words();
+      if (!object.words && !words.empty()) object.words = words;
       if (!object.places.empty() && !words.empty() && words != object.words) {
         events.push_back(event_of(Kind::update, track.id, object));
       }

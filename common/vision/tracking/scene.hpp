@@ -69,7 +69,8 @@ class Scene {
     std::map<std::string, Side> sides;  // By line.
     bool is_stationary = false;
     Readings readings = {};
-    std::string words = {};  // Of the readings, as announced.
+    // Of the readings, as announced. They are unknown for a restored object.
+    std::optional<std::string> words = {};
     // In the previous frame, or where it was before its confirmation.
     std::optional<Point> foot = {};
     bool may_cross = false;  // It is confirmed and wanted, and it moves.

@@ -211,6 +211,7 @@ std::vector<TrackId> Tracker::update(std::span<const Observation> detections, do
 std::optional<std::size_t> Tracker::owner_of(const Observation& part) const {
   for (std::size_t i = 0; i < tracks_.size(); ++i) {
     const Track& track = tracks_[i];
+    if (part.is_wanted && !track.winner().is_wanted) continue;
     if (track.is_confirmed && is_part_of(part, track.latest.box, track.latest.group)) return i;
   }
   return std::nullopt;
@@ -298,7 +299,7 @@ Box Tracker::completed(const Box& seen, const Box& expected, const Track& track)
   if (seen.x1 < image_.x1 + margin) box.x1 = std::min(seen.x1, seen.x2 - expected.width());
   if (seen.y1 < image_.y1 + margin) box.y1 = std::min(seen.y1, seen.y2 - expected.height());
   if (seen.x2 > image_.x2 - margin) box.x2 = std::max(seen.x2, box.x1 + expected.width());
-  const bool lacks_legs = track.hits > 1 && seen.height() < 0.75 * expected.height() &&
+  const bool lacks_legs = track.age > 1 && seen.height() < 0.75 * expected.height() &&
                           seen.width() > 0.75 * expected.width() &&
                           std::abs(seen.y1 - expected.y1) < 0.1 * expected.height();
   if (seen.y2 > image_.y2 - margin || lacks_legs)
@@ -328,7 +329,7 @@ void Tracker::move(Track& track, const Observation& detection, double time_s) co
     return std::hypot(p.x - track.origin.x, p.y - track.origin.y);
   };
   const double way = way_to(box.centre());
-  if (track.hits > 1 && way > box.size() &&
+  if (track.age > 1 && way > box.size() &&
       way - way_to(track.latest.box.centre()) > box.size() / 10) {
     track.has_travelled = true;
   }
@@ -337,6 +338,7 @@ void Tracker::move(Track& track, const Observation& detection, double time_s) co
   track.seen_s = std::max(track.seen_s, time_s);
   if (!detection.is_weak) track.strong_s = time_s;
   track.misses = 0;
+  ++track.age;
   track.rest = track.is_stationary() ? track.rest.value_or(box) : std::optional<Box>();
 }
 
@@ -416,7 +418,9 @@ void Tracker::restore(TrackId id, const Observation& latest, bool is_stationary)
 bool Tracker::needs_frames() const {
   return std::ranges::any_of(tracks_, [&](const Track& track) {
     if (track.misses >= kMinMisses) return false;
-    if (track.hits < confirm_ && !track.is_confirmed)
+    // A box that stays doubtful must not keep the gate open.
+    const bool is_promising = track.certain_hits > 0 && track.age < std::int64_t{3} * confirm_;
+    if ((track.hits < confirm_ || is_promising) && !track.is_confirmed)
       return !track.latest.is_weak || track.misses > 0;
     if (track.is_stationary()) return track.misses > 0 && track.seen_s < resumed_s_;
     return track.misses > 0 || (track.has_travelled && track.winner().is_wanted);

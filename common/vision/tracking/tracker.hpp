@@ -41,6 +41,7 @@ struct Track {
   Observation latest;    // Its box includes the parts that were hidden.
   int hits = 0;          // The frames that showed it, up to the number that confirms.
   int certain_hits = 0;  // Likewise, those that were not doubtful.
+  std::int64_t age = 1;  // All frames that showed it.
   int misses = 0;        // Computed frames since the latest detection.
   std::map<std::string, Votes> votes;
   MotionModel motion;

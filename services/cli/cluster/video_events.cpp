@@ -22,6 +22,20 @@ std::vector<std::string> drawn_videos(const VideoEvents& events) {
   return names;
 }
 
+// That an object has left is known only later. An early `cross` stays behind its track's `enter`.
+void sort_by_time(std::span<CameraEvent> events) {
+  std::map<TrackId, double> entered_s;
+  std::set<TrackId> has_crossed;
+  for (const CameraEvent& event : events) {
+    if (event.kind == CameraEvent::Kind::cross) has_crossed.insert(event.track);
+    if (event.kind == CameraEvent::Kind::enter && !has_crossed.contains(event.track))
+      entered_s.emplace(event.track, event.sighting.times.time_s.value_or(0));
+  }
+  std::ranges::stable_sort(events, {}, [&](const CameraEvent& event) {
+    return std::max(event.sighting.times.time_s.value_or(0), entered_s[event.track]);
+  });
+}
+
 // Keeps the confirmed tracks, each in its own colour.
 ImageResult tracks_in(ImageResult result, const tracking::Rules& rules) {
   if (!result.is(ImageResult::Kind::boxes)) return result;
@@ -127,9 +141,7 @@ Status VideoEvents::print(const Cli& cli, const std::vector<std::string>& frames
       }
     } while (++i < results.size() && results[i].times.time_s && !frames[i].ends_with("#1"));
     add(pipeline.scene().finish());
-    // That an object has left is known only later.
-    std::ranges::stable_sort(events.begin() + earlier, events.end(), {},
-                             [](const CameraEvent& event) { return event.sighting.times.time_s; });
+    sort_by_time(std::span(events).subspan(earlier));
   }
   for (std::size_t i = 0; i < events.size(); ++i) {
     events[i].id = std::to_string(i + 1);

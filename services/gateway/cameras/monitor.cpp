@@ -180,7 +180,8 @@ void Monitor::publish_events(CameraEvents events) {
     if (frame.empty()) continue;
     event_frame_ = frame;
     is_event_frame_new_ = true;
-    if (!is_of_latest) sensors_.add_label(event.label, now_);
+    if (!is_of_latest && event.kind == CameraEvent::Kind::enter)
+      sensors_.add_label(event.label, now_);
   }
 }
 
