@@ -166,8 +166,9 @@ def footage():
 
 def live():
     f1 = value(only("cameras-live", ".* live beside .*"))
+    worst = min(map(value, rows("cameras-live", "(.*) live, F1").values()))
     return (f"As a live camera beside eleven still ones on the six devices, the clips score "
-            f"{f1:.2f}.\n" + sources("bench_cameras-live"))
+            f"{f1:.2f} together, and the worst one {worst:.2f}.\n" + sources("bench_cameras-live"))
 
 
 def regions():
