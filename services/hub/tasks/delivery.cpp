@@ -101,7 +101,8 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
   std::vector<const Tensor*> to_send;
   for (const protocol::TensorRef& input : step.inputs) {
     const Tensor& tensor = task.job().tensors().at(input.tensor);
-    if (task.is(Task::State::dispatched) && !attempt.done) {
+    // A late replica is not an attempt of the task.
+    if (task.with(attempt.worker) == &attempt && !attempt.done) {
       tensors_.add_reader(task.key(), input.tensor, attempt.worker);
     }
     if (relayed.contains(input.tensor)) continue;

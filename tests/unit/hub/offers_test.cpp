@@ -64,7 +64,7 @@ TEST_F(Offers, AnUrgentCameraGetsFourSharesUntilItsNoticesStop) {
   watch(6, 21, [&] { w.request(protocol::CameraUrgent{kNet, "camera0"}); });
   EXPECT_GE(count("done")["camera0"], 2 * count("done")["camera1"]);
   EXPECT_THAT(count("done"), testing::Each(testing::Pair(testing::_, testing::Ge(5))));
-  watch(6, 4);
+  watch(6, 12);
   jobs_.clear();
   watch(6, 11);
   EXPECT_LE(count("done")["camera0"], count("done")["camera1"] + 1);
