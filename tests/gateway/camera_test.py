@@ -167,7 +167,8 @@ class RealSources(unittest.TestCase):
         webcam.image = grey.getvalue()
         self.assertGreater(night.until(detections="[]")["time_s"], before["time_s"])
         for width, height in (200, 60), (160, 120):
-            resized.until(picture=str({"height": height, "width": width}))
+            result = resized.until(picture=f"'width': {width}")
+            self.assertEqual(result["picture"], {"width": width, "height": height})
         self.assertEqual(camera.sessions, 1)
 
     def test_frames_are_selected_and_dated_by_our_clock(self):

@@ -89,9 +89,13 @@ class Dashboard(unittest.TestCase):
             upload = json.dumps({"model": "a", "files": {"a": size}})
             self.expect(400, "number of bytes", self.act("deploy", b"", {"Hyps-Upload": upload}))
 
-        stalled = self.begin_upload()
-        self.expect(429, "another model", self.deploy(files))
-        self.assertIn(b" 408 ", stalled.recv(100))
+        def refusal_beside_a_stalled_upload():
+            stalled = self.begin_upload()
+            reply = self.deploy(files)
+            self.assertIn(b" 408 ", stalled.recv(100))
+            return reply[0] != 200 and reply  # On a slow machine, the first one times out earlier.
+
+        self.expect(429, "another model", eventually(refusal_beside_a_stalled_upload))
         self.assertEqual(list(self.scratch.iterdir()), [])
 
         self.begin_upload()

@@ -11,7 +11,8 @@ TYPES = {int(number): name for number, name in re.findall(
 ANSWER = "hyps/c/+/answer"
 # These accompany every job, or have nothing to do with one.
 OTHERS = {"Chunk", "Forget", "Heartbeat", "Query", "Reply", "CameraReport", "Condition", "Pace",
-          "ReadsPalettes", "RecordsChanged", "PutRecord", "Assign", "PartGet", "Part", "CameraUrgent"}
+          "ReadsPalettes", "RecordsChanged", "PutRecord", "Assign", "PartGet", "Part",
+          "CameraUrgent"}
 
 
 def documented(title):
