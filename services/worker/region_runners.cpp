@@ -101,11 +101,12 @@ class RegionRunner final : public Runner {
 
   [[nodiscard]] Result<std::vector<Blob>> outputs_of(const std::vector<cnn::Tensor>& tensors,
                                                      const image::Placement& placement) const {
-    std::vector<Blob> outputs;
     if (outputs_.size() == 1) {
       HYPS_TRY(const auto result, region_result(network_outputs_, tensors, reader_, placement));
       return std::vector{Blob::of(to_json_text(result))};
     }
+    std::vector<Blob> outputs;
+    outputs.reserve(tensors.size() + 1);
     for (const cnn::Tensor& tensor : tensors) outputs.push_back(tensor.data);
     outputs.push_back(image::to_tensor(placement).data);
     return outputs;

@@ -80,7 +80,7 @@ Result<Progress> select_crops(ImageResult found, const Crops& crops) {
 
 Result<ImageResult> attach_crops(Progress progress, std::vector<ImageResult> results,
                                  const Crops& crops) {
-  auto& [found, rows] = progress;
+  auto [found, rows] = std::move(progress);
   HYPS_CHECK(move_to_image(results, rows));
   const auto objects = candidates_for(crops, found);
   for (std::size_t i = 0; i < rows.size(); ++i) {

@@ -101,7 +101,7 @@ Status move_to_image(std::vector<ImageResult>& results, const std::vector<image:
 
 Result<ImageResult> merge_windows(Progress progress, std::vector<ImageResult> results,
                                   const Merging& merging) {
-  auto& [found, rows] = progress;
+  auto [found, rows] = std::move(progress);
   if (merging.max_detections < 1) return invalid("max_detections must be at least 1");
   if (rows.empty()) return malformed("the whole image is missing");
   HYPS_CHECK(move_to_image(results, rows));

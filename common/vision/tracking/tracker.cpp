@@ -367,14 +367,13 @@ void Tracker::vote(Track& track, const Observation& detection) const {
   for (const auto& [label, votes] : track.votes) {
     const Track::Votes& winner = track.winner();
     if (is_ruled_out(votes)) continue;
-    if (is_ruled_out(winner) && votes.is_wanted) {
+    // An announced label changes only for a clear winner.
+    const bool is_clear = votes.score > 2 * winner.score && votes.frames == confirm_ &&
+                          (votes.is_wanted != winner.is_wanted ||
+                           !are_alike(label, votes.group, track.label, winner.group));
+    if ((is_ruled_out(winner) && votes.is_wanted) ||
+        (track.is_confirmed ? is_clear : votes.score > winner.score)) {
       track.label = label;
-    } else if (!track.is_confirmed) {
-      if (votes.score > winner.score) track.label = label;
-    } else if (votes.score > 2 * winner.score && votes.frames == confirm_ &&
-               (votes.is_wanted != winner.is_wanted ||
-                !are_alike(label, votes.group, track.label, winner.group))) {
-      track.label = label;  // An announced label changes only for a clear winner.
     }
   }
   const bool is_sparse = gap_s_ > kSparseGapS && detection.score >= kConfidentScore;

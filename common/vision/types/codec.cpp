@@ -137,7 +137,8 @@ std::string to_json_text(CameraEvent event, std::size_t max_bytes) {
   std::string text = codec::write(event);
   if (text.size() <= max_bytes) return text;
   std::multimap<std::size_t, ImageResult*, std::greater<>> by_size;
-  for (auto& [model, result] : event.then) by_size.emplace(codec::write(result).size(), &result);
+  SecondResults& then = event.then;
+  for (auto& named : then) by_size.emplace(codec::write(named.second).size(), &named.second);
   for (const auto& [size, result] : by_size) {
     if (text.size() <= max_bytes) break;
     const std::string summary = summary_of(*result).substr(0, kMaxSummaryBytes);
