@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <nlohmann/json.hpp>
+
 #include "common/base/json.hpp"
 #include "common/vision/types/codec.hpp"
 
