@@ -43,7 +43,7 @@ class MotionModel {
 
   Measurement state_;
   Point velocity_{};
-  double growth_ = 0;     // Of the box's sides, as a share per second.
+  double growth_ = 0;     // The relative growth of the box's sides per second.
   Uncertainty position_;  // For both axes, in units of the box's size.
   Uncertainty scale_;     // For the logarithms of both sides.
   // predicted() derives these, so that cost() is cheap.

@@ -28,7 +28,7 @@ class JsonReader {
   struct Malformed {
     const char* key;
   };
-  ImageResult::Kind kind = {};  // Of the enclosing result.
+  ImageResult::Kind kind = {};  // The kind of the result that is being read or written.
 
   JsonReader& operator()(const char* key, auto&& value, bool /*is_written*/ = true) {
     const auto found = object_->find(key);
