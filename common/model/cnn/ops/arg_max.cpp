@@ -4,7 +4,7 @@
 namespace hyps::cnn::ops {
 
 Operator arg_max() {
-  return extreme({.type = "ArgMax"}, [](float x, float best) { return x > best; });
+  return extreme({.type = "ArgMax"}, [](auto x, auto best) { return x > best; });
 }
 
 }  // namespace hyps::cnn::ops

@@ -4,7 +4,7 @@
 namespace hyps::cnn::ops {
 
 Operator arg_min() {
-  return extreme({.type = "ArgMin"}, [](float x, float best) { return x < best; });
+  return extreme({.type = "ArgMin"}, [](auto x, auto best) { return x < best; });
 }
 
 }  // namespace hyps::cnn::ops

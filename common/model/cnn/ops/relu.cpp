@@ -4,8 +4,8 @@
 namespace hyps::cnn::ops {
 
 Operator relu() {
-  return pointwise({.type = "Relu", .kernel = unary_kernel(UnaryKernel::Function::relu)},
-                   [](float x) { return x < 0 ? 0 : x; });
+  return pointwise_number({.type = "Relu", .kernel = unary_kernel(UnaryKernel::Function::relu)},
+                          []<typename Number>(Number x) { return x < Number(0) ? Number(0) : x; });
 }
 
 }  // namespace hyps::cnn::ops

@@ -45,6 +45,20 @@ Operator pointwise_number(Operator op, const Function& f) {
   return pointwise(op);
 }
 
+// A bool for each float32: test_for(context) gives the function that decides.
+template <typename TestFor>
+Operator predicate(Operator op, const TestFor& test_for) {
+  op.outputs = [](const NodeContext& context) -> Values {
+    HYPS_CHECK(check_floats(context));
+    return one_output(context, DType::boolean, context.shape(0));
+  };
+  op.reference = [=](const NodeContext& context, const Operands& inputs) {
+    return std::vector{
+        map_elements<std::uint8_t, float>(*inputs[0], context.outputs[0], test_for(context))};
+  };
+  return pointwise(op);
+}
+
 // A function without parameters, of float32.
 Question<Kernel> unary_kernel(UnaryKernel::Function function);
 

@@ -37,17 +37,19 @@ std::vector<int> sources_of(const NodeContext& context, const std::vector<bool>&
 Values infer_reduced_to(const NodeContext& context, DType type, const std::vector<bool>& reduced) {
   Shape shape = reduced_shape(context, reduced);
   const bool is_empty = context.may_be_empty && element_count(shape) == 0;
-  HYPS_CHECK(is_empty ? check_floats(context) : check_map(context));
+  if (!is_empty) HYPS_CHECK(check_filled(context));
   return one_output(context, type, std::move(shape));
 }
 
 Values infer_reduced(const NodeContext& context) {
+  if (context.inputs[0].type != DType::f32) return check_map(context).error();
   HYPS_TRY(const auto reduced, marked_reduced(context));
   return infer_reduced_to(context, DType::f32, reduced);
 }
 
 Values infer_extreme(const NodeContext& context) {
   HYPS_CHECK(axis_of(context, 0));
+  HYPS_CHECK(check_number(context));
   return infer_reduced_to(context, DType::i64, extreme_axis(context));
 }
 

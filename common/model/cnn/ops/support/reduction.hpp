@@ -103,14 +103,16 @@ Operator extreme(Operator op, const Better& better) {
     const Shape& shape = context.outputs[0].shape;
     const auto count = static_cast<std::size_t>(element_count(shape));
     const bool last = context.integer("select_last_index", 0) != 0;
-    std::vector<float> best(count);
     std::vector<std::int64_t> seen(count, 0);
     std::vector<std::int64_t> where(count, 0);
-    walk_reduced(*inputs[0], extreme_axis(context), [&](std::size_t at, float value) {
-      const std::int64_t index = seen[at]++;
-      if (index > 0 && !better(value, best[at]) && !(last && value == best[at])) return;
-      best[at] = value;
-      where[at] = index;
+    with_element(inputs[0]->type, [&]<typename Element>(Element /*element*/) {
+      std::vector<Element> best(count);
+      walk_reduced<Element>(*inputs[0], extreme_axis(context), [&](std::size_t at, Element value) {
+        const std::int64_t index = seen[at]++;
+        if (index > 0 && !better(value, best[at]) && !(last && value == best[at])) return;
+        best[at] = value;
+        where[at] = index;
+      });
     });
     return std::vector{Tensor::integers(shape, std::move(where))};
   };
