@@ -55,7 +55,8 @@ Result<std::set<std::string>> prepare_rounding(Graph& graph) {
   auto names = names_of_factors(graph);
   std::erase_if(names, [&](const std::string& name) {
     const Tensor& tensor = graph.weights.at(name);
-    if (find_scales(graph, name) != nullptr) return true;  // 8 bits are fewer.
+    if (tensor.type == DType::i8 || find_scales(graph, name) != nullptr)
+      return true;  // 8 bits are fewer.
     return tensor.data.size() < kMinHalvesBytes || !survives_rounding(tensor);
   });
   return names;

@@ -208,6 +208,8 @@ Result<std::optional<Division>> slices_of(const cnn::Graph& graph, const Flow& f
   Division base;
   base.layer = index;
   base.run = run_of(graph, layer);
+  if (!fits(sweep_over(flow, {base.run.nodes.end, layer.nodes.end}), request.threshold))
+    base.run = extended(graph, flow, base.run, layer.nodes.end, /*may_branch=*/true);
   base.joined = joined_by(flow, graph, before, base.run);
   LayerSlicer slicer(graph, flow, layer, request.threshold, std::move(base));
   HYPS_TRY(Division sliced, wanted > 1 ? slicer.exactly(wanted) : slicer.as_few_as_possible());

@@ -326,9 +326,27 @@ class Extraction {
     if (run.start < 0) return foreign(partition_, "none of its nodes can be sliced");
     auto slices = slice_run(graph_, run, partition_.slice);
     if (!slices) return foreign(partition_, "its nodes cannot be sliced like that");
-    for (auto& slice : *slices) add_sliced_node(std::move(slice));
+    std::set<std::string> sliced;
+    for (auto& slice : *slices) {
+      crop_inputs(slice, sliced);
+      sliced.insert(slice.node.outputs[0]);
+      add_sliced_node(std::move(slice));
+    }
     part_.nodes.back().outputs[0] = partition_.outputs[0].name;
     return {};
+  }
+
+  // Inputs arrive whole, also if the slice needs only some of their heads.
+  void crop_inputs(NodeSlice& slice, std::set<std::string>& sliced) {
+    for (std::size_t i = 0; i < slice.inputs.size(); ++i) {
+      std::string& name = slice.node.inputs[i];
+      const NodeSlice::Part& part = slice.inputs[i];
+      if (part.axis < 0 || graph_.is_weight(name) || sliced.contains(name)) continue;
+      const std::string cropped = fmt::format("{}#crop{}", name, part.axis);
+      if (sliced.insert(cropped).second)
+        append_crop(name, {{part.axis, part.range}}, cropped, part_);
+      name = cropped;
+    }
   }
 
   void add_sliced_node(NodeSlice slice) {

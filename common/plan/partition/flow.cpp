@@ -1,6 +1,7 @@
 #include "common/plan/partition/flow.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/model/cnn/limits.hpp"
 
@@ -26,7 +27,16 @@ void Flow::add_node(const cnn::Graph& graph, int index, std::map<std::string, in
   const cnn::Node& node = graph.nodes[static_cast<std::size_t>(index)];
   Step step;
   step.flops = cnn::cost_of(graph, node).flops;
-  for (const auto& name : node.inputs) {
+  std::vector<std::string> inputs = node.inputs;
+  bool makes_scores = false;
+  for (const cnn::Attention& attention : attentions_) {
+    if (std::cmp_equal(attention.nodes.back(), index)) {
+      std::ranges::copy(attention.inputs(), std::back_inserter(inputs));
+    } else if (std::ranges::binary_search(attention.nodes, static_cast<std::size_t>(index))) {
+      makes_scores = true;
+    }
+  }
+  for (const auto& name : inputs) {
     if (const auto value = ids_.find(name); value != ids_.end()) {
       Tracked& tracked = values_[static_cast<std::size_t>(value->second)];
       if (tracked.last_use == index) continue;
@@ -48,11 +58,12 @@ void Flow::add_node(const cnn::Graph& graph, int index, std::map<std::string, in
     if (name.empty()) continue;
     step.writes.push_back(static_cast<int>(values_.size()));
     add_value(graph.value(name), index);
+    if (makes_scores) values_.back().bytes = cnn::kAttentionBlockBytes;
   }
   steps_.push_back(std::move(step));
 }
 
-Flow::Flow(const cnn::Graph& graph) {
+Flow::Flow(const cnn::Graph& graph) : attentions_(cnn::find_attentions(graph)) {
   for (const auto& input : graph.inputs) add_value(input, kModelInput);
   std::map<std::string, int> weight_ids;
   std::vector<int> last_weight_use;
@@ -64,6 +75,19 @@ Flow::Flow(const cnn::Graph& graph) {
       values_[static_cast<std::size_t>(found->second)].output = true;
     }
   }
+}
+
+bool Flow::cuts_attention(std::int64_t boundary) const {
+  return std::ranges::any_of(attentions_, [boundary](const cnn::Attention& attention) {
+    return std::cmp_less(attention.nodes.front(), boundary) &&
+           std::cmp_less_equal(boundary, attention.nodes.back());
+  });
+}
+
+bool Flow::begins_attention(std::int64_t node) const {
+  return std::ranges::any_of(attentions_, [node](const cnn::Attention& attention) {
+    return std::cmp_equal(attention.nodes.front(), node);
+  });
 }
 
 void Flow::note_grids(const std::vector<std::string>& value_names) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "common/model/cnn/attention.hpp"
 #include "common/model/cnn/graph.hpp"
 #include "common/model/cnn/operator.hpp"
 
@@ -59,6 +60,10 @@ class Flow {
   [[nodiscard]] const Weight& weight(int id) const {
     return weights_[static_cast<std::size_t>(id)];
   }
+  // The scores of an attention count as one block, and its last node reads all its inputs. So no
+  // partition may begin at a node for which this is true.
+  [[nodiscard]] bool cuts_attention(std::int64_t boundary) const;
+  [[nodiscard]] bool begins_attention(std::int64_t node) const;
   // These values and no others are made in grids.
   void note_grids(const std::vector<std::string>& value_names);
   // What lives besides its slices once the value is joined: cells are joined to rows first.
@@ -83,6 +88,7 @@ class Flow {
   void add_node(const cnn::Graph& graph, int index, std::map<std::string, int>& weight_ids,
                 std::vector<int>& last_weight_use);
 
+  std::vector<cnn::Attention> attentions_;
   std::vector<Tracked> values_;
   std::vector<Weight> weights_;
   std::vector<Step> steps_;

@@ -17,8 +17,9 @@ LayerRole role_of(const cnn::Graph& graph, const cnn::Node& node) {
 }
 
 // Where each layer begins: at its leading nodes, if any. Nodes before the first start belong to the
-// first layer, leading nodes that no start comes after to the last one.
-std::vector<std::int64_t> beginnings(const cnn::Graph& graph) {
+// first layer, leading nodes that no start comes after to the last one. None begins inside an
+// attention, whose scores would then have to be stored.
+std::vector<std::int64_t> beginnings(const cnn::Graph& graph, const Flow& flow) {
   std::vector<std::int64_t> begins;
   std::int64_t lead = -1;
   for (std::size_t i = 0; i < graph.nodes.size(); ++i) {
@@ -33,6 +34,7 @@ std::vector<std::int64_t> beginnings(const cnn::Graph& graph) {
   }
   if (begins.empty()) begins.push_back(0);
   begins.front() = 0;
+  std::erase_if(begins, [&](std::int64_t begin) { return flow.cuts_attention(begin); });
   return begins;
 }
 
@@ -64,7 +66,7 @@ std::vector<Layer> layers_of(const cnn::Graph& graph) { return layers_of(graph, 
 
 std::vector<Layer> layers_of(const cnn::Graph& graph, const Flow& flow) {
   if (graph.nodes.empty()) return {};
-  const std::vector<std::int64_t> begins = beginnings(graph);
+  const std::vector<std::int64_t> begins = beginnings(graph, flow);
   std::vector<Layer> layers;
   for (std::size_t i = 0; i < begins.size(); ++i) {
     const bool last = i + 1 == begins.size();

@@ -18,30 +18,39 @@ const Node& node_at(const cnn::Graph& graph, std::int64_t index) {
   return graph.nodes[static_cast<std::size_t>(index)];
 }
 
-// Whether a part can be had: weights are cut at will, the chain's own value is cut already, and any
-// other input must be wanted whole.
-bool parts_are_there(const cnn::Graph& graph, const NodeSlice& slice, const std::string& chained,
-                     int axis, Range range) {
-  if (slice.inputs.size() != slice.node.inputs.size()) return false;
-  for (std::size_t i = 0; i < slice.inputs.size(); ++i) {
-    const NodeSlice::Part& part = slice.inputs[i];
-    const std::string& name = slice.node.inputs[i];
-    if (!chained.empty() && name == chained) {
-      if (part.axis != axis || part.range != range) return false;
-    } else if (part.axis >= 0 && !graph.is_weight(name)) {
-      return false;
-    }
-  }
-  return true;
+// Whether a node of the run made the value before node `index`.
+bool is_sliced(const cnn::Graph& graph, const SliceableRun& run, std::int64_t index,
+               const std::string& name) {
+  return std::any_of(graph.nodes.begin() + run.start, graph.nodes.begin() + index,
+                     [&](const Node& node) { return node.outputs[0] == name; });
 }
 
-std::optional<NodeSlice> slice_node(const cnn::Graph& graph, const Node& node,
-                                    const std::string& chained, int axis, Range range) {
+// Weights are cut at will, and the run's own values are cut already. Any other input must be wanted
+// whole, except in attention, where a slice has some of the heads.
+std::optional<NodeSlice> slice_node(const cnn::Graph& graph, const SliceableRun& run,
+                                    std::int64_t index, Range range) {
+  const Node& node = node_at(graph, index);
   const cnn::Operator* op = cnn::acting_operator(graph, node);
   if (op == nullptr || op->slice == nullptr) return std::nullopt;
-  auto slice = op->slice(cnn::context_of(graph, node), axis, range);
-  if (!slice || !parts_are_there(graph, *slice, chained, axis, range)) return std::nullopt;
+  auto slice = op->slice(cnn::context_of(graph, node), run.axis, range);
+  if (!slice || slice->inputs.size() != slice->node.inputs.size()) return std::nullopt;
+  const Node& start = node_at(graph, run.start);
+  const bool cuts_inputs = start.op == "MatMul" && !graph.is_weight(start.inputs[1]);
+  for (std::size_t i = 0; i < slice->inputs.size(); ++i) {
+    const NodeSlice::Part& part = slice->inputs[i];
+    const std::string& name = slice->node.inputs[i];
+    const bool is_there = is_sliced(graph, run, index, name)
+                              ? part.axis == run.axis && part.range == range
+                              : part.axis < 0 || cuts_inputs || graph.is_weight(name);
+    if (!is_there) return std::nullopt;
+  }
   return slice;
+}
+
+bool can_slice(const cnn::Graph& graph, const SliceableRun& run, std::int64_t index) {
+  return std::ranges::all_of(even_ranges(run.extent, 2), [&](Range half) {
+    return slice_node(graph, run, index, half).has_value();
+  });
 }
 
 bool only_first_output_used(const Flow& flow, const Node& node) {
@@ -52,10 +61,6 @@ bool only_first_output_used(const Flow& flow, const Node& node) {
     if (value.output || value.last_use != Flow::kNever) return false;
   }
   return true;
-}
-
-bool reads(const Node& node, const std::string& name) {
-  return std::find(node.inputs.begin(), node.inputs.end(), name) != node.inputs.end();
 }
 
 bool is_view(const cnn::Graph& graph, const Node& node) {
@@ -77,23 +82,35 @@ std::int64_t first_leading_view(const cnn::Graph& graph, const Flow& flow, Range
   return first;
 }
 
-// Whether node `index` may extend the chain whose last value is `chained`.
-bool extends(const cnn::Graph& graph, const Flow& flow, const SliceableRun& run,
-             std::int64_t index) {
-  const std::string& chained = run.result(graph);
-  const Node& node = node_at(graph, index);
-  if (!reads(node, chained) || node.outputs.empty() || !only_first_output_used(flow, node)) {
+// Whether the node after the run can work on a slice of the run's values.
+bool extends(const cnn::Graph& graph, const Flow& flow, const SliceableRun& run) {
+  const Node& node = node_at(graph, run.nodes.end);
+  const auto is_own = [&](const std::string& name) {
+    return is_sliced(graph, run, run.nodes.end, name);
+  };
+  if (std::ranges::none_of(node.inputs, is_own) || node.outputs.empty() ||
+      !only_first_output_used(flow, node)) {
     return false;
   }
-  if (flow.needed_outside(flow.id_of(chained), {index, index + 1})) return false;
-  const cnn::Shape& before = graph.value(chained).shape;
+  const cnn::Shape& before = graph.value(run.result(graph)).shape;
   const cnn::Shape& after = graph.value(node.outputs[0]).shape;
-  const auto axis = static_cast<std::size_t>(run.axis);
-  if (before.size() != after.size() || after[axis] != run.extent) return false;
-  const auto halves = even_ranges(run.extent, 2);
-  return std::all_of(halves.begin(), halves.end(), [&](Range half) {
-    return slice_node(graph, node, chained, run.axis, half).has_value();
-  });
+  return before.size() == after.size() && after[static_cast<std::size_t>(run.axis)] == run.extent &&
+         can_slice(graph, run, run.nodes.end);
+}
+
+// Whether only its last value is needed afterwards.
+bool is_closed(const cnn::Graph& graph, const Flow& flow, const SliceableRun& run) {
+  for (std::int64_t i = run.start; i + 1 < run.nodes.end; ++i) {
+    const Flow::Tracked& value = flow.tracked(flow.id_of(node_at(graph, i).outputs[0]));
+    if (value.output || value.last_use >= run.nodes.end) return false;
+  }
+  return true;
+}
+
+// Attention is divided by heads, or else by queries.
+int axis_of_attention(const cnn::Shape& scores) {
+  const int queries = static_cast<int>(scores.size()) - 2;
+  return queries > 0 && *(scores.end() - 3) > 1 ? queries - 1 : queries;
 }
 
 }  // namespace
@@ -124,19 +141,34 @@ std::optional<SliceableRun> find_sliceable_run(const cnn::Graph& graph, const Fl
   const Node& node = node_at(graph, start);
   const cnn::Operator* op = cnn::acting_operator(graph, node);
   if (op->slice_axis == nullptr || node.outputs.empty()) return std::nullopt;
-  const int axis = op->slice_axis(cnn::context_of(graph, node));
   const cnn::Shape& shape = graph.value(node.outputs[0]).shape;
+  const bool is_attention = flow.begins_attention(start);
+  const int axis =
+      is_attention ? axis_of_attention(shape) : op->slice_axis(cnn::context_of(graph, node));
   if (axis < 0 || static_cast<std::size_t>(axis) >= shape.size()) return std::nullopt;
   SliceableRun run;
   run.start = start;
   run.axis = axis;
   run.extent = shape[static_cast<std::size_t>(axis)];
-  if (run.extent < 2 || !only_first_output_used(flow, node)) return std::nullopt;
-  for (const Range half : even_ranges(run.extent, 2)) {
-    if (!slice_node(graph, node, "", axis, half)) return std::nullopt;
-  }
+  if (run.extent < 2 || !only_first_output_used(flow, node) || !can_slice(graph, run, start))
+    return std::nullopt;
   run.nodes = {first_leading_view(graph, flow, layer, start), start + 1};
-  while (run.nodes.end < layer.end && extends(graph, flow, run, run.nodes.end)) ++run.nodes.end;
+  run = extended(graph, flow, run, layer.end, /*may_branch=*/is_attention);
+  if (flow.cuts_attention(run.nodes.begin) || flow.cuts_attention(run.nodes.end))
+    return std::nullopt;
+  return run;
+}
+
+SliceableRun extended(const cnn::Graph& graph, const Flow& flow, SliceableRun run, std::int64_t end,
+                      bool may_branch) {
+  for (SliceableRun longer = run; longer.nodes.end < end && extends(graph, flow, longer);) {
+    ++longer.nodes.end;
+    if (is_closed(graph, flow, longer)) {
+      if (!flow.cuts_attention(longer.nodes.end)) run = longer;
+    } else if (!may_branch) {
+      break;
+    }
+  }
   return run;
 }
 
@@ -149,17 +181,15 @@ SliceableRun run_of(const cnn::Graph& graph, const Layer& layer) {
 std::optional<std::vector<NodeSlice>> slice_run(const cnn::Graph& graph, const SliceableRun& run,
                                                 Range range) {
   std::vector<NodeSlice> slices;
-  std::string chained;
   for (std::int64_t i = run.nodes.begin; i < run.nodes.end; ++i) {
     const Node& node = node_at(graph, i);
     if (i < run.start) {
       slices.push_back({node, std::vector<NodeSlice::Part>(node.inputs.size()), {}});
       continue;
     }
-    auto slice = slice_node(graph, node, chained, run.axis, range);
+    auto slice = slice_node(graph, run, i, range);
     if (!slice) return std::nullopt;
     slices.push_back(std::move(*slice));
-    chained = node.outputs[0];
   }
   return slices;
 }
@@ -215,7 +245,10 @@ Footprint footprint_of(const cnn::Graph& graph, const Flow& flow, const Sliceabl
   std::int64_t inputs = live;
   std::int64_t peak = joined < 0 ? 0 : flow.joining_bytes(joined);
   for (const int id : edges_of(flow, run.nodes, joined).inputs) inputs += flow.tracked(id).bytes;
-  std::int64_t chained_bytes = 0;
+  const auto sliced_bytes = [&](int id) {
+    const Flow::Tracked& value = flow.tracked(id);
+    return std::min(value.bytes, value.value->bytes() / run.extent * range.size());
+  };
   for (std::size_t k = 0; k < nodes.size(); ++k) {
     const std::int64_t index = run.nodes.begin + static_cast<std::int64_t>(k);
     const Flow::Step& step = flow.step(static_cast<int>(index));
@@ -228,9 +261,18 @@ Footprint footprint_of(const cnn::Graph& graph, const Flow& flow, const Sliceabl
       continue;
     }
     result.cost.flops = cnn::capped_sum(result.cost.flops, step.flops / run.extent * range.size());
-    const std::int64_t bytes = whole / run.extent * range.size();
-    peak = std::max(peak, live + chained_bytes + bytes);
-    chained_bytes = bytes;
+    for (std::size_t i = 0; i < nodes[k].inputs.size(); ++i) {
+      const std::string& name = nodes[k].node.inputs[i];
+      const bool is_cropped = nodes[k].inputs[i].axis >= 0 && flow.is_value(name) &&
+                              flow.tracked(flow.id_of(name)).producer < run.start;
+      if (is_cropped) live += sliced_bytes(flow.id_of(name));
+    }
+    live += sliced_bytes(step.writes[0]);
+    peak = std::max(peak, live);
+    for (const Flow::Read& read : step.reads) {
+      const Flow::Tracked& value = flow.tracked(read.id);
+      if (value.producer >= run.start && value.last_use == index) live -= sliced_bytes(read.id);
+    }
   }
   result.activation_bytes = inputs + peak;
   return result;

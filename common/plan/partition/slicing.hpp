@@ -20,7 +20,7 @@ bool fits(std::int64_t parameters, std::int64_t memory_bytes, const Threshold& t
 bool fits(const Sweep& sweep, const Threshold& threshold);
 
 // Views that lead into the starting node (kept whole: they cost nothing), the starting node, and
-// the followers that can be computed on a range of its output. A chain: one value leaves it.
+// the followers that can be computed on a range of its output. One value leaves it.
 struct SliceableRun {
   cnn::Range nodes;
   std::int64_t start = 0;  // index of the starting node
@@ -33,6 +33,10 @@ struct SliceableRun {
 };
 std::optional<SliceableRun> find_sliceable_run(const cnn::Graph& graph, const Flow& flow,
                                                cnn::Range layer);
+// With the further followers before node `end`. With `may_branch`, they may branch and join again,
+// as an exported GELU does; managers before 0.5.0 cannot extract such slices.
+SliceableRun extended(const cnn::Graph& graph, const Flow& flow, SliceableRun run, std::int64_t end,
+                      bool may_branch);
 // The run a layer says it has. REQUIRES: layer.slice_axis >= 0.
 SliceableRun run_of(const cnn::Graph& graph, const Layer& layer);
 

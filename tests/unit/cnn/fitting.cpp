@@ -392,6 +392,13 @@ std::map<std::string, Fit> windows_and_products() {
        [](Random& random, Case& test) {
          test.inputs = {random_tensor(random, {2, 2}), random_tensor(random, {2, 2})};
        }},
+      {"Int8MatMul",
+       [](Random& random, Case& test) {
+         const std::int64_t depth = test.inputs[0]->shape[3];
+         std::vector<std::int8_t> numbers(static_cast<std::size_t>(depth * 2));
+         for (auto& number : numbers) number = static_cast<std::int8_t>(random.between(-128, 127));
+         test.inputs = {test.inputs[0], Tensor{DType::i8, {depth, 2}, Blob::of(numbers)}};
+       }},
       {"MatMul",
        [](Random& random, Case& test) {
          const std::int64_t depth = test.inputs[0]->shape[3];

@@ -46,7 +46,8 @@ TEST_P(Slices, MatMulAlongColumnsOfConstantWeights) {
   Case test{"MatMul", {}, {x_, random_tensor(random_, {shape_[3], 4})}};
   EXPECT_EQ(slice_axis_of(test), 3);
   check_axis(test, 3, true, random_);
-  check_axis(test, 1, false, random_);
+  check_axis(test, 1, true, random_);
+  check_axis(test, 2, true, random_);
   test.variable.insert(1);
   EXPECT_EQ(slice_axis_of(test), -1);
   EXPECT_EQ(slice_axis_of({"MatMul", {}, {x_, random_tensor(random_, {shape_[3]})}}), -1);

@@ -90,13 +90,20 @@ int column_axis(const NodeContext& context) {
   return static_cast<int>(context.outputs.at(0).shape.size()) - 1;
 }
 
+std::optional<NodeSlice> slice_product(const NodeContext& context, int axis, Range range) {
+  const int last = static_cast<int>(context.outputs.at(0).shape.size()) - 1;
+  if (axis >= last || context.shape(0).size() < 2 || context.shape(1).size() < 2) {
+    const int columns = static_cast<int>(context.shape(1).size()) - 1;
+    return slice_weights(context, axis, range, column_axis(context), columns);
+  }
+  auto slice = slice_broadcast(context, axis, range);
+  if (slice && axis == last - 1) slice->inputs[1] = {};  // Every row needs the whole right operand.
+  return slice;
+}
+
 }  // namespace
 
 Operator mat_mul() {
-  const auto slice = [](const NodeContext& context, int axis, Range range) {
-    const int columns = static_cast<int>(context.shape(1).size()) - 1;
-    return slice_weights(context, axis, range, column_axis(context), columns);
-  };
   return {.type = "MatMul",
           .forms = {{.inputs = {2, 2}}},
           .role = LayerRole::starts,
@@ -105,7 +112,7 @@ Operator mat_mul() {
           .reference = multiply_batches,
           .kernel = product_kernel,
           .slice_axis = column_axis,
-          .slice = slice};
+          .slice = slice_product};
 }
 
 }  // namespace hyps::cnn::ops

@@ -32,6 +32,13 @@ PixelOp activation(const cnn::UnaryKernel& kernel, const PixelMap& y, const Pixe
 PixelOp arithmetic(const cnn::BinaryKernel& kernel, const PixelMap& y, const PixelMap& a,
                    const PixelMap& b);
 
+// y [rows, columns] = a [rows, depth] * b [depth, columns], on the calling thread. All are
+// row-major. REQUIRES: at least four columns.
+void multiply_matrices(std::int64_t rows, std::int64_t depth, std::int64_t columns, float* y,
+                       const float* a, const float* b);
+// In place, on the calling thread.
+void softmax_rows(float* x, std::int64_t rows, std::int64_t length);
+
 // y += x
 void add_sum(Builder& builder, const cnn::Shape& extents, const Addressing& y, const Addressing& x);
 // The operands are the result, the value, and for an addition the residual.

@@ -90,6 +90,11 @@ HYPS_INLINE void multiply_rows(MatrixSizes sizes, std::int64_t count, float* y, 
 
 }  // namespace
 
+void multiply_matrices(std::int64_t rows, std::int64_t depth, std::int64_t columns, float* y,
+                       const float* a, const float* b) {
+  vectorised([&]<int lanes>() { multiply_rows<lanes>({depth, columns}, rows, y, a, b); });
+}
+
 bool emit_native(Builder& builder, const Group& group, const cnn::MatMulKernel& kernel) {
   const auto& inputs = group.head.inputs;
   const std::string& output = group.outputs().front();
@@ -109,16 +114,14 @@ bool emit_native(Builder& builder, const Group& group, const cnn::MatMulKernel& 
     // Consecutive rows of `a` that meet the same `b` are one matrix.
     const bool is_matrix = tile.step[1] == sizes.depth && tile.step[2] == 0;
     const std::int64_t count = is_matrix ? tile.length : 1;
-    vectorised([&]<int lanes>() {
-      for (std::int64_t r = 0; r < tile.rows; ++r) {
-        for (std::int64_t i = 0; i < tile.length; i += count) {
-          const auto at = [&](std::size_t k) {
-            return tile.data[k] + r * tile.row_step[k] + i * tile.step[k];
-          };
-          multiply_rows<lanes>(sizes, count, at(0), at(1), at(2));
-        }
+    for (std::int64_t r = 0; r < tile.rows; ++r) {
+      for (std::int64_t i = 0; i < tile.length; i += count) {
+        const auto at = [&](std::size_t k) {
+          return tile.data[k] + r * tile.row_step[k] + i * tile.step[k];
+        };
+        multiply_matrices(count, sizes.depth, sizes.columns, at(0), at(1), at(2));
       }
-    });
+    }
   };
   const double cost = 2 * static_cast<double>(sizes.depth) * static_cast<double>(sizes.columns);
   add_loop_nest(builder, extents, {addressing_of(y), a, b}, {"product", cost, body});

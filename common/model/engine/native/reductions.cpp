@@ -170,6 +170,15 @@ bool emit_native(Builder& builder, const Group& group, const cnn::ReduceKernel& 
   return true;
 }
 
+void softmax_rows(float* x, std::int64_t rows, std::int64_t length) {
+  LoopTile tile{};
+  tile.data = {x, x};
+  tile.rows = rows;
+  tile.length = 1;
+  tile.row_step = {length, length};
+  softmax_loop(length, 1).body(tile);
+}
+
 bool emit_native(Builder& builder, const Group& group, const cnn::SoftmaxKernel& kernel) {
   const std::string& output = group.outputs().front();
   if (!builder.is_floats(output)) return false;

@@ -11,6 +11,7 @@
 #include "common/model/engine/fusion.hpp"
 #include "common/model/engine/integer/emitter.hpp"
 #include "common/model/engine/measured.hpp"
+#include "common/model/engine/native/attention.hpp"
 #include "common/model/engine/native/kernels.hpp"
 #include "common/model/engine/onednn/kernels.hpp"
 #include "common/model/engine/onednn/one_thread.hpp"
@@ -25,7 +26,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 10;
+constexpr int kLayoutVersion = 11;
 
 Kernels requested(Kernels kernels) {
   const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
@@ -67,7 +68,7 @@ bool emit_fast(Builder& builder, const Group& group, bool xnnpack) {
 
 void emit_group(Builder& builder, const Group& group, bool xnnpack) {
   builder.label = builder.graph().nodes[group.head.node].name;
-  if (emit_fast(builder, group, xnnpack)) return;
+  if (emit_int8_product(builder, group) || emit_fast(builder, group, xnnpack)) return;
   if (!xnnpack && emit_fast(builder, group, true)) return;  // oneDNN has declined it.
   if (group.absorbed.empty()) {
     emit_native(builder, group, cnn::ReferenceKernel{});
@@ -108,7 +109,11 @@ class OneDnnEngine : public Engine {
       shared_->arena.trim();  // packing needs memory, and nobody runs
       HYPS_TRY(auto program, lower(graph));
       const Residuals residuals = xnnpack_ ? Residuals::read : Residuals::overwritten;
-      if (options_.fuse) program = fuse(graph, std::move(program), residuals);
+      Attentions attentions;
+      if (options_.fuse) {
+        attentions = take_attentions(graph, program);
+        program = fuse(graph, std::move(program), residuals);
+      }
       Constants constants(packing);
       Builder builder(graph, engine_, shared_->cores.lanes(), find_joins(graph, program),
                       constants);
@@ -117,6 +122,11 @@ class OneDnnEngine : public Engine {
       if (fp16_ && graph.precision == cnn::Precision::fp16) halves.emplace(builder, program);
       for (const auto& group : program) {
         builder.label = graph.nodes[group.head.node].name;
+        if (const auto attention = attentions.find(group.head.node);
+            attention != attentions.end()) {
+          emit_attention(builder, attention->second);
+          continue;
+        }
         const bool is_emitted = (halves && halves->emit(group)) || integers.emit(group);
         if (!is_emitted) emit_group(builder, group, xnnpack_);
         if (constants.goes_to_file()) give_back_sources(graph, group);

@@ -22,6 +22,9 @@ bool emit_last(Builder& /*builder*/, const Group& /*group*/, const Other& /*kern
   return false;
 }
 
+// A product with a constant matrix of int8, on every processor.
+bool emit_int8_product(Builder& builder, const Group& group);
+
 // The first function after a convolution, if it only cuts off results: the convolution does that.
 struct Limits {
   bool absorbed = false;
