@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/model/cnn/limits.hpp"
 #include "common/plan/partition/assembly.hpp"
 #include "common/plan/partition/cutting.hpp"
 #include "common/plan/partition/divisions.hpp"
@@ -246,6 +247,59 @@ std::vector<std::string> grids_in(const cnn::Graph& graph, const std::vector<Lay
   return values;
 }
 
+// Every output of a partition is sent to the hub, and checkpointed there.
+std::int64_t written_bytes(const Plan& plan) {
+  std::int64_t bytes = 0;
+  for (const Partition& part : plan.partitions) {
+    for (const cnn::Value& output : part.outputs) bytes += output.bytes();
+  }
+  return bytes;
+}
+
+std::int64_t total_flops(const Plan& plan) {
+  std::int64_t flops = 0;
+  for (const Partition& part : plan.partitions) flops = cnn::capped_sum(flops, part.cost.flops);
+  return flops;
+}
+
+Result<Plan> plan_with_group(const cnn::Graph& graph, Request request, const Layer& first,
+                             const Layer& last) {
+  Result<Plan> plan = Error();
+  for (const int count : {2, 3, 4, 6, 8}) {
+    request.tiles = {{first.name, last.name, count}};
+    plan = make_plan(graph, request);
+    if (plan.ok()) break;
+  }
+  return plan;
+}
+
+// Short groups of tiles write the large feature maps between them. One long group that ends at a
+// small map replaces them if it writes a third less, and computes at most a tenth more.
+Plan with_fewer_writes(const cnn::Graph& graph, const Flow& flow, const std::vector<Layer>& layers,
+                       Request request, Plan plan) {
+  const std::int64_t begin =
+      std::ranges::find(plan.partitions, Kind::tile, &Partition::kind)->nodes.begin;
+  const Layer& first =
+      *std::ranges::find_if(layers, [&](const Layer& layer) { return layer.nodes.end > begin; });
+  const std::int64_t max_flops = total_flops(plan) + total_flops(plan) / 10;
+  std::int64_t max_bytes = written_bytes(plan) / 3 * 2;
+  std::int64_t smallest = request.threshold.value / 2;
+  request.model_digest = plan.model_digest;
+  for (const SplitPoint& point : split_points(flow, layers, {})) {
+    const Layer& last = layers[point.after_layer];
+    if (last.nodes.end <= begin || point.tensors.size() != 1 || point.bytes >= smallest) continue;
+    if (sweep_over(flow, {first.nodes.begin, last.nodes.end}).cost().weight_bytes >
+        request.threshold.value / 2)
+      break;
+    smallest = point.bytes;
+    auto other = plan_with_group(graph, request, first, last);
+    if (!other || total_flops(*other) > max_flops || written_bytes(*other) >= max_bytes) continue;
+    plan = std::move(*other);
+    max_bytes = written_bytes(plan);
+  }
+  return plan;
+}
+
 }  // namespace
 
 class Study {
@@ -276,7 +330,12 @@ Result<Plan> make_plan(const cnn::Graph& graph, const Request& request) {
   const bool tiled_unasked = divisions.ok() && request.tiles.empty() && has_tiles(*divisions);
   if (divisions.ok()) {
     auto plan = plan_around(graph, flow, layers, *divisions, request);
-    if (plan.ok() || !tiled_unasked) return plan;
+    if (!tiled_unasked) return plan;
+    if (plan.ok()) {
+      Request studied = request;
+      studied.study = study;
+      return with_fewer_writes(graph, flow, layers, std::move(studied), std::move(*plan));
+    }
   } else if (!request.may_tile) {
     return divisions.error();
   }
