@@ -6,6 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/cluster/messaging/stream.hpp"
 #include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 #include "common/cluster/runtime/process.hpp"
 
 namespace hyps::group {
@@ -24,8 +25,9 @@ const protocol::FileRef* find_file(const std::vector<protocol::FileRef>& files,
 // What a model is made of; a bundle has more.
 std::vector<protocol::FileRef> files_of_model(const std::vector<protocol::FileRef>& bundle) {
   std::vector<protocol::FileRef> files;
-  for (const char* name : {"model.onnx", "weights.bin"}) {
-    if (const auto* file = find_file(bundle, name)) files.push_back(*file);
+  if (const auto* file = find_file(bundle, "model.onnx")) files.push_back(*file);
+  for (const protocol::FileRef& file : bundle) {
+    if (protocol::is_weights_file(file.name)) files.push_back(file);
   }
   return files;
 }

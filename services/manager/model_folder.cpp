@@ -78,6 +78,8 @@ Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
   if (options.fp16) stage.graph.precision = cnn::Precision::fp16;
   bundle::Extras& extras = stage.extras;
   extras.half_weights = options.half_weights;
+  std::error_code absent;
+  extras.separate_weights = std::filesystem::exists(folder / "weights.bin.1", absent);
   HYPS_TRY(extras.labels, text_if_present(folder / "labels.txt"));
   HYPS_TRY(extras.preprocess, text_if_present(folder / "reading.yaml"));
   if (extras.preprocess.empty()) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/file_digest.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 
 namespace hyps::worker {
 
@@ -23,8 +24,6 @@ struct CachedFile {
 Error failed(const std::string& doing, const fs::path& path, const std::error_code& error) {
   return {ErrorKind::io, "cannot " + doing + " " + path.string() + ": " + error.message()};
 }
-
-constexpr const char* kWeightsFile = "weights.bin";
 
 // Files being fetched or written have other names and are not ours to touch.
 void list(const fs::path& folder, const std::set<Digest>& kept, std::vector<CachedFile>& files) {
@@ -135,7 +134,7 @@ Result<fs::path> BundleCache::make_bundle(std::uint64_t number,
   fs::create_directories(bundle, error);
   if (error) return failed("create", bundle, error);
   for (const protocol::FileRef& file : files) {
-    const bool whole = check == Check::all || file.name != kWeightsFile;
+    const bool whole = check == Check::all || !protocol::is_weights_file(file.name);
     if (const Status status = link(file, bundle / file.name, whole); !status.ok()) {
       remove_bundle(bundle);
       return status.error();

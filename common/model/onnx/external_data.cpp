@@ -7,6 +7,8 @@
 #include <system_error>
 
 #include "common/base/file.hpp"
+#include "common/base/temporary_file.hpp"
+#include "common/model/onnx/inline_weights.hpp"
 
 namespace hyps::onnx {
 
@@ -66,6 +68,16 @@ Result<fs::path> resolve(const fs::path& model_folder, const std::string& locati
   return path;
 }
 
+// A weight that is misaligned or has 16 bits cannot be used in place. Its copy goes to the disk if
+// there is space, so that loading a large model takes little memory.
+cnn::Tensor tensor_on_disk(const TensorForm& form, const Blob& data) {
+  const bool is_plain =
+      form.stored == TensorForm::Stored::plain && form.type != cnn::DType::boolean;
+  if (is_plain && is_aligned(data, form.type)) return tensor_over(form, data);
+  const auto copy = copy_to_disk((is_plain ? data : tensor_over(form, data).data).bytes());
+  return copy ? cnn::Tensor{form.type, form.shape, *copy} : tensor_over(form, data);
+}
+
 }  // namespace
 
 bool is_external(const ::onnx::TensorProto& proto) {
@@ -87,6 +99,19 @@ Result<ExternalPlace> external_place(const ::onnx::TensorProto& proto) {
   return place;
 }
 
+void set_external_place(::onnx::TensorProto& proto, const ExternalPlace& place) {
+  const auto add_entry = [&proto](const char* key, const std::string& value) {
+    auto& entry = *proto.add_external_data();
+    entry.set_key(key);
+    entry.set_value(value);
+  };
+  proto.set_data_location(::onnx::TensorProto::EXTERNAL);
+  proto.clear_external_data();
+  add_entry("location", place.location);
+  add_entry("offset", std::to_string(place.offset));
+  if (place.length) add_entry("length", std::to_string(*place.length));
+}
+
 Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto, bool is_weight) {
   HYPS_TRY(const TensorForm form, form_of(proto));
   HYPS_TRY(const ExternalPlace place, external_place(proto));
@@ -106,15 +131,16 @@ Result<cnn::Tensor> ExternalFiles::tensor(const ::onnx::TensorProto& proto, bool
   }
   const Blob data = file.slice(place.offset, needed);
   const bool is_large = form.stored == TensorForm::Stored::float16 && needed >= kLargeHalvesBytes;
-  const bool is_aligned = place.offset % cnn::size_of(cnn::DType::f16) == 0;
-  if (keep_fp16_ && is_weight && is_large && is_aligned)
+  if (keep_fp16_ && is_weight && is_large && is_aligned(data, cnn::DType::f16))
     return {{cnn::DType::f16, form.shape, data}};
-  return tensor_over(form, data);
+  const bool must_save_memory = file.size() >= kLargeFileBytes && needed >= kLargeWeightBytes;
+  return must_save_memory ? tensor_on_disk(form, data) : tensor_over(form, data);
 }
 
 Result<Blob> ExternalFiles::mapped(const std::string& location) {
   if (const auto known = files_.find(location); known != files_.end()) return known->second;
-  HYPS_TRY(const fs::path path, resolve(folder_, location));
+  HYPS_TRY(const fs::path path, location == kOwnFile ? Result<fs::path>(model_)
+                                                     : resolve(model_.parent_path(), location));
   HYPS_TRY(Blob file, map_file(path));
   files_.emplace(location, file);
   return file;

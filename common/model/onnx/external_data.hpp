@@ -23,12 +23,13 @@ struct ExternalPlace {
 
 bool is_external(const ::onnx::TensorProto& proto);
 Result<ExternalPlace> external_place(const ::onnx::TensorProto& proto);
+void set_external_place(::onnx::TensorProto& proto, const ExternalPlace& place);
 
 class ExternalFiles {
  public:
-  // The model's folder; no file outside it is ever opened.
-  explicit ExternalFiles(std::filesystem::path folder, bool keep_fp16 = false)
-      : folder_(std::move(folder)), keep_fp16_(keep_fp16) {}
+  // No file outside the model's folder is ever opened.
+  explicit ExternalFiles(std::filesystem::path model, bool keep_fp16 = false)
+      : model_(std::move(model)), keep_fp16_(keep_fp16) {}
 
   // With `keep_fp16`, a large fp16 weight keeps its type. Attributes never do.
   Result<cnn::Tensor> tensor(const ::onnx::TensorProto& proto, bool is_weight = false);
@@ -36,7 +37,7 @@ class ExternalFiles {
  private:
   Result<Blob> mapped(const std::string& location);
 
-  std::filesystem::path folder_;
+  std::filesystem::path model_;
   bool keep_fp16_;
   std::map<std::string, Blob> files_;  // by location
 };

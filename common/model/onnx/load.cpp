@@ -1,6 +1,7 @@
 #include <set>
 
 #include "common/model/onnx/external_data.hpp"
+#include "common/model/onnx/inline_weights.hpp"
 #include "common/model/onnx/model_file.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/onnx/read_graph.hpp"
@@ -13,14 +14,15 @@ namespace hyps::onnx {
 namespace {
 
 Result<cnn::Graph> load_model(const std::filesystem::path& file, GivenInputs given,
-                              const ShapeOf& shape_of, Rounding rounding, bool keep_fp16 = false) {
+                              const ShapeOf& shape_of, Rounding rounding, Int8Weights int8,
+                              bool keep_fp16 = false) {
   HYPS_TRY(::onnx::ModelProto model, read_model(file));
   if (shape_of) ask_for_shapes(model.graph(), shape_of, given);
-  ExternalFiles files(file.parent_path(), keep_fp16);
+  ExternalFiles files(file, keep_fp16);
   HYPS_TRY(SourceGraph source, read_graph(*model.mutable_graph(), opset_of(model), files, given));
   HYPS_CHECK(check_and_sort(source.graph));
   settle_weight_types(source);
-  HYPS_TRY(cnn::Graph graph, lower(std::move(source), rounding));
+  HYPS_TRY(cnn::Graph graph, lower(std::move(source), rounding, int8));
   if (graph.name.empty()) graph.name = file.stem().string();
   // Reshape and its like need their constants before shapes can be inferred.
   HYPS_CHECK(cnn::fold_constants(graph));
@@ -51,20 +53,22 @@ Result<std::vector<std::string>> list_external_files(const std::filesystem::path
   HYPS_TRY(const ::onnx::ModelProto model, read_model(file));
   std::set<std::string> names;
   HYPS_CHECK(collect(model.graph(), names));
+  names.erase(kOwnFile);
   return std::vector<std::string>(names.begin(), names.end());
 }
 
 }  // namespace
 
 Result<cnn::Graph> load(const std::filesystem::path& file, const GivenInputs& given,
-                        const ShapeOf& shape_of, Rounding rounding) {
-  auto graph = load_model(file, given, shape_of, rounding);
+                        const ShapeOf& shape_of, Rounding rounding, Int8Weights int8) {
+  auto graph = load_model(file, given, shape_of, rounding, int8);
   if (!graph) return graph.error().about(file.string());
   return graph;
 }
 
 Result<cnn::Graph> load_keeping_fp16(const std::filesystem::path& file) {
-  auto graph = load_model(file, {}, {}, Rounding::reproducible, /*keep_fp16=*/true);
+  auto graph =
+      load_model(file, {}, {}, Rounding::reproducible, Int8Weights::widened, /*keep_fp16=*/true);
   if (!graph) return graph.error().about(file.string());
   return graph;
 }

@@ -86,7 +86,8 @@ std::int64_t weight_bytes_of(const SourceGraph& source) {
 
 class Lowering {
  public:
-  explicit Lowering(const SourceGraph& source) : builder_(source.graph, weight_bytes_of(source)) {}
+  Lowering(const SourceGraph& source, Int8Weights int8)
+      : builder_(source.graph, weight_bytes_of(source)), quantised_(builder_, tensors_, int8) {}
 
   Result<cnn::Graph> run(const SourceGraph& source, Rounding rounding) {
     note_reads(source);
@@ -312,7 +313,7 @@ class Lowering {
 
   GraphBuilder builder_;
   Quantisation tensors_{builder_};
-  QuantisedOperators quantised_{builder_, tensors_};
+  QuantisedOperators quantised_;
   Sequences sequences_{builder_};
   std::map<const cnn::Tensor*, std::string> weights_;  // Iterations share the weights of a body.
   std::set<std::string> read_;                         // names that any graph of the source reads
@@ -327,7 +328,7 @@ bool is_lowered(const std::string& domain, const std::string& op, int opset) {
          opset >= found->second.since;
 }
 
-Result<cnn::Graph> lower(SourceGraph source, Rounding rounding) {
+Result<cnn::Graph> lower(SourceGraph source, Rounding rounding, Int8Weights int8) {
   const auto needs_lowering = [](const cnn::Node& node) {
     // Recurrent layers may omit outputs, which the builder names.
     const bool is_recurrent = node.op == "LSTM" || node.op == "GRU" || node.op == "RNN";
@@ -337,7 +338,7 @@ Result<cnn::Graph> lower(SourceGraph source, Rounding rounding) {
   if (source.int8_weights.empty() && std::ranges::none_of(source.graph.nodes, needs_lowering)) {
     return std::move(source.graph);
   }
-  return Lowering(source).run(source, rounding);
+  return Lowering(source, int8).run(source, rounding);
 }
 
 }  // namespace hyps::onnx

@@ -24,6 +24,6 @@ struct SourceGraph {
 bool is_lowered(const std::string& domain, const std::string& op, int opset);
 
 // Returns the graph unchanged if it has nothing to lower. REQUIRES: check_operators() accepted it.
-Result<cnn::Graph> lower(SourceGraph source, Rounding rounding);
+Result<cnn::Graph> lower(SourceGraph source, Rounding rounding, Int8Weights int8);
 
 }  // namespace hyps::onnx

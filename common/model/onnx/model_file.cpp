@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/base/file.hpp"
+#include "common/model/onnx/inline_weights.hpp"
 #include "common/model/onnx/names.hpp"
 #include "common/model/onnx/parsed_size.hpp"
 
@@ -23,7 +24,11 @@ Result<::onnx::ModelProto> parse(const Blob& bytes) {
   ::onnx::ModelProto model;
   HYPS_TRY(const bool is_message,
            can_parse(bytes, *::onnx::ModelProto::descriptor(), kModelAllowance));
-  if (!is_message || !model.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+  const bool is_parsed =
+      is_message && (bytes.size() >= kLargeFileBytes
+                         ? parse_leaving_weights(bytes, model)
+                         : model.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
+  if (!is_parsed) {
     return invalid("not an ONNX file, or truncated");
   }
   if (!model.has_graph()) return invalid("not an ONNX model: it has no graph");

@@ -30,6 +30,10 @@ using ShapeOf = std::function<std::optional<cnn::Shape>(const cnn::Value& open)>
 // Which activations of a quantised model are rounded (README.md, "Quantised models").
 enum class Rounding { reproducible, all };
 
+// Whether the dynamically quantised products of a model become MatMul, as in releases before 0.5.0,
+// or Int8MatMul.
+enum class Int8Weights { widened, kept };
+
 // Reads an ONNX model, checks it, infers shapes and folds constants. The file and its external
 // weight files are mapped, not read: weights are slices of the mapping and cost no memory until
 // they are touched. Errors: invalid (no ONNX file, truncated, a shape that does not fit, a dynamic
@@ -38,7 +42,8 @@ enum class Rounding { reproducible, all };
 // dimensions of some; an open first dimension that nobody fixes is taken as 1. An answer of
 // `shape_of` that does not fit the input is ignored.
 Result<cnn::Graph> load(const std::filesystem::path& file, const GivenInputs& given = {},
-                        const ShapeOf& shape_of = {}, Rounding rounding = Rounding::reproducible);
+                        const ShapeOf& shape_of = {}, Rounding rounding = Rounding::reproducible,
+                        Int8Weights int8 = Int8Weights::widened);
 
 // As load(), but large fp16 weights of convolutions and matrix products keep their type
 // (common/model/cnn/fp16.hpp). Planning, partitioning, save() and the engines accept such a graph.
@@ -48,11 +53,16 @@ Result<cnn::Graph> load_keeping_fp16(const std::filesystem::path& file);
 // take half the room, as FLOAT16, and a Cast gives them back.
 enum class Precision { full, half };
 
+// With `separate`, each large weight has its own file, `<weights_name>.<number>`, whose content
+// does not depend on the rest of the graph.
+enum class WeightFiles { one, separate };
+
 // Writes `<file>` and, if there are weights, `<file's folder>/<weights_name>` as external data
 // (weights of less than 1 KB stay inside the file). onnx.checker accepts the result, unless the
 // graph has internal operators.
 Status save(const cnn::Graph& graph, const std::filesystem::path& file,
-            const std::string& weights_name = "weights.bin", Precision precision = Precision::full);
+            const std::string& weights_name = "weights.bin", Precision precision = Precision::full,
+            WeightFiles files = WeightFiles::one);
 
 // Writes the same files as cnn::round_weights() followed by save() with Precision::half, but rounds
 // chunk by chunk while it writes.

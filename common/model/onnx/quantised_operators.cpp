@@ -85,16 +85,62 @@ Result<Names> QuantisedOperators::lower_integer_product(const cnn::Node& node) {
   HYPS_TRY(const auto context, builder_.check(node, form));
   Names operands;
   Names divisors;
-  for (std::size_t i = 0; i < 2; ++i) {
+  const bool keeps_weights = can_keep_weights(node);
+  for (std::size_t i = 0; i < (keeps_weights ? 1U : 2U); ++i) {
     const std::string scale = tensors_.scale_of(node.inputs[i]);
     if (!scale.empty()) divisors.push_back(scale);
     operands.push_back(tensors_.dequantise(
         node.inputs[i], {scale.empty() ? builder_.scalar(1) : scale, optional_input(node, i + 2),
                          channel_axis(context, op, i)}));
   }
-  std::string y = builder_.add({op, node.name, operands, node.outputs, node.attributes})[0];
+  std::string y = keeps_weights
+                      ? add_int8_product(node, operands[0])
+                      : builder_.add({op, node.name, operands, node.outputs, node.attributes})[0];
   for (const std::string& divisor : divisors) y = builder_.add("Div", {y, divisor});
   return Names{tensors_.mark(y, TensorProto::INT32)};
+}
+
+bool QuantisedOperators::can_keep_weights(const cnn::Node& node) const {
+  const cnn::Tensor* weights = builder_.constant(node.inputs[1]);
+  if (int8_ != Int8Weights::kept || node.op != "MatMulInteger" || weights == nullptr ||
+      weights->type != cnn::DType::u8 || weights->shape.size() != 2 ||
+      !dynamic_scales_.contains(tensors_.scale_of(node.inputs[0]))) {
+    return false;
+  }
+  const std::string zero_point = optional_input(node, 3);
+  const cnn::Shape shape = builder_.value(zero_point).shape;
+  return zero_point.empty() ||
+         (builder_.constant(zero_point) != nullptr &&
+          (shape.empty() || shape == cnn::Shape{1} || shape == cnn::Shape{weights->shape[1]}));
+}
+
+// x * (w - zero point) = x * w - sum(x) * zero point. Unsigned weights are first moved down by 128.
+std::string QuantisedOperators::add_int8_product(const cnn::Node& node, const std::string& x) {
+  cnn::Tensor weights = *builder_.constant(node.inputs[1]);
+  const std::string given = optional_input(node, 3);
+  std::string zero_point = given.empty() ? builder_.scalar(0) : tensors_.to_float(given);
+  if (tensors_.type_of(node.inputs[1]) == TensorProto::UINT8) {
+    if (!builder_.reserve(std::ssize(weights.data))) {
+      builder_.fail(
+          {ErrorKind::unsupported,
+           "the weights exceed the memory budget; export the model without quantisation"});
+      return x;
+    }
+    std::vector<std::byte> moved(weights.data.bytes().begin(), weights.data.bytes().end());
+    for (std::byte& number : moved) number ^= std::byte{0x80};
+    weights.data = Blob::of(std::move(moved));
+    zero_point = builder_.add("Add", {zero_point, builder_.scalar(INT8_MIN)});
+  }
+  weights.type = cnn::DType::i8;
+  const std::string matrix = builder_.add_weight(node.inputs[1], std::move(weights));
+  std::string y = builder_.add({"Int8MatMul", node.name, {x, matrix}, node.outputs, {}})[0];
+  const cnn::Tensor* zeros = builder_.constant(zero_point);
+  if (zeros != nullptr && std::ranges::all_of(zeros->f32(), [](float z) { return z == 0; }))
+    return y;
+  const std::string sums = builder_.opset() < 13
+                               ? builder_.add("ReduceSum", {x}, {{"axes", cnn::Shape{-1}}})
+                               : builder_.add("ReduceSum", {x, builder_.list({-1})});
+  return builder_.add("Sub", {y, builder_.add("Mul", {sums, zero_point})});
 }
 
 // Rewrites (product / scale) * (scale * weight scale). The scale depends on the whole activation,

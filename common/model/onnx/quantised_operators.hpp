@@ -1,14 +1,15 @@
 // Lowers the operators of QDQ, QOperator and dynamically quantised models to float32 operators.
 #pragma once
 
+#include "common/model/onnx/onnx.hpp"
 #include "common/model/onnx/quantisation.hpp"
 
 namespace hyps::onnx {
 
 class QuantisedOperators {
  public:
-  QuantisedOperators(GraphBuilder& builder, Quantisation& tensors)
-      : builder_(builder), tensors_(tensors) {}
+  QuantisedOperators(GraphBuilder& builder, Quantisation& tensors, Int8Weights int8)
+      : builder_(builder), tensors_(tensors), int8_(int8) {}
 
   // Adds a quantised operator.
   Result<Names> lower(const cnn::Node& node);
@@ -28,6 +29,8 @@ class QuantisedOperators {
 
   Result<Names> lower_conversion(const cnn::Node& node);
   Result<Names> lower_integer_product(const cnn::Node& node);
+  [[nodiscard]] bool can_keep_weights(const cnn::Node& node) const;
+  std::string add_int8_product(const cnn::Node& node, const std::string& x);
   Result<Names> lower_qoperator(const cnn::Node& node);
   Result<Names> lower_cast(const cnn::Node& node);
   void cancel_dynamic_scale(cnn::Node& node) const;
@@ -35,6 +38,7 @@ class QuantisedOperators {
 
   GraphBuilder& builder_;
   Quantisation& tensors_;
+  Int8Weights int8_;
   std::set<std::string> dynamic_scales_;
 };
 

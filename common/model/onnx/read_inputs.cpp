@@ -51,17 +51,36 @@ std::string list_of(const Inputs& inputs) {
   return fmt::format("{}", fmt::join(list, ", "));
 }
 
+// A shape that such an input probably accepts: an image of 224 x 224, or a short sequence.
+cnn::Shape likely_shape(const Input& input) {
+  constexpr std::int64_t kSide = 224;
+  constexpr std::int64_t kTokens = 16;
+  constexpr std::int64_t kChannels = 3;
+  const auto& type = input.type().tensor_type();
+  if (!type.has_shape()) return {1, kChannels, kSide, kSide};
+  const auto& axes = type.shape().dim();
+  const auto has_channels = [](const Dimension& axis) {
+    return is_open(axis) ? axis.dim_param().find("chan") != std::string::npos
+                         : axis.dim_value() <= 4;
+  };
+  const auto named = std::find_if(axes.begin() + 1, axes.end(), has_channels);
+  const auto channels = axes.size() != 4 ? -1 : named == axes.end() ? 1 : named - axes.begin();
+  const std::int64_t usual =
+      axes.size() == 2 && type.elem_type() != ::onnx::TensorProto::FLOAT ? kTokens : kSide;
+  cnn::Shape shape;
+  for (const Dimension& axis : axes) {
+    const std::int64_t likely = shape.empty()                   ? 1
+                                : std::ssize(shape) == channels ? kChannels
+                                                                : usual;
+    shape.push_back(is_open(axis) ? likely : axis.dim_value());
+  }
+  return shape;
+}
+
 // Which dimension is open, what the whole shape is, and how to give it.
 Error question(const Input& input) {
-  constexpr int kUsualSide = 224;
   const auto& type = input.type().tensor_type();
-  cnn::Shape example{1, 3, kUsualSide, kUsualSide};
-  if (type.has_shape()) example.clear();
-  for (int axis = 0; axis < type.shape().dim_size(); ++axis) {
-    const Dimension& dimension = type.shape().dim(axis);
-    const std::int64_t usual = axis == 0 ? 1 : kUsualSide;
-    example.push_back(is_open(dimension) ? usual : dimension.dim_value());
-  }
+  const cnn::Shape example = likely_shape(input);
   const std::string what = type.has_shape()
                                ? fmt::format("its shape {} is dynamic", shape_text(input))
                                : "it has no shape";

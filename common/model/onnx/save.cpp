@@ -10,6 +10,7 @@
 #include "common/model/cnn/round_weights.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/attributes.hpp"
+#include "common/model/onnx/external_data.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/model/onnx/quantised_weights.hpp"
 #include "common/model/onnx/tensor_proto.hpp"
@@ -21,37 +22,41 @@ namespace {
 
 constexpr int ir_version = 8;  // ONNX 1.10 to 1.12, which brought opset 15 to 17
 constexpr std::size_t inline_limit_bytes = 1024;
-
-void add_entry(::onnx::TensorProto& proto, const char* key, const std::string& value) {
-  auto& entry = *proto.add_external_data();
-  entry.set_key(key);
-  entry.set_value(value);
-}
+constexpr std::size_t kMinSeparateBytes = std::size_t{256} << 10U;
+constexpr int kMaxSeparateFiles = 500;
 
 // The tensor as operators see it.
 cnn::Value computed_value(const cnn::Tensor& tensor) {
   return {"", cnn::computed_type(tensor.type), tensor.shape};
 }
 
-// The weights file, made when the first weight needs it.
+// The weights files, each made when the first weight needs it.
 class Weights {
  public:
-  explicit Weights(std::filesystem::path path) : path_(std::move(path)) {}
+  Weights(std::filesystem::path path, WeightFiles files) : path_(std::move(path)), files_(files) {}
 
   Status write(const cnn::Tensor& tensor, ::onnx::TensorProto& proto) {
-    if (!file_) file_.emplace(path_);
     const bool as_fp16 = proto.data_type() == ::onnx::TensorProto::FLOAT16;
+    const auto bytes = static_cast<std::size_t>(computed_value(tensor).bytes() / (as_fp16 ? 2 : 1));
+    if (files_ == WeightFiles::separate && bytes >= kMinSeparateBytes &&
+        separate_ < kMaxSeparateFiles) {
+      const std::filesystem::path path = path_.string() + "." + std::to_string(++separate_);
+      set_external_place(proto, {path.filename(), 0, bytes});
+      WeightsFile own(path);
+      HYPS_CHECK(own.append(tensor, as_fp16));
+      return own.finish();
+    }
+    if (!file_) file_.emplace(path_);
     HYPS_TRY(const std::size_t offset, file_->append(tensor, as_fp16));
-    proto.set_data_location(::onnx::TensorProto::EXTERNAL);
-    add_entry(proto, "location", path_.filename().string());
-    add_entry(proto, "offset", std::to_string(offset));
-    add_entry(proto, "length", std::to_string(computed_value(tensor).bytes() / (as_fp16 ? 2 : 1)));
+    set_external_place(proto, {path_.filename(), offset, bytes});
     return {};
   }
   Status finish() { return file_ ? file_->finish() : Status{}; }
 
  private:
   std::filesystem::path path_;
+  WeightFiles files_;
+  int separate_ = 0;
   std::optional<WeightsFile> file_;
 };
 
@@ -177,7 +182,7 @@ Status check_weights_name(const std::string& name) {
 }
 
 Status save_model(const cnn::Graph& graph, const std::filesystem::path& file,
-                  const std::string& weights_name, Precision precision,
+                  const std::string& weights_name, Precision precision, WeightFiles files,
                   const std::set<std::string>& rounded) {
   HYPS_CHECK(check_weights_name(weights_name));
   ::onnx::ModelProto model;
@@ -190,7 +195,7 @@ Status save_model(const cnn::Graph& graph, const std::filesystem::path& file,
   proto.set_name(graph.name.empty() ? "model" : graph.name);
   for (const cnn::Value& input : graph.inputs) write_value(input, *proto.add_input());
   for (const cnn::Value& output : graph.outputs) write_value(output, *proto.add_output());
-  Weights weights(file.parent_path() / weights_name);
+  Weights weights(file.parent_path() / weights_name, files);
   HYPS_CHECK(write_weights(graph, precision, rounded, weights, proto));
   for (const cnn::Node& node : graph.nodes) write_node(node, *proto.add_node());
   std::string bytes;
@@ -205,13 +210,13 @@ Status save_model(const cnn::Graph& graph, const std::filesystem::path& file,
 }  // namespace
 
 Status save(const cnn::Graph& graph, const std::filesystem::path& file,
-            const std::string& weights_name, Precision precision) {
-  return save_model(graph, file, weights_name, precision, {});
+            const std::string& weights_name, Precision precision, WeightFiles files) {
+  return save_model(graph, file, weights_name, precision, files, {});
 }
 
 Status save_rounded(cnn::Graph graph, const std::filesystem::path& file) {
   HYPS_TRY(const auto rounded, cnn::prepare_rounding(graph));
-  return save_model(graph, file, "weights.bin", Precision::half, rounded);
+  return save_model(graph, file, "weights.bin", Precision::half, WeightFiles::one, rounded);
 }
 
 }  // namespace hyps::onnx

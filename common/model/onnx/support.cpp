@@ -38,10 +38,16 @@ std::string missing(const ::onnx::NodeProto& node, int opset) {
   return {};
 }
 
-// ONNX Runtime's optimiser writes operators of its own.
-bool is_optimised(const ::onnx::GraphProto& graph) {
-  return std::any_of(graph.node().begin(), graph.node().end(),
-                     [](const auto& node) { return node.domain().starts_with("com.microsoft"); });
+std::string advice_for(const ::onnx::NodeProto& node) {
+  const std::string& op = node.op_type();
+  if (op.starts_with("QLinear")) return "quantise the model in the QDQ format";
+  if (op == "MatMulNBits" || op == "MatMulBnb4" || op == "MatMulFpQ4" ||
+      op == "GatherBlockQuantized") {
+    return "hyps has no kernels for 4-bit weights; use the model's fp32, fp16 or 8-bit file";
+  }
+  if (!node.domain().starts_with("com.microsoft")) return "";
+  return "ONNX Runtime's optimiser wrote this file: use the original file, or have it written "
+         "with the level 'basic'";
 }
 
 std::string label(const ::onnx::NodeProto& node) {
@@ -53,9 +59,12 @@ std::string label(const ::onnx::NodeProto& node) {
 
 Status check_operators(const ::onnx::GraphProto& graph, int opset) {
   std::map<std::string, std::string> first_node;  // by what is missing
+  std::string advice;
   for (const auto& node : graph.node()) {
     const std::string what = missing(node, opset);
-    if (!what.empty()) first_node.emplace(what, label(node));
+    if (what.empty()) continue;
+    first_node.emplace(what, label(node));
+    if (advice.empty()) advice = advice_for(node);
   }
   if (first_node.empty()) return {};
   constexpr std::size_t most_listed = 10;
@@ -67,18 +76,8 @@ Status check_operators(const ::onnx::GraphProto& graph, int opset) {
   }
   const std::size_t rest = first_node.size() - std::min(first_node.size(), most_listed);
   if (rest > 0) list += fmt::format(" and {} more", rest);
-  if (std::ranges::any_of(first_node,
-                          [](const auto& entry) { return entry.first.starts_with("QLinear"); })) {
-    return Error{
-        ErrorKind::unsupported,
-        fmt::format("not supported: operator {}; quantise the model in the QDQ format", list)};
-  }
-  return Error{ErrorKind::unsupported,
-               fmt::format("not supported: operator {}; {}", list,
-                           is_optimised(graph) ? "ONNX Runtime's optimiser wrote this file: "
-                                                 "use the original file, or have it "
-                                                 "written with the level 'extended' at most"
-                                               : "supported are: " + supported_operators())};
+  if (advice.empty()) advice = "supported are: " + supported_operators();
+  return Error{ErrorKind::unsupported, fmt::format("not supported: operator {}; {}", list, advice)};
 }
 
 }  // namespace hyps::onnx

@@ -28,12 +28,6 @@ TensorForm::Stored stored_as(int onnx_type) {
   return TensorForm::Stored::plain;
 }
 
-std::size_t alignment_of(cnn::DType type) { return cnn::size_of(type); }
-
-bool is_aligned(const Blob& data, cnn::DType type) {
-  return reinterpret_cast<std::uintptr_t>(data.data()) % alignment_of(type) == 0;
-}
-
 // A bool must be 0 or 1 for values<bool>(); ONNX writers mean "not zero".
 Blob as_booleans(const Blob& data) {
   std::vector<std::byte> bytes(data.bytes().begin(), data.bytes().end());
@@ -120,6 +114,10 @@ Result<Blob> take_bytes(const TensorForm& form, TensorProto& proto) {
 }
 
 }  // namespace
+
+bool is_aligned(const Blob& data, cnn::DType type) {
+  return reinterpret_cast<std::uintptr_t>(data.data()) % cnn::size_of(type) == 0;
+}
 
 Result<cnn::DType> dtype_of(int onnx_type) {
   switch (onnx_type) {

@@ -34,6 +34,8 @@ Status check_shape(const cnn::Shape& shape);
 // Refuses segments, unknown types and shapes out of bounds.
 Result<TensorForm> form_of(const ::onnx::TensorProto& proto);
 
+bool is_aligned(const Blob& data, cnn::DType type);
+
 // A tensor over `data`, whose bytes are copied if they are not aligned for the type or are widened.
 // REQUIRES: data.size() == form.bytes().
 cnn::Tensor tensor_over(const TensorForm& form, const Blob& data);

@@ -130,8 +130,7 @@ Status write_network(const Stage& stage, bool upright, Manifest& manifest,
   HYPS_TRY(const partition::Plan uncut, uncut_plan(stage.graph));
   HYPS_TRY(const cnn::Graph network, partition::extract(stage.graph, uncut, uncut.partitions[1]));
   manifest.precision = partition::precision_of(stage.graph, uncut.partitions[1]);
-  return onnx::save(network, dir / "model.onnx", "weights.bin",
-                    stage.extras.half_weights ? onnx::Precision::half : onnx::Precision::full);
+  return write_graph(network, stage.extras, dir);
 }
 
 // The step before this stage; the last one follows all stages.

@@ -17,7 +17,8 @@ struct Extras {
   std::string labels;      // labels.txt
   std::string preprocess;  // preprocess.yaml: how pictures and outputs are read; empty: ImageNet's
                            // usual
-  bool half_weights = false;  // weights that are halves take half the room (onnx::Precision)
+  bool half_weights = false;      // weights that are halves take half the room (onnx::Precision)
+  bool separate_weights = false;  // The model has a file for each large weight (onnx::WeightFiles).
 };
 
 // Errors: invalid, if the settings are wrong or do not go with the graph.
@@ -25,6 +26,10 @@ Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras);
 // Writes the files from which that reader is read again.
 Status write_report(const cnn::Graph& graph, const Extras& extras,
                     const std::filesystem::path& dir);
+
+// Writes `model.onnx` and its weights.
+Status write_graph(const cnn::Graph& network, const Extras& extras,
+                   const std::filesystem::path& dir);
 
 // Whether these need the `picture` capability; the plan needs partition::add_picture()
 // then. Errors: invalid, if they are wrong or do not go with the graph.

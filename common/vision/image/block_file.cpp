@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "common/vision/image/temporary_file.hpp"
+#include "common/base/temporary_file.hpp"
 
 // Rows of blocks. libjpeg leaves it to whoever manages its memory what this is.
 struct jvirt_barray_control {

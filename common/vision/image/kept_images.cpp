@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "common/vision/image/temporary_file.hpp"
+#include "common/base/temporary_file.hpp"
 
 namespace hyps::image {
 

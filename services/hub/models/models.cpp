@@ -6,6 +6,7 @@
 
 #include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/models/links.hpp"
@@ -79,8 +80,6 @@ void drop_successor(State& s, const ModelName& name, const Io::OnStatus& done) {
 
 }  // namespace
 
-constexpr std::size_t kMaxFiles = 64;
-
 Status check_files(const State& s, const std::vector<protocol::FileRef>& files) {
   std::set<std::string> names;
   for (const auto& file : files) {
@@ -89,8 +88,8 @@ Status check_files(const State& s, const std::vector<protocol::FileRef>& files) 
                    "'" + file.name + "' is not a valid file name, or is given twice"};
     }
   }
-  if (files.size() > kMaxFiles) {
-    return Error{ErrorKind::invalid, fmt::format("more than {} files", kMaxFiles)};
+  if (files.size() > protocol::kMaxModelFiles) {
+    return Error{ErrorKind::invalid, fmt::format("more than {} files", protocol::kMaxModelFiles)};
   }
   if (const auto* missing = s.files.first_missing(files)) {
     return Error{ErrorKind::not_found,
