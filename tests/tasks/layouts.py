@@ -529,5 +529,60 @@ class SettingsFiles(Base):
                           self.hub_config("home_assistant: " + value).stdout)
 
 
+class Faces(Base):
+    """Each model finds a box of 16 x 8 at (40, 24), with keypoints at (33, 21) and (40, 24)."""
+
+    def finds_the_face(self, outputs, settings, keypoints=([33, 21], [40, 24]), **more):
+        self.model(outputs)
+        self.set_slack(1000)
+        self.write("m.yaml", settings + "\nresize: stretch")
+        face = {"label": "", "id": 0, "score": 0.75, "box": [64, 20, 96, 28], **more}
+        if keypoints:
+            face["keypoints"] = [[2 * x, *rest] for x, *rest in keypoints]
+        self.finds(face)
+
+    def test_undecoded_yolov5_rows(self):
+        table = np.full((1, 252, 6), -20.0)
+        size = np.sqrt(np.divide(CENTRED[2:], (62, 45))) / 2
+        table[0, 192 + 16 + 4 + 2] = [0, 0, *logit(size), 20, logit(0.75)]
+        self.finds_the_face(table, "detector: yolov5_rows", keypoints=None)
+
+    def test_grids_with_keypoints(self):
+        settings = "detector: yolov5_grids\ntask: pose\n"
+        box = [0, 0, *logit(np.sqrt(np.divide(CENTRED[2:], (62, 45))) / 2), 20]
+        for row, keys, keypoints in (
+                ([1 / 62, 5 / 45, 8 / 62, 8 / 45, logit(0.75)],
+                 "keypoints: [2, 2]\ncolumns: [box, objectness, keypoints, scores]",
+                 [[33, 21], [40, 24]]),
+                ([logit(0.75), 0.5, 0.5, 0], "keypoints: [1, 3]", [[40, 24, 0.5]])):
+            grids = {f"g{side}": np.full((1, 3, side, side, 5 + len(row)), -20.0)
+                     for side in (8, 4, 2)}
+            grids["g4"][0, 1, 1, 2] = box + row
+            self.finds_the_face(grids, settings + keys, keypoints)
+
+    def test_retinaface(self):
+        boxes, points = np.zeros((2, 1, 168, 4))
+        scores = np.tile([1.0, 0], (1, 168, 1))
+        row = 128 + 2 * 6 + 1  # Its prior of 128 is larger than the input.
+        boxes[0, row] = [0, 0, *np.log(np.divide(CENTRED[2:], 128)) / 0.2]
+        scores[0, row] = [0.25, 0.75]
+        points[0, row] = np.array([-7, -3, 0, 0]) / 12.8
+        self.finds_the_face({"a": boxes, "b": scores, "c": points}, "detector: retinaface", id=1)
+
+    def test_scrfd(self):
+        outputs = {f"{name}{side}": np.zeros((2 * side * side, width))
+                   for name, width in (("s", 1), ("b", 4), ("k", 6)) for side in (8, 4, 2)}
+        outputs["s4"][13] = 0.75
+        outputs["b4"][13] = np.array([0, -4, 16, 12]) / 16
+        outputs["k4"][13] = np.array([1, 5, 8, 8, 0, 0]) / 16
+        self.finds_the_face(outputs, "detector: scrfd", [[33, 21], [40, 24], [32, 16]])
+
+    def test_blazeface(self):
+        boxes, scores = np.zeros((1, 224, 8)), np.full((1, 224, 1), -1000.0)
+        boxes[0, 128 + 6 * 6 + 4] = [0, 0, 16, 8, -7, -3, 0, 0]
+        scores[0, 128 + 6 * 6 + 4] = logit(0.75)
+        self.finds_the_face({"scores": scores, "boxes": boxes}, "detector: blazeface")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -92,6 +92,7 @@ Result<answer::Reader> read_reader(const std::filesystem::path& dir,
   HYPS_TRY(answer::Said said, answer::parse_detector(yaml, outputs));
   reader.detector = std::move(said.detector);
   reader.task = said.task;
+  reader.pooling = said.pooling;
   return reader;
 }
 

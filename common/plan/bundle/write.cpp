@@ -17,7 +17,8 @@ namespace hyps::bundle {
 Result<answer::Reader> reader_of(const cnn::Graph& graph, const Extras& extras) {
   auto said = answer::parse_detector(extras.preprocess, graph.outputs);
   if (!said) return said.error().about("preprocess.yaml");
-  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task};
+  answer::Reader reader{answer::parse_labels(extras.labels), std::move(said->detector), said->task,
+                        said->pooling};
   if (reader.detector || reader.task) HYPS_CHECK(answer::check(reader, graph.outputs));
   return reader;
 }
@@ -42,6 +43,13 @@ Status write_report(const cnn::Graph& graph, const Extras& extras,
   }
   // The hub stores no empty files.
   return extras.labels.empty() ? Status() : write_file(dir / "labels.txt", extras.labels);
+}
+
+Status write_graph(const cnn::Graph& network, const Extras& extras,
+                   const std::filesystem::path& dir) {
+  return onnx::save(network, dir / "model.onnx", "weights.bin",
+                    extras.half_weights ? onnx::Precision::half : onnx::Precision::full,
+                    extras.separate_weights ? onnx::WeightFiles::separate : onnx::WeightFiles::one);
 }
 
 namespace {
@@ -75,8 +83,13 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
   }
   if (partition::reads_picture(part)) HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
   HYPS_TRY(const cnn::Graph piece, partition::extract(graph, plan, part));
-  const auto precision = extras.half_weights ? onnx::Precision::half : onnx::Precision::full;
-  HYPS_CHECK(onnx::save(piece, dir / "model.onnx", "weights.bin", precision));
+  // The tiles of a group recognise each other by their common weights.bin.
+  HYPS_CHECK(write_graph(piece,
+                         {.labels = {},
+                          .preprocess = {},
+                          .half_weights = extras.half_weights,
+                          .separate_weights = extras.separate_weights && part.kind != Kind::tile},
+                         dir));
   if (!part.overlaps || part.overlaps->takes.empty()) {
     std::error_code absent;  // `hyps partition` may write into the folder of an earlier plan.
     for (const char* name : {"reuse.onnx", "reuse.bin"})
@@ -84,7 +97,8 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
     return {};
   }
   HYPS_TRY(const cnn::Graph reusing, partition::extract_reusing(graph, plan, part));
-  return onnx::save(reusing, dir / "reuse.onnx", "reuse.bin", precision);
+  return onnx::save(reusing, dir / "reuse.onnx", "reuse.bin",
+                    extras.half_weights ? onnx::Precision::half : onnx::Precision::full);
 }
 
 // Of whoever makes less of the picture than all that the network takes.

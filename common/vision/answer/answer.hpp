@@ -17,6 +17,7 @@ struct Reader {
   std::vector<std::string> labels;
   std::optional<Detector> detector;
   std::optional<Task> task = {};  // Only without a detector. If unset, the output's shape decides.
+  Pooling pooling = Pooling::usual;
 };
 
 Task task_of(const Reader& reader, const std::vector<cnn::Value>& outputs);
@@ -25,6 +26,7 @@ std::string to_yaml(const Reader& reader);
 // Whether a worker of release 0.2.0 gives the same results with these settings.
 bool is_known_to_0_2_0(const Reader& reader);
 bool is_known_to_0_3_0(const Reader& reader);
+bool is_known_to_0_4_0(const Reader& reader, const std::vector<cnn::Value>& outputs);
 
 // Errors: invalid, if names, classes wanted and outputs do not go together.
 Status check(const Reader& reader, const std::vector<cnn::Value>& outputs);

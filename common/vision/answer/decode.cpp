@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <optional>
 #include <span>
 
 #include "common/vision/answer/candidates.hpp"
@@ -13,53 +14,91 @@
 namespace hyps::answer {
 namespace {
 
-// A run of a level's cells, row by row.
+// A run of a level's rows that covers the input once.
 struct Grid {
-  std::int64_t first_cell = 0;
+  std::int64_t first_row = 0;
   std::int64_t width = 1;
+  std::int64_t height = 1;
   double across = 1;  // The size of a cell in pixels.
   double down = 1;
-  std::span<const int> priors = {};  // If there are any, each cell has a row for each.
+  std::int64_t first_anchor = 0;
+  std::int64_t per_cell = 1;  // Adjacent rows of one cell.
+  std::span<const int> priors = {};
 };
 using Grids = std::vector<std::vector<Grid>>;  // For each level.
 
-// Levels that do not have the shape of a grid take as many strides as their cells fill.
-Grids fit_grids(const Outputs& outputs, bool rounds_up) {
-  const std::vector<int>& strides = outputs.table.layout.strides;
-  const bool has_priors = outputs.table.layout.box == BoxCoding::prior_offsets;
-  const auto& priors = outputs.table.layout.priors;
-  auto stride = strides.begin();
+// The grid of the stride with this index; nothing if the layout has none.
+std::optional<Grid> grid_of_stride(const Outputs& outputs, std::size_t index, bool rounds_up) {
+  const Layout& layout = outputs.table.layout;
+  if (index >= layout.strides.size()) return std::nullopt;
+  const int stride = layout.strides[index];
+  const auto count = [&](double pixels) {
+    return (static_cast<std::int64_t>(pixels) + (rounds_up ? stride - 1 : 0)) / stride;
+  };
+  Grid grid{0, count(outputs.width), count(outputs.height), 1.0 * stride, 1.0 * stride};
+  if (!layout.per_cell.empty() && !uses_anchors(layout.box))
+    grid.per_cell = layout.per_cell[std::min(index, layout.per_cell.size() - 1)];
+  if (!uses_priors(layout.box)) return grid;
+  if (index >= layout.priors.size() || grid.width == 0 || grid.height == 0) return std::nullopt;
+  grid.priors = layout.priors[index];
+  grid.per_cell = std::ssize(grid.priors);
+  if (layout.box == BoxCoding::prior_offsets) {
+    grid.across = outputs.width / static_cast<double>(grid.width);
+    grid.down = outputs.height / static_cast<double>(grid.height);
+  }
+  return grid;
+}
+
+// Levels that do not have the shape of a grid take as many strides as their rows fill. Each stride
+// then has one grid for each of its `per_stride` anchors. They must use all `anchors`, if any.
+Grids fit_grids(const Outputs& outputs, bool rounds_up, std::int64_t anchors,
+                std::int64_t per_stride) {
+  std::size_t stride = 0;
+  std::int64_t anchor = 0;
   Grids grids;
   for (const Level& level : outputs.table.levels) {
     grids.emplace_back();
     if (level.grid_width > 0) {
-      if (has_priors) return {};
+      if (uses_priors(outputs.table.layout.box)) return {};
       const std::int64_t height = level.cells / level.grid_width;
-      grids.back().push_back({0, level.grid_width,
+      grids.back().push_back({0, level.grid_width, height,
                               outputs.width / static_cast<double>(level.grid_width),
-                              outputs.height / static_cast<double>(height)});
+                              outputs.height / static_cast<double>(height), anchor});
+      anchor += level.anchors;
       continue;
     }
-    std::int64_t cells = 0;
-    for (; cells < level.cells && stride != strides.end(); ++stride) {
-      const auto count = [&](double pixels) {
-        return (static_cast<std::int64_t>(pixels) + (rounds_up ? *stride - 1 : 0)) / *stride;
-      };
-      const auto size = static_cast<double>(*stride);
-      const auto [columns, rows] = std::pair{count(outputs.width), count(outputs.height)};
-      Grid& grid = grids.back().emplace_back(Grid{cells, columns, size, size});
-      if (has_priors) {
-        const auto index = static_cast<std::size_t>(stride - strides.begin());
-        if (index >= priors.size() || columns == 0 || rows == 0) return {};
-        grid = {cells, columns, outputs.width / static_cast<double>(columns),
-                outputs.height / static_cast<double>(rows), priors[index]};
+    std::int64_t rows = 0;
+    while (rows < level.cells) {
+      auto grid = grid_of_stride(outputs, stride++, rounds_up);
+      if (!grid) return {};
+      for (std::int64_t i = 0; i < per_stride; ++i) {
+        grid->first_row = rows;
+        grid->first_anchor = anchor++;
+        grids.back().push_back(*grid);
+        rows += grid->width * grid->height * grid->per_cell;
       }
-      cells += columns * rows * std::max<std::int64_t>(std::ssize(grid.priors), 1);
     }
-    if (cells != level.cells) return {};
+    if (rows != level.cells) return {};
   }
-  return grids;
+  return anchors == 0 || anchor == anchors ? grids : Grids();
 }
+
+Grids find_grids(const Detector& detector, const Outputs& outputs) {
+  const std::int64_t anchors =
+      uses_anchors(outputs.table.layout.box) ? std::ssize(detector.anchors) : 0;
+  for (const bool rounds_up : {false, true}) {
+    for (std::int64_t per_stride = 1; per_stride <= std::max<std::int64_t>(anchors, 1);
+         ++per_stride) {
+      if (Grids grids = fit_grids(outputs, rounds_up, anchors, per_stride); !grids.empty())
+        return grids;
+    }
+  }
+  return {};
+}
+
+// SSD scales its offsets by these.
+constexpr double kCentreVariance = 0.1;
+constexpr double kSizeVariance = 0.2;
 
 double sigmoid(double x) { return 1 / (1 + std::exp(-x)); }
 
@@ -178,26 +217,46 @@ class Decoder {
 
   struct Cell {
     double x, y, across, down;
-    double prior;  // Its side in pixels, or 0.
+    double width = 0;  // Of its anchor or prior, in pixels.
+    double height = 0;
   };
   [[nodiscard]] Cell cell_of(const Row& row) const {
     const auto& grids = grids_[level_];
     const Grid& grid = *std::find_if(grids.rbegin(), grids.rend(),
-                                     [&](const Grid& each) { return each.first_cell <= row.cell; });
-    const auto [cell, prior] =
-        std::div(row.cell - grid.first_cell, std::max<std::int64_t>(std::ssize(grid.priors), 1));
-    const auto [y, x] = std::div(cell, grid.width);
-    const int side = grid.priors.empty() ? 0 : grid.priors[static_cast<std::size_t>(prior)];
-    return {static_cast<double>(x), static_cast<double>(y), grid.across, grid.down,
-            static_cast<double>(side)};
+                                     [&](const Grid& each) { return each.first_row <= row.cell; });
+    const auto [index, within] = std::div(row.cell - grid.first_row, grid.per_cell);
+    const auto [y, x] = std::div(index, grid.width);
+    Cell cell{static_cast<double>(x), static_cast<double>(y), grid.across, grid.down};
+    if (uses_anchors(layout_.box)) {
+      const Anchor& anchor =
+          detector_.anchors[static_cast<std::size_t>(grid.first_anchor + row.anchor)];
+      const bool in_cells = layout_.box == BoxCoding::anchors_in_cells;
+      cell.width = anchor.width * (in_cells ? cell.across : 1);
+      cell.height = anchor.height * (in_cells ? cell.down : 1);
+    } else if (uses_priors(layout_.box)) {
+      const double side = grid.priors[static_cast<std::size_t>(within)];
+      const bool clips = layout_.box == BoxCoding::prior_offsets;  // SSD does, to the input's size.
+      cell.width = clips ? std::min<double>(side, outputs_.width) : side;
+      cell.height = clips ? std::min<double>(side, outputs_.height) : side;
+    }
+    return cell;
   }
 
-  // `axis` is 0 for x, 1 for y and 2 for the confidence.
+  // `axis` is 0 for x, 1 for y and 2 for the confidence. Each kind of box has the coding of the
+  // best-known model with keypoints that uses it.
   [[nodiscard]] double keypoint_value(const Row& row, double value, std::int64_t axis) const {
     if (axis == 2) return activated(value);
     if (is_absolute(layout_.box)) return value;
     const Cell cell = cell_of(row);
-    return axis == 0 ? (cell.x + value) * cell.across : (cell.y + value) * cell.down;
+    const double index = axis == 0 ? cell.x : cell.y;
+    const double stride = axis == 0 ? cell.across : cell.down;
+    const double size = axis == 0 ? cell.width : cell.height;
+    if (uses_priors(layout_.box)) return (index + 0.5) * stride + kCentreVariance * value * size;
+    if (layout_.box == BoxCoding::pixel_offsets) return (index + 0.5) * stride + value;
+    if (layout_.box == BoxCoding::distances) return (index + 2 * value) * stride;
+    if (!uses_anchors(layout_.box)) return (index + value) * stride;
+    return detector_.keypoints.values == 2 ? index * stride + value * size
+                                           : (index + 2 * value - 0.5) * stride;
   }
 
   [[nodiscard]] Box absolute_box(const Row& row) const {
@@ -220,17 +279,14 @@ class Decoder {
     if (layout_.box == BoxCoding::cell_offsets) {
       return at(box[0], box[1], std::exp(box[2]) * cell.across, std::exp(box[3]) * cell.down);
     }
-    if (layout_.box == BoxCoding::prior_offsets) {
-      // SSD scales its offsets by these variances, and clips a prior to the input's size.
-      constexpr double kCentreVariance = 0.1;
-      constexpr double kSizeVariance = 0.2;
-      const double width = std::min<double>(cell.prior, outputs_.width);
-      const double height = std::min<double>(cell.prior, outputs_.height);
-      return at(0.5 + kCentreVariance * box[0] * width / cell.across,
-                0.5 + kCentreVariance * box[1] * height / cell.down,
-                width * std::exp(kSizeVariance * box[2]),
-                height * std::exp(kSizeVariance * box[3]));
+    if (uses_priors(layout_.box)) {
+      return at(0.5 + kCentreVariance * box[0] * cell.width / cell.across,
+                0.5 + kCentreVariance * box[1] * cell.height / cell.down,
+                cell.width * std::exp(kSizeVariance * box[2]),
+                cell.height * std::exp(kSizeVariance * box[3]));
     }
+    if (layout_.box == BoxCoding::pixel_offsets)
+      return at(0.5 + box[0] / cell.across, 0.5 + box[1] / cell.down, box[2], box[3]);
     if (uses_distances(layout_.box)) {
       const double origin = layout_.box == BoxCoding::distances ? 0.5 : 0;
       return {(cell.x + origin - distance(box, 0)) * cell.across,
@@ -238,17 +294,13 @@ class Decoder {
               (cell.x + origin + distance(box, 2)) * cell.across,
               (cell.y + origin + distance(box, 3)) * cell.down};
     }
-    const auto index = static_cast<std::int64_t>(level_) * row.level.anchors + row.anchor;
-    const Anchor& anchor = detector_.anchors[static_cast<std::size_t>(index)];
     if (layout_.box == BoxCoding::anchors_squared) {
       const auto twice = [&](std::int64_t i) { return 2 * activated(box[i]); };
-      return at(twice(0) - 0.5, twice(1) - 0.5, twice(2) * twice(2) * anchor.width,
-                twice(3) * twice(3) * anchor.height);
+      return at(twice(0) - 0.5, twice(1) - 0.5, twice(2) * twice(2) * cell.width,
+                twice(3) * twice(3) * cell.height);
     }
-    const bool in_cells = layout_.box == BoxCoding::anchors_in_cells;
-    return at(activated(box[0]), activated(box[1]),
-              std::exp(box[2]) * anchor.width * (in_cells ? cell.across : 1),
-              std::exp(box[3]) * anchor.height * (in_cells ? cell.down : 1));
+    return at(activated(box[0]), activated(box[1]), std::exp(box[2]) * cell.width,
+              std::exp(box[3]) * cell.height);
   }
 
   const Detector& detector_;
@@ -264,8 +316,7 @@ class Decoder {
 Result<std::vector<Candidate>> decode(const Detector& detector, const Outputs& outputs) {
   Grids grids;
   if (!is_absolute(outputs.table.layout.box)) {
-    grids = fit_grids(outputs, false);
-    if (grids.empty()) grids = fit_grids(outputs, true);
+    grids = find_grids(detector, outputs);
     if (grids.empty()) {
       return invalid(
           fmt::format("the detector's boxes do not match the grids of strides {} for this input; "

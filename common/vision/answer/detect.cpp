@@ -69,7 +69,7 @@ Point on_picture(double x, double y, const image::Placement& at) {
           std::clamp((y - at.top) * at.down, 0.0, static_cast<double>(at.height))};
 }
 
-Detection detection_of(const Candidate& found, const Detector& detector,
+Detection detection_of(const Candidate& found, const Detector& detector, bool has_fractions,
                        const std::vector<cnn::Tensor>& tensors, const image::Placement& at) {
   const Box box = detector.task == Task::obb ? enclosing(found) : found.box;
   const auto [x1, y1] = on_picture(box.x1, box.y1, at);
@@ -80,8 +80,8 @@ Detection detection_of(const Candidate& found, const Detector& detector,
   } else if (detector.task == Task::segment) {
     detection.mask = instance_mask(tensors[1], found.extra, box, at);
   } else if (detector.task == Task::pose) {
-    const double x = detector.fractions ? at.input_width : 1;
-    const double y = detector.fractions ? at.input_height : 1;
+    const double x = has_fractions ? at.input_width : 1;
+    const double y = has_fractions ? at.input_height : 1;
     const int values = detector.keypoints.values;
     for (auto point = found.extra.begin(); point != found.extra.end(); point += values) {
       detection.keypoints.push_back({on_picture(point[0] * x, point[1] * y, at)});
@@ -108,11 +108,13 @@ Result<std::vector<Detection>> detect(const Detector& detector,
                    [](const Candidate& a, const Candidate& b) { return a.score > b.score; });
   found.resize(std::min(found.size(), max_candidates(detector)));
   const double iou = detector.family == Family::finished ? 1 : detector.iou;
+  // Keypoints that are relative to a cell have been decoded to pixels.
+  const bool has_fractions = detector.fractions && is_absolute(table.layout.box);
   std::vector<Detection> detections;
   const auto suppress = detector.task == Task::obb ? suppress_oriented : suppressed;
   found = suppress(found, iou, detector.iou_across_classes, detector.max_detections);
   for (const Candidate& box : found) {
-    detections.push_back(detection_of(box, detector, tensors, placement));
+    detections.push_back(detection_of(box, detector, has_fractions, tensors, placement));
     const Box& last = detections.back().box;
     // It lies beside the picture, on its padding.
     if (last.x1 >= last.x2 || last.y1 >= last.y2) detections.pop_back();

@@ -38,7 +38,11 @@ enum class Family {
   rfdetr,
   nanodet,
   nanodet_plus,
-  ssd_priors
+  ssd_priors,
+  yolov5_rows,
+  retinaface,
+  scrfd,
+  blazeface
 };
 
 inline constexpr const char* kSearchAdvice =
@@ -73,6 +77,7 @@ struct Said {
   bool none = false;
   bool names_family = false;
   std::optional<Task> task = {};  // Only for a model without a detector.
+  Pooling pooling = Pooling::usual;
 };
 // What the model file implies. The YAML's keys override it.
 struct Implied {

@@ -6,13 +6,18 @@
 
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
+#include "common/vision/answer/task.hpp"
 
 namespace hyps::answer {
 
-// The position of the only output that is a vector. Errors: invalid.
-Result<std::size_t> find_embedding(const std::vector<cnn::Value>& outputs);
+// Whether the output has the shape 1 x tokens x N.
+bool holds_tokens(const cnn::Value& output);
+
+// The position of the only output that is a vector, or of the only one with tokens. Errors:
+// invalid.
+Result<std::size_t> find_embedding(const std::vector<cnn::Value>& outputs, Pooling pooling);
 
 // A vector of zeros stays one. Errors: invalid, if a value is not finite.
-Result<std::vector<double>> normalise_embedding(const cnn::Tensor& output);
+Result<std::vector<double>> normalise_embedding(const cnn::Tensor& output, Pooling pooling);
 
 }  // namespace hyps::answer

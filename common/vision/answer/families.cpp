@@ -8,7 +8,7 @@ namespace {
 using Values = std::vector<cnn::Value>;
 using Fit = image::Preprocess::Resize;
 
-enum class Range { zero_to_one, zero_to_255, minus_one_to_one, imagenet };
+enum class Range { zero_to_one, zero_to_255, minus_one_to_one, imagenet, caffe };
 
 struct Pixels {
   Fit resize = Fit::letterbox;
@@ -76,6 +76,18 @@ const std::vector<Preset>& presets() {
      {.box = prior_offsets, .background = Background::first,
       .priors = {{10, 16, 24}, {32, 48}, {64, 96}, {128, 192, 256}}},
      {Fit::stretch, Range::minus_one_to_one}},
+    {yolov5_rows, "yolov5_rows", v0_5, select_each,
+     {.columns = with_objectness, .box = anchors_squared, .activation = Activation::sigmoid}},
+    {retinaface, "retinaface", v0_5, select_retinaface,
+     {.box = unclipped_prior_offsets, .background = Background::first,
+      .priors = {{16, 32}, {64, 128}, {256, 512}}},
+     {Fit::letterbox, Range::caffe, true, true}},
+    {scrfd, "scrfd", v0_5, select_scrfd, {.box = distances_from_corner, .per_cell = {2}},
+     {Fit::letterbox, Range::minus_one_to_one, false, true, 0}},
+    {blazeface, "blazeface", v0_5, select_blazeface,
+     {.columns = {box, extra, score}, .box = pixel_offsets, .activation = Activation::sigmoid,
+      .per_cell = {2, 6}},
+     {Fit::letterbox, Range::minus_one_to_one, false, false, 0}, false, 0.3F},
   };
   // clang-format on
   return kPresets;
@@ -101,7 +113,7 @@ std::vector<Anchor> usual_anchors(Family family, const Values& outputs) {
   }
   if (!uses_anchors(preset_of(family).layout.box)) return {};
   if (outputs.size() == 2) return {{10, 14}, {23, 27}, {37, 58}, {81, 82}, {135, 169}, {344, 319}};
-  if (outputs.size() != 3) return {};
+  if (outputs.size() != 3 && (family != Family::yolov5_rows || outputs.size() != 1)) return {};
   if (family == Family::yolov7_grids) {
     return {{12, 16},  {19, 36},   {40, 28},   {36, 75},  {76, 55},
             {72, 146}, {142, 110}, {192, 243}, {459, 401}};
@@ -124,15 +136,19 @@ Layout completed(Layout layout, const Layout& defaults) {
   fill(&Layout::bins);
   fill(&Layout::strides);
   fill(&Layout::priors);
+  fill(&Layout::per_cell);
   return layout;
 }
 
-// Two families have several forms, which differ in their outputs.
+// Some families have several forms, which differ in their outputs.
 Layout family_layout(const Detector& detector, const Values& outputs,
                      const std::vector<std::size_t>& level) {
   using enum Column;
   Layout layout = preset_of(detector.family).layout;
   if (detector.family == Family::rtdetr && level.size() == 1) return {};
+  if ((detector.family == Family::retinaface || detector.family == Family::scrfd) &&
+      level.size() == 3)
+    layout.columns = {box, scores, extra};
   if (detector.family != Family::finished || detector.task != Task::detect) return layout;
   if (level.size() == 2) layout.columns = {box, score};
   if (level.size() == 1 && !outputs[level[0]].shape.empty() &&
@@ -228,6 +244,17 @@ Detector usual_detector(Family family, const Values& outputs) {
     detector.keypoints = {5, 2};
     detector.score = 0.6F;
   }
+  if (family == Family::retinaface || family == Family::scrfd || family == Family::blazeface) {
+    const Selection selection = preset_of(family).select(outputs);
+    if (!selection.empty() && selection[0].size() == 3) {
+      const std::int64_t values = family == Family::blazeface
+                                      ? outputs[selection[0][0]].shape.back() - 4
+                                      : outputs[selection[0][2]].shape.back();
+      detector.task = Task::pose;
+      detector.keypoints = {static_cast<int>(values / 2), 2};
+    }
+    detector.score = 0.5F;
+  }
   const auto is_tensorflow = [](const cnn::Value& output) {
     return output.name.starts_with("detection_boxes");
   };
@@ -248,7 +275,11 @@ image::Preprocess usual_preprocess(const Detector& detector, const image::Prepro
   usual.pad = {pixels.pad};
   usual.in_corner = pixels.in_corner;
   if (pixels.in_corner) usual.rounding = image::Preprocess::Rounding::down;
-  if (pixels.range != Range::imagenet) {
+  if (pixels.range == Range::caffe && !usual.gray) {
+    usual.scale = 1;
+    usual.mean = {104, 117, 123};
+    usual.deviation = {1};
+  } else if (pixels.range != Range::imagenet) {
     const bool is_signed = pixels.range == Range::minus_one_to_one;
     if (pixels.range != Range::zero_to_one) usual.scale = 1;
     usual.mean = {is_signed ? 127.0F : 0.0F};

@@ -11,7 +11,7 @@ namespace hyps::answer {
 
 std::vector<Family> all_families();
 
-enum class Release { v0_2, v0_3, v0_4 };
+enum class Release { v0_2, v0_3, v0_4, v0_5 };
 Release first_release_of(Family family);
 
 // The outputs that the detector reads: those that it names, or else those that its family finds.

@@ -20,6 +20,8 @@ enum class BoxCoding {
   rows_first,
   cell_offsets,
   prior_offsets,
+  unclipped_prior_offsets,
+  pixel_offsets,
   anchors_exp,
   anchors_in_cells,
   anchors_squared,
@@ -46,6 +48,8 @@ struct Layout {
   std::vector<int> strides = {};  // In pixels, for outputs that do not have the shape of a grid.
   std::vector<std::vector<int>> priors =
       {};  // For each stride, the sides of its squares in pixels.
+  // For each stride, the number of adjacent rows that belong to one cell. The last one repeats.
+  std::vector<int> per_cell = {};
 
   bool operator==(const Layout&) const = default;
   [[nodiscard]] bool has(Column column) const { return std::ranges::count(columns, column) > 0; }
@@ -54,6 +58,9 @@ struct Layout {
 // Whether a box's four numbers are coordinates on the input, and do not depend on a cell.
 inline bool is_absolute(BoxCoding box) {
   return box >= BoxCoding::corners && box <= BoxCoding::rows_first;
+}
+inline bool uses_priors(BoxCoding box) {
+  return box == BoxCoding::prior_offsets || box == BoxCoding::unclipped_prior_offsets;
 }
 inline bool uses_anchors(BoxCoding box) {
   return box >= BoxCoding::anchors_exp && box <= BoxCoding::anchors_squared;

@@ -19,6 +19,8 @@ constexpr std::array kBoxWords{"",
                                "rows_first",
                                "cell_offsets",
                                "prior_offsets",
+                               "unclipped_prior_offsets",
+                               "pixel_offsets",
                                "anchors_exp",
                                "anchors_in_cells",
                                "anchors_squared",
@@ -31,6 +33,7 @@ constexpr std::array kPerBoxWords{"", "best", "all"};
 
 constexpr int kMaxBins = 256;
 constexpr int kMaxStride = 1024;
+constexpr int kMaxPerCell = 64;
 constexpr int kMaxPriorSide = 4096;
 // Without limits, YAML aliases would expand a short file to gigabytes.
 constexpr std::size_t kMaxListLength = 16;
@@ -102,6 +105,19 @@ Result<int> read_count(const char* key, const YAML::Node& node, int limit) {
   return image::wrong(key, node, fmt::format("a whole number from 1 to {}", limit));
 }
 
+Status read_counts(const char* key, const YAML::Node& node, int limit, const char* example,
+                   std::vector<int>& counts) {
+  if (!node.IsDefined()) return {};
+  if (!is_short_list(node)) {
+    return image::wrong(
+        key, node, fmt::format("a list of up to {} numbers, such as {}", kMaxListLength, example));
+  }
+  for (const auto& count : node) {
+    HYPS_TRY(counts.emplace_back(), read_count(key, count, limit));
+  }
+  return {};
+}
+
 Status read_priors(const YAML::Node& node, std::vector<std::vector<int>>& priors) {
   const Error bad =
       image::wrong("priors", node, "a list of sizes for each stride, such as [[10, 16], [32]]");
@@ -137,17 +153,8 @@ Status read_layout(const YAML::Node& root, Layout& layout) {
   if (const auto node = root["bins"]; node.IsDefined()) {
     HYPS_TRY(layout.bins, read_count("bins", node, kMaxBins));
   }
-  if (const auto node = root["strides"]; node.IsDefined()) {
-    if (!is_short_list(node)) {
-      return image::wrong(
-          "strides", node,
-          fmt::format("a list of up to {} numbers, such as [8, 16, 32]", kMaxListLength));
-    }
-    for (const auto& stride : node) {
-      HYPS_TRY(layout.strides.emplace_back(), read_count("strides", stride, kMaxStride));
-    }
-  }
-  return {};
+  HYPS_CHECK(read_counts("strides", root["strides"], kMaxStride, "[8, 16, 32]", layout.strides));
+  return read_counts("per_cell", root["per_cell"], kMaxPerCell, "[2, 6]", layout.per_cell);
 }
 
 std::string to_yaml(const Layout& layout) {
@@ -176,6 +183,7 @@ std::string to_yaml(const Layout& layout) {
   if (layout.bins > 0) text += fmt::format("bins: {}\n", layout.bins);
   add_list("strides", layout.strides);
   add_list("priors", layout.priors);
+  add_list("per_cell", layout.per_cell);
   return text;
 }
 

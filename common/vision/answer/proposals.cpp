@@ -143,12 +143,58 @@ Texts propose_separate(const Values& outputs, const std::vector<cnn::Tensor>& te
   return texts;
 }
 
+// A YOLOv5 with one class gives it a high score in every row. The other columns that seem to be
+// classes are then keypoints: before it as in YOLOv5-face, or after it as in YOLOv7-face.
+std::string keypoints_beside_one_class(Family family, const Values& outputs,
+                                       const std::vector<cnn::Tensor>& tensors) {
+  const auto table = table_of(usual_detector(family, outputs), outputs);
+  if (!table) return "";
+  const Level& level = table->levels[0];
+  const std::size_t output = level[Column::scores].output;
+  if (tensors[output].shape != outputs[output].shape) return "";
+  const std::vector<const float*> data(outputs.size(), tensors[output].f32().data());
+  const auto is_certain = [&](std::int64_t id) {
+    const auto is_high = [id](const Row& row) { return row[Column::scores][id] > 2; };
+    return count_rows(level, data, is_high) > level.cells * level.anchors * 3 / 4;
+  };
+  const std::int64_t others = level[Column::scores].width - 1;
+  if (others >= 2 && others % 2 == 0 && is_certain(others)) {
+    return fmt::format(
+        "task: pose\nkeypoints: [{}, 2]\ncolumns: [box, objectness, keypoints, scores]\n",
+        others / 2);
+  }
+  const bool are_after = others >= 3 && others % 3 == 0 && is_certain(0);
+  return are_after ? fmt::format("task: pose\nkeypoints: [{}, 3]\n", others / 3) : "";
+}
+
+// Boxes relative to anchors, in grids or in rows.
+Texts propose_anchors(const Values& outputs, const std::vector<cnn::Tensor>& tensors) {
+  constexpr const char* kFaceAnchors =
+      "anchors: [4, 5, 8, 10, 13, 16, 23, 29, 43, 55, 73, 105, 146, 217, 231, 300, 335, 433]\n";
+  Texts texts;
+  for (const Family family : {Family::yolov5_grids, Family::yolov7_grids, Family::yolov3,
+                              Family::yolov2, Family::yolov5_rows}) {
+    const std::string keypoints = keypoints_beside_one_class(family, outputs, tensors);
+    texts.push_back(detector_key(family) + keypoints);
+    if (!keypoints.empty()) texts.push_back(texts.back() + kFaceAnchors);
+  }
+  return combinations({texts, {"", "activation: none\n"}});
+}
+
+Texts propose_faces() {
+  Texts texts = combinations({{detector_key(Family::retinaface)}, {"", "activation: softmax\n"}});
+  append(texts, combinations({{detector_key(Family::scrfd)}, {"", "activation: sigmoid\n"}}));
+  // MediaPipe's models for near, distant and very distant faces.
+  append(texts, combinations({{detector_key(Family::blazeface)},
+                              {"", "strides: [16, 32]\n", "strides: [4]\nper_cell: [1]\n"}}));
+  return texts;
+}
+
 // Each level has its own outputs.
 Texts propose_levels(const Values& outputs) {
-  Texts texts = combinations({{detector_key(Family::yolov5_grids),
-                               detector_key(Family::yolov7_grids), detector_key(Family::yolov3),
-                               detector_key(Family::yolov2), detector_key(Family::yolov8_grids)},
-                              {"", "activation: none\n"}});
+  Texts texts = combinations({{detector_key(Family::yolov8_grids)},
+                              {"", "activation: none\n", "task: pose\nkeypoints: [5, 3]\n",
+                               "task: pose\nkeypoints: [17, 3]\n"}});
   Selection levels = group_by_rows(outputs);
   if (levels.size() < 2) return texts;
   append(texts, combinations({{detector_key(Family::nanodet)}, {"", "activation: sigmoid\n"}}));
@@ -165,7 +211,9 @@ std::vector<std::string> propose_layouts(const Values& outputs,
                                          const std::vector<cnn::Tensor>& tensors) {
   constexpr std::size_t kMaxSeparateOutputs = 5;  // The number of proposals grows with its cube.
   Texts texts = propose_joined(outputs, tensors[0]);
+  append(texts, propose_anchors(outputs, tensors));
   append(texts, propose_levels(outputs));
+  append(texts, propose_faces());
   for (std::size_t i = 0; outputs.size() <= kMaxSeparateOutputs && i < outputs.size(); ++i) {
     if (outputs[i].shape.size() >= 2 && outputs[i].shape.back() == 4)
       append(texts, propose_separate(outputs, tensors, i));

@@ -34,6 +34,28 @@ double agreement(const std::vector<Detection>& boxes) {
   return sum / count;
 }
 
+// 1 if each known object is found, falling to 0 if one has no box with an IoU above 0.55.
+double confirmation(const Sightings& sightings) {
+  double worst = 1;
+  for (const Box& known : sightings.known) {
+    double best = 0;
+    for (const Detection& found : sightings.in_photo) best = std::max(best, iou(known, found.box));
+    worst = std::min(worst, std::max((best - 0.55) / 0.2, 0.0));
+  }
+  return worst;
+}
+
+// A box must follow the image in every view, since any centred box survives mirroring. One that was
+// clipped to the whole photo shows nothing.
+double stability_of(const Detection& box, const Sightings& sightings) {
+  constexpr double kWholePhoto = 0.95;
+  if (iou(box.box, sightings.photo) > kWholePhoto) return 0;
+  double product = 1;
+  for (const auto& view : sightings.in_views) product *= match(box, view);
+  return std::pow(product, 1 / static_cast<double>(sightings.in_views.size())) *
+         (1 - match(box, sightings.in_blank));
+}
+
 }  // namespace
 
 double rate(const Sightings& sightings) {
@@ -43,17 +65,15 @@ double rate(const Sightings& sightings) {
   double stable = 0;
   double total = 0;
   for (const Detection& box : found) {
-    double stability = 0;
-    for (const auto& view : sightings.in_views) stability += match(box, view);
-    stability *=
-        (1 - match(box, sightings.in_blank)) / static_cast<double>(sightings.in_views.size());
+    const double stability = stability_of(box, sightings);
     if (stability > 0) confidence = std::max(confidence, box.score);
     // The right settings also find more of the doubtful objects, which must not count against them.
     const double weight = std::pow(box.score, 4);
     stable += weight * stability;
     total += weight;
   }
-  return confidence * stable / total * (1 + agreement(sightings.unsuppressed)) / 2;
+  return confirmation(sightings) * confidence * stable / total *
+         (1 + agreement(sightings.unsuppressed)) / 2;
 }
 
 }  // namespace hyps::answer

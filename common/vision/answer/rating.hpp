@@ -1,4 +1,5 @@
-// Rates detections without labels: real objects move with the image, and vanish from a blank one.
+// Rates detections: real objects move with the image, vanish from a blank one, and lie where the
+// user says that they do.
 #pragma once
 
 #include <vector>
@@ -13,6 +14,8 @@ struct Sightings {
   std::vector<Detection> unsuppressed;           // The same, before NMS.
   std::vector<std::vector<Detection>> in_views;  // In moved copies of the photo. At least one.
   std::vector<Detection> in_blank;
+  Box photo = {};
+  std::vector<Box> known;  // Objects that the user has marked.
 };
 
 inline constexpr double kConvincingRating = 0.4;

@@ -132,7 +132,7 @@ Status check_without_detector(const Reader& reader, const std::vector<cnn::Value
   }
   if (task == Task::text) return check_ctc(outputs, reader.labels);
   if (task == Task::embed) {
-    HYPS_CHECK(find_embedding(outputs));
+    HYPS_CHECK(find_embedding(outputs, reader.pooling));
     return {};
   }
   if (has_boxes(task)) {
@@ -199,8 +199,8 @@ Result<ImageResult> postprocess(const std::vector<cnn::Value>& declared,
     HYPS_TRY(result.detections, segments_of(tensors[0], placement));
   } else if (reader.task == Task::embed) {
     result.kind = Kind::embedding;
-    HYPS_TRY(const std::size_t output, find_embedding(outputs));
-    HYPS_TRY(result.embedding, normalise_embedding(tensors[output]));
+    HYPS_TRY(const std::size_t output, find_embedding(outputs, reader.pooling));
+    HYPS_TRY(result.embedding, normalise_embedding(tensors[output], reader.pooling));
   } else if (reader.task == Task::text) {
     result.kind = Kind::text;
     HYPS_CHECK(check_ctc(outputs, reader.labels));

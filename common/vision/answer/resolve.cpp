@@ -44,12 +44,13 @@ std::optional<Detector> detector_for(Task task, const cnn::Graph& graph, const M
 }
 
 // Whether the first output is made by a sigmoid, and at most rearranged afterwards.
-bool ends_in_sigmoid(const cnn::Graph& graph) {
+bool ends_in_sigmoid(const cnn::Graph& graph, bool joins_levels = false) {
   static const std::set<std::string> kKeepValues{"Identity", "Reshape", "Transpose", "Quantise"};
   std::string value = graph.outputs[0].name;
   for (auto node = graph.nodes.rbegin(); node != graph.nodes.rend(); ++node) {
     if (node->outputs[0] != value) continue;
-    if (!kKeepValues.contains(node->op)) return node->op == "Sigmoid";
+    if (!kKeepValues.contains(node->op) && !(joins_levels && node->op == "Concat"))
+      return node->op == "Sigmoid";
     value = node->inputs[0];
   }
   return false;
@@ -156,8 +157,9 @@ Status adapt_to_graph(const cnn::Graph& graph, const StatedKeys& stated, Detecto
       layout.columns = complete.columns;
     }
   }
-  if (complete.axes < Axes::grid || layout.activation != Activation::usual ||
-      !ends_in_sigmoid(graph))
+  const bool has_rows = complete.axes < Axes::grid;
+  if ((has_rows && complete.box != BoxCoding::anchors_squared) ||
+      layout.activation != Activation::usual || !ends_in_sigmoid(graph, has_rows))
     return {};
   layout.activation = Activation::none;
   if (complete.box == BoxCoding::anchors_squared) return {};
@@ -196,6 +198,19 @@ Task infer_task(const cnn::Graph& graph, std::size_t label_count) {
                                                                              : Task::tensors;
 }
 
+// Whether the only output has one value for each pixel of the input, at some scale.
+bool gives_a_map(const cnn::Graph& graph) {
+  constexpr std::int64_t kMinSide = 8;
+  const cnn::Shape& input = graph.inputs[0].shape;
+  const cnn::Shape& map = graph.outputs[0].shape;
+  if (graph.outputs.size() != 1 || graph.outputs[0].type != cnn::DType::f32 || map.size() < 3)
+    return false;
+  const std::size_t rows = image::usual_preprocess(graph.inputs).channels_last ? 1 : 2;
+  const std::int64_t height = map[map.size() - 2];
+  return cnn::element_count(map) == height * map.back() && height >= kMinSide &&
+         height * input[rows + 1] == map.back() * input[rows];
+}
+
 std::string settling_keys(const std::vector<cnn::Value>& outputs) {
   if (!select_queries(outputs).empty()) {
     return "set 'detector: detr' for softmax scores, or 'detector: rtdetr' for sigmoid scores";
@@ -204,7 +219,7 @@ std::string settling_keys(const std::vector<cnn::Value>& outputs) {
     return "set 'task: semantic' for a class map, or 'detector' and 'anchors' for YOLO grids";
   }
   return "set 'detector' for boxes, and 'task' (pose with 'keypoints', segment or obb) if they "
-         "have more values";
+         "have more values, or 'task: embed' for a sequence of tokens";
 }
 
 void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved& out) {
@@ -251,8 +266,8 @@ void choose_defaults(const cnn::Graph& graph, const Metadata& metadata, Resolved
 }
 
 // A text model's characters are checked later, when its labels are known.
-Status check_outputs(Task task, const std::vector<cnn::Value>& outputs) {
-  if (task != Task::text) return check({{}, {}, task}, outputs);
+Status check_outputs(Task task, Pooling pooling, const std::vector<cnn::Value>& outputs) {
+  if (task != Task::text) return check({{}, {}, task, pooling}, outputs);
   HYPS_CHECK(ctc_classes(outputs));
   return {};
 }
@@ -291,12 +306,18 @@ Result<Resolved> resolve(const cnn::Graph& graph, Metadata metadata, const std::
     out.reader.detector = std::move(said.detector);
   } else {
     Task chosen = task.value_or(infer_task(graph, said.none ? 0 : label_count));
-    const Status fits = check_outputs(chosen, graph.outputs);
+    out.reader.pooling = said.pooling;
+    const Status fits = check_outputs(chosen, said.pooling, graph.outputs);
     if (!fits && stated) return fits.error();
     if (!fits) chosen = Task::tensors;
     // Older releases refuse the key `task`, so it is set only where it makes a difference.
     if (chosen != task_of({}, graph.outputs)) out.reader.task = chosen;
-    if (chosen == Task::tensors && out.inferred && takes_an_image(graph)) {
+    const bool is_unknown = chosen == Task::tensors && out.inferred && takes_an_image(graph);
+    if (is_unknown && gives_a_map(graph)) {
+      out.warnings.emplace_back(
+          "the output looks like a map, such as of depth, which no task presents; set 'task: "
+          "tensors', and fetch it with `hyps get output`");
+    } else if (is_unknown) {
       out.warnings.push_back(fmt::format(
           "the output layout is unknown or ambiguous, so results hold only tensors; {}. {}",
           settling_keys(graph.outputs), kSearchAdvice));

@@ -40,7 +40,44 @@ Selection select_boxes_and_logits(const Values& outputs, const char* boxes, cons
   return fits ? selection : Selection();
 }
 
+// For each number of rows, the outputs from the narrowest to the widest.
+Selection sort_by_width(const Values& outputs) {
+  std::map<std::int64_t, std::vector<std::size_t>, std::greater<>> groups;
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    const cnn::Shape& shape = outputs[i].shape;
+    if (shape.size() < 2 || shape.back() == 0) return {};
+    groups[cnn::element_count(shape) / shape.back()].push_back(i);
+  }
+  Selection selection;
+  for (auto& [rows, group] : groups) {
+    std::ranges::stable_sort(group, {}, [&](std::size_t i) { return outputs[i].shape.back(); });
+    selection.push_back(group);
+  }
+  return selection;
+}
+
+Selection select_faces(const Values& outputs, std::int64_t scores) {
+  Selection selection = sort_by_width(outputs);
+  for (auto& level : selection) {
+    if (level.size() < 2 || level.size() > 3 || outputs[level[0]].shape.back() != scores) return {};
+    std::swap(level[0], level[1]);
+  }
+  return selection;
+}
+
 }  // namespace
+
+Selection select_retinaface(const Values& outputs) { return select_faces(outputs, 2); }
+Selection select_scrfd(const Values& outputs) { return select_faces(outputs, 1); }
+
+Selection select_blazeface(const Values& outputs) {
+  Selection selection = select_faces(outputs, 1);
+  for (auto& level : selection) {
+    if (level.size() != 2) return {};
+    level = {level[0], level[0], level[1]};
+  }
+  return selection;
+}
 
 bool name_contains(const cnn::Value& output, std::initializer_list<const char*> words) {
   const std::string name = lower_case(output.name);

@@ -25,6 +25,11 @@ Selection select_finished(const std::vector<cnn::Value>& outputs);
 Selection select_queries(const std::vector<cnn::Value>& outputs);
 Selection select_rtdetr(const std::vector<cnn::Value>& outputs);
 Selection select_rfdetr(const std::vector<cnn::Value>& outputs);
+// These give the boxes, the scores and any keypoints.
+Selection select_retinaface(const std::vector<cnn::Value>& outputs);
+Selection select_scrfd(const std::vector<cnn::Value>& outputs);
+// This gives the output with the boxes and keypoints twice, and then the scores.
+Selection select_blazeface(const std::vector<cnn::Value>& outputs);
 // These give the scores first.
 Selection select_yunet(const std::vector<cnn::Value>& outputs);
 Selection select_nanodet(const std::vector<cnn::Value>& outputs);

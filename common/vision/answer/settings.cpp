@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "common/vision/answer/answer.hpp"
+#include "common/vision/answer/embedding.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
 #include "common/vision/image/yaml.hpp"
@@ -125,7 +127,7 @@ Status read_family(const YAML::Node& node, const std::vector<cnn::Value>& output
 
 Status check_no_detector_keys(const YAML::Node& root) {
   for (const std::string key : image::kAnswerKeys) {
-    if (key == "task" || key == "input" || key == "windows") continue;
+    if (key == "task" || key == "input" || key == "windows" || key == "pooling") continue;
     if (const auto node = root[key]; node.IsDefined()) {
       return invalid(
           fmt::format("preprocess line {}: {} needs the key detector", node.Mark().line + 1, key));
@@ -139,6 +141,11 @@ Result<Said> read(const YAML::Node& root, const std::vector<cnn::Value>& outputs
   Said said{.detector = implied.detector, .names_family = root["detector"].IsDefined()};
   if (said.names_family) HYPS_CHECK(read_family(root["detector"], outputs, said));
   HYPS_TRY(const auto stated, read_task(root));
+  if (const auto node = root["pooling"]; node.IsDefined()) {
+    if (stated != Task::embed) return invalid("the key pooling needs 'task: embed'");
+    HYPS_TRY(const auto word, choice("pooling", node, {"class", "mean"}));
+    said.pooling = word == "mean" ? Pooling::mean : Pooling::first;
+  }
   if (!said.detector) {
     if (!said.none) HYPS_CHECK(check_no_detector_keys(root));
     said.task = stated;
@@ -189,8 +196,30 @@ bool is_known_to_0_3_0(const Reader& reader) {
          !has_new_layout(detector);
 }
 
+bool is_known_to_0_4_0(const Reader& reader, const std::vector<cnn::Value>& outputs) {
+  if (!reader.detector) {
+    if (reader.task != Task::embed) return true;
+    const auto output = find_embedding(outputs, reader.pooling);
+    return !output || !holds_tokens(outputs[*output]);
+  }
+  const Layout layout = layout_of(*reader.detector, outputs);
+  const auto repeats = [](const auto& names) {
+    return std::set(names.begin(), names.end()).size() < names.size();
+  };
+  const bool has_old_keypoints = reader.detector->task != Task::pose || is_absolute(layout.box) ||
+                                 layout.box == BoxCoding::cell_offsets;
+  return first_release_of(reader.detector->family) <= Release::v0_4 && layout.per_cell.empty() &&
+         layout.box != BoxCoding::unclipped_prior_offsets &&
+         layout.box != BoxCoding::pixel_offsets &&
+         (!uses_anchors(layout.box) || layout.axes >= Axes::grid) && has_old_keypoints &&
+         std::ranges::none_of(layout.outputs, repeats);
+}
+
 std::string to_yaml(const Reader& reader) {
   if (reader.detector) return to_yaml(*reader.detector);
+  if (reader.pooling != Pooling::usual)
+    return fmt::format("task: embed\npooling: {}\n",
+                       reader.pooling == Pooling::mean ? "mean" : "class");
   return reader.task ? fmt::format("task: {}\n", to_string(*reader.task)) : "";
 }
 
@@ -217,7 +246,9 @@ std::string to_yaml(const Detector& detector) {
   }
   text += fmt::format("box: {}\n", to_string(written_box(detector)));
   text += fmt::format("unit: {}\n", detector.fractions ? "fractions" : "pixels");
-  if (detector.task != usual_detector(detector.family, {}).task) {
+  // The default task of later families depends on the outputs.
+  if (detector.task != usual_detector(detector.family, {}).task ||
+      first_release_of(detector.family) >= Release::v0_5) {
     text += fmt::format("task: {}\n", to_string(detector.task));
   }
   if (detector.task == Task::pose && detector.keypoints.is_valid()) {

@@ -124,6 +124,18 @@ class Binder {
     return level;
   }
 
+  // An output that is named for several columns has them side by side, and nothing else.
+  [[nodiscard]] Field shared_field(Field all, const std::vector<std::size_t>& indices,
+                                   std::size_t column) const {
+    std::int64_t width = 0;
+    for (std::size_t i = 0; i < indices.size(); ++i) {
+      if (i == column) all.offset = width * all.column_step;
+      if (indices[i] == indices[column]) width += width_of(layout_.columns[i]);
+    }
+    all.width = width == all.width ? width_of(layout_.columns[column]) : 0;
+    return all;
+  }
+
   [[nodiscard]] std::optional<Level> bind_separate(const std::vector<std::size_t>& indices) const {
     const auto& columns = layout_.columns;
     if (indices.size() != columns.size()) return std::nullopt;
@@ -135,7 +147,9 @@ class Binder {
       const Column column = columns[i];
       const cnn::Value& output = outputs_[indices[i]];
       View view = view_of(layout_.axes, output.shape, anchors_);
-      if (width_of(column) == 1 && level.grid_width == 0) {
+      if (std::ranges::count(indices, indices[i]) > 1) {
+        view.all = shared_field(view.all, indices, i);
+      } else if (width_of(column) == 1 && level.grid_width == 0) {
         view = {cnn::element_count(output.shape), 0, {.width = 1, .cell_step = 1}};
       }
       const std::int64_t width = view.all.width;
@@ -178,15 +192,17 @@ Status check_choices(const Detector& detector, const Layout& layout) {
   if (needs_keypoints && !detector.keypoints.is_valid()) {
     return invalid("keypoints need 'task: pose' and their shape, as in 'keypoints: [17, 3]'");
   }
-  if (!is_absolute(layout.box) &&
-      (detector.task == Task::obb ||
-       (detector.task == Task::pose && layout.box != BoxCoding::cell_offsets))) {
+  if (!is_absolute(layout.box) && detector.task == Task::obb) {
     return invalid(
-        "keypoints and angles cannot be decoded with this kind of box; export the model with its "
-        "box decoding");
+        "angles cannot be decoded with this kind of box; export the model with its box decoding");
   }
-  if (uses_anchors(layout.box) && layout.axes < Axes::grid) {
-    return invalid("anchors need outputs in the shape of grids; set 'axes: grid' or another 'box'");
+  if (uses_anchors(layout.box) && layout.axes < Axes::grid && detector.anchors.empty()) {
+    return invalid("this kind of box needs the model's 'anchors'; set them, or another 'box'");
+  }
+  if (!detector.layout.per_cell.empty() &&
+      (layout.axes >= Axes::grid || uses_anchors(layout.box) || uses_priors(layout.box))) {
+    return invalid(
+        "'per_cell' is for rows without anchors or priors; remove it, or set another 'box'");
   }
   if (layout.activation == Activation::softmax && !layout.has(Column::scores)) {
     return invalid("a softmax needs 'scores' among the columns; set another 'activation'");
@@ -209,7 +225,11 @@ Result<Table> table_of(const Detector& detector, const Values& outputs) {
   const Selection selection = selection_of(detector, outputs);
   if (selection.empty())
     return misfit(detector, "other outputs, or their names in the key 'outputs'", outputs);
-  const std::size_t anchors = uses_anchors(layout.box) ? detector.anchors.size() : selection.size();
+  // Without the shape of a grid, each anchor has its own rows.
+  const bool has_anchor_axis = uses_anchors(layout.box) && layout.axes >= Axes::grid;
+  if (uses_anchors(layout.box) && !has_anchor_axis && outputs[selection[0][0]].shape.size() > 3)
+    return invalid("these outputs have the shape of grids; set 'axes: grid' or another 'box'");
+  const std::size_t anchors = has_anchor_axis ? detector.anchors.size() : selection.size();
   if (anchors == 0 || anchors % selection.size() != 0) {
     return misfit(detector, "the same number of 'anchors' for each grid", outputs);
   }

@@ -24,6 +24,10 @@ inline std::optional<Task> task_named(std::string_view name) {
 
 inline bool has_boxes(Task task) { return task >= Task::detect; }
 
+// How the task `embed` reads a sequence of tokens. Usually it prefers an output that is a vector,
+// and otherwise takes the first token.
+enum class Pooling { usual, first, mean };
+
 struct KeypointShape {
   int count = 0;
   int values = 0;  // x and y, then optionally a confidence.

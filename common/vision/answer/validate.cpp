@@ -156,7 +156,9 @@ Status validate_candidates(const Detector& detector, const Outputs& outputs,
     return x2 > 0 && std::max({-x1, -y1, x2, y2}) < 1.5;
   };
   if (detector.fractions || found.empty() || !std::ranges::all_of(found, is_tiny)) return {};
-  return misread("every box lies in the first pixel", "set 'unit: fractions' and check 'box'");
+  return misread("every box lies in the first pixel",
+                 "set 'unit: fractions' and check 'box', or 'detector: yolov5_rows' if the rows "
+                 "are not decoded");
 }
 
 }  // namespace hyps::answer

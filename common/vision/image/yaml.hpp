@@ -39,7 +39,9 @@ inline constexpr std::array kAnswerKeys{"windows",
                                         "per_box",
                                         "bins",
                                         "strides",
-                                        "priors"};
+                                        "priors",
+                                        "per_cell",
+                                        "pooling"};
 
 Error wrong(const std::string& key, const YAML::Node& value, const std::string& expected);
 

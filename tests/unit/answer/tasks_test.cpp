@@ -32,12 +32,13 @@ TEST(Embed, HasLengthOne) {
   EXPECT_THAT(task_result(Task::embed, {1, 2}, {NAN, 1}).dump(), ::testing::HasSubstr("NaN"));
 }
 
-TEST(Embed, NeedsExactlyOneVector) {
+TEST(Embed, NeedsExactlyOneVectorOrSequence) {
   const Reader reader{{}, {}, Task::embed};
   const cnn::Value vector{"a", cnn::DType::f32, {1, 4096}};
   const cnn::Value table{"b", cnn::DType::f32, {1, 7, 8}};
   EXPECT_TRUE(check(reader, {table, vector}).ok());
-  EXPECT_FALSE(check(reader, {table}).ok());
+  EXPECT_TRUE(check(reader, {table}).ok());
+  EXPECT_FALSE(check(reader, {table, table}).ok());
   EXPECT_FALSE(check(reader, {vector, vector}).ok());
   EXPECT_FALSE(check(reader, {{"a", cnn::DType::f32, {1, 4097}}}).ok());
   EXPECT_FALSE(check(reader, {{"a", cnn::DType::i64, {1, 8}}}).ok());
