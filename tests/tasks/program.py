@@ -25,10 +25,11 @@ class Program:
         return json.loads(self.call(*words, "-o", "json", **options)[0])
 
     @contextlib.contextmanager
-    def cluster(self):
+    def cluster(self, *options):
         log = self.home / "up.log"
         with log.open("w") as file:
-            up = subprocess.Popen([self.path, "up", "--workers", "3", "--memory", "512M"],
+            up = subprocess.Popen([self.path, "up", "--workers", "3", "--memory", "512M",
+                                   *options],
                                   env=self.environment, stdout=file, stderr=file)
         try:
             while "The cluster is up" not in log.read_text():

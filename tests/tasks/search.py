@@ -122,6 +122,21 @@ class Generated(Base):
             self.set_slack(1000)
             self.finds_nothing_convincing()
 
+    def test_boxes_that_cover_the_photo_do_not_convince(self):
+        def outputs(*box):
+            return {"y": columns(84, [*np.add(box, [-200, -200, 200, 200]), *SCORES])}
+        onnx.save(rectangle_finder(outputs, COLOUR / 255, {}), str(self.home / "m.onnx"))
+        self.finds_nothing_convincing()
+
+    def test_a_given_box_confirms_or_refutes(self):
+        self.finds_the_rectangle(lambda *box: {"y": columns(84, [*box, *SCORES])}, COLOUR / 255)
+        words = "inspect", "m.onnx", "--try", "in.png"
+        self.assertFalse(self.hyps.json(*words)["confirmed"])
+        self.assertTrue(self.hyps.json(*words, "--box", "15,17,49,41")["confirmed"])
+        self.hyps.call(*words, "--box", "8,8,60,50", code=1)
+        for box in "1,2,3", "9,9,3,3", "a,b,c,d", "500,0,600,9":
+            self.assertIn("--box", self.hyps.call(*words, "--box", box, code=4)[1])
+
     def test_bad_photos_are_refused(self):
         self.model([SCORES])
         self.write("text.png", "no image")

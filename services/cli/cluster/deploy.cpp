@@ -7,6 +7,7 @@
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -27,10 +28,11 @@ namespace {
 // Rounds fp16 weights into `scratch` instead of into memory, unless --known has to run the model.
 Result<Model> load_for_deployment(const DeployOptions& options,
                                   const std::filesystem::path& scratch) {
-  if (options.files.weights != "half" || !options.known.empty()) return load_model(options.files);
+  if (options.files.weights != "half" || !options.known.empty())
+    return load_model(options.files, options.cut);
   ModelFiles original = options.files;
   original.weights = "full";
-  HYPS_TRY(Model model, load_model(original));
+  HYPS_TRY(Model model, load_model(original, options.cut));
   model.file = scratch / "model.onnx";
   model.half_weights = true;
   const cnn::Precision precision = model.graph.precision;
@@ -61,6 +63,14 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
   options.forbidden = cut.forbidden;
   options.tiers = cut.tiers;
   return options;
+}
+
+// Other quantised weights change their names when they are saved, and with them the model's digest.
+bool gains_from_separate_weights(const cnn::Graph& graph) {
+  constexpr std::int64_t kLargeBytes = std::int64_t{32} << 20U;
+  const auto is_scales = [](const auto& weight) { return cnn::is_scales_name(weight.first); };
+  return cnn::cost_of(graph).weight_bytes >= kLargeBytes &&
+         std::ranges::none_of(graph.weights, is_scales);
 }
 
 Status check_with_pipeline(const DeployOptions& options, const Model& model) {
@@ -183,6 +193,20 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     HYPS_TRY(plan_json, wanted_plan(options.cut));
   }
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const bool takes_large_models, cluster_takes_large_models(*client));
+  const bool is_read_anew = keeps_int8_weights(model) || model.inherited.contains("task") ||
+                            model.inherited.contains("detector");
+  if (!takes_large_models && is_read_anew && !options.files.as_of_0_4_0) {
+    fmt::print(stderr,
+               "a part of the cluster runs a release before 0.5.0, so {}; upgrade it and deploy "
+               "this model again\n",
+               keeps_int8_weights(model) ? "the 8-bit weights take four times their size in memory"
+                                         : "the task in config.json is ignored");
+    DeployOptions plainer = options;
+    plainer.files.as_of_0_4_0 = true;
+    return deploy(cli, plainer);
+  }
+  model.separates_weights = takes_large_models && gains_from_separate_weights(model.graph);
   if (for_cluster) {
     CutOptions cut = options.cut;
     HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
@@ -238,7 +262,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready\n", name);
     return kOk;
   }
-  HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s));
+  HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s,
+                                              cnn::cost_of(model.graph).weight_bytes));
   fmt::print("{} is ready: {} partitions; publish images to hyps/{}/input\n", name,
              ready.value("partitions", 0), name);
   (void)std::fflush(stdout);

@@ -9,6 +9,7 @@
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "services/cli/cluster/loading.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/manager/given_inputs.hpp"
@@ -18,6 +19,7 @@ namespace hyps::cli {
 namespace {
 
 constexpr int kUsualTimeout = 120;
+constexpr std::int64_t kWeightBytesPerSecond = 1'000'000;  // The timeout grows by this.
 
 // Who is there, as long as nobody comes or goes: a cluster that starts has more workers soon.
 class Crowd {
@@ -58,25 +60,69 @@ Result<Files> files_of_original(const Model& model, const std::filesystem::path&
 // Writes the rewritten model, so that a planner of any release sees the rounded weights and the
 // new input size.
 Result<Files> files_of_rewritten(const Model& model, const std::filesystem::path& scratch) {
-  const char* weights = "weights.bin";
-  if (model.file != scratch / "model.onnx") {
-    HYPS_CHECK(onnx::save(model.graph, scratch / "model.onnx", weights,
-                          model.half_weights ? onnx::Precision::half : onnx::Precision::full));
+  std::filesystem::path file = scratch / "model.onnx";
+  if (model.file == file && model.separates_weights) file.replace_filename("separate.onnx");
+  if (model.file != file) {
+    HYPS_CHECK(
+        onnx::save(model.graph, file, "weights.bin",
+                   model.half_weights ? onnx::Precision::half : onnx::Precision::full,
+                   model.separates_weights ? onnx::WeightFiles::separate : onnx::WeightFiles::one));
   }
-  if (model.half_weights) HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
-  Files files;
-  for (const char* name : {"model.onnx", weights, protocol::kHalfWeightsFile}) {
-    if (std::filesystem::exists(scratch / name)) files.emplace_back(scratch / name, name);
+  Files files{{file, "model.onnx"}};
+  HYPS_TRY(const auto weights, onnx::external_files(file));
+  for (const std::string& name : weights) files.emplace_back(scratch / name, name);
+  if (model.half_weights) {
+    HYPS_CHECK(write_file(scratch / protocol::kHalfWeightsFile, "half"));
+    files.emplace_back(scratch / protocol::kHalfWeightsFile, protocol::kHalfWeightsFile);
   }
   return files;
+}
+
+Result<Files> files_of_network(const Model& model, const std::filesystem::path& scratch) {
+  if (model.half_weights || model.is_rewritten) return files_of_rewritten(model, scratch);
+  if (model.separates_weights) {
+    auto files = files_of_rewritten(model, scratch);
+    if (files) return files;
+    fmt::print(stderr, "the hub will store the weights twice: {}\n", files.error().message);
+    for (const auto& entry : std::filesystem::directory_iterator(scratch))
+      std::filesystem::remove(entry);  // The disk is probably full.
+  }
+  return files_of_original(model, scratch);
+}
+
+// Returns the model once the hub has routes for it.
+Result<nlohmann::json> wait_until_routed(Client& client, const std::string& name, int timeout_s,
+                                         bool ends_if_known) {
+  Progress progress("planning " + name);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  Crowd crowd(client);
+  std::string problem = "no manager has answered yet";
+  while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
+    HYPS_TRY(auto model, client.query("model", name));
+    const std::string state = model.value("state", "");
+    if (!model.value("problem", "").empty()) problem = model.value("problem", "");
+    if (state == "failed") return Error{ErrorKind::invalid, name + ": " + problem};
+    if (state == "ready") return model;
+    if (ends_if_known && model.value("fits_nowhere", false)) {
+      HYPS_TRY(const bool is_known, crowd.stays());
+      if (is_known) {
+        return Error{ErrorKind::overloaded,
+                     fmt::format("{} is deployed, but not ready: {}. It starts when suitable "
+                                 "workers join; pass --timeout to wait for them",
+                                 name, problem)};
+      }
+    }
+    progress.note(problem);
+    std::this_thread::sleep_for(Milliseconds(200));
+  }
+  return Error{ErrorKind::overloaded, fmt::format("{} is deployed but not ready after {} s: {}",
+                                                  name, timeout_s, problem)};
 }
 
 }  // namespace
 
 Result<Files> files_of(const Model& model, const std::filesystem::path& scratch) {
-  HYPS_TRY(Files files, model.half_weights || model.is_rewritten
-                            ? files_of_rewritten(model, scratch)
-                            : files_of_original(model, scratch));
+  HYPS_TRY(Files files, files_of_network(model, scratch));
   // A manager of 0.1.0 reads the first one only: it refuses what was asked for, and does not know
   // of the rest.
   const std::string reading = uploaded_reading(model);
@@ -106,32 +152,15 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
   return files;
 }
 
-Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int given_s) {
-  const int timeout_s = given_s == kUntilKnown ? kUsualTimeout : given_s;
-  Progress progress("planning " + name);
+Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int given_s,
+                                        std::int64_t weight_bytes) {
+  const bool is_default = given_s == kUntilKnown;
+  const int timeout_s =
+      is_default ? kUsualTimeout + static_cast<int>(weight_bytes / kWeightBytesPerSecond) : given_s;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
-  Crowd crowd(client);
-  std::string problem = "no manager has answered yet";
-  while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
-    HYPS_TRY(auto model, client.query("model", name));
-    const std::string state = model.value("state", "");
-    if (!model.value("problem", "").empty()) problem = model.value("problem", "");
-    if (state == "failed") return Error{ErrorKind::invalid, name + ": " + problem};
-    if (state == "ready") return model;
-    if (given_s == kUntilKnown && model.value("fits_nowhere", false)) {
-      HYPS_TRY(const bool is_known, crowd.stays());
-      if (is_known) {
-        return Error{ErrorKind::overloaded,
-                     fmt::format("{} is deployed, but not ready: {}. It starts when suitable "
-                                 "workers join; pass --timeout to wait for them",
-                                 name, problem)};
-      }
-    }
-    progress.note(problem);
-    std::this_thread::sleep_for(Milliseconds(200));
-  }
-  return Error{ErrorKind::overloaded, fmt::format("{} is deployed but not ready after {} s: {}",
-                                                  name, timeout_s, problem)};
+  HYPS_TRY(auto model, wait_until_routed(client, name, timeout_s, is_default));
+  wait_until_loaded(client, name, model.value("plan", ""), deadline);
+  return model;
 }
 
 }  // namespace hyps::cli

@@ -21,8 +21,9 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
 // Instead of seconds: no longer than it takes to know that it fits nowhere.
 inline constexpr int kUntilKnown = -1;
 
-// The model, as the hub describes it, once it is ready. A model that waits for something says for
-// what.
-Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int timeout_s);
+// The model, as the hub describes it, once it is ready and loaded. A model that waits for something
+// says for what.
+Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int timeout_s,
+                                        std::int64_t weight_bytes);
 
 }  // namespace hyps::cli

@@ -40,7 +40,11 @@ Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
   if (!model_file.empty()) {
     ModelFiles files;
     files.model = model_file;
-    HYPS_TRY(const Model model, load_model(files));
+    HYPS_TRY(Model model, load_model(files));
+    if (keeps_int8_weights(model) && partition::digest_of(model.graph) != plan->model_digest) {
+      files.as_of_0_4_0 = true;
+      HYPS_TRY(model, load_model(files));
+    }
     if (partition::digest_of(model.graph) != plan->model_digest) {
       return invalid(model_file + " is not the model that ran this job");
     }

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "common/cluster/protocol/compat.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 #include "common/vision/answer/families.hpp"
 
 namespace hyps::cli {
@@ -13,6 +14,10 @@ namespace hyps::cli {
 namespace {
 
 using nlohmann::json;
+
+bool has_capability(const json& node, const char* name) {
+  return protocol::Capabilities{node.value("capabilities", std::vector<std::string>())}.has(name);
+}
 
 // "the hub", "w1, w2"; empty: nobody who would have to know more.
 Result<std::string> those_of_0_1_0(Client& client) {
@@ -35,9 +40,8 @@ Result<std::string> node_before_0_3_0(Client& client) {
   HYPS_TRY(const json reply, client.query("workers"));
   for (const json& worker : reply.at("workers")) {
     if (worker.value("zone", "") != "safe" || !worker.value("online", false)) continue;
-    const protocol::Capabilities known{worker.value("capabilities", std::vector<std::string>())};
     // Fusion and the tasks belong to the same release.
-    if (!known.has(protocol::capability::kFusion)) return worker.value("id", "");
+    if (!has_capability(worker, protocol::capability::kFusion)) return worker.value("id", "");
   }
   return std::string();
 }
@@ -58,6 +62,21 @@ Status limit_to_0_2_0(Client& client, Model& model) {
              old, is_table ? "a meaningless 'top'" : "only tensors");
   model.reader.detector.reset();
   model.reader.task.reset();
+  return {};
+}
+
+Status check_known_to_0_4_0(Client& client, const Model& model) {
+  if (answer::is_known_to_0_4_0(model.reader, model.graph.outputs)) return {};
+  HYPS_TRY(const json reply, client.query("workers"));
+  for (const json& worker : reply.at("workers")) {
+    // Large models and these settings belong to the same release.
+    if (worker.value("zone", "") != "safe" || !worker.value("online", false) ||
+        has_capability(worker, protocol::capability::kLargeModels))
+      continue;
+    return Error{ErrorKind::unsupported,
+                 fmt::format("the settings in {} need hyps 0.5.0; upgrade {} first",
+                             model.yaml_name, worker.value("id", ""))};
+  }
   return {};
 }
 
@@ -127,6 +146,7 @@ std::string uploaded_reading(Model model) {
 }
 
 Status ask_no_more_than_known(Client& client, Model& model) {
+  HYPS_CHECK(check_known_to_0_4_0(client, model));
   HYPS_CHECK(limit_layout_to_0_3_0(client, model));
   HYPS_CHECK(limit_to_0_3_0(client, model));
   HYPS_CHECK(limit_to_0_2_0(client, model));
@@ -142,10 +162,19 @@ Status ask_no_more_than_known(Client& client, Model& model) {
   return {};
 }
 
+Result<bool> cluster_takes_large_models(Client& client) {
+  const auto takes_them = [](const json& node) {
+    return has_capability(node, protocol::capability::kLargeModels);
+  };
+  HYPS_TRY(const json status, client.query("status"));
+  HYPS_TRY(const json reply, client.query("workers"));
+  const json& workers = reply.at("workers");
+  return takes_them(status) && std::all_of(workers.begin(), workers.end(), takes_them);
+}
+
 Status check_cluster_has_regions(Client& client) {
   const auto has_regions = [](const json& node) {
-    return protocol::Capabilities{node.value("capabilities", std::vector<std::string>())}.has(
-        protocol::capability::kRegions);
+    return has_capability(node, protocol::capability::kRegions);
   };
   HYPS_TRY(const json status, client.query("status"));
   HYPS_TRY(const json reply, client.query("workers"));
@@ -167,8 +196,7 @@ Status check_cluster_has_regions(Client& client) {
 
 Result<bool> hub_takes_options(Client& client, const std::string& durability) {
   HYPS_TRY(const json status, client.query("status"));
-  const protocol::Capabilities hub{status.value("capabilities", std::vector<std::string>())};
-  if (hub.has(protocol::capability::kModelOptions)) return true;
+  if (has_capability(status, protocol::capability::kModelOptions)) return true;
   if (durability != "none") return false;
   return Error{ErrorKind::unsupported,
                "--durability none needs hyps 0.3.0 on the hub; upgrade the hub first"};

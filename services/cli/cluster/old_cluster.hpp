@@ -19,6 +19,9 @@ Status ask_no_more_than_known(Client& client, Model& model);
 // Whether the hub accepts DeployWithOptions. Fails if `durability` is "none" and it does not.
 Result<bool> hub_takes_options(Client& client, const std::string& durability);
 
+// Whether the hub and all the workers that it knows have the capability `large-models`.
+Result<bool> cluster_takes_large_models(Client& client);
+
 // Errors: unsupported, if the hub or all workers in the safe zone are too old for windows and
 // crops.
 Status check_cluster_has_regions(Client& client);

@@ -72,7 +72,8 @@ auto while_deployed(Client& client, const Model& model, partition::Plan plan, co
       order, protocol::encode_options({.half_weights = model.half_weights, .fp16 = true})};
   HYPS_CHECK(model.graph.precision == cnn::Precision::fp16 ? client.request(in_fp16)
                                                            : client.request(order));
-  const auto ready = wait_until_ready(client, name.text, kUntilKnown);
+  const auto ready =
+      wait_until_ready(client, name.text, kUntilKnown, cnn::cost_of(model.graph).weight_bytes);
   auto result = ready ? use(name) : ready.error();
   // Also after a failure: a model with unfinished jobs cannot be removed.
   const auto cancelled = client.cancel_jobs_of(name);

@@ -75,7 +75,8 @@ void add_deploy(Cli& cli) {
       .one_of({"full", "none"})
       .show_default();
   verb.option("--timeout", &options->timeout_s,
-              "Seconds to wait until the model is ready [120, or less if it fits no worker]");
+              "Seconds to wait until the model is ready [120, plus 1 per MB of weights; less if it "
+              "fits no worker]");
   verb.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the model");
   verb.flag("--no-test", &options->no_test,
             "Do not run a test input through the model before the upload");

@@ -23,6 +23,8 @@ namespace {
 using Inspection = nlohmann::ordered_json;
 
 std::string source_of_setting(const std::string& key, const Model& model) {
+  if (model.inherited.contains(key)) return model.inherited.at(key);
+  if (key == "task" && model.inherited.contains("detector")) return kConfigFile;
   const YAML::Node stated = YAML::Load(model.yaml);  // load_model() has validated it.
   if (stated[key].IsDefined()) return model.yaml_name;
   const bool is_declared =
@@ -148,6 +150,7 @@ void add_inspect(Cli& cli) {
   struct Options {
     ModelFiles files;
     std::string photo;
+    std::vector<std::string> boxes;
     std::string draw = ".";
   };
   auto options = std::make_shared<Options>();
@@ -158,12 +161,18 @@ void add_inspect(Cli& cli) {
           "--try", &options->photo,
           "Search for a detector's settings by running it on this photo, and print the best three")
       .existing_path();
+  verb.option("--box", &options->boxes,
+              "X1,Y1,X2,Y2 of an object on that photo, which the settings must find (repeatable)")
+      .one_at_a_time();
   verb.option("--draw", &options->draw, "Folder for the images that --try draws").show_default();
   options->files.add_options(verb);
   options->files.add_input(verb);
-  cli.when_given(verb, [&cli, options] {
-    return options->photo.empty() ? run_inspect(cli, options->files)
-                                  : try_photo(cli, options->files, options->photo, options->draw);
+  cli.when_given(verb, [&cli, options]() -> Result<int> {
+    if (options->photo.empty() && !options->boxes.empty())
+      return invalid("--box needs --try PHOTO");
+    return options->photo.empty()
+               ? run_inspect(cli, options->files)
+               : try_photo(cli, options->files, options->photo, options->boxes, options->draw);
   });
 }
 

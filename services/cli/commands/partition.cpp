@@ -39,7 +39,7 @@ Status check_bundle_outputs(const PartitionOptions& options, const partition::Pl
 }
 
 Result<int> run(const PartitionOptions& options) {
-  HYPS_TRY(const Model model, load_model(options.files));
+  HYPS_TRY(const Model model, load_model(options.files, options.cut));
   warn_of_unused_windows(model);
   HYPS_CHECK(check_no_payload(model));
   if (model.reader.detector) tell_assumed(model);

@@ -173,7 +173,7 @@ Result<int> run(const Cli& cli, PlanOptions options) {
         {options.svg, options.chart},
         options.files.paths({options.cut.plan_file, options.image, options.profile})));
   }
-  HYPS_TRY(const Model model, load_model(options.files));
+  HYPS_TRY(const Model model, load_model(options.files, options.cut));
   warn_of_unused_windows(model);
   HYPS_CHECK(check_no_payload(model));
   std::unique_ptr<Client> client;

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 #include "common/vision/answer/rating.hpp"
 #include "common/vision/image/payload.hpp"
 #include "common/vision/types/codec.hpp"
@@ -34,10 +36,33 @@ Result<ImageResult> result_with(Model model, const std::string& yaml, engine::Ex
   return answer::postprocess(model.graph.outputs, outputs, model.reader, 0, input.placement);
 }
 
-void print_verdict(bool is_convincing, const Model& model) {
-  if (is_convincing) {
-    fmt::print("Compare the drawings, and save the best settings as {}.\n",
-               printable(model.yaml_name));
+Result<Box> parse_known_box(const std::string& text) {
+  std::vector<double> numbers;
+  for (const std::string& part : split(text, ',')) {
+    double number = NAN;
+    const char* const end = part.data() + part.size();
+    numbers.push_back(std::from_chars(part.data(), end, number).ptr == end ? number : NAN);
+  }
+  const auto is_finite = [](double number) { return std::isfinite(number); };
+  if (numbers.size() == 4 && std::ranges::all_of(numbers, is_finite) && numbers[0] < numbers[2] &&
+      numbers[1] < numbers[3]) {
+    return Box{numbers[0], numbers[1], numbers[2], numbers[3]};
+  }
+  return invalid(fmt::format(
+      "--box {} is not a box; write its corners in pixels, as in 130,220,310,540", text));
+}
+
+void print_verdict(bool is_convincing, bool has_known_boxes, const Model& model) {
+  if (is_convincing && has_known_boxes) {
+    fmt::print(
+        "The first settings find your boxes. Compare the drawings, and save the best as {}.\n",
+        printable(model.yaml_name));
+  } else if (is_convincing) {
+    fmt::print(
+        "These boxes follow the image, but nothing has confirmed them; mark an object with --box "
+        "to "
+        "do that. Compare the drawings, and save the best settings as {}.\n",
+        printable(model.yaml_name));
   } else {
     fmt::print(
         "No settings are convincing. Try a photo with a few large objects that the model knows{}. "
@@ -51,7 +76,11 @@ void print_verdict(bool is_convincing, const Model& model) {
 }  // namespace
 
 Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string& photo,
-                      const std::string& folder) {
+                      const std::vector<std::string>& boxes, const std::string& folder) {
+  std::vector<Box> known;
+  for (const std::string& box : boxes) {
+    HYPS_TRY(known.emplace_back(), parse_known_box(box));
+  }
   HYPS_TRY(const Model model, load_network(files));
   HYPS_CHECK(check_no_payload(model));
   std::vector<std::string> drawings;
@@ -63,7 +92,7 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
   HYPS_TRY(const Blob file, read_file(photo, kMaxPhotoBytes));
   const auto engine = engine::make_onednn_engine(0);
   HYPS_TRY(const auto network, engine->compile(model.graph));
-  HYPS_TRY(const auto rated, search_settings(model, *network, image::without_base64(file)));
+  HYPS_TRY(const auto rated, search_settings(model, *network, image::without_base64(file), known));
   auto candidates = nlohmann::json::array();
   for (const RatedSettings& settings : rated) {
     if (candidates.size() == kShownSettings) break;
@@ -87,10 +116,12 @@ Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string
   const bool is_convincing =
       !candidates.empty() && candidates[0].value("rating", 0.0) >= answer::kConvincingRating;
   if (cli.json()) {
-    const nlohmann::json all{{"convincing", is_convincing}, {"candidates", candidates}};
+    const nlohmann::json all{{"convincing", is_convincing},
+                             {"confirmed", is_convincing && !known.empty()},
+                             {"candidates", candidates}};
     fmt::print("{}\n", all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
   } else {
-    print_verdict(is_convincing, model);
+    print_verdict(is_convincing, !known.empty(), model);
   }
   return is_convincing ? kOk : kBadResult;
 }

@@ -10,6 +10,6 @@ namespace hyps::cli {
 
 // Returns the exit code, which is kBadResult if no settings are convincing.
 Result<int> try_photo(const Cli& cli, const ModelFiles& files, const std::string& photo,
-                      const std::string& folder);
+                      const std::vector<std::string>& boxes, const std::string& folder);
 
 }  // namespace hyps::cli

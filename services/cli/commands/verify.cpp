@@ -213,7 +213,7 @@ Status measure(const Model& model, const std::vector<Case>& cases, engine::Engin
 }
 
 Result<int> run(const VerifyOptions& options) {
-  HYPS_TRY(const Model model, load_model(options.files));
+  HYPS_TRY(const Model model, load_model(options.files, options.cut));
   std::vector<Case> cases;
   if (!options.folder.empty()) {
     HYPS_CHECK(find_cases(options.folder, model, cases));

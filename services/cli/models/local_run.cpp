@@ -77,7 +77,12 @@ Result<std::vector<cnn::Tensor>> run_whole(const cnn::Graph& graph,
 Result<std::map<std::string, cnn::Tensor>> run_all(const cnn::Graph& graph,
                                                    const partition::Plan& plan,
                                                    const std::vector<cnn::Tensor>& given,
-                                                   engine::Engine& engine) {
+                                                   engine::Engine& engine, Kept kept) {
+  std::map<std::string, const partition::Partition*> last_readers;
+  for (const partition::Partition& part : plan.partitions) {
+    for (const cnn::Value& input : part.inputs) last_readers[input.name] = &part;
+  }
+  for (const cnn::Value& output : graph.outputs) last_readers.erase(output.name);
   std::map<std::string, cnn::Tensor> tensors;
   for (std::size_t i = 0; i < graph.inputs.size(); ++i) {
     tensors[graph.inputs[i].name] = given.at(i);
@@ -90,6 +95,9 @@ Result<std::map<std::string, cnn::Tensor>> run_all(const cnn::Graph& graph,
     for (const cnn::Value& value : piece.inputs) inputs.push_back(tensors.at(value.name));
     HYPS_TRY(const auto outputs, executable->run(inputs));
     for (std::size_t i = 0; i < outputs.size(); ++i) tensors[piece.outputs[i].name] = outputs[i];
+    for (const cnn::Value& input : part.inputs) {
+      if (kept == Kept::outputs && last_readers[input.name] == &part) tensors.erase(input.name);
+    }
   }
   return tensors;
 }
@@ -98,7 +106,7 @@ Result<std::vector<cnn::Tensor>> run_partitioned(const cnn::Graph& graph,
                                                  const partition::Plan& plan,
                                                  const std::vector<cnn::Tensor>& inputs,
                                                  engine::Engine& engine) {
-  HYPS_TRY(const auto tensors, run_all(graph, plan, inputs, engine));
+  HYPS_TRY(const auto tensors, run_all(graph, plan, inputs, engine, Kept::outputs));
   std::vector<cnn::Tensor> outputs;
   for (const cnn::Value& value : graph.outputs) outputs.push_back(tensors.at(value.name));
   return outputs;

@@ -21,12 +21,14 @@ Result<std::vector<cnn::Tensor>> run_whole(const cnn::Graph& graph,
                                            const std::vector<cnn::Tensor>& inputs,
                                            engine::Engine& engine);
 
+enum class Kept { all, outputs };
+
 // By name: what crosses between the partitions of the plan, inputs and outputs of the model
 // included.
 Result<std::map<std::string, cnn::Tensor>> run_all(const cnn::Graph& graph,
                                                    const partition::Plan& plan,
                                                    const std::vector<cnn::Tensor>& inputs,
-                                                   engine::Engine& engine);
+                                                   engine::Engine& engine, Kept kept = Kept::all);
 
 // Cut by the plan, one partition after another, each loaded, run and dropped.
 Result<std::vector<cnn::Tensor>> run_partitioned(const cnn::Graph& graph,

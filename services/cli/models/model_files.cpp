@@ -19,6 +19,7 @@
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/planning/planning.hpp"
 #include "common/vision/answer/labels.hpp"
+#include "common/vision/answer/stated_keys.hpp"
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "common/vision/regions/regions.hpp"
@@ -103,7 +104,8 @@ Result<std::vector<partition::Request::Tiles>> parse_tiles(const std::string& te
   return tiles;
 }
 
-// Open extents are those of the payload, if `as_sent`, or else those in the metadata.
+// Open extents are those of the payload, if `as_sent`, or else those in the metadata or in the
+// files of Transformers.
 Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
   Blob payload;
   if (as_sent && !model.payload.empty()) {
@@ -116,11 +118,14 @@ Result<cnn::Graph> load_graph(Model& model, bool as_sent) {
         auto shape = payload.empty() ? std::nullopt
                                      : shape_sent(image::without_base64(payload), model.yaml, open);
         if (shape) return shape;
+        // A mask of ones means the same at any size.
+        if (open.name == kPixelMask) return std::optional(cnn::Shape{1, 64, 64});
         shape = answer::input_shape(model.metadata, open.shape);
+        if (!shape) shape = model.transformers.shape_of(open);
         if (shape) model.given.shapes[open.name] = *shape;  // The manager reads no metadata.
         return shape;
       },
-      model.rounding);
+      model.rounding, model.int8);
   if (graph) return graph;
   return load_at_other_size(model, graph.error());
 }
@@ -232,6 +237,52 @@ Status read_option_keys(Model& model) {
   });
 }
 
+// Adds the settings from the files of Transformers that the user's own files leave open.
+Status inherit_settings(Model& model, bool with_task) {
+  const TransformersFiles& files = model.transformers;
+  const auto& inputs = model.graph.inputs;
+  if (inputs.size() != 1 || inputs[0].shape.size() != 4 || inputs[0].shape[1] != 3 ||
+      inputs[0].type != cnn::DType::f32) {
+    return {};
+  }
+  HYPS_TRY(const answer::StatedKeys stated, answer::stated_keys(model.yaml));
+  std::string lines;
+  const auto inherit = [&](const TransformersFiles::Keys& keys, const char* file,
+                           std::initializer_list<const char*> unless) {
+    if (std::ranges::any_of(unless, [&](const char* key) { return stated.names.contains(key); }))
+      return;
+    for (const auto& [key, value] : keys) {
+      if (stated.names.contains(key)) continue;
+      lines += fmt::format("{}: {}\n", key, value);
+      model.inherited[key] = file;
+    }
+  };
+  inherit(files.geometry_for(inputs[0].shape), kProcessorFile, {"resize", "size"});
+  inherit(files.values, kProcessorFile, {});
+  if (with_task) inherit(files.task, kConfigFile, {"task", "detector"});
+  if (with_task && model.labels_text.empty() && !files.labels.empty()) {
+    model.labels_text = files.labels;
+    model.labels_path = kConfigFile;
+  }
+  if (lines.empty()) return {};
+  // Appending keeps the line numbers in errors, but only a plain list of keys can be continued.
+  const auto appended = answer::stated_keys(model.yaml + "\n" + lines);
+  if (!appended || !appended->names.contains(model.inherited.begin()->first)) {
+    YAML::Node root = YAML::Load(model.yaml);
+    root.SetStyle(YAML::EmitterStyle::Block);
+    model.yaml = root.IsMap() ? YAML::Dump(root) : "";
+  }
+  model.yaml += "\n" + lines;
+  return {};
+}
+
+Result<Model> with_settings(Model model, bool with_task) {
+  if (const Status status = inherit_settings(model, with_task); !status)
+    return status.error().about(model.yaml_path);
+  HYPS_CHECK(apply_settings(model));
+  return model;
+}
+
 }  // namespace
 
 std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
@@ -240,6 +291,7 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
   more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
                            preprocess.empty() ? stem + ".yaml" : preprocess,
                            preprocess.empty() ? stem + ".yml" : ""});
+  for (const char* name : {kProcessorFile, kConfigFile}) more.push_back(file.parent_path() / name);
   for (const std::string& input : inputs) {
     more.insert(more.end(), {input, input.substr(input.find('=') + 1)});
   }
@@ -283,8 +335,26 @@ std::string model_name_of(const std::filesystem::path& file) {
 
 Result<Model> load_model(const ModelFiles& files) {
   HYPS_TRY(Model model, load_network(files));
-  HYPS_CHECK(apply_settings(model));
-  return model;
+  auto whole = with_settings(model, /*with_task=*/true);
+  if (whole || (model.transformers.task.empty() && model.transformers.labels.empty())) return whole;
+  // The folder's config.json may describe another of its models.
+  model.warnings.push_back(fmt::format("the task and labels in {} do not fit and are ignored: {}",
+                                       kConfigFile, whole.error().message));
+  auto without = with_settings(std::move(model), /*with_task=*/false);
+  return without ? std::move(without) : std::move(whole);
+}
+
+bool keeps_int8_weights(const Model& model) {
+  return std::ranges::count(model.graph.nodes, "Int8MatMul", &cnn::Node::op) > 0;
+}
+
+Result<Model> load_model(ModelFiles files, const CutOptions& cut) {
+  HYPS_TRY(Model model, load_model(files));
+  if (cut.plan_file.empty() || !keeps_int8_weights(model)) return model;
+  HYPS_TRY(const partition::Plan plan, plan_with(model, cut));
+  if (plan.model_digest.high == partition::structure_digest_of(model.graph)) return model;
+  files.as_of_0_4_0 = true;
+  return load_model(files);
 }
 
 Result<Model> load_network(const ModelFiles& files) {
@@ -301,8 +371,14 @@ Result<Model> load_network(const ModelFiles& files) {
     return read.error().about(model.yaml_path);
   model.metadata = answer::parse_metadata(onnx::read_metadata(model.file));
   if (files.precision == "int8") model.rounding = onnx::Rounding::all;
+  model.transformers = read_transformers_files(model.file, model.warnings);
+  if (files.as_of_0_4_0) {
+    model.int8 = onnx::Int8Weights::widened;
+    model.transformers.task.clear();
+  }
   HYPS_TRY(model.graph, load_graph(model, files.as_sent));
   HYPS_CHECK(fill_size_inputs(model));
+  model.is_rewritten |= keeps_int8_weights(model);
   if (model.rounding == onnx::Rounding::all) {
     if (std::ranges::count(model.graph.nodes, "IntegerConv", &cnn::Node::op) == 0) {
       return invalid(

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "common/plan/planning/planning.hpp"
 #include "common/vision/answer/resolve.hpp"
 #include "common/vision/image/image.hpp"
+#include "services/cli/models/transformers_files.hpp"
 
 namespace hyps::cli {
 
@@ -25,6 +27,8 @@ struct ModelFiles {
   std::string weights = "full";     // or "half"
   std::string precision = "fp32";   // or "fp16" or "int8"
   bool as_sent = false;             // what an input's shape leaves open is as in what to run on
+  // As release 0.4.0 reads them: with widened int8 weights, and without the task of config.json.
+  bool as_of_0_4_0 = false;
 
   // Every file that loading the model may read, in addition to `more`.
   [[nodiscard]] std::vector<std::string> paths(std::vector<std::string> more = {}) const;
@@ -40,17 +44,21 @@ struct Model {
   bool half_weights = false;  // rounded: the file has others
   bool is_rewritten = false;  // The graph is not the file's, for example in its input size.
   onnx::Rounding rounding = onnx::Rounding::reproducible;
-  onnx::GivenInputs given;  // shapes of all inputs by name, if anything was given
-  std::string payload;      // path of what to run on; empty: none was given
+  onnx::Int8Weights int8 = onnx::Int8Weights::kept;
+  bool separates_weights = false;  // It is uploaded with a file for each large weight.
+  onnx::GivenInputs given;         // shapes of all inputs by name, if anything was given
+  std::string payload;             // path of what to run on; empty: none was given
   std::string labels_text;
   image::Preprocess preprocess;
   answer::Reader reader;  // its labels, and how a detector's outputs are read
   std::string yaml_name;  // the file beside the model that says how pictures and outputs are read
   std::string yaml_path;
-  std::string yaml;     // Its text.
+  std::string yaml;     // Its text, followed by the inherited keys.
   std::string windows;  // As the YAML says; empty for none.
   std::string labels_path;
   answer::Metadata metadata;
+  TransformersFiles transformers;
+  std::map<std::string, std::string> inherited;  // The keys from those files, and from which one.
   std::string family;  // Whose defaults apply to the keys that the YAML leaves out.
   std::string labels_source;
   std::vector<std::string> guessed;  // The keys whose values are guesses.
@@ -59,7 +67,7 @@ struct Model {
   bool turns_unasked = false;  // photos upright: the YAML does not say `orientation`
 };
 Result<Model> load_model(const ModelFiles& files);
-// Its two steps. The first reads the files, and the second interprets `yaml` and `labels_text`.
+// Two of its steps. The first reads the files, and the second interprets `yaml` and `labels_text`.
 Result<Model> load_network(const ModelFiles& files);
 Status apply_settings(Model& model);
 // Says which settings are guesses and how to check them; empty if none are.
@@ -106,6 +114,10 @@ struct CutOptions {
     return strategy != "auto" || !pins.empty() || !forbidden.empty() || !tiers.empty();
   }
 };
+// The model as the options' plan file knows it, which an earlier release may have written.
+Result<Model> load_model(ModelFiles files, const CutOptions& cut);
+// Whether releases before 0.5.0 would make another graph of the file.
+bool keeps_int8_weights(const Model& model);
 // What they say of pins, links and tiers.
 Result<planning::Wishes> wishes_of(const CutOptions& options);
 // The devices that a plan is made for: empty without `devices` and `workers`.

@@ -45,7 +45,8 @@ std::string export_advice(const Model& model, const cnn::Shape& shape) {
 Result<cnn::Graph> load_at_other_size(Model& model, const Error& failure) {
   const onnx::GivenInputs& given = model.given;
   if (given.shapes.size() + (given.shape.empty() ? 0 : 1) != 1) return failure;
-  const auto graph = onnx::load(model.file, {{}, {}, given.constants}, {}, model.rounding);
+  const auto graph =
+      onnx::load(model.file, {{}, {}, given.constants}, {}, model.rounding, model.int8);
   if (!graph || graph->inputs.size() != 1) return failure;
   const cnn::Value& input = graph->inputs[0];
   const cnn::Shape shape =

@@ -43,13 +43,23 @@ image::Image render_view(const image::Image& photo, const PhotoView& view) {
   return copy;
 }
 
-Result<std::vector<image::Image>> render_views(Blob file) {
+// It scales the known boxes along with a large photo.
+Result<std::vector<image::Image>> render_views(Blob file, std::vector<Box>& known) {
   constexpr int kMaxSide = 1600;  // Each view is resized dozens of times.
   HYPS_TRY(image::Image photo, image::decode_upright(file));
-  if (std::max(photo.width, photo.height) > kMaxSide) {
+  for (const Box& box : known) {
+    if (box.x1 >= photo.width || box.y1 >= photo.height) {
+      return invalid(fmt::format("a --box lies outside the photo, which has {}x{} pixels",
+                                 photo.width, photo.height));
+    }
+  }
+  if (const double width = photo.width; std::max(photo.width, photo.height) > kMaxSide) {
     HYPS_TRY(const std::string smaller, image::shrink(file, kMaxSide, image::kNoLimit));
     file = Blob::copy_of(smaller);
     HYPS_TRY(photo, image::decode(file));
+    for (Box& box : known) {
+      for (double* value : {&box.x1, &box.y1, &box.x2, &box.y2}) *value *= photo.width / width;
+    }
   }
   std::vector<image::Image> views;
   views.reserve(kViews.size());
@@ -73,6 +83,8 @@ std::vector<std::string> propose_preprocessings(const cnn::Value& input) {
               ? "scale: 1/255\nmean: [0.485, 0.456, 0.406]\ndeviation: [0.229, 0.224, 0.225]"
               : "scale: 1/255\nmean: [0.406, 0.456, 0.485]\ndeviation: [0.225, 0.224, 0.229]");
     }
+    if (input.type == cnn::DType::f32 && channels == "bgr")
+      ranges.emplace_back("scale: 1\nmean: [104, 117, 123]\ndeviation: 1");
     for (const char* resize : {"letterbox\nplace: middle", "letterbox\nplace: corner", "stretch"}) {
       for (const std::string& range : ranges) {
         texts.push_back(fmt::format("resize: {}\nchannels: {}\n{}\n", resize, channels, range));
@@ -117,8 +129,10 @@ class ViewRunner {
   }
 
   // Fails if the values contradict the detector.
-  Result<double> rate(answer::Detector detector) {
+  Result<double> rate(answer::Detector detector, const std::vector<Box>& known) {
     answer::Sightings seen;
+    seen.photo = {0, 0, 1.0 * views_[0].width, 1.0 * views_[0].height};
+    seen.known = known;
     HYPS_TRY(seen.in_photo, detect(detector, 0));
     if (seen.in_photo.empty() || std::ssize(seen.in_photo) == detector.max_detections) return 0.0;
     HYPS_TRY(seen.in_blank, detect(detector, kViews.size() - 1));
@@ -187,7 +201,8 @@ std::vector<LayoutProposal> fitting_layouts(const Model& model,
     if (!classes || !fits_labels(model, *classes)) continue;
     const double prior = std::pow(kPerKey, std::ranges::count(text, '\n') - 1);
     for (const std::string& line : split(answer::to_yaml(*detector), '\n')) {
-      if (line.starts_with("anchors:")) text += line + "\n";
+      if (line.starts_with("anchors:") && text.find("anchors:") == std::string::npos)
+        text += line + "\n";
     }
     layouts.push_back({text, *detector, resolved->defaults, prior});
   }
@@ -197,14 +212,14 @@ std::vector<LayoutProposal> fitting_layouts(const Model& model,
 }  // namespace
 
 Result<std::vector<RatedSettings>> search_settings(const Model& model, engine::Executable& network,
-                                                   const Blob& photo) {
+                                                   const Blob& photo, std::vector<Box> known) {
   const cnn::Graph& graph = model.graph;
   if (graph.inputs.size() != 1 || graph.inputs[0].shape.size() != 4) {
     return invalid(
         "--try needs a model whose only input is an image; make the others constant with --input "
         "NAME=FILE.npy");
   }
-  HYPS_TRY(const auto views, render_views(photo));
+  HYPS_TRY(const auto views, render_views(photo, known));
   const image::Preprocess base =
       answer::usual_preprocess({}, image::usual_preprocess(graph.inputs));
   std::vector<LayoutProposal> layouts;
@@ -217,7 +232,7 @@ Result<std::vector<RatedSettings>> search_settings(const Model& model, engine::E
     if (layouts.empty()) break;
     std::set<double> ratings;  // Equal ones come from equivalent layouts.
     for (const LayoutProposal& layout : layouts) {
-      const auto rating = runner.rate(layout.detector);
+      const auto rating = runner.rate(layout.detector, known);
       if (!rating || *rating == 0) continue;
       const double prior = layout.prior * preprocessing_prior(settings, layout.usual);
       if (ratings.insert(*rating * prior).second)

@@ -16,8 +16,8 @@ struct RatedSettings {
 };
 
 // Returns the settings that find something, by descending product of rating and prior. `network`
-// is the compiled model.
+// is the compiled model, and `known` has objects on the photo that the settings must find.
 Result<std::vector<RatedSettings>> search_settings(const Model& model, engine::Executable& network,
-                                                   const Blob& photo);
+                                                   const Blob& photo, std::vector<Box> known);
 
 }  // namespace hyps::cli

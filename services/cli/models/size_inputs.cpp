@@ -61,16 +61,17 @@ Status fill_size_inputs(Model& model) {
   onnx::GivenInputs given{{}, {{image->name, image->shape}}, model.given.constants};
   for (const cnn::Value& input : inputs) {
     if (input.name == image->name) continue;
-    const auto values = size_values(input.name, *image);
-    if (values.empty() || cnn::element_count(input.shape) != 2 ||
-        model.given.shapes.contains(input.name))
+    const auto count = static_cast<std::size_t>(cnn::element_count(input.shape));
+    const auto values = input.name == kPixelMask ? std::vector<std::int64_t>(count, 1)
+                                                 : size_values(input.name, *image);
+    if (values.empty() || values.size() != count || model.given.shapes.contains(input.name))
       return {};
     given.constants[input.name] = size_tensor(input.type, input.shape, values);
   }
   if (inputs.size() == 1) return {};
   model.given = std::move(given);
   model.metadata.takes_image_size = true;
-  HYPS_TRY(model.graph, onnx::load(model.file, model.given, {}, model.rounding));
+  HYPS_TRY(model.graph, onnx::load(model.file, model.given, {}, model.rounding, model.int8));
   return {};
 }
 

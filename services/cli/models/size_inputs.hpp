@@ -6,6 +6,9 @@
 
 namespace hyps::cli {
 
+// The DETRs of Transformers take this mask of the pixels that are not padding.
+inline constexpr const char* kPixelMask = "pixel_mask";
+
 // Makes such inputs of `model.graph` constant and loads it again. They remain inputs if the user
 // gave their shape, runs an .npz file, or asks for tensors.
 Status fill_size_inputs(Model& model);

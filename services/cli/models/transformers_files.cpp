@@ -1,0 +1,156 @@
+#include "services/cli/models/transformers_files.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+#include "common/base/file.hpp"
+#include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
+#include "common/vision/image/image.hpp"
+
+namespace hyps::cli {
+namespace {
+
+using nlohmann::json;
+
+struct ImageSize {
+  int height = 0;
+  int width = 0;
+  bool is_exact = false;  // Otherwise it is the shorter side.
+};
+
+ImageSize image_size(const json& size) {
+  if (size.is_object() && size.contains("height"))
+    return {size.at("height").get<int>(), size.at("width").get<int>(), true};
+  const int side = (size.is_object() ? size.at("shortest_edge") : size).get<int>();
+  return {side, side};
+}
+
+void read_geometry(const json& processor, TransformersFiles& files) {
+  constexpr int kStretchedFrom = 384;  // ConvNeXt's processor crops only smaller inputs.
+  const ImageSize size = image_size(processor.at("size"));
+  ImageSize input = size;
+  int side = size.height;
+  bool crops = processor.value("do_center_crop", processor.contains("crop_size"));
+  if (crops) input = image_size(processor.at("crop_size"));
+  if (const json share = processor.value("crop_pct", json()); share.is_number()) {
+    crops = side < kStretchedFrom;
+    if (crops) side = static_cast<int>(side / std::clamp(share.get<double>(), 0.1, 1.0));
+  }
+  files.height = input.height;
+  files.width = input.width;
+  if (std::min({input.height, input.width, side}) < 1)
+    throw std::out_of_range("a size is not positive");
+  if (crops) {
+    files.side = side;
+    files.geometry = {{"resize", size.is_exact ? "stretch" : "shorter_side"},
+                      {"center_crop", "true"},
+                      {"rounding", "down"}};
+  } else if (processor.value("image_processor_type", "").starts_with("Owlv2")) {
+    files.geometry = {{"resize", "letterbox"}, {"place", "corner"}, {"pad", "128"}};
+  } else {
+    files.geometry = {{"resize", "stretch"}};
+  }
+}
+
+void read_processor(const json& processor, TransformersFiles& files) {
+  read_geometry(processor, files);
+  const bool normalises = processor.value("do_normalize", processor.contains("image_mean"));
+  const json factor = processor.value("rescale_factor", json(1.0 / 255));
+  files.values = {{"channels", processor.value("do_flip_channel_order", false) ? "bgr" : "rgb"},
+                  {"scale", processor.value("do_rescale", true) ? dump(factor) : "1"},
+                  {"mean", normalises ? dump(processor.at("image_mean")) : "0"},
+                  {"deviation", normalises ? dump(processor.at("image_std")) : "1"}};
+  auto keys = files.geometry_for({1, 3, files.height, files.width});
+  keys.insert(files.values.begin(), files.values.end());
+  for (const auto& [key, value] : keys) {
+    if (!image::parse_preprocess(fmt::format("{}: {}", key, value)))
+      throw std::out_of_range(fmt::format("it gives the invalid setting '{}: {}'", key, value));
+  }
+}
+
+TransformersFiles::Keys task_of_architecture(const std::string& name) {
+  const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
+  if (has("ForImageClassification")) return {{"task", "classify"}};
+  if (has("ForSemanticSegmentation")) return {{"task", "semantic"}};
+  if (has("ForDepthEstimation")) return {{"task", "tensors"}};
+  if (name.ends_with("Model") || name.ends_with("ModelWithProjection")) return {{"task", "embed"}};
+  for (const char* family : {"Detr", "Yolos", "TableTransformer"}) {
+    if (name == std::string(family) + "ForObjectDetection") return {{"detector", "detr"}};
+  }
+  for (const char* family : {"RTDetr", "RTDetrV2", "DFine", "ConditionalDetr", "DeformableDetr"}) {
+    if (name == std::string(family) + "ForObjectDetection") return {{"detector", "rtdetr"}};
+  }
+  return {};
+}
+
+void read_config(const json& config, TransformersFiles& files) {
+  if (!config.contains("model_type")) return;  // Many programs have a file of this name.
+  const auto architectures = config.value("architectures", json());
+  if (!architectures.empty())
+    files.task = task_of_architecture(architectures.at(0).get<std::string>());
+  const json names = config.value("id2label", json::object());
+  if (names.value("0", "") == "LABEL_0") return;  // A placeholder.
+  for (std::size_t id = 0; id < names.size(); ++id) {
+    std::string name = names.at(std::to_string(id)).get<std::string>();
+    std::ranges::replace(name, '\n', ' ');
+    files.labels += name + "\n";
+  }
+}
+
+// Brackets in strings count too.
+int nesting_of(std::string_view text) {
+  int depth = 0;
+  int deepest = 0;
+  for (const char c : text) {
+    if (c == '[' || c == '{') deepest = std::max(deepest, ++depth);
+    if ((c == ']' || c == '}') && depth > 0) --depth;
+  }
+  return deepest;
+}
+
+}  // namespace
+
+std::optional<cnn::Shape> TransformersFiles::shape_of(const cnn::Value& open) const {
+  if (height <= 0 || width <= 0 || open.shape.size() != 4) return std::nullopt;
+  return cnn::Shape{1, 3, height, width};
+}
+
+TransformersFiles::Keys TransformersFiles::geometry_for(const cnn::Shape& input) const {
+  if (geometry.empty()) return {};
+  Keys keys = geometry;
+  keys["size"] = std::to_string(std::max(side * input[2] / height, side * input[3] / width));
+  return keys;
+}
+
+TransformersFiles read_transformers_files(const std::filesystem::path& model,
+                                          std::vector<std::string>& warnings) {
+  constexpr std::size_t kMaxBytes = 16U << 20U;
+  constexpr int kMaxNesting = 100;  // JSON values are copied recursively.
+  std::error_code ignored;
+  std::filesystem::path folder = std::filesystem::absolute(model, ignored).parent_path();
+  if (folder.filename() == "onnx" && !std::filesystem::exists(folder / kProcessorFile, ignored))
+    folder = folder.parent_path();
+  TransformersFiles files;
+  for (const auto& [name, read] :
+       {std::pair{kProcessorFile, &read_processor}, {kConfigFile, &read_config}}) {
+    const auto text = read_file(folder / name, kMaxBytes);
+    if (!text) continue;
+    try {
+      if (nesting_of(text->text()) > kMaxNesting)
+        throw std::out_of_range("it is nested too deeply");
+      TransformersFiles more = files;
+      read(parse_json(text->text()), more);
+      files = std::move(more);
+    } catch (const std::exception& error) {
+      warnings.push_back(
+          fmt::format("{} is not understood and is ignored: {}", name, error.what()));
+    }
+  }
+  return files;
+}
+
+}  // namespace hyps::cli
