@@ -137,6 +137,7 @@ class Quantised(Base):
             weights = self.hyps.json("inspect", "m.onnx")["weight_bytes"]
             self.assertLess(weights, levels.size * 1.05)
             self.assertGreater(len(self.gives(x, y, "--memory", "48K")), 1)
+            np.testing.assert_allclose(self.output(x, "--engine", "xnnpack"), y, atol=1e-3)
 
     def test_a_cluster_runs_them(self):
         x, y = self.dynamic(self.random.integers(-127, 128, (64, 80), np.int8), np.int8(0))

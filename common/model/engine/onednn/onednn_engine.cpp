@@ -68,7 +68,7 @@ bool emit_fast(Builder& builder, const Group& group, bool xnnpack) {
 
 void emit_group(Builder& builder, const Group& group, bool xnnpack) {
   builder.label = builder.graph().nodes[group.head.node].name;
-  if (emit_int8_product(builder, group) || emit_fast(builder, group, xnnpack)) return;
+  if (emit_int8_product(builder, group, xnnpack) || emit_fast(builder, group, xnnpack)) return;
   if (!xnnpack && emit_fast(builder, group, true)) return;  // oneDNN has declined it.
   if (group.absorbed.empty()) {
     emit_native(builder, group, cnn::ReferenceKernel{});

@@ -4,7 +4,9 @@
 
 #include "common/model/engine/executor/bias_row.hpp"
 #include "common/model/engine/executor/maps.hpp"
+#include "common/model/engine/executor/own_convolution.hpp"
 #include "common/model/engine/native/kernels.hpp"
+#include "common/model/engine/onednn/one_thread.hpp"
 #include "common/model/engine/xnnpack/kernels.hpp"
 
 namespace hyps::engine {
@@ -14,8 +16,8 @@ constexpr std::int64_t kPanelColumns = 64;
 
 class Int8ProductStep : public Step {
  public:
-  Int8ProductStep(Builder& builder, const Group& group)
-      : lanes_(static_cast<std::size_t>(builder.lanes())) {
+  Int8ProductStep(Builder& builder, const Group& group, bool uses_xnnpack)
+      : uses_xnnpack_(uses_xnnpack), lanes_(static_cast<std::size_t>(builder.lanes())) {
     const std::string& input = group.head.inputs[0];
     const std::string& output = group.outputs().front();
     const cnn::Tensor& weights = builder.graph().weights.at(group.head.inputs[1]);
@@ -55,14 +57,27 @@ class Int8ProductStep : public Step {
       std::copy_n(reinterpret_cast<const std::int8_t*>(weights.data(used[0])),
                   form.outputs * form.inputs, wide);
       weights.after(used);
-      Pool this_thread(1);
-      Convolution(form, wide, bias_.empty() ? nullptr : bias_.data() + first)
-          .run(addresses[x_.buffer] + x_.offset,
-               reinterpret_cast<float*>(addresses[y_.buffer] + y_.offset) + first, this_thread);
+      multiply(form, address_of(x_, addresses), wide,
+               bias_.empty() ? nullptr : bias_.data() + first, address_of(y_, addresses) + first);
     });
   }
 
  private:
+  void multiply(const ConvolutionForm& form, const float* x, const float* panel, const float* bias,
+                float* y) const {
+    if (uses_xnnpack_) {
+      Pool this_thread(1);
+      return Convolution(form, panel, bias).run(x, y, this_thread);
+    }
+    for (std::int64_t row = 0; bias != nullptr && row < form.x.width; ++row)
+      std::copy_n(bias, form.outputs, y + row * form.y_stride);
+    const OneThread one_thread;
+    dnnl::error::wrap_c_api(
+        dnnl_sgemm('N', 'T', form.x.width, form.outputs, form.inputs, 1, x, form.x_stride, panel,
+                   form.inputs, bias != nullptr ? 1 : 0, y, form.y_stride),
+        "could not multiply by int8 weights");
+  }
+
   [[nodiscard]] std::size_t panel_bytes() const {
     return static_cast<std::size_t>(kPanelColumns * form_.inputs) * sizeof(float);
   }
@@ -81,6 +96,7 @@ class Int8ProductStep : public Step {
     });
   }
 
+  bool uses_xnnpack_;
   std::size_t lanes_;
   ConvolutionForm form_;
   std::vector<float> bias_;
@@ -93,12 +109,12 @@ class Int8ProductStep : public Step {
 
 }  // namespace
 
-bool emit_int8_product(Builder& builder, const Group& group) {
+bool emit_int8_product(Builder& builder, const Group& group, bool uses_xnnpack) {
   if (!std::holds_alternative<cnn::MatMulKernel>(group.head.kernel) ||
       builder.value(group.head.inputs[1]).type != cnn::DType::i8) {
     return false;
   }
-  auto step = std::make_unique<Int8ProductStep>(builder, group);
+  auto step = std::make_unique<Int8ProductStep>(builder, group, uses_xnnpack);
   const Place y = step->result();
   const std::vector<BufferId> used = step->buffers();
   builder.add(std::move(step), used, "int8 weights");

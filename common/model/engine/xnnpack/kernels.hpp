@@ -22,8 +22,8 @@ bool emit_last(Builder& /*builder*/, const Group& /*group*/, const Other& /*kern
   return false;
 }
 
-// A product with a constant matrix of int8, on every processor.
-bool emit_int8_product(Builder& builder, const Group& group);
+// A product with a constant matrix of int8, by XNNPACK or else by oneDNN.
+bool emit_int8_product(Builder& builder, const Group& group, bool uses_xnnpack);
 
 // The first function after a convolution, if it only cuts off results: the convolution does that.
 struct Limits {
