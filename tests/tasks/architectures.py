@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Exports models from Transformers, with its own outputs. Usage: architectures.py FOLDER NAME...
 
-Each FOLDER/NAME gets model.onnx, and in.npy with its output out.npy. A trained model also gets its
+Each FOLDER/NAME gets model.onnx, and in.npz with its outputs out.npz. A trained model also gets its
 JSON files, and expected.json with its results for the photos in $HYPS_ASSETS/photos.
 """
 import json
@@ -22,7 +22,9 @@ RANDOM = {
     "vit-l": ("ViTForImageClassification", hub.ViTConfig(
         hidden_size=1024, num_hidden_layers=24, num_attention_heads=16, intermediate_size=4096,
         num_labels=1000), 224),
-    "owlv2": ("Owlv2VisionModel", hub.Owlv2VisionConfig(image_size=960, patch_size=16), 960),
+    "owlv2": ("Owlv2ForObjectDetection", hub.Owlv2Config(
+        vision_config={"image_size": 960, "patch_size": 16}), 960),
+    "owlvit": ("OwlViTForObjectDetection", hub.OwlViTConfig(), 768),
     "clip-text": ("CLIPTextModelWithProjection", hub.CLIPTextConfig(eos_token_id=2), 0),
     "siglip": ("SiglipVisionModel", hub.SiglipVisionConfig(), 224),
     "sam": ("SamVisionModel", hub.SamVisionConfig(initializer_range=0.02), 1024),
@@ -35,22 +37,23 @@ RANDOM = {
 class Tensors(torch.nn.Module):
     """Returns the named outputs as a tuple."""
 
-    def __init__(self, model, names):
+    def __init__(self, model, inputs, names):
         super().__init__()
-        self.model, self.names = model, names
+        self.model, self.inputs, self.names = model, inputs, names
 
-    def forward(self, x):
-        outputs = self.model(x)
+    def forward(self, *tensors):
+        outputs = self.model(**dict(zip(self.inputs, tensors)))
         return tuple(outputs[name] for name in self.names)
 
 
-def export(model, x, folder):
-    outputs = model.eval()(x)
+def export(model, inputs, folder):
+    outputs = model.eval()(**inputs)
     names = [name for name in outputs if name in ("logits", "pred_boxes")] or [next(iter(outputs))]
-    np.save(folder / "in.npy", x.numpy())
-    np.save(folder / "out.npy", outputs[names[0]].numpy())
-    torch.onnx.export(Tensors(model, names).eval(), (x,), folder / "model.onnx", opset_version=17,
-                      input_names=["input"], output_names=names, dynamo=False)
+    np.savez(folder / "in.npz", **inputs)
+    np.savez(folder / "out.npz", **{name: outputs[name] for name in names})
+    torch.onnx.export(Tensors(model, list(inputs), names).eval(), tuple(inputs.values()),
+                      folder / "model.onnx", opset_version=17, input_names=list(inputs),
+                      output_names=names, dynamo=False)
 
 
 def result_of(name, model, processor, photo):
@@ -78,7 +81,7 @@ def export_trained(name, folder):
     (folder / "expected.json").write_text(
         json.dumps({str(photo): result_of(name, model, processor, photo) for photo in photos}))
     side = 800 if name == "detr" else 224
-    export(model, torch.randn(1, 3, side, side), folder)
+    export(model, {"pixel_values": torch.randn(1, 3, side, side)}, folder)
 
 
 def main():
@@ -91,8 +94,10 @@ def main():
             export_trained(name, folder)
             continue
         kind, config, side = RANDOM[name]
-        x = torch.randn(1, 3, side, side) if side else torch.randint(0, 49407, (1, 16))
-        export(getattr(hub, kind)(config), x, folder)
+        inputs = {"pixel_values": torch.randn(1, 3, side, side)} if side else {}
+        if not side or name.startswith("owl"):
+            inputs["input_ids"] = torch.randint(1, 49407, (1, 16))
+        export(getattr(hub, kind)(config), inputs, folder)
 
 
 if __name__ == "__main__":

@@ -19,8 +19,8 @@ BIN = Path(sys.argv[1]).resolve()
 TESTBED = [Path(__file__).resolve().parents[1] / "testbed/testbed", "--name", "large"]
 HOST = "10.77.0.1"
 # From deploy/ansible/filter_plugins/plan.py. The command has no limit there, and gets the memory of
-# the gateway, which is idle.
-LIMITS_MB = {"hub": 196, "manager": 105, "command": 196}
+# the gateway and the worker, which are idle.
+LIMITS_MB = {"hub": 196, "manager": 105, "command": 350}
 GROUPS = Path("/sys/fs/cgroup/memory")
 
 
@@ -132,12 +132,12 @@ def check(cluster, folder):
             results = cluster.infer(name, list(expected), kills)
             line = compare(results, list(expected.values()))
         else:
-            results = cluster.infer(name, [folder / "in.npy"], kills)
+            results = cluster.infer(name, [folder / "in.npz"], kills)
             outputs = cluster.home / f"{name}-{kills}"
             subprocess.run(cluster.command("get", "output", results[0]["job"], "--dir", outputs),
                            check=True, stdout=subprocess.DEVNULL)
-            want = np.load(folder / "out.npy")
-            error = np.abs(np.load(next(outputs.iterdir())) - want).max() / np.abs(want).max()
+            error = max(np.abs(np.load(outputs / f"{key}.npy") - want).max() / np.abs(want).max()
+                        for key, want in np.load(folder / "out.npz").items())
             assert error < 1e-4, error
             line = f"relative error {error:.1e}"
         print(f"{name}{', with a worker killed' * kills}: {line}", flush=True)
