@@ -71,7 +71,7 @@ class AttentionFinder {
     const auto* extents = std::get_if<SoftmaxKernel>(&kernel);
     found_ = {};
     found_.nodes = {softmax};
-    elements_ = element_count(graph_.value(node.outputs[0]).shape);
+    score_count_ = element_count(graph_.value(node.outputs[0]).shape);
     if (extents == nullptr || extents->inner != 1 || !add_scores(node.inputs[0]) ||
         extents->length != found_.scores.back() || !add_result(node.outputs[0])) {
       return {};
@@ -106,7 +106,7 @@ class AttentionFinder {
     return weight->second.f32()[0];
   }
 
-  // Of two activations.
+  // Returns nothing unless the node multiplies two activations.
   [[nodiscard]] std::optional<MatrixProduct> product_of(std::size_t index) const {
     const Node& node = graph_.nodes[index];
     const auto is_matrix = [&](const std::string& name) {
@@ -124,7 +124,8 @@ class AttentionFinder {
   [[nodiscard]] std::optional<std::size_t> private_producer(const std::string& name) const {
     const auto producer = producers_.find(name);
     if (producer == producers_.end() || readers_.at(name).size() != 1 ||
-        element_count(graph_.value(name).shape) != elements_ || found_.nodes.size() > kMaxNodes) {
+        element_count(graph_.value(name).shape) != score_count_ ||
+        found_.nodes.size() > kMaxNodes) {
       return {};
     }
     return producer->second;
@@ -244,7 +245,7 @@ class AttentionFinder {
   std::map<std::string, std::vector<std::size_t>> readers_;
   std::map<std::string, std::size_t> producers_;
   Attention found_;
-  std::int64_t elements_ = 0;  // Of the scores.
+  std::int64_t score_count_ = 0;
 };
 
 }  // namespace

@@ -65,7 +65,7 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
   return options;
 }
 
-// Other quantised weights change their names when they are saved, and with them the model's digest.
+// Saving renames weights that have scales, so such a model would no longer match its plan.
 bool gains_from_separate_weights(const cnn::Graph& graph) {
   constexpr std::int64_t kLargeBytes = std::int64_t{32} << 20U;
   const auto is_scales = [](const auto& weight) { return cnn::is_scales_name(weight.first); };
@@ -194,9 +194,9 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   }
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const bool takes_large_models, cluster_takes_large_models(*client));
-  const bool is_read_anew = keeps_int8_weights(model) || model.inherited.contains("task") ||
-                            model.inherited.contains("detector");
-  if (!takes_large_models && is_read_anew && !options.files.as_of_0_4_0) {
+  const bool needs_0_5_0 = keeps_int8_weights(model) || model.inherited.contains("task") ||
+                           model.inherited.contains("detector");
+  if (!takes_large_models && needs_0_5_0 && !options.files.as_of_0_4_0) {
     fmt::print(stderr,
                "a part of the cluster runs a release before 0.5.0, so {}; upgrade it and deploy "
                "this model again\n",
