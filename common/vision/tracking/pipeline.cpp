@@ -5,6 +5,8 @@
 namespace hyps::tracking {
 namespace {
 
+constexpr std::size_t kFramesForEvents = 4;
+
 // Removes the boxes that `keeps` rejects. A classifier's classes stay or go with the best one.
 ImageResult filtered(ImageResult result, const auto& keeps) {
   std::vector<Detection>& all = result.detections;
@@ -18,17 +20,84 @@ ImageResult filtered(ImageResult result, const auto& keeps) {
 
 }  // namespace
 
-CameraEvents Pipeline::update(ImageResult result, const Frame& frame) {
+CameraEvents Pipeline::update(ImageResult result, const Frame& frame, const Blob& jpeg) {
   hold_skipped(frame.areas, result);
   auto update = scene_.update(std::move(result), frame.captured_s, frame.skipped_s);
   tracked_ = std::move(update.tracked);
-  return std::move(update.events);
+  frames_.emplace_front(tracked_.times.captured_unix_ms.value_or(0), jpeg);
+  if (frames_.size() > kFramesForEvents) frames_.pop_back();
+  if (has_recheck()) {
+    rechecks_.follow(scene_.tracks());
+    rechecks_.add_view(tracked_, jpeg, frame.captured_s);
+  }
+  return pass_on(std::move(update.events), frame.captured_s);
 }
 
 CameraEvents Pipeline::repeat(const FrameTimes& times, double captured_s) {
   tracked_.times = times;
   tracked_.reused = true;
-  return scene_.hold(times, captured_s);
+  CameraEvents events = scene_.hold(times, captured_s);
+  if (has_recheck() && !frames_.empty()) rechecks_.follow(scene_.tracks());
+  return pass_on(std::move(events), captured_s);
+}
+
+CameraEvents Pipeline::close_abandoned(const CameraEvents& history) {
+  CameraEvents events = scene_.close_abandoned(history);
+  // The scene knows such an object only by the detector's label.
+  std::erase_if(events, [this](const CameraEvent& leave) {
+    return has_recheck() && rechecks_.label_of(leave.track) == leave.label;
+  });
+  return events;
+}
+
+CameraEvents Pipeline::finish(double now_s) {
+  rechecks_.follow({});
+  return pass_on(scene_.finish(), now_s);
+}
+
+CameraEvents Pipeline::pass_on(CameraEvents events, double now_s) {
+  for (CameraEvent& event : events) {
+    const auto frame = std::ranges::find_if(frames_, [&](const auto& one) {
+      return one.first <= event.sighting.times.captured_unix_ms.value_or(0);
+    });
+    if (event.kind != CameraEvent::Kind::leave && frame != frames_.end())
+      event.jpeg = frame->second;
+  }
+  if (!has_recheck()) return events;
+  rechecks_.hold(std::move(events), now_s);
+  return release(now_s);
+}
+
+CameraEvents Pipeline::release(double now_s) {
+  CameraEvents events = rechecks_.release(now_s);
+  has_released_ = has_released_ || !events.empty();
+  for (Detection& found : tracked_.detections) {
+    if (!has_recheck() || found.track == 0) continue;
+    found.track_label = rechecks_.label_of(found.track);
+  }
+  return events;
+}
+
+Pipeline::Counts Pipeline::counts(const std::optional<std::string>& zone) const {
+  Counts counts;
+  for (const SceneSnapshot::Object& object : scene_.snapshot().objects) {
+    const auto label = has_recheck() ? rechecks_.label_of(object.track) : object.label;
+    if (label && (!zone || std::ranges::count(object.zones, zone) > 0)) ++counts[*label];
+  }
+  return counts;
+}
+
+std::optional<SceneSnapshot> Pipeline::take_snapshot() {
+  const bool has_released = std::exchange(has_released_, false);
+  if (!scene_.take_change() && !has_released) return std::nullopt;
+  SceneSnapshot snapshot = scene_.snapshot();
+  if (has_recheck()) rechecks_.amend(snapshot);
+  return snapshot;
+}
+
+void Pipeline::restore(const SceneSnapshot& snapshot) {
+  scene_.restore(snapshot);
+  rechecks_.restore(snapshot);
 }
 
 // Adds the latest detections that a skipped window may hide. They replace the whole image's coarser
@@ -55,7 +124,7 @@ void Pipeline::hold_skipped(const Areas& areas, ImageResult& result) const {
 ImageResult Pipeline::reported() const {
   const Rules& rules = scene_.rules();
   return filtered(tracked_, [&](Detection& found) {
-    if (!reaches_threshold(rules, found) ||
+    if (!reaches_threshold(rules, found) || rechecks_.is_rejected(found.track) ||
         !is_wanted(rules, found.track_label.value_or(found.name())))
       return false;
     if (rules.zones.empty() || !tracked_.is(ImageResult::Kind::boxes)) return true;

@@ -72,6 +72,9 @@ Status check(const Rules& rules) {
   if (rules.confirm < 1 || rules.confirm > kMaxConfirm) {
     return invalid("--confirm must be from 1 to " + std::to_string(kMaxConfirm));
   }
+  if (!(rules.recheck_timeout_s >= 0.1 && rules.recheck_timeout_s <= 600)) {
+    return invalid("--recheck-timeout must be from 0.1 to 600 seconds");
+  }
   for (const auto& [kind, polygons] : {std::pair{"zone", &rules.zones}, {"mask", &rules.masks}}) {
     for (const auto& [name, polygon] : *polygons) {
       if (polygon.size() >= 3 && std::ranges::all_of(polygon, is_in_image)) continue;

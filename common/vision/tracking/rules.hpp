@@ -9,6 +9,7 @@ namespace hyps::tracking {
 
 inline constexpr int kDefaultConfirm = 3;
 inline constexpr int kMaxConfirm = 100;
+inline constexpr double kDefaultRecheckTimeoutS = 20;
 
 using Zones = std::map<std::string, Polygon>;
 using Lines = std::map<std::string, Line>;
@@ -20,6 +21,8 @@ struct Rules {
   int confirm = 1;  // The frames needed to confirm an object. It is 1 for cameras before 0.4.0.
   std::set<std::string> only = {};  // Labels and groups, in lower case. Empty for all.
   Zones masks = {};                 // Objects and motion in these are ignored.
+  std::string recheck = {};         // The model that judges each new object, if there is one.
+  double recheck_timeout_s = kDefaultRecheckTimeoutS;
   bool operator==(const Rules&) const = default;
 };
 

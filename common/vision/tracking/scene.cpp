@@ -154,6 +154,11 @@ CameraEvents Scene::finish() {
   return events;
 }
 
+// A recheck may find that something which travels has a wanted label after all.
+bool Scene::causes_events(const Track& track) const {
+  return track.winner().is_wanted || (track.has_travelled && !rules().recheck.empty());
+}
+
 CameraEvents Scene::reconcile() {
   CameraEvents events;
   for (auto at = objects_.begin(); at != objects_.end();) {
@@ -170,15 +175,15 @@ CameraEvents Scene::reconcile() {
         if (!object.label.empty()) object.readings.renew();  // Other second models may apply now.
       }
       object.label = track.label;
-      const auto places = track.winner().is_wanted ? places_of(track, object) : std::set<Place>();
-      if (track.winner().is_wanted) pass_zones(track, places, object, events);
+      const auto places = causes_events(track) ? places_of(track, object) : std::set<Place>();
+      if (causes_events(track)) pass_zones(track, places, object, events);
       move_to(places, track.id, object, events);
       const std::string words = object.readings.words();
       if (!object.words && !words.empty()) object.words = words;
       if (!object.places.empty() && !words.empty() && words != object.words) {
         events.push_back(event_of(Kind::update, track.id, object));
       }
-      object.may_cross = track.winner().is_wanted && !track.is_stationary();
+      object.may_cross = causes_events(track) && !track.is_stationary();
       const bool was_stationary = std::exchange(object.is_stationary, track.is_stationary());
       if (object.is_stationary && !was_stationary && !object.places.empty()) has_changed_ = true;
     }
@@ -255,7 +260,7 @@ void Scene::cross_lines(const Track& track, Object& object, CameraEvents& events
   for (const auto& [name, line] : rules().lines) {
     if (std::abs(distance_of(foot, line, image)) < kLineMargin * box.size()) continue;
     Side& side = object.sides.try_emplace(name, Side{foot}).first->second;
-    if (track.is_confirmed && track.winner().is_wanted) {
+    if (track.is_confirmed && causes_events(track)) {
       step_to(foot, name, track.id, object, events);
     } else if (!intersect(line, {side.foot, foot})) {
       side.early.reset();
@@ -295,16 +300,7 @@ CameraEvent Scene::event_of(Kind kind, TrackId id, Object& object) {
           .then = object.readings.best(object.latest.box.value_or(Box()))};
 }
 
-Scene::Counts Scene::counts(const std::optional<std::string>& zone) const {
-  Counts counts;
-  for (const auto& [id, object] : objects_) {
-    if (zone ? object.places.contains(zone) : !object.places.empty()) ++counts[object.label];
-  }
-  return counts;
-}
-
-std::optional<SceneSnapshot> Scene::take_snapshot() {
-  if (!std::exchange(has_changed_, false)) return std::nullopt;
+SceneSnapshot Scene::snapshot() const {
   SceneSnapshot snapshot{options_.view, tracker_.next_id()};
   for (const auto& [id, object] : objects_) {
     if (object.places.empty()) continue;
@@ -318,7 +314,7 @@ std::optional<SceneSnapshot> Scene::take_snapshot() {
 }
 
 void Scene::restore(const SceneSnapshot& snapshot) {
-  for (const auto& [id, label, latest, is_stationary, zones] : snapshot.objects) {
+  for (const auto& [id, label, latest, is_stationary, zones, recheck] : snapshot.objects) {
     objects_[id] = {latest, label, {zones.begin(), zones.end()}, {}, is_stationary};
     tracker_.skip_past(id);
   }

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <tuple>
+#include <utility>
 
 #include "common/vision/tracking/readings.hpp"
 #include "common/vision/tracking/rules.hpp"
@@ -14,7 +15,6 @@ namespace hyps::tracking {
 
 class Scene {
  public:
-  using Counts = std::map<std::string, int>;  // By label.
   struct Options {
     Rules rules = {};
     std::string id_prefix = {};  // Of events.
@@ -44,11 +44,10 @@ class Scene {
   // The video has ended. Objects that its last frame shows do not leave.
   CameraEvents finish();
 
-  // The objects that have entered and not left, in one zone or anywhere.
-  [[nodiscard]] Counts counts(const std::optional<std::string>& zone = {}) const;
-
-  // There is one only if it has changed.
-  std::optional<SceneSnapshot> take_snapshot();
+  [[nodiscard]] const std::vector<Track>& tracks() const { return tracker_.tracks(); }
+  [[nodiscard]] SceneSnapshot snapshot() const;
+  // Whether the snapshot has changed notably since the last call.
+  bool take_change() { return std::exchange(has_changed_, false); }
   // REQUIRES: no frame has been taken.
   void restore(const SceneSnapshot& snapshot);
   // Lets the objects leave that another Scene has announced and abandoned. `history` has the
@@ -77,6 +76,7 @@ class Scene {
   };
 
   [[nodiscard]] std::uint64_t own_number_of(const CameraEvent& event) const;
+  [[nodiscard]] bool causes_events(const Track& track) const;
   void stamp_visible(const FrameTimes& times);
   CameraEvents reconcile();
   [[nodiscard]] std::set<Place> places_of(const Track& track, const Object& object) const;

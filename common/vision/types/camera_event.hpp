@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "common/base/blob.hpp"
 #include "common/vision/types/image_result.hpp"
 
 namespace hyps {
@@ -15,8 +16,24 @@ struct Sighting {
   FrameTimes times = {};
 };
 
+// What a larger model has made of an object.
+struct Recheck {
+  enum class Verdict : std::uint8_t { unchecked, confirmed, corrected, rejected };
+  std::string model = {};
+  Verdict verdict = Verdict::unchecked;
+  std::optional<double> score = {};
+  std::string detected = {};  // The camera's own label, if it was corrected.
+  std::string reason = {};
+};
+
+inline const char* name_of(Recheck::Verdict verdict) {
+  return std::array{"unchecked", "confirmed", "corrected", "rejected"}.at(
+      static_cast<std::size_t>(verdict));
+}
+
 struct CameraEvent {
-  enum class Kind : std::uint8_t { enter, leave, cross, update, unknown /* to this release */ };
+  // The last one stands for those that this release does not know.
+  enum class Kind : std::uint8_t { enter, leave, cross, update, reject, unknown };
   Kind kind = Kind::unknown;
   std::string id = {};
   TrackId track = 0;
@@ -29,11 +46,13 @@ struct CameraEvent {
   std::string camera = {};
   std::string video = {};
   bool has_picture = false;  // In the hub's history.
+  std::optional<Recheck> recheck = {};
+  Blob jpeg = {};  // The frame of its sighting, if that is still known. It is not in the JSON.
 };
 using CameraEvents = std::vector<CameraEvent>;
 
 inline const char* name_of(CameraEvent::Kind kind) {
-  return std::array{"enter", "leave", "cross", "update", "unknown"}.at(
+  return std::array{"enter", "leave", "cross", "update", "reject", "unknown"}.at(
       static_cast<std::size_t>(kind));
 }
 
@@ -45,10 +64,12 @@ struct SceneSnapshot {
     Sighting latest = {};
     bool is_stationary = false;
     std::vector<std::optional<std::string>> zones = {};  // An empty one is the whole image.
+    std::optional<Recheck> recheck = {};
   };
   std::string view = {};  // It names the source, its rotation and the model.
   TrackId next_track = 1;
   std::vector<Object> objects = {};  // They have entered and not left.
+  CameraEvents held = {};            // They wait for a recheck, so the next reader publishes them.
 };
 
 }  // namespace hyps

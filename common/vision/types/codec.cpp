@@ -11,7 +11,7 @@ using Kind = ImageResult::Kind;
 
 CameraEvent::Kind kind_named(const std::string& name) {
   using enum CameraEvent::Kind;
-  for (const auto kind : {enter, leave, cross, update}) {
+  for (const auto kind : {enter, leave, cross, update, reject}) {
     if (name == name_of(kind)) return kind;
   }
   return unknown;
@@ -90,6 +90,17 @@ void describe(auto& io, Sighting& sighting) {
   describe(io, sighting.times);
 }
 
+void describe(auto& io, Recheck& recheck) {
+  using enum Recheck::Verdict;
+  std::string name = name_of(recheck.verdict);
+  io("model", recheck.model)("verdict", name)("score", recheck.score);
+  for (const auto verdict : {confirmed, corrected, rejected}) {
+    if (verdict != recheck.verdict && name == name_of(verdict)) recheck.verdict = verdict;
+  }
+  io("detected", recheck.detected, !recheck.detected.empty());
+  io("reason", recheck.reason, !recheck.reason.empty());
+}
+
 void describe(auto& io, CameraEvent& event) {
   std::string kind = name_of(event.kind);
   io.require({"event", "id", "track", "label"})("event", kind)("id", event.id);
@@ -99,18 +110,20 @@ void describe(auto& io, CameraEvent& event) {
   describe(io, event.sighting);
   io("zone", event.zone)("line", event.line, !event.line.empty());
   io("direction", event.direction, !event.line.empty())("then", event.then, !event.then.empty());
-  io("has_picture", event.has_picture, event.has_picture);
+  io("has_picture", event.has_picture, event.has_picture)("recheck", event.recheck);
 }
 
 void describe(auto& io, SceneSnapshot::Object& object) {
   io.require({"track", "label", "stationary", "zones"})("track", object.track);
   io("label", object.label)("stationary", object.is_stationary)("zones", object.zones);
   describe(io, object.latest);
+  io("recheck", object.recheck);
 }
 
 void describe(auto& io, SceneSnapshot& snapshot) {
   io.require({"view", "next_track", "objects"})("view", snapshot.view);
   io("next_track", snapshot.next_track)("objects", snapshot.objects);
+  io("held", snapshot.held, !snapshot.held.empty());
 }
 
 }  // namespace codec

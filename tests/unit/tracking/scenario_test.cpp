@@ -76,6 +76,11 @@ class Player {
         image_ = {std::stoi(value), std::stoi(value.substr(value.find('x') + 1))};
       } else if (name == "--view") {
         options_.view = value;
+      } else if (name == "--recheck") {
+        rules.recheck = "large";
+        recheck_s_ = std::stod(value);
+      } else if (name == "--recheck-timeout") {
+        rules.recheck_timeout_s = std::stod(value);
       } else if (name == "--confirm") {
         rules.confirm = std::stoi(value);
       } else {
@@ -97,14 +102,16 @@ class Player {
     result.picture = image_;
     result.times.time_s = now_s_;
     std::set<std::string> commands;
+    truths_.push_back(result);
     for (const TimedLine& line : lines) {
       if (!line.covers(now_s_)) continue;
       if (line.words.at(0) == "restart") {
         set_options(line.words);
         pipeline_ = std::make_unique<Pipeline>(options_);
-        if (const auto snapshot = parse_snapshot(snapshot_)) pipeline_->scene().restore(*snapshot);
+        job_ = 0;
+        if (const auto snapshot = parse_snapshot(snapshot_)) pipeline_->restore(*snapshot);
       } else if (line.words.size() == 1) {
-        EXPECT_THAT(line.words[0], testing::AnyOf("unchanged", "outage", "status", "end"));
+        EXPECT_THAT(line.words[0], testing::AnyOf("unchanged", "outage", "status", "end", "fails"));
         commands.insert(line.words[0]);
       } else {
         add_object(line, result);
@@ -114,11 +121,29 @@ class Player {
     if (commands.contains("unchanged")) {
       print(pipeline_->repeat(result.times, skipped_s_ = now_s_));
     } else if (!commands.contains("outage")) {
-      print(pipeline_->update(result, {now_s_, skipped_s_}));
+      print(pipeline_->update(result, {now_s_, skipped_s_},
+                              Blob::of(std::to_string(truths_.size() - 1))));
     }
-    if (commands.contains("end")) print(pipeline_->scene().finish());
+    recheck(commands.contains("fails"));
+    if (commands.contains("end")) print(pipeline_->finish(now_s_));
     if (commands.contains("status")) print_status();
-    if (const auto scene = pipeline_->scene().take_snapshot()) snapshot_ = to_json_text(*scene);
+    if (const auto scene = pipeline_->take_snapshot()) snapshot_ = to_json_text(*scene);
+  }
+
+  // A frame's JPEG is its index in truths_.
+  void recheck(bool fails) {
+    print(pipeline_->release(now_s_));
+    while (const auto request = pipeline_->rechecks().request(now_s_)) {
+      if (std::exchange(job_, request->number) != request->number) {
+        output_ += fmt::format("{:.1f} job{}\n", now_s_, request->area ? " with a crop" : "");
+        due_s_ = now_s_ + recheck_s_;
+      }
+      if (now_s_ < due_s_) return;
+      ImageResult truth = truths_.at(std::stoul(std::string(request->jpeg.text())));
+      if (const auto& area = request->area) transform(truth, {1, 1}, {-area->x1, -area->y1});
+      pipeline_->rechecks().take_result(fails ? Result<ImageResult>(invalid("it fails")) : truth);
+      print(pipeline_->release(now_s_));
+    }
   }
 
   void add_object(const TimedLine& line, ImageResult& result) {
@@ -141,6 +166,9 @@ class Player {
     const double shift = static_cast<double>(random_.below(2 * jitter + 1)) - jitter;
     found.box.x1 += shift;
     found.box.x2 += shift;
+    if (const std::string truth = line.after("is").value_or(found.label); truth != "nothing") {
+      truths_.back().detections.push_back({0, 0.95, found.box, truth});
+    }
     const auto text = line.after("reads");
     if (!text) return;
     result.crops["reader"] = {};
@@ -156,7 +184,9 @@ class Player {
       output_ +=
           fmt::format("{:.1f} {} {} {}", now_s_, name_of(event.kind), event.label, event.track);
       const std::string text = event.then.empty() ? "" : summary_of(event.then.begin()->second);
-      for (const std::string& word : {event.zone.value_or(""), event.line, event.direction, text}) {
+      const std::string verdict = event.recheck ? name_of(event.recheck->verdict) : "";
+      for (const std::string& word :
+           {event.zone.value_or(""), event.line, event.direction, text, verdict}) {
         if (!word.empty()) output_ += " " + word;
       }
       const double seen_s = event.sighting.times.time_s.value_or(-1);
@@ -165,16 +195,15 @@ class Player {
   }
 
   void print_status() {
-    const Scene& scene = pipeline_->scene();
     output_ += fmt::format("{:.1f} status", now_s_);
-    for (const auto& [label, count] : scene.counts())
+    for (const auto& [label, count] : pipeline_->counts())
       output_ += fmt::format(" {}={}", label, count);
     for (const auto& [zone, polygon] : options_.rules.zones) {
-      for (const auto& [label, count] : scene.counts(zone)) {
+      for (const auto& [label, count] : pipeline_->counts(zone)) {
         output_ += fmt::format(" {}:{}={}", zone, label, count);
       }
     }
-    output_ += scene.needs_frames() ? " needs frames\n" : "\n";
+    output_ += pipeline_->scene().needs_frames() ? " needs frames\n" : "\n";
   }
 
   Scene::Options options_{{.confirm = kDefaultConfirm}};
@@ -184,6 +213,10 @@ class Player {
   Random random_{1};
   double now_s_ = 0;
   double skipped_s_ = 0;
+  std::vector<ImageResult> truths_;  // What the recheck finds in each frame.
+  double recheck_s_ = 0;
+  std::uint64_t job_ = 0;
+  double due_s_ = 0;
   std::string snapshot_;
   std::string output_;
 };
