@@ -10,6 +10,7 @@
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/output/event_table.hpp"
+#include "services/gateway/json.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::cli {
@@ -33,6 +34,7 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
   constexpr std::size_t kLatest = 100;
   nlohmann::json query{
       {"what", "events"}, {"name", printable(filter.camera)}, {"label", printable(filter.label)}};
+  if (filter.rejected) query["state"] = "rejected";
   if (!filter.since.empty()) {
     HYPS_TRY(query["since_unix_ms"], start_of_period(filter.since));
   }
@@ -46,7 +48,9 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
     }
     if (!page) return page.error();
     for (const nlohmann::json& event : page->at("events")) {
-      events.push_back(event);
+      // A hub before 0.5.0 lists both kinds.
+      if ((gateway::text_in(event, "event") == "reject") == filter.rejected)
+        events.push_back(event);
       query["before"] = event.at("sequence");
     }
     has_more = page->at("more");

@@ -9,6 +9,7 @@ struct EventFilter {
   std::string camera;
   std::string label;
   std::string since;  // Such as "1h".
+  bool rejected = false;
   bool operator==(const EventFilter&) const = default;
 };
 

@@ -12,6 +12,7 @@
 #include "services/cli/models/frames.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/cli/output/output_files.hpp"
+#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -63,6 +64,15 @@ std::vector<drawing::Mark> region_marks(const tracking::Rules& rules, const Imag
   add(rules.lines);
   add(rules.masks);
   return marks;
+}
+
+Result<ImageResult> run_recheck(client::Client& client, const VideoEvents& settings,
+                                const tracking::Rechecks::Request& request) {
+  HYPS_TRY(const auto job,
+           gateway::recheck_job(request, JobId(client::random_name()), settings.rules.recheck, ""));
+  const auto outcome = client.infer(job, settings.timeout);
+  if (!outcome) return Error{ErrorKind::disconnected, "no result in time"};
+  return gateway::recheck_result(parse_json_or_discard(outcome->text()));
 }
 
 // Collects JPEGs in a temporary file beside the video, and then lets ffmpeg encode them.
@@ -119,8 +129,11 @@ Status VideoEvents::check() const {
   return folder.empty() ? Status() : check_outputs(drawn_videos(*this), files);
 }
 
-Status VideoEvents::print(const Cli& cli, const std::vector<std::string>& frames,
+Status VideoEvents::print(const Cli& cli, client::Client& client,
+                          const std::vector<std::string>& frames,
                           std::vector<ImageResult>& results) const {
+  std::optional<Frames> images;  // A recheck needs them again.
+  if (!rules.recheck.empty()) images.emplace(files, fps);
   using Kind = ImageResult::Kind;
   CameraEvents events;
   for (std::size_t i = 0; i < results.size();) {
@@ -128,19 +141,37 @@ Status VideoEvents::print(const Cli& cli, const std::vector<std::string>& frames
     const std::string video = files.size() > 1 ? frames[i].substr(0, frames[i].rfind('#')) : "";
     const auto earlier = std::ssize(events);
     tracking::Pipeline pipeline({rules});
+    pipeline.rechecks().set_labels(labels);
+    double time_s = 0;
+    // The video stands still during a recheck.
     const auto add = [&](CameraEvents more) {
-      for (CameraEvent& event : more) events.emplace_back(std::move(event)).video = video;
+      for (;; more = pipeline.release(time_s)) {
+        for (CameraEvent& event : more) {
+          event.jpeg = {};
+          events.emplace_back(std::move(event)).video = video;
+        }
+        const auto& request = pipeline.rechecks().request(time_s);
+        if (!request) return;
+        const auto result = run_recheck(client, *this, *request);
+        if (!result) fmt::print(stderr, "--recheck: {}\n", printable(result.error().message));
+        if (!result && result.error().kind == ErrorKind::disconnected) {
+          pipeline.rechecks().set_problem(result.error().message);
+        }
+        pipeline.rechecks().take_result(result);
+      }
     };
     do {
       ImageResult& result = results[i];
+      const auto image = images ? images->next() : std::nullopt;
       if (result.is(Kind::boxes) || result.is(Kind::classes)) {
-        add(pipeline.update(result, {result.times.time_s.value_or(0)}));
+        time_s = result.times.time_s.value_or(0);
+        add(pipeline.update(result, {time_s}, image && image->data ? *image->data : Blob()));
         result = pipeline.tracked();
       } else if (result.job) {
         return invalid("--events needs a detector or a classifier");
       }
     } while (++i < results.size() && results[i].times.time_s && !frames[i].ends_with("#1"));
-    add(pipeline.scene().finish());
+    add(pipeline.finish(time_s));
     sort_by_time(std::span(events).subspan(earlier));
   }
   for (std::size_t i = 0; i < events.size(); ++i) {

@@ -40,8 +40,9 @@ Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
 
 // Copies the keys that a gateway measures, if they have the right type.
 void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
-  for (const char* key : {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms",
-                          "asked_fps", "computed_fps", "reused_fps", "decoding", "advice"}) {
+  for (const char* key :
+       {"state", "problem", "runs_on", "warnings", "measured_fps", "age_ms", "asked_fps",
+        "computed_fps", "reused_fps", "decoding", "advice", "rechecks"}) {
     const auto value = reported.find(key);
     if (value == reported.end()) continue;
     if (!state.contains(key) || value->type() == state[key].type()) state[key] = *value;
@@ -55,6 +56,10 @@ void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
     state["warnings"].push_back(
         "--only and --mask have no effect, because the camera's gateway is older than 0.5.0; "
         "upgrade it");
+  }
+  if (state.contains("recheck") && !reported.contains("recheck")) {
+    state["warnings"].push_back(
+        "--recheck has no effect, because the camera's gateway is older than 0.5.0; upgrade it");
   }
   if (!reported.contains("confirm")) {
     state["warnings"].push_back(
@@ -106,6 +111,8 @@ void print_camera_states(const Cli& cli, const CameraStates& states) {
     auto lines = state["warnings"];
     lines.push_back(state["problem"]);
     lines.push_back(state.value("advice", nlohmann::json()));
+    const std::string why = gateway::text_in(state.value("rechecks", nlohmann::json()), "problem");
+    if (!why.empty()) lines.push_back("events are not rechecked: " + why);
     for (const auto& line : lines) {
       const std::string text = line.is_string() ? line.get<std::string>() : "";
       if (!text.empty()) notes += fmt::format("{}: {}\n", name, printable(text));
@@ -173,7 +180,7 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   HYPS_TRY(const auto client, watch_cameras(cli));
   HYPS_CHECK(gateway::fetch_records(*client));  // An earlier hub would not reply to PutRecord.
   HYPS_TRY(camera.model, choose_model(*client, camera.model));
-  HYPS_CHECK(check_only(*client, camera.model, camera));
+  HYPS_CHECK(check_models(*client, camera.model, camera));
   camera.motion = options.motion == "on";
   if (options.motion.empty()) {
     HYPS_TRY(camera.motion, gateway::is_detector(*client, camera.model));
@@ -260,7 +267,11 @@ void add_camera(Cli& cli) {
   adding.option("--size", &options->size,
                 "Scale frames down to at most this many pixels per side [1280; up to 4096 for a "
                 "model with --windows or --then]");
-  options->regions.declare_only(adding);
+  options->regions.declare_filters(adding);
+  adding
+      .option("--recheck-timeout", &camera.recheck_timeout_s,
+              "Seconds after which an event is published without its recheck")
+      .show_default();
   options->regions.declare(adding);
   camera.confirm = tracking::kDefaultConfirm;
   adding

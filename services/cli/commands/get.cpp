@@ -35,7 +35,8 @@ std::string problem_of(const GetOptions& options) {
   if (options.draw && !wants_output && !wants_events)
     return "--draw applies only to output and events: hyps get output JOB --draw";
   if (options.events != EventFilter() && !wants_events) {
-    return "--camera, --label and --since apply only to events: hyps get events --camera door";
+    return "--camera, --label, --since and --rejected apply only to events: hyps get events "
+           "--camera door";
   }
   if (wants_events && !options.name.empty()) return "events have no --model; use --camera";
   if (wants_output != options.job.empty()) return "";
@@ -85,6 +86,8 @@ void add_get(Cli& cli) {
   verb.option("--label", &options->events.label, "Only events with this label");
   verb.option("--since", &options->events.since,
               "All events of this period, such as 30s, 10m, 1h or 7d [the latest 100]");
+  verb.flag("--rejected", &options->events.rejected,
+            "Instead of the events, list the objects that a recheck has rejected");
   verb.option("--model", &options->name, "Only jobs or partitions of this model");
   verb.flag("--failed", &options->failed,
             "Only failed jobs; their input is kept (hyps describe job, hyps replay)");

@@ -91,7 +91,11 @@ Status draw_all(const std::vector<std::string>& files, const std::vector<ImageRe
 
 Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto files, pictures_of(options.images));
-  VideoEvents events{files, options.fps, options.draw, {.confirm = options.confirm}};
+  VideoEvents events{files,
+                     options.fps,
+                     options.draw,
+                     {.confirm = options.confirm},
+                     std::chrono::seconds(options.timeout_s)};
   HYPS_CHECK(options.regions.read(events.rules));
   if (options.events) {
     HYPS_CHECK(events.check());
@@ -101,7 +105,11 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
-  HYPS_CHECK(check_only(*client, manner.model, events.rules));
+  HYPS_CHECK(check_models(*client, manner.model, events.rules));
+  if (const std::string& recheck = events.rules.recheck; !recheck.empty()) {
+    gateway::Catalog catalog(*client);
+    HYPS_TRY(events.labels, gateway::labels_for_recheck(catalog, manner.model, recheck));
+  }
   if (manner.durability == "none") {
     const auto supported = hub_takes_options(*client, manner.durability);
     // A role that may not query the hub cannot find out.
@@ -144,7 +152,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   table.drop_if_empty("BOX");
   table.drop_if_empty("THEN");
   if (options.events) {
-    HYPS_CHECK(events.print(cli, images, results));
+    HYPS_CHECK(events.print(cli, *client, images, results));
   } else {
     fmt::print("{}", cli.json()
                          ? all.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"
@@ -183,7 +191,7 @@ void add_infer(Cli& cli) {
       .between(0.01, 1000.0);
   verb.flag("--events", &options->events,
             "Track the objects in videos, and print when they enter, leave and cross lines");
-  options->regions.declare_only(verb);
+  options->regions.declare_filters(verb);
   options->regions.declare(verb);
   verb.option("--confirm", &options->confirm,
               "Frames that must show an object before it causes an event")
@@ -193,7 +201,7 @@ void add_infer(Cli& cli) {
     const bool is_tuned =
         !options->regions.empty() || options->confirm != tracking::kDefaultConfirm;
     return is_tuned && !options->events
-               ? "--only, --mask, --zone, --line and --confirm need --events"
+               ? "--only, --mask, --zone, --line, --confirm and --recheck need --events"
                : "";
   });
   verb.option("--batch", &options->manner.batch,

@@ -186,6 +186,14 @@ std::string frames_text(const json& frames) {
                      limit == kLimits.end() ? "" : "         limited by " + limit->second + "\n");
 }
 
+std::string rechecks_text(const json& rechecks) {
+  return fmt::format(
+      "rechecks {:.1f} per minute, delaying events by {:.1f} s; {} confirmed, {} rejected, {} "
+      "late\n",
+      real(rechecks, "per_minute"), real(rechecks, "delay_ms") / 1000,
+      number(rechecks, "confirmed"), number(rechecks, "rejected"), number(rechecks, "late"));
+}
+
 std::string cameras_text(const json& counts) {
   std::string out = fmt::format("cameras  {} online", number(counts, "online"));
   for (const char* state : {"starting", "failed", "unknown"}) {
@@ -242,6 +250,7 @@ std::string status_text(const json& status) {
   if (status.contains("gateways")) out += gateways_text(status["gateways"]);
   if (status.contains("cameras")) out += cameras_text(status["cameras"]);
   if (status.contains("frames")) out += frames_text(status["frames"]);
+  if (status.contains("rechecks")) out += rechecks_text(status["rechecks"]);
   if (status.contains("control")) out += control_text(status["control"]);
   if (status.contains("disk_written_bytes_per_day")) {
     out += fmt::format("disk     {:.1f} GB written per day\n",

@@ -35,6 +35,8 @@ void to_json(Json& json, const Camera& camera) {
   if (!camera.only.empty()) json["only"] = camera.only;
   if (!camera.masks.empty()) json["masks"] = camera.masks;
   if (camera.has_fixed_size) json["fixed_size"] = true;
+  if (camera.recheck.empty()) return;
+  json.update({{"recheck", camera.recheck}, {"recheck_timeout_s", camera.recheck_timeout_s}});
 }
 
 void from_json(const Json& json, Camera& camera) {
@@ -55,6 +57,8 @@ void from_json(const Json& json, Camera& camera) {
   camera.only = json.value("only", camera.only);
   camera.masks = json.value("masks", camera.masks);
   camera.has_fixed_size = json.value("fixed_size", false);
+  camera.recheck = json.value("recheck", camera.recheck);
+  camera.recheck_timeout_s = json.value("recheck_timeout_s", camera.recheck_timeout_s);
 }
 
 Status check(const Camera& camera) {

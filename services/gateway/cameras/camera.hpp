@@ -33,7 +33,7 @@ struct Camera : tracking::Rules {
   bool operator==(const Camera&) const = default;
 };
 // The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines`,
-// `confirm`, `only`, `masks` and `fixed_size` only if they differ from the above.
+// `confirm`, `only`, `masks`, `fixed_size` and `recheck` only if they differ from the above.
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 

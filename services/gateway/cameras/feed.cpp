@@ -9,6 +9,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/video/diagnosis.hpp"
+#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -20,6 +21,8 @@ constexpr Milliseconds kLongestKeyFrameInterval{60'000};
 constexpr Milliseconds kProbePeriod{100};
 constexpr Milliseconds kStopCheckPeriod{250};
 constexpr Milliseconds kMeasuringTime{5000};  // A silent camera holds up others for this long.
+constexpr Milliseconds kRecheckResendPeriod{5000};
+constexpr const char* kRecheckJobs = "recheck-";
 
 Milliseconds steady_now() { return runtime::now().steady; }
 
@@ -71,6 +74,7 @@ Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, C
       admission_(admission),
       created_at_(steady_now()),
       timeout_(options.camera_timeout_ms + std::llround(1000 / camera_.fps)),
+      recheck_prefix_(kRecheckJobs + client::random_name() + "-"),
       hub_takes_offers_(hub_takes_offers),
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
@@ -88,10 +92,24 @@ Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, C
   }
 }
 
+Feed::~Feed() {
+  thread_ = {};
+  cancel_recheck();
+}
+
+void Feed::cancel_recheck() {
+  if (!recheck_job_.text.empty()) client_.notify(protocol::Cancel{1, recheck_job_, {}});
+}
+
 void Feed::on_outcome(Json outcome) {
   const std::lock_guard lock(mutex_);
-  auto sent =
-      sampler_.on_outcome(JobId(text_in(outcome, "job")), text_in(outcome, "state"), steady_now());
+  const JobId job(text_in(outcome, "job"));
+  if (job.text.starts_with(kRecheckJobs)) {
+    if (job != recheck_job_) return;
+    recheck_job_ = {};
+    return step(Monitor::Rechecked{recheck_result(outcome)});
+  }
+  auto sent = sampler_.on_outcome(job, text_in(outcome, "state"), steady_now());
   step(Monitor::Outcome{std::move(outcome), std::move(sent)});
 }
 
@@ -110,6 +128,7 @@ void Feed::on_history(Json events) {
 void Feed::on_reconnect() {
   const std::lock_guard lock(mutex_);
   sampler_.reset();
+  recheck_due_ = {};
   budget_.on_outage();
   step(Monitor::Rediscover{});
 }
@@ -155,6 +174,25 @@ void Feed::step(const Monitor::Event& event) {
     // Events are few, because tracks can only end until results resume.
     if (client_.is_hub_online() || message.topic.ends_with("/events"))
       (void)client_.publish(std::move(message));
+  }
+  run_recheck();
+}
+
+// The hub ignores a job that it already has, and a restarted hub has none.
+void Feed::run_recheck() {
+  const Milliseconds now = steady_now();
+  const auto& request = monitor_.recheck_request(now);
+  const JobId job = request ? JobId(recheck_prefix_ + std::to_string(request->number)) : JobId();
+  if (job != recheck_job_) {
+    cancel_recheck();
+    recheck_job_ = job;
+    recheck_due_ = now;
+  }
+  if (!request || now < recheck_due_ || !client_.is_hub_online() || client_.is_queued(job)) return;
+  recheck_due_ = now + kRecheckResendPeriod;
+  // If the frame cannot be cut, the request times out.
+  if (auto submission = recheck_job(*request, job, camera_.recheck, camera_.name)) {
+    client_.submit_with_options(std::move(*submission));
   }
 }
 

@@ -22,6 +22,9 @@ class Feed {
   Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
        Admission admission, const home_assistant::Settings& sensors,
        const std::atomic<bool>& hub_takes_offers);
+  ~Feed();
+  Feed(const Feed&) = delete;
+  Feed& operator=(const Feed&) = delete;
 
   [[nodiscard]] const Camera& camera() const { return camera_; }
   [[nodiscard]] Admission admission() const { return admission_; }
@@ -51,6 +54,8 @@ class Feed {
   void on_frame(video::Frame frame, double cpu_s, bool has_budget);
   void execute(const Sampler::Effects& effects);
   void step(const Monitor::Event& event);
+  void run_recheck();
+  void cancel_recheck();
 
   client::Client& client_;
   Recorder& recorder_;
@@ -58,13 +63,16 @@ class Feed {
   const Admission admission_;
   const Milliseconds created_at_;
   const Milliseconds timeout_;
+  const std::string recheck_prefix_;
   const std::atomic<bool>& hub_takes_offers_;
-  std::mutex mutex_;  // Guards the next seven.
+  std::mutex mutex_;  // Guards the next nine.
   Monitor monitor_;
   Sampler sampler_;
   DecodeBudget budget_;
   JobId last_job_;
-  double captured_s_ = 0;  // When the newest frame was captured.
+  JobId recheck_job_;
+  Milliseconds recheck_due_{0};  // When to send it, or to repeat it.
+  double captured_s_ = 0;        // When the newest frame was captured.
   int max_side_ = 0;
   std::int64_t peak_bytes_ = 0;
   std::condition_variable_any ticked_;

@@ -9,6 +9,7 @@
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -292,6 +293,10 @@ void Fleet::tick_feeds(const Records& records, protocol::CameraReport& report) {
     const auto model = catalog_.available(feed.camera().model, kModelCheckPeriod);
     ticks[name] =
         model ? tick_for(feed.camera(), **model, labels) : Monitor::Tick{model.error().message};
+    if (const Camera& camera = feed.camera(); !camera.recheck.empty()) {
+      ticks[name].recheck =
+          labels_for_recheck(catalog_, camera.model, camera.recheck, kModelCheckPeriod);
+    }
     // An outage changes no camera's size.
     if (model) large_cameras_.erase(name);
     if (model && (*model)->has_regions) large_cameras_.insert(name);

@@ -10,7 +10,6 @@
 namespace hyps::gateway {
 namespace {
 
-constexpr std::size_t kFramesForEvents = 4;
 constexpr Milliseconds kResultTimeout{30'000};
 constexpr Milliseconds kRateWindow{10'000};
 constexpr std::size_t kMaxStoredEventBytes = 4096;  // The hub refuses more.
@@ -62,6 +61,8 @@ bus::Message to_bus(home_assistant::Sensors::Message message) {
   return {std::move(message.topic), Blob::of(std::move(message.payload)), message.retained};
 }
 
+double in_seconds(Milliseconds time) { return std::chrono::duration<double>(time).count(); }
+
 double rounded(double fps) { return std::round(fps * 100) / 100; }
 
 }  // namespace
@@ -77,17 +78,25 @@ Monitor::Monitor(Camera camera, std::string gateway, home_assistant::Settings se
 Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
   now_ = now;
   std::visit([this](const auto& one) { on(one); }, event);
+  if (CameraEvents released = pipeline_.release(in_seconds(now_)); !released.empty()) {
+    update_sensor_state();
+    publish_events(std::move(released));
+  }
   if (!settings_.prefix.empty()) update_sensors();
   return std::exchange(effects_, {});
 }
 
 // The objects of a malformed snapshot are announced again.
 void Monitor::restore(const std::string& snapshot) {
-  if (const auto scene = parse_snapshot(snapshot)) pipeline_.scene().restore(*scene);
+  if (const auto scene = parse_snapshot(snapshot)) pipeline_.restore(*scene);
+}
+
+const std::optional<tracking::Rechecks::Request>& Monitor::recheck_request(Milliseconds now) {
+  return pipeline_.rechecks().request(in_seconds(now));
 }
 
 std::optional<protocol::PutEvents> Monitor::take_history() {
-  const auto scene = pipeline_.scene().take_snapshot();
+  const auto scene = pipeline_.take_snapshot();
   if (!scene) return std::nullopt;
   return protocol::PutEvents{0, camera_.name, std::exchange(unrecorded_, {}), to_json_text(*scene)};
 }
@@ -143,14 +152,8 @@ void Monitor::on(const Outcome& outcome) {
 
 void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
   result.times = sent.times;
-  CameraEvents events = pipeline_.update(std::move(result), sent.frame);
-  if (!settings_.prefix.empty()) {
-    const ImageResult reported = pipeline_.reported();
-    sensor_state_ =
-        home_assistant::state_of(camera_.confirm > 1 ? tracking::confirmed(reported) : reported);
-  }
-  frames_seen_.emplace_front(sent.times.captured_unix_ms.value_or(0), sent.jpeg);
-  if (frames_seen_.size() > kFramesForEvents) frames_seen_.pop_back();
+  CameraEvents events = pipeline_.update(std::move(result), sent.frame, sent.jpeg);
+  update_sensor_state();
   job_problem_.clear();
   waiting_since_.reset();
   computed_.add(now_);
@@ -158,29 +161,20 @@ void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
   publish_events(std::move(events));
 }
 
-// It is empty if the frame is too old.
-Blob Monitor::frame_at(std::int64_t captured_unix_ms) const {
-  for (const auto& [unix_ms, jpeg] : frames_seen_) {
-    if (unix_ms <= captured_unix_ms) return jpeg;
-  }
-  return {};
-}
-
 void Monitor::publish_events(CameraEvents events) {
   for (CameraEvent& event : events) {
     event.camera = camera_.name;
     const bool is_of_latest =
         event.sighting.times.captured_unix_ms == pipeline_.tracked().times.captured_unix_ms;
-    const Blob frame = event.kind == CameraEvent::Kind::leave
-                           ? Blob()
-                           : frame_at(event.sighting.times.captured_unix_ms.value_or(0));
+    const Blob& frame = event.jpeg;
     unrecorded_.push_back({to_json_text(event, kMaxStoredEventBytes), frame});
+    if (event.kind == CameraEvent::Kind::reject) continue;
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
     if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
     if (frame.empty()) continue;
     event_frame_ = frame;
     is_event_frame_new_ = true;
-    if (!is_of_latest && event.kind == CameraEvent::Kind::enter)
+    if ((!is_of_latest || event.recheck) && event.kind == CameraEvent::Kind::enter)
       sensors_.add_label(event.label, now_);
   }
 }
@@ -195,10 +189,19 @@ void Monitor::publish_result() {
   if (!sensor_state_.is_null()) sensors_.add_result(sensor_state_, now_);
 }
 
+void Monitor::update_sensor_state() {
+  if (settings_.prefix.empty()) return;
+  const ImageResult reported = pipeline_.reported();
+  const bool needs_tracks = camera_.confirm > 1 || !camera_.recheck.empty();
+  sensor_state_ = home_assistant::state_of(needs_tracks ? tracking::confirmed(reported) : reported);
+}
+
 void Monitor::on(const History& history) {
   const auto events = read_events(history.events);  // Malformed ones do not come from a gateway.
-  if (events) publish_events(pipeline_.scene().close_abandoned(*events));
+  if (events) publish_events(pipeline_.close_abandoned(*events));
 }
+
+void Monitor::on(const Rechecked& rechecked) { pipeline_.rechecks().take_result(rechecked.result); }
 
 void Monitor::on(const Rediscover& /*event*/) {
   sensors_.rediscover();
@@ -212,6 +215,11 @@ void Monitor::on(const Tick& tick) {
     const std::string earlier = std::exchange(deployment_, tick.deployment);
     if (!earlier.empty() && earlier != deployment_) pipeline_.scene().forget_readings();
   }
+  recheck_problem_ = tick.recheck ? "" : tick.recheck.error().message;
+  if (tick.recheck) pipeline_.rechecks().set_labels(*tick.recheck);
+  // A model that has lost a worker is usually back before the timeout.
+  const bool may_return = !tick.recheck && tick.recheck.error().kind == ErrorKind::disconnected;
+  pipeline_.rechecks().set_problem(may_return ? "" : recheck_problem_);
   const std::string why = problem();
   Json state = public_json(camera_);
   state["runs_on"] = gateway_;
@@ -236,7 +244,18 @@ void Monitor::on(const Tick& tick) {
 Json Monitor::health() const {
   const std::string why = problem();
   const char* working = result_times_.empty() ? "starting" : "online";
-  return {{"state", why.empty() ? working : "failed"}, {"problem", why}};
+  Json health{{"state", why.empty() ? working : "failed"}, {"problem", why}};
+  if (camera_.recheck.empty()) return health;
+  const auto totals = pipeline_.rechecks().totals(in_seconds(now_));
+  health["rechecks"] = {
+      {"confirmed", totals.confirmed},
+      {"rejected", totals.rejected},
+      {"late", totals.late},
+      {"per_minute", rounded(totals.per_minute)},
+      {"delay_ms", std::llround(1000 * totals.delay_s)},
+      {"problem", recheck_problem_.empty() ? pipeline_.rechecks().failure(in_seconds(now_))
+                                           : recheck_problem_}};
+  return health;
 }
 
 std::string Monitor::problem() const {
@@ -270,17 +289,16 @@ double Monitor::measured_fps() const {
 
 void Monitor::update_sensors() {
   std::map<std::string, home_assistant::Counts> by_zone;
-  for (const auto& [name, polygon] : camera_.zones) by_zone[name] = pipeline_.scene().counts(name);
-  sensors_.set_counts(pipeline_.scene().counts(), by_zone);
+  for (const auto& [name, polygon] : camera_.zones) by_zone[name] = pipeline_.counts(name);
+  sensors_.set_counts(pipeline_.counts(), by_zone);
   auto told = sensors_.step(problem().empty(), now_);
   for (auto& message : told.announcements) effects_.push_back(to_bus(std::move(message)));
   if (std::exchange(is_event_frame_new_, false) && settings_.show_pictures) {
     effects_.push_back({topic_of(settings_, device_of(camera_), "event_picture"), event_frame_});
   }
   if (!told.state) return;
-  if (settings_.show_pictures && !frames_seen_.empty() && !frames_seen_[0].second.empty()) {
-    effects_.push_back(
-        {topic_of(settings_, device_of(camera_), "picture"), frames_seen_[0].second});
+  if (settings_.show_pictures && !pipeline_.jpeg().empty()) {
+    effects_.push_back({topic_of(settings_, device_of(camera_), "picture"), pipeline_.jpeg()});
   }
   effects_.push_back(to_bus(std::move(*told.state)));
 }

@@ -34,6 +34,9 @@ class Monitor {
   struct History {  // See Scene::close_abandoned(). REQUIRES: there has been a result.
     Json events;
   };
+  struct Rechecked {  // REQUIRES: it answers recheck_request().
+    Result<ImageResult> result;
+  };
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
     std::string cluster_problem = {};
@@ -41,8 +44,9 @@ class Monitor {
     Decoding decoding = Decoding::all_frames;
     std::vector<std::int64_t> letterbox = {};  // The model's input shape, if it pads images.
     std::string deployment = {};  // See Model. It is empty while the model is unavailable.
+    Result<tracking::SharedLabels> recheck = tracking::SharedLabels();
   };
-  using Event = std::variant<Frame, SourceFailed, Outcome, History, Rediscover, Tick>;
+  using Event = std::variant<Frame, SourceFailed, Outcome, History, Rechecked, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
 
   // The IDs of events begin with `id_prefix`.
@@ -57,8 +61,9 @@ class Monitor {
   [[nodiscard]] Sampler::Focus focus(double captured_s) const {
     return pipeline_.focus(captured_s);
   }
+  const std::optional<tracking::Rechecks::Request>& recheck_request(Milliseconds now);
   void add_to(protocol::CameraReport& report) const;
-  // The keys `state` and `problem` of the camera's state.
+  // The keys `state`, `problem` and `rechecks` of the camera's state.
   [[nodiscard]] Json health() const;
 
   // Deletes the sensors of the zones that a camera has lost from Home Assistant.
@@ -72,12 +77,13 @@ class Monitor {
   void on(const SourceFailed& failure);
   void on(const Outcome& outcome);
   void on(const History& history);
+  void on(const Rechecked& rechecked);
   void on(const Rediscover& event);
   void on(const Tick& tick);
   void take_result(ImageResult result, const Sampler::Sent& sent);
   void publish_result();
   void publish_events(CameraEvents events);
-  [[nodiscard]] Blob frame_at(std::int64_t captured_unix_ms) const;
+  void update_sensor_state();
   void update_sensors();
   [[nodiscard]] std::string problem() const;
   [[nodiscard]] double measured_fps() const;
@@ -92,6 +98,7 @@ class Monitor {
   std::string source_problem_;
   std::string cluster_problem_;
   std::string job_problem_;
+  std::string recheck_problem_;
   std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
   std::deque<Milliseconds> result_times_;
   std::string deployment_;
@@ -102,9 +109,6 @@ class Monitor {
 
   tracking::Pipeline pipeline_;
   std::vector<protocol::PutEvents::Event> unrecorded_;
-  // The latest frames that have results, newest first, with their captured_unix_ms. An event can be
-  // known only some frames after it has happened.
-  std::deque<std::pair<std::int64_t, Blob>> frames_seen_;
   Blob event_frame_;  // That of the latest event with a picture.
   bool is_event_frame_new_ = false;
   Json sensor_state_;

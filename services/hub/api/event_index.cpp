@@ -33,13 +33,10 @@ std::optional<EventIndex::Entry> EventIndex::parse(std::string record) {
         picture_bytes.get<std::size_t>() > kMaxPictureBytes) {
       return std::nullopt;
     }
-    return Entry{json.at("sequence"),
-                 json.at("id"),
-                 json.at("camera"),
-                 lower_case(json.at("label").get<std::string>()),
-                 json.at("captured_unix_ms"),
-                 picture_bytes,
-                 std::move(record)};
+    return Entry{json.at("sequence"),         json.at("id"),
+                 json.at("camera"),           lower_case(json.at("label").get<std::string>()),
+                 json.at("captured_unix_ms"), picture_bytes,
+                 std::move(record),           json.value("event", nlohmann::json()) == "reject"};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
@@ -85,6 +82,7 @@ std::string EventIndex::page(const Question& question, bool shows_pictures) cons
   const std::string label = lower_case(question.label);
   const auto is_wanted = [&](const Entry& entry) {
     return entry.sequence < question.before &&
+           entry.is_rejection == (question.state == "rejected") &&
            std::cmp_greater_equal(entry.captured_unix_ms, question.since_unix_ms) &&
            std::cmp_less(entry.captured_unix_ms, question.until_unix_ms) &&
            (question.name.empty() || entry.camera == question.name) &&

@@ -21,6 +21,7 @@ class EventIndex {
     std::int64_t captured_unix_ms = 0;
     std::int64_t picture_bytes = 0;  // 0 if it has no picture any more.
     std::string record;
+    bool is_rejection = false;
   };
 
   static constexpr std::size_t kMaxPictureBytes = 256U << 10U;

@@ -54,6 +54,26 @@ json cameras_json(const GatewayTable::Health& health) {
   return counts;
 }
 
+// It is null if no camera has a recheck.
+json rechecks_json(const GatewayTable::Health& health) {
+  std::optional<GatewayTable::Rechecks> sum;
+  for (const auto& [name, camera] : health.cameras) {
+    if (!camera.rechecks) continue;
+    if (!sum) sum.emplace();
+    sum->confirmed += camera.rechecks->confirmed;
+    sum->rejected += camera.rechecks->rejected;
+    sum->late += camera.rechecks->late;
+    sum->per_minute += camera.rechecks->per_minute;
+    sum->delay_ms = std::max(sum->delay_ms, camera.rechecks->delay_ms);
+  }
+  if (!sum) return nullptr;
+  return {{"confirmed", sum->confirmed},
+          {"rejected", sum->rejected},
+          {"late", sum->late},
+          {"per_minute", std::round(sum->per_minute * 100) / 100},
+          {"delay_ms", sum->delay_ms}};
+}
+
 json gateways_json(const GatewayTable::Health& health) {
   json list = json::array();
   for (const auto& [name, gateway] : health.gateways) {
@@ -146,6 +166,7 @@ json status_json(const Api& api) {
   if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
   if (!health.cameras.empty()) status["cameras"] = cameras_json(health);
   if (!health.gateways.empty()) status["gateways"] = gateways_json(health);
+  if (json rechecks = rechecks_json(health); !rechecks.is_null()) status["rechecks"] = rechecks;
   if (has_frames(s)) status["frames"] = frames_json(s);
   return status;
 }

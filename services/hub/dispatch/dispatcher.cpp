@@ -40,6 +40,13 @@ std::set<JobId> permitted_frames(const State& s, const OfferQueue& offers) {
   return frames;
 }
 
+// A camera's job for another model than its own.
+bool is_recheck(const State& s, const Job& job) {
+  return !job.is_frame() && !job.is_durable() && std::ranges::any_of(s.offers, [&](auto& entry) {
+    return entry.first != job.model() && entry.second.cameras().contains(job.summary().source);
+  });
+}
+
 }  // namespace
 
 const Attempt* movable_attempt(const State& s, const Task& task) {
@@ -90,7 +97,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
   const auto can_start = [&](const Job& job) {
     // These have already waited for their turn, as offers.
     if (!permitted.empty() && !permitted.contains(job.id())) return false;
-    if (!job.is_frame()) return true;
+    if (!job.is_frame()) return !is_recheck(s_, job) || may_start_recheck();
     return should_fuse(s_, plan, job)
                ? count_hungry_workers(s_, plan, job) > running.unsent
                : running.frames[job.summary().source] < max_running_frames(plan);
@@ -104,9 +111,29 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
       if (!worker.online || !worker.sources.contains(job->summary().source)) continue;
       if (models_.note_source_worker(plan.model, id, s_.now.steady)) due_.snapshot = true;
     }
+    if (is_recheck(s_, *job)) recheck_started_at_ = recheck_yields_until_ = s_.now.steady;
     lifecycle_.start(*job, plan);
     running.add(*job, job->is_frame() && should_fuse(s_, plan, *job));
   }
+}
+
+// Frames wait for idle workers and other jobs do not, so rechecks could starve the cameras.
+bool Dispatcher::may_start_recheck() {
+  constexpr Milliseconds kPatience{2000};  // Of a camera, and then of the recheck.
+  const auto running = std::ranges::count_if(s_.jobs.active(), [this](const auto& entry) {
+    return entry.second.is(JobState::running) && is_recheck(s_, entry.second);
+  });
+  const auto online =
+      std::ranges::count_if(s_.workers, [](const auto& entry) { return entry.second.online; });
+  if (running >= std::max<std::ptrdiff_t>(online / 2, 1)) return false;
+  const Milliseconds now = s_.now.steady;
+  const Milliseconds overdue = std::min(recheck_started_at_, now - kPatience);
+  const auto starves = [&](const auto& entry) {
+    return entry.second.has_offer_from_before(overdue);
+  };
+  if (std::ranges::none_of(s_.offers, starves)) return true;
+  if (recheck_yields_until_ <= recheck_started_at_) recheck_yields_until_ = now + kPatience;
+  return now >= recheck_yields_until_;
 }
 
 void Dispatcher::send_permits(const PlanState& plan, OfferQueue& offers, Occupancy& running) {

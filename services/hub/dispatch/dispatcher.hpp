@@ -26,6 +26,7 @@ class Dispatcher : Rules {
   struct Occupancy;
 
   void start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy& running);
+  bool may_start_recheck();
   void send_permits(const PlanState& plan, OfferQueue& offers, Occupancy& running);
   void dispatch_ready_tasks(Job& job);
   void dispatch(Task& task, const protocol::Route& route, const WorkerId& taken_from = {});
@@ -42,6 +43,8 @@ class Dispatcher : Rules {
   Delivery& delivery_;
   Attempts& attempts_;
   Voting& voting_;
+  Milliseconds recheck_started_at_{0};
+  Milliseconds recheck_yields_until_{0};
 };
 
 }  // namespace hyps::hub

@@ -29,6 +29,16 @@ std::string problem_in(const nlohmann::json& report) {
   return printable(report.value("problem", "").substr(0, kMaxProblemBytes));
 }
 
+std::optional<GatewayTable::Rechecks> rechecks_in(const nlohmann::json& report) {
+  const auto found = report.find("rechecks");
+  if (found == report.end()) return std::nullopt;
+  const auto count = [&](const char* key) {
+    return found->at(key).get_ref<const nlohmann::json::number_unsigned_t&>();
+  };
+  return GatewayTable::Rechecks{count("confirmed"),      count("rejected"), count("late"),
+                                found->at("per_minute"), count("delay_ms"), problem_in(*found)};
+}
+
 std::string first_few(std::vector<std::string> items, std::size_t count, const char* separator) {
   if (items.size() > count) {
     const std::size_t rest = items.size() - count;
@@ -59,6 +69,9 @@ std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
   std::map<std::string, std::vector<std::string>> failed;  // By problem.
   for (const auto& [name, camera] : health.cameras) {
     if (camera.state == "failed") failed[camera.problem].push_back(name);
+    if (camera.state == "online" && camera.rechecks && !camera.rechecks->problem.empty()) {
+      failed["events are not rechecked: " + camera.rechecks->problem].push_back(name);
+    }
   }
   for (const auto& [why, names] : failed) problems.push_back(named("camera", names) + ": " + why);
   return first_few(problems, 3, "; ");
@@ -94,7 +107,8 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
       const std::string state = report.at("state");
       const bool is_known = state == "starting" || state == "online" || state == "failed";
       if (!cameras_.contains(name)) continue;
-      cameras_[name] = {{is_known ? state : "unknown", problem_in(report)}, now};
+      cameras_[name] = {{is_known ? state : "unknown", problem_in(report), rechecks_in(report)},
+                        now};
     }
     gateway.reports_cameras = true;
   } catch (const nlohmann::json::exception&) {

@@ -15,10 +15,20 @@ inline constexpr const char* kGatewayHeartbeats = "hyps/gateway/+/beat";
 
 class GatewayTable {
  public:
+  struct Rechecks {  // The counts are since the camera's reader started.
+    std::uint64_t confirmed = 0;
+    std::uint64_t rejected = 0;
+    std::uint64_t late = 0;
+    double per_minute = 0;
+    std::uint64_t delay_ms = 0;
+    std::string problem = {};
+    bool operator==(const Rechecks&) const = default;
+  };
   struct Camera {
     // "starting", "online" or "failed"; or "unknown" if a gateway before 0.4.0 may be reading it.
     std::string state = "starting";
     std::string problem = {};
+    std::optional<Rechecks> rechecks = {};
     bool operator==(const Camera&) const = default;
   };
   struct ZmqCounts {  // Since the gateway started.

@@ -28,7 +28,7 @@ void OfferQueue::add(const bus::Peer& gateway, const protocol::FrameOffer& offer
   camera.turn = is_new ? clock_ : std::max(camera.turn, clock_ - kMaxDeficit);
   camera.period = Milliseconds(std::max(offer.period_ms, 1U));
   camera.offered_at = now;
-  camera.has_offer = true;
+  if (!std::exchange(camera.has_offer, true)) camera.waiting_since = now;
 }
 
 void OfferQueue::favour(const std::string& source, Milliseconds now) {
@@ -85,6 +85,12 @@ std::int64_t OfferQueue::offers() const {
 std::int64_t OfferQueue::overtaken() const {
   return std::ranges::count_if(cameras_, [this](const auto& entry) {
     return entry.second.has_offer && entry.second.turn + 1 <= clock_;
+  });
+}
+
+bool OfferQueue::has_offer_from_before(Milliseconds time) const {
+  return std::ranges::any_of(cameras_, [time](const auto& entry) {
+    return entry.second.has_offer && entry.second.waiting_since < time;
   });
 }
 

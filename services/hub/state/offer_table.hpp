@@ -20,6 +20,7 @@ class OfferQueue {
     double turn = 0;  // In virtual time, which advances by one per frame of each source.
     Milliseconds period{1};
     Milliseconds offered_at{0};
+    Milliseconds waiting_since{0};  // The first offer after its latest permit.
     Milliseconds favoured_until{0};
     bool has_offer = false;
     std::optional<Milliseconds> permitted_at;  // Until the frame arrives.
@@ -44,6 +45,8 @@ class OfferQueue {
   [[nodiscard]] std::int64_t offers() const;
   // The offers of cameras that other sources have overtaken by a whole turn.
   [[nodiscard]] std::int64_t overtaken() const;
+  // Whether an offer from before this time is still waiting.
+  [[nodiscard]] bool has_offer_from_before(Milliseconds time) const;
   // The permits whose frames are still expected.
   [[nodiscard]] std::int64_t permits(Milliseconds now) const;
   // From a permit to its frame.

@@ -1,0 +1,51 @@
+#include "services/gateway/cameras/recheck_job.hpp"
+
+#include <fmt/format.h>
+
+#include "common/vision/image/cut_out.hpp"
+#include "common/vision/types/codec.hpp"
+
+namespace hyps::gateway {
+
+Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
+                                                  const std::string& recheck,
+                                                  Milliseconds max_age) {
+  if (model == recheck) return invalid(model + " cannot recheck itself; name a larger detector");
+  HYPS_TRY(const auto large, catalog.available(recheck, max_age));
+  if (large->layout.empty()) {
+    return invalid(recheck + " is not a detector, so it cannot say what is in an object's box");
+  }
+  HYPS_TRY(const auto small, catalog.available(model, max_age));
+  if (small->layout.empty()) {
+    return invalid(model + " is not a detector, so it has no objects to recheck");
+  }
+  tracking::SharedLabels labels(small->labels, large->labels);
+  if (!labels.empty()) return labels;
+  return invalid(
+      fmt::format("{} and {} share no label; choose another model, or deploy both with --labels",
+                  recheck, model));
+}
+
+Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Request& request,
+                                                const JobId& job, const std::string& model,
+                                                const std::string& source) {
+  Blob jpeg = request.jpeg;
+  if (const auto& area = request.area) {
+    const image::Rect part{static_cast<int>(area->x1), static_cast<int>(area->y1),
+                           static_cast<int>(area->width()), static_cast<int>(area->height())};
+    HYPS_TRY(std::string bytes, image::cut_out(jpeg, part));
+    jpeg = Blob::of(std::move(bytes));
+  }
+  return protocol::SubmitWithOptions{
+      .submit = {job, ModelName(model), source, "all", {}, std::move(jpeg), "recheck"},
+      .durable = false,
+      .discoverable = false};
+}
+
+Result<ImageResult> recheck_result(const Json& outcome) {
+  constexpr std::size_t kMaxReasonBytes = 200;
+  if (text_in(outcome, "state") == "done") return read_result(outcome);
+  return invalid("the job failed: " + text_in(outcome, "error").substr(0, kMaxReasonBytes));
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,20 @@
+// The ordinary job behind a recheck, for a camera or a video file.
+#pragma once
+
+#include "common/vision/tracking/rechecks.hpp"
+#include "services/gateway/catalog.hpp"
+
+namespace hyps::gateway {
+
+// Errors: not_found; disconnected, while a model is not ready; invalid, if `recheck` cannot judge
+// the objects of `model`.
+Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
+                                                  const std::string& recheck,
+                                                  Milliseconds max_age = Catalog::kCacheTime);
+
+Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Request& request,
+                                                const JobId& job, const std::string& model,
+                                                const std::string& source);
+Result<ImageResult> recheck_result(const Json& outcome);
+
+}  // namespace hyps::gateway
