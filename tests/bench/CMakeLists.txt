@@ -59,7 +59,8 @@ hyps_bench(sealing CLUSTER hyps_security)
 hyps_bench(transport CLUSTER hyps_worker hyps_service)
 hyps_bench(cameras CLUSTER hyps_cli hyps_gateway)
 target_sources(bench_cameras PRIVATE cameras/clips.cpp cameras/event_parts.cpp cameras/footage_parts.cpp
-  cameras/gating.cpp cameras/mot.cpp cameras/publisher_parts.cpp cameras/roles.cpp cameras/rtsp_parts.cpp cameras/rtsp_server.cpp)
+  cameras/gating.cpp cameras/mot.cpp cameras/publisher_parts.cpp cameras/recheck_parts.cpp cameras/roles.cpp
+  cameras/rtsp_parts.cpp cameras/rtsp_server.cpp)
 target_compile_definitions(bench_cameras PRIVATE HYPS_FAULTS_LIBRARY="$<TARGET_FILE:hyps_faults>")
 add_dependencies(bench_cameras hyps_faults hyps-gateway)
 hyps_bench(gateway CLUSTER hyps_http zmq)

@@ -10,6 +10,7 @@ std::vector<Part> all_parts() {
   std::ranges::copy(publisher_parts(), std::back_inserter(parts));
   std::ranges::copy(event_parts(), std::back_inserter(parts));
   std::ranges::copy(footage_parts(), std::back_inserter(parts));
+  std::ranges::copy(recheck_parts(), std::back_inserter(parts));
   return parts;
 }
 

@@ -4,7 +4,7 @@
 #   tests/bench/publish.sh            all of the results below
 #   tests/bench/publish.sh NAME...    only these, such as bench_memory or recovery
 #
-# Run it as root on a quiet machine, after building the benchmarks that it names. HYPS_ASSETS and HYPS_YOLO11N
+# Run it as root on a quiet machine, after building the benchmarks that it names. HYPS_ASSETS, HYPS_YOLO11N and HYPS_DETR
 # name the inputs (README.md). A run that fails keeps its earlier result, and makes the exit code 1.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -15,6 +15,7 @@ declare -A commands=(
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live'
+  [bench_cameras-recheck]='--parts recheck recheck-delay'
   [bench_cameras-publishers]='--parts disk'
   [bench_regions]='--rounds 6'
   [bench_memory]='--rounds 3 --limits 48,128,512,1024'

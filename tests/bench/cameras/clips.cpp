@@ -29,6 +29,8 @@ std::vector<Clip> read_clips(const std::string& folder) {
     tracking::Lines lines;
     if (!tracking::add_line(lines, "count=" + row.at(1))) fail("bad line: " + row[1]);
     Clip clip{row[0], lines.at("count"), std::stoi(row.at(2)) + std::stoi(row.at(3))};
+    // split() drops an empty column, and the description that follows names no label.
+    if (row.size() > 4) clip.also_in_scene = names_in(row[4]);
     for (const auto& one : crossings) {
       if (one[0] == clip.name)
         clip.crossings.push_back({std::stod(one.at(1)), one.at(2), one.at(3)});

@@ -16,8 +16,9 @@ struct Clip {
   };
   std::string name;
   tracking::Line line;
-  int objects = 0;                       // People and vehicles.
-  std::vector<Crossing> crossings = {};  // By time.
+  int objects = 0;                           // People and vehicles.
+  std::vector<Crossing> crossings = {};      // By time.
+  std::set<std::string> also_in_scene = {};  // Further labels that are true.
 
   [[nodiscard]] tracking::Rules rules() const {
     return {.lines = {{"count", line}}, .only = {"person", "vehicle"}};

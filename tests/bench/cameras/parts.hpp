@@ -71,5 +71,6 @@ std::vector<Part> rtsp_parts();
 std::vector<Part> publisher_parts();
 std::vector<Part> event_parts();
 std::vector<Part> footage_parts();
+std::vector<Part> recheck_parts();
 
 }  // namespace hyps::bench
