@@ -16,6 +16,7 @@ declare -A commands=(
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live'
   [bench_cameras-recheck]='--parts recheck recheck-delay'
+  [bench_cameras-recheck-devices]='--parts recheck-delay-devices'
   [bench_cameras-publishers]='--parts disk'
   [bench_regions]='--rounds 6'
   [bench_memory]='--rounds 3 --limits 48,128,512,1024'

@@ -140,7 +140,7 @@ void recheck(Bench& b) {
 
 // The reference installation, whose workers cannot hold the whole model. One camera is still, and
 // the other sees six visitors.
-void recheck_delay(Bench& b) {
+void recheck_delay(Bench& b, std::vector<std::string> options) {
   const std::string still = video_file("still-640x360.mp4");
   const std::string visitors = convert(
       b, video_file("one-by-one-person-detection.mp4"),
@@ -148,7 +148,8 @@ void recheck_delay(Bench& b) {
   const std::string frame = convert(b, visitors, {"-frames:v", "1", "-q:v", "4"}, "frame.jpg");
   Site site(kSixDevices, frame, "100mbit", "160M");
   site.deploy(b.model, "net", {"--keep", "newest", "--labels", coco_labels_file()});
-  site.deploy(large_model(), "large", {"--input", kLargeInput});
+  options.insert(options.end(), {"--input", kLargeInput});
+  site.deploy(large_model(), "large", options);
   site.move_hub_to_first_device();
   const Rig rig(site, still);
   Side idle{"one inference", {}};
@@ -190,7 +191,13 @@ void recheck_delay(Bench& b) {
 
 std::vector<Part> recheck_parts() {
   using enum Part::Models;
-  return {{"recheck", recheck, first, false}, {"recheck-delay", recheck_delay, first, false}};
+  return {{"recheck", recheck, first, false},
+          {"recheck-delay", [](Bench& b) { recheck_delay(b, {}); }, first, false},
+          {"recheck-delay-devices",
+           [](Bench& b) {
+             recheck_delay(b, {"--objective", "devices"});
+           },
+           first, false}};
 }
 
 }  // namespace hyps::bench
