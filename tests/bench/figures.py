@@ -171,6 +171,35 @@ def live():
             f"{f1:.2f} together, and the worst one {worst:.2f}.\n" + sources("bench_cameras-live"))
 
 
+def recheck():
+    bench = "cameras-recheck"
+
+    def cells(name, form):
+        small, large = (only(bench, f".*, recheck, {name}, {side}") for side in ("small", "large"))
+        return [form.format(one) for one in (value(small, "b"), value(small), value(large, "b"))]
+
+    clips = {clip: cells(f"F1 in {clip}.mp4", "{:.2f}")
+             for clip in rows(bench, r".*, F1 in (.*)\.mp4, small")}
+    body = [["F1 of crossings, all clips", *cells("F1 in all clips", "{:.2f}")],
+            *([f"F1 in `{clip}`", *f1] for clip, f1 in clips.items() if len(set(f1)) > 1),
+            ["Cars counted from above", *cells("cars from above", "{:.0f}")],
+            ["`enter` events of absent objects", *cells("absent objects", "{:.1%}")],
+            ["CPU time", *cells("CPU seconds", "{:.0f} s")]]
+    rejected = only(bench, ".*, rejected people")
+    return (table(["", "YOLOX-nano", "With the recheck", "DETR on every frame"], body)
+            + f"\nThe other clips score alike. The recheck rejects {median(rejected)} people.\n"
+            + sources(f"bench_{bench}"))
+
+
+def recheck_delay():
+    plans = {"Default": "cameras-recheck", "`--objective devices`": "cameras-recheck-devices"}
+    delays = {plan: only(bench, ".*, delay of an event") for plan, bench in plans.items()}
+    return (table(["DETR's plan", "Median delay of an event", "One idle inference", "Ratio"],
+                  ([plan, *(f"{value(row, side) / 1000:.1f} s" for side in "ab"),
+                    f"{row['ratio']:.2f}"] for plan, row in delays.items()))
+            + sources(*(f"bench_{bench}" for bench in plans.values())))
+
+
 def regions():
     cases = rows("regions", "(.*(?:windows|objects))")
     return table(["One 1080p frame", "One device", "Six", "Speedup"],
@@ -377,8 +406,8 @@ def profile():
 
 
 BLOCKS = {block.__name__: block for block in (
-    headline, cameras, events, footage, live, regions, estimates, accuracy, recovery, memory,
-    footprint, hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
+    headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
+    recovery, memory, footprint, hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
@@ -391,7 +420,8 @@ def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
         return f"<!-- figures {found[1]} -->\n{blocks[found[1]]()}<!-- end of figures -->"
 
     pages = {page: BLOCK.sub(fill, page.read_text())
-             for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]}
+             for page in [ROOT / "README.md", ROOT / "common/cluster/messaging/README.md",
+                          *(ROOT / "docs").glob("*.md")]}
     return pages | plots
 
 

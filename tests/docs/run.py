@@ -24,7 +24,7 @@ import models
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.DOTALL | re.MULTILINE)
-SETTINGS = re.compile(r"`(/etc/hyps/[\w./]+\.(?:yaml|conf))`")
+SETTINGS = re.compile(r"`(/etc/hyps/[\w./]+\.(?:yaml|conf)|(?<=Save this as `)\w+\.yaml)`")
 LINK = re.compile(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)")
 PATH = re.compile(r"`((?:common|deploy|docker|docs|models|page|services|tests)/[\w./-]+)")
 PATIENCE_S = 240
@@ -208,14 +208,14 @@ def check_json(out: Path) -> None:
 
 def check_yaml(sandbox: Sandbox) -> None:
     """An unknown key is refused with the list of all."""
-    page = (ROOT / "docs/model-settings.md").read_text()
+    page = (ROOT / "docs/model-settings.md").read_text() + (ROOT / "common/vision/answer/README.md").read_text()
     for known in ("", "detector: yolov8\n"):
         (sandbox.checkout / "unknown.yaml").write_text(f"{known}ghost: 1\n")
         said = subprocess.run(["hyps", "run", "yolo11n.onnx", "--preprocess", "unknown.yaml", "--input", "photo.jpg"], cwd=sandbox.checkout,
                               env=sandbox.environment, capture_output=True, text=True).stderr
         keys = re.findall(r"\w+", said.partition("known are")[2])
         assert keys, said
-        assert all(f"| `{key}` |" in page for key in keys), f"docs/model-settings.md lacks one of {keys}"
+        assert all(f"| `{key}` |" in page for key in keys), f"docs/model-settings.md and the layout keys lack one of {keys}"
 
 
 def check(page: Path, sandbox: Sandbox) -> None:
