@@ -23,6 +23,7 @@ install(FILES ${models}/networks.txt ${models}/sources.txt ${models}/yolox-nano.
         DESTINATION /usr/share/hyps/models)
 install(PROGRAMS ${models}/fetch.sh DESTINATION /usr/share/hyps/models)
 install(DIRECTORY ${models}/images DESTINATION /usr/share/hyps/models)
+install(FILES ../home-assistant/notify.yaml DESTINATION /usr/share/hyps/home-assistant)
 install(FILES completion DESTINATION /usr/share/bash-completion/completions RENAME hyps)
 install(FILES hyps.1 DESTINATION /usr/share/man/man1)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION /usr/share/doc/hyps RENAME copyright)

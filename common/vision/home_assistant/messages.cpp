@@ -33,6 +33,30 @@ void add_counters(const std::string& name, const std::string& label, const std::
       {"value_template", "{{ 'ON' if " + count + " > 0 else 'OFF' }}"}};
 }
 
+// The switch and the events stay available while the camera is off.
+Json availability_of(const Settings& settings, const Device* device) {
+  Json topics{{{"topic", settings.hub_status_topic}}};
+  if (device != nullptr) topics.push_back({{"topic", topic_of(settings, *device, "availability")}});
+  topics.push_back({{"topic", bridge_topic(settings)},
+                    {"payload_available", "1"},
+                    {"payload_not_available", "0"}});
+  return topics;
+}
+
+void add_camera_controls(const Settings& settings, const Device& device, Json& all) {
+  all["event"] = {{"platform", "event"},
+                  {"name", "events"},
+                  {"event_types", {"enter", "leave", "cross", "update"}},
+                  {"state_topic", topic_of(settings, device, "event")},
+                  {"availability", availability_of(settings, nullptr)}};
+  all["switch"] = {{"platform", "switch"},
+                   {"name", "enabled"},
+                   {"command_topic", topic_of(settings, device, "switch")},
+                   {"state_topic", topic_of(settings, device, "enabled")},
+                   {"qos", 1},
+                   {"availability", availability_of(settings, nullptr)}};
+}
+
 Json components_of(const Settings& settings, const Device& device) {
   Json all;
   all["answer"] = {{"platform", "sensor"},
@@ -53,6 +77,14 @@ Json components_of(const Settings& settings, const Device& device) {
                    all);
     }
   }
+  for (const std::string& line : device.lines) {
+    all[digest_of("line " + line).hex()] = {
+        {"platform", "sensor"},
+        {"name", line + " crossings"},
+        // After a gateway's crash, it can step back, which total_increasing would take for a reset.
+        {"state_class", "total"},
+        {"value_template", "{{ value_json.crossings[" + dump(line) + "] }}"}};
+  }
   for (Json& sensor : all) {
     if (settings.expire_s > 0) sensor["expire_after"] = settings.expire_s;
   }
@@ -64,6 +96,7 @@ Json components_of(const Settings& settings, const Device& device) {
   };
   if (settings.show_pictures) add_image("picture", "picture");
   if (settings.show_pictures && device.counted_zones) add_image("event_picture", "latest event");
+  if (device.counted_zones) add_camera_controls(settings, device, all);
   for (const auto& one : all.items()) one.value()["unique_id"] = id_of(device) + "_" + one.key();
   return all;
 }
@@ -90,8 +123,8 @@ Device source_device(const std::string& model, const std::string& source) {
   return {model + "/" + source, model + (source.empty() ? "" : " " + source), model};
 }
 
-std::string discovery_filter(const Settings& settings) {
-  return settings.prefix + "/device/+/config";
+std::string filter_of(const Settings& settings, const char* what) {
+  return settings.prefix + "/device/+/" + what;
 }
 
 std::string topic_of(const Settings& settings, const Device& device, const char* what) {
@@ -113,18 +146,13 @@ std::string discovery_of(const Settings& settings, const Device& device,
   for (const auto& [key, component] : former.items()) {
     components.emplace(key, Json{{"platform", component["platform"]}});
   }
-  const Json availability{{{"topic", settings.hub_status_topic}},
-                          {{"topic", topic_of(settings, device, "availability")}},
-                          {{"topic", bridge_topic(settings)},
-                           {"payload_available", "1"},
-                           {"payload_not_available", "0"}}};
   return dump({{"device",
                 {{"identifiers", id_of(device)},
                  {"name", device.name},
                  {"manufacturer", "hyps"},
                  {"model", device.model}}},
                {"origin", {{"name", "hyps"}, {"sw_version", HYPS_VERSION}}},
-               {"availability", availability},
+               {"availability", availability_of(settings, &device)},
                {"availability_mode", "all"},
                {"state_topic", topic_of(settings, device, "state")},
                {"components", components}});
@@ -146,6 +174,20 @@ Json state_of(const ImageResult& result) {
   state["labels"] = labels;
   state["job"] = result.job ? Json(*result.job) : Json();
   return state;
+}
+
+std::string event_message(const CameraEvent& event) {
+  Json message{{"event_type", name_of(event.kind)},
+               {"id", event.id},
+               {"camera", event.camera},
+               {"track", event.track},
+               {"label", event.label},
+               {"score", event.sighting.score}};
+  if (event.zone) message["zone"] = *event.zone;
+  if (!event.line.empty()) message.update({{"line", event.line}, {"direction", event.direction}});
+  for (const auto& [model, result] : event.then) message["then"][model] = summary_of(result);
+  if (event.recheck) message["recheck"] = name_of(event.recheck->verdict);
+  return dump(message);
 }
 
 std::vector<std::string> missing_labels(const std::string& watched,

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/vision/types/image_result.hpp"
+#include "common/vision/types/camera_event.hpp"
 
 namespace hyps::home_assistant {
 
@@ -29,16 +29,19 @@ struct Device {
   std::string model;
   // A camera of a gateway counts objects, in the whole image and in each of these zones.
   std::optional<std::vector<std::string>> counted_zones = {};
+  std::vector<std::string> lines = {};
+  bool is_enabled = true;
 };
 
 std::string camera_key(const std::string& camera);
 // The device of a source that publishes its own images.
 Device source_device(const std::string& model, const std::string& source);
 
-// `what` is "config", "state", "picture", "event_picture" or "availability".
+// `what` is "config", "state", "picture", "event_picture", "event", "availability", "enabled", or
+// "switch", which Home Assistant publishes.
 std::string topic_of(const Settings& settings, const Device& device, const char* what);
-// Matches the topic `config` of every device.
-std::string discovery_filter(const Settings& settings);
+// Matches that topic of every device.
+std::string filter_of(const Settings& settings, const char* what);
 // Home Assistant reports its start here by default, whatever its discovery prefix is.
 inline constexpr const char* kDefaultBirthTopic = "homeassistant/status";
 // That topic, and the one under the prefix.
@@ -51,6 +54,8 @@ std::string discovery_of(const Settings& settings, const Device& device,
                          const std::optional<Device>& earlier = {});
 // The state of the sensors after this result, or null if it has no classes, boxes or text.
 nlohmann::json state_of(const ImageResult& result);
+// The message for a camera's event entity.
+std::string event_message(const CameraEvent& event);
 
 // The watched labels that a model with these labels never reports. Case does not matter.
 std::vector<std::string> missing_labels(const std::string& watched,

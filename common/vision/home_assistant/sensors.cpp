@@ -53,12 +53,22 @@ void Sensors::set_counts(const Counts& total, const std::map<std::string, Counts
   for (const auto& [zone, counts] : by_zone) set(zone_counts_[zone], counts);
 }
 
+void Sensors::set_crossings(const std::map<std::string, std::uint64_t>& by_line) {
+  if (crossings_ == by_line) return;
+  crossings_ = by_line;
+  has_news_ = true;
+}
+
 Sensors::Effects Sensors::step(bool is_available, Milliseconds now) {
   Effects effects;
   const bool is_new = !told_available_;
   if (is_new) {
     effects.announcements.push_back(
         {topic_of(settings_, device_, "config"), discovery_of(settings_, device_), true});
+  }
+  if (is_new && is_camera_) {
+    effects.announcements.push_back(
+        {topic_of(settings_, device_, "enabled"), device_.is_enabled ? "ON" : "OFF", true});
   }
   is_available = is_available && state_ != nullptr;
   if (std::exchange(told_available_, is_available) != is_available) {
@@ -95,6 +105,7 @@ void Sensors::tell_state(Effects& effects, Milliseconds now) {
   nlohmann::json state = *state_;
   state["labels"] = labels;
   if (device_.counted_zones) state.update({{"counts", counts_}, {"zones", zone_counts_}});
+  if (!crossings_.empty()) state["crossings"] = crossings_;
   has_news_ = false;
   effects.state = {topic_of(settings_, device_, "state"), dump(state), !is_camera_};
   told_state_ = state_;
@@ -109,7 +120,7 @@ std::vector<Sensors::Message> Sensors::removal(const Settings& settings, const D
 std::vector<Sensors::Message> Sensors::removal(const std::string& config_topic) {
   const std::string folder = config_topic.substr(0, config_topic.rfind('/') + 1);
   std::vector<Message> messages;
-  for (const char* what : {"config", "state", "picture", "availability"}) {
+  for (const char* what : {"config", "state", "picture", "availability", "enabled"}) {
     messages.push_back({folder + what, {}, true});
   }
   return messages;

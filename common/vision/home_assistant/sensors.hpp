@@ -37,6 +37,7 @@ class Sensors {
   void add_label(const std::string& label, Milliseconds at);
   // The objects that a camera has in view, in total and by zone.
   void set_counts(const Counts& total, const std::map<std::string, Counts>& by_zone);
+  void set_crossings(const std::map<std::string, std::uint64_t>& by_line);
   // The latest result has news that its labels do not show, such as a number plate.
   void note_change() { has_news_ = true; }
   // The broker or Home Assistant has restarted, so the next step repeats everything.
@@ -62,6 +63,7 @@ class Sensors {
   std::map<std::string, Milliseconds> last_seen_;  // The labels that are on.
   Counts counts_;
   std::map<std::string, Counts> zone_counts_;
+  std::map<std::string, std::uint64_t> crossings_;
   bool has_news_ = false;
 
   std::optional<bool> told_available_;  // Empty until discovery has been published.

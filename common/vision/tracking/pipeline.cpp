@@ -20,6 +20,10 @@ ImageResult filtered(ImageResult result, const auto& keeps) {
 
 }  // namespace
 
+Pipeline::Pipeline(Scene::Options options) : scene_(std::move(options)), rechecks_(scene_.rules()) {
+  for (const auto& [name, line] : scene_.rules().lines) crossings_[name] = 0;
+}
+
 CameraEvents Pipeline::update(ImageResult result, const Frame& frame, const Blob& jpeg) {
   hold_skipped(frame.areas, result);
   auto update = scene_.update(std::move(result), frame.captured_s, frame.skipped_s);
@@ -55,6 +59,12 @@ CameraEvents Pipeline::finish(double now_s) {
   return pass_on(scene_.finish(), now_s);
 }
 
+CameraEvents Pipeline::stop(double now_s) {
+  rechecks_.set_problem("the camera was turned off");
+  rechecks_.follow({});
+  return pass_on(scene_.finish(true), now_s + scene_.rules().recheck_timeout_s);
+}
+
 CameraEvents Pipeline::pass_on(CameraEvents events, double now_s) {
   for (CameraEvent& event : events) {
     const auto frame = std::ranges::find_if(frames_, [&](const auto& one) {
@@ -63,7 +73,7 @@ CameraEvents Pipeline::pass_on(CameraEvents events, double now_s) {
     if (event.kind != CameraEvent::Kind::leave && frame != frames_.end())
       event.jpeg = frame->second;
   }
-  if (!has_recheck()) return events;
+  if (!has_recheck()) return counted(std::move(events));
   rechecks_.hold(std::move(events), now_s);
   return release(now_s);
 }
@@ -74,6 +84,13 @@ CameraEvents Pipeline::release(double now_s) {
   for (Detection& found : tracked_.detections) {
     if (!has_recheck() || found.track == 0) continue;
     found.track_label = rechecks_.label_of(found.track);
+  }
+  return counted(std::move(events));
+}
+
+CameraEvents Pipeline::counted(CameraEvents events) {
+  for (const CameraEvent& event : events) {
+    if (crossings_.contains(event.line)) ++crossings_[event.line];
   }
   return events;
 }
@@ -91,6 +108,7 @@ std::optional<SceneSnapshot> Pipeline::take_snapshot() {
   const bool has_released = std::exchange(has_released_, false);
   if (!scene_.take_change() && !has_released) return std::nullopt;
   SceneSnapshot snapshot = scene_.snapshot();
+  snapshot.crossings = crossings_;
   if (has_recheck()) rechecks_.amend(snapshot);
   return snapshot;
 }
@@ -98,6 +116,9 @@ std::optional<SceneSnapshot> Pipeline::take_snapshot() {
 void Pipeline::restore(const SceneSnapshot& snapshot) {
   scene_.restore(snapshot);
   rechecks_.restore(snapshot);
+  for (const auto& [line, count] : snapshot.crossings) {
+    if (crossings_.contains(line)) crossings_[line] = count;
+  }
 }
 
 // Adds the latest detections that a skipped window may hide. They replace the whole image's coarser

@@ -23,8 +23,7 @@ class Pipeline {
 
   using Counts = std::map<std::string, int>;  // By label.
 
-  explicit Pipeline(Scene::Options options)
-      : scene_(std::move(options)), rechecks_(scene_.rules()) {}
+  explicit Pipeline(Scene::Options options);
 
   CameraEvents update(ImageResult result, const Frame& frame, const Blob& jpeg = {});
   // A frame shows the same scene as the latest computed one.
@@ -34,9 +33,13 @@ class Pipeline {
   CameraEvents close_abandoned(const CameraEvents& history);  // As in Scene.
   // The video has ended.
   CameraEvents finish(double now_s);
+  // The camera is turned off, so all objects leave, and no event waits any longer.
+  CameraEvents stop(double now_s);
 
   // The objects that have entered and not left, in one zone or anywhere.
   [[nodiscard]] Counts counts(const std::optional<std::string>& zone = {}) const;
+  // How often each line has been crossed.
+  [[nodiscard]] const std::map<std::string, std::uint64_t>& crossings() const { return crossings_; }
   // There is one only if it has changed.
   std::optional<SceneSnapshot> take_snapshot();
   // REQUIRES: no frame has been taken.
@@ -58,6 +61,7 @@ class Pipeline {
   void hold_skipped(const Areas& areas, ImageResult& result) const;
   [[nodiscard]] bool has_recheck() const { return !scene_.rules().recheck.empty(); }
   CameraEvents pass_on(CameraEvents events, double now_s);
+  CameraEvents counted(CameraEvents events);
 
   Scene scene_;
   Rechecks rechecks_;
@@ -65,6 +69,7 @@ class Pipeline {
   // The latest frames that have results, newest first, with their captured_unix_ms. An event can be
   // known only some frames after it has happened.
   std::deque<std::pair<std::int64_t, Blob>> frames_;
+  std::map<std::string, std::uint64_t> crossings_;
   bool has_released_ = false;  // Since the last snapshot.
 };
 

@@ -24,12 +24,26 @@ double number_or_nan(const std::string& word) {
 NamedPoints parse_points(const std::string& text) {
   const auto parts = split(text, '=');
   if (parts.size() != 2) return {};
-  const auto numbers = split(parts[1], ',');
+  std::string list = parts[1];
+  std::ranges::replace_if(
+      list, [](char c) { return c == ' ' || c == ';'; }, ',');
+  const auto numbers = split(list, ',');
   NamedPoints parsed{parts[0], {}};
   for (std::size_t i = 0; numbers.size() % 2 == 0 && i < numbers.size(); i += 2) {
     parsed.points.push_back({number_or_nan(numbers[i]), number_or_nan(numbers[i + 1])});
   }
   return parsed;
+}
+
+bool is_straight(const Polygon& points) {
+  constexpr double kMinWidth = 1e-4;
+  const Point first = points.front();
+  const Line longest{first, *std::ranges::max_element(points, {}, [&](Point point) {
+                       return std::hypot(point.x - first.x, point.y - first.y);
+                     })};
+  return longest[0] == longest[1] || std::ranges::all_of(points, [&](Point point) {
+           return std::abs(signed_distance(longest, point)) < kMinWidth;
+         });
 }
 
 bool is_fraction(double value) { return value >= 0 && value <= 1; }
@@ -39,6 +53,10 @@ bool is_in_image(const Point& point) { return is_fraction(point.x) && is_fractio
 
 Status add_zone(Zones& zones, const std::string& text, const std::string& option) {
   const auto [name, points] = parse_points(text);
+  // check() must not refuse it, because earlier releases have stored such zones.
+  if (points.size() >= 3 && std::ranges::all_of(points, is_in_image) && is_straight(points)) {
+    return invalid(option + " " + text + ": it has no area, because its points are on one line");
+  }
   if (!points.empty() && zones.emplace(name, points).second) return {};
   return invalid(option + " " + text + ": write NAME=X,Y,X,Y,X,Y, and use each name once");
 }

@@ -39,6 +39,21 @@ const char* direction_of(const Line& line, bool ends_on_the_right) {
   return (across > 0) == ends_on_the_right ? "down" : "up";
 }
 
+// A long path loses every second point.
+void extend(std::vector<Point>& path, const Box& box) {
+  constexpr std::size_t kMaxPathPoints = 24;
+  const Point foot{std::round(box.centre().x), std::round(box.y2)};
+  if (!path.empty() &&
+      std::hypot(foot.x - path.back().x, foot.y - path.back().y) < kZoneMargin * box.size()) {
+    return;
+  }
+  if (path.size() == kMaxPathPoints) {
+    for (std::size_t i = 1; i < kMaxPathPoints / 2; ++i) path[i] = path[2 * i];
+    path.resize(kMaxPathPoints / 2);
+  }
+  path.push_back(foot);
+}
+
 // Rounding can leave a box without an area.
 Box with_area(const Box& box) {
   constexpr double kMinSide = 0.1;
@@ -98,6 +113,7 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
     Object& object = objects_[track.id];
     object.latest = sightings[i];
     if (const auto& box = object.latest.box) {
+      extend(object.path, *box);
       object.readings.add(found[i]->then, *box, object.latest.score, result.crops, time_s);
     }
     found[i]->track = track.id;
@@ -146,10 +162,10 @@ void Scene::stamp_visible(const FrameTimes& times) {
   }
 }
 
-CameraEvents Scene::finish() {
+CameraEvents Scene::finish(bool all_leave) {
   CameraEvents events;
   for (const Track& track : tracker_.tracks()) {
-    if (track.misses > 0) end(track.id, objects_[track.id], events);
+    if (all_leave || track.misses > 0) end(track.id, objects_[track.id], events);
   }
   return events;
 }
@@ -239,6 +255,7 @@ void Scene::move_to(const std::set<Place>& places, TrackId id, Object& object,
       if (except.contains(place)) continue;
       events.push_back(event_of(kind, id, object));
       events.back().zone = place;
+      if (kind == Kind::leave && object.path.size() > 1) events.back().path = object.path;
     }
   };
   announce(Kind::leave, object.places, places);

@@ -41,8 +41,8 @@ class Scene {
   [[nodiscard]] Outlook outlook(double time_s) const;
   // The second models have changed.
   void forget_readings();
-  // The video has ended. Objects that its last frame shows do not leave.
-  CameraEvents finish();
+  // The video has ended. Objects that its last frame shows do not leave, unless `all_leave`.
+  CameraEvents finish(bool all_leave = false);
 
   [[nodiscard]] const std::vector<Track>& tracks() const { return tracker_.tracks(); }
   [[nodiscard]] SceneSnapshot snapshot() const;
@@ -73,6 +73,7 @@ class Scene {
     // In the previous frame, or where it was before its confirmation.
     std::optional<Point> foot = {};
     bool may_cross = false;  // It is confirmed and wanted, and it moves.
+    std::vector<Point> path = {};
   };
 
   [[nodiscard]] std::uint64_t own_number_of(const CameraEvent& event) const;

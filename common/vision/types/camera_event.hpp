@@ -47,6 +47,7 @@ struct CameraEvent {
   std::string video = {};
   bool has_picture = false;  // In the hub's history.
   std::optional<Recheck> recheck = {};
+  std::vector<Point> path = {};  // Of a `leave`: where the object stood, in pixels.
   Blob jpeg = {};  // The frame of its sighting, if that is still known. It is not in the JSON.
 };
 using CameraEvents = std::vector<CameraEvent>;
@@ -70,6 +71,7 @@ struct SceneSnapshot {
   TrackId next_track = 1;
   std::vector<Object> objects = {};  // They have entered and not left.
   CameraEvents held = {};            // They wait for a recheck, so the next reader publishes them.
+  std::map<std::string, std::uint64_t> crossings = {};  // So far, by line.
 };
 
 }  // namespace hyps

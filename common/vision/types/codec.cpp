@@ -111,6 +111,7 @@ void describe(auto& io, CameraEvent& event) {
   io("zone", event.zone)("line", event.line, !event.line.empty());
   io("direction", event.direction, !event.line.empty())("then", event.then, !event.then.empty());
   io("has_picture", event.has_picture, event.has_picture)("recheck", event.recheck);
+  io("path", event.path, !event.path.empty());
 }
 
 void describe(auto& io, SceneSnapshot::Object& object) {
@@ -124,6 +125,7 @@ void describe(auto& io, SceneSnapshot& snapshot) {
   io.require({"view", "next_track", "objects"})("view", snapshot.view);
   io("next_track", snapshot.next_track)("objects", snapshot.objects);
   io("held", snapshot.held, !snapshot.held.empty());
+  io("crossings", snapshot.crossings, !snapshot.crossings.empty());
 }
 
 }  // namespace codec

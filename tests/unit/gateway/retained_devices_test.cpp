@@ -89,13 +89,13 @@ TEST_F(Retained, TheSensorsOfFormerLabelsAndZonesAreDeleted) {
   announce(source);
   announce(camera("door", {"steps"}));
   publish({{topic_of(settings_, source, "picture"), "jpeg"}});
-  ASSERT_EQ(entities_of(camera("door")), 13U);
+  ASSERT_EQ(entities_of(camera("door")), 15U);
   settings_.labels = "dog";
   settings_.show_pictures = false;
   start_hub({{"door"}, {"net"}});
   announce(camera("door"));
   EXPECT_EQ(entities_of(source), 2U);
-  EXPECT_EQ(entities_of(camera("door")), 4U);
+  EXPECT_EQ(entities_of(camera("door")), 6U);
   EXPECT_EQ(broker_.size(), 4U);
   for (const Device& device : {source, camera("door")}) {
     EXPECT_EQ(broker_[topic_of(settings_, device, "config")], discovery_of(settings_, device));
