@@ -39,6 +39,10 @@ const std::vector<Right>& table() {
        {"operator", "manager", "gateway"},
        kNobody,
        "commands such as deploy, cancel and remove"},
+      {"hyps/camera/+/switch",
+       {"operator", "manager", "gateway"},
+       kNobody,
+       "ON or OFF for a camera"},
       {"answers/NAME/#", kNobody, {"operator", "user", "manager"}, "results on a response topic"},
       {"hyps/w/NAME/in", kNobody, {"worker"}, "a worker's tasks and their inputs"},
       {"hyps/w/NAME/out", {"worker"}, kNobody, "a worker's results"},
@@ -136,17 +140,22 @@ std::string access_list(const std::vector<Holder>& holders) {
   return list;
 }
 
-// Each permission for a camera's results is also granted for its events.
+// Who may read or write a camera's results may do so with its events, and who may send commands may
+// switch it.
 std::string upgraded_access_list(const std::string& list) {
-  if (list.find("hyps/camera/+/events") != std::string::npos) return list;
+  const bool has_events = list.find("hyps/camera/+/events") != std::string::npos;
+  const bool has_switch = list.find("hyps/camera/+/switch") != std::string::npos;
   std::string upgraded;
   std::istringstream lines(list);
   for (std::string line; std::getline(lines, line);) {
     upgraded += line + "\n";
     const std::string added = with(line, " hyps/camera/+/result", " hyps/camera/+/events");
-    if (added != line) upgraded += added + "\n";
+    if (!has_events && added != line) upgraded += added + "\n";
+    if (!has_switch && line.starts_with("topic write hyps/c/") && line.ends_with("/+/out")) {
+      upgraded += "topic write hyps/camera/+/switch\n";
+    }
   }
-  return upgraded;
+  return upgraded.size() > list.size() + 1 ? upgraded : list;
 }
 
 bool belongs_to_cluster(const std::string& topic) {

@@ -39,7 +39,10 @@ void Inbox::take(Message message, Milliseconds now) {
     take_input(*input, std::move(message));
   } else if (message.topic == kQueries) {
     take_query(std::move(message));
-  } else if (!is_ours(message.topic) || message.topic.starts_with("hyps/gateway/")) {
+  } else if (message.retained && message.topic.ends_with("/switch")) {
+    take_(FrameDropped{message.topic, "a retained command would undo later changes"});
+  } else if (!is_ours(message.topic) || message.topic.starts_with("hyps/gateway/") ||
+             matches("hyps/camera/+/switch", message.topic)) {
     take_(ForeignMessage{std::move(message.topic), std::move(message.payload)});
   } else if (const auto status = parse_status_topic(message.topic)) {
     take_status(*status, message);

@@ -5,6 +5,7 @@
 #include "services/hub/api/camera_events.hpp"
 #include "services/hub/api/client_records.hpp"
 #include "services/hub/api/home_assistant.hpp"
+#include "services/hub/api/incidents.hpp"
 
 namespace hyps::hub {
 
@@ -15,6 +16,7 @@ struct Api {
   Backups backups{io};
   ClientRecords records{io};
   CameraEvents events{state, io};
+  Incidents incidents{state, io};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

@@ -49,18 +49,22 @@ std::vector<protocol::FileRef> label_files(const State& s, const ClientRecords& 
   return files;
 }
 
-// Reads the files until one has the label. One that is too large or unreadable may have it.
-void find_label(Io& io, std::vector<protocol::FileRef> files, const std::string& label,
-                const std::function<void(bool)>& done) {
-  if (files.empty()) return done(false);
+// Passes on the labels that none of the files has. One that is too large or unreadable may have
+// all.
+void find_labels(Io& io, std::vector<protocol::FileRef> files, const std::set<std::string>& labels,
+                 const std::function<void(const std::set<std::string>&)>& done) {
+  if (files.empty() || labels.empty()) return done(labels);
   const protocol::FileRef file = files.back();
   files.pop_back();
-  if (file.bytes > protocol::kPartBytes) return done(true);
-  const auto search = [&io, files, label, done](const Result<Blob>& text) {
-    if (!text) return done(true);
-    const auto labels = answer::parse_labels(std::string(text->text()));
-    if (home_assistant::missing_labels(label, labels).empty()) return done(true);
-    find_label(io, files, label, done);
+  if (file.bytes > protocol::kPartBytes) return done({});
+  const auto search = [&io, files, labels, done](const Result<Blob>& text) {
+    if (!text) return done({});
+    const auto known = answer::parse_labels(std::string(text->text()));
+    std::set<std::string> left = labels;
+    std::erase_if(left, [&](const std::string& label) {
+      return home_assistant::missing_labels(label, known).empty();
+    });
+    find_labels(io, files, left, done);
   };
   if (file.bytes == 0) return search(Blob());
   io.read(file_part_key(file.digest, 0), search);
@@ -69,7 +73,10 @@ void find_label(Io& io, std::vector<protocol::FileRef> files, const std::string&
 }  // namespace
 
 void CameraEvents::restore(std::map<std::string, std::string> records,
-                           std::set<std::string> pictures) {
+                           std::set<std::string> pictures,
+                           const std::map<std::string, std::string>& counts) {
+  counts_.restore(counts);
+  last_sequence_ = counts_.stored_through();
   unparsed_ = std::move(records);
   unclaimed_pictures_ = std::move(pictures);
 }
@@ -93,14 +100,40 @@ void CameraEvents::parse_restored(std::size_t count) const {
     }
     if (unclaimed_pictures_.erase(event_picture_key(entry->sequence)) == 0)
       entry->picture_bytes = 0;
-    last_sequence_ = entry->sequence;
-    index_.add(std::move(*entry));
+    last_sequence_ = std::max(last_sequence_, entry->sequence);
+    add(std::move(*entry));
   }
   std::ranges::move(index_.trim(), std::back_inserter(surplus));
   if (unparsed_.empty()) {
     std::ranges::copy(std::exchange(unclaimed_pictures_, {}), std::back_inserter(surplus));
   }
   if (!surplus.empty()) io_.erase(std::move(surplus));
+}
+
+void CameraEvents::add(EventIndex::Entry entry) const {
+  if (entry.kind == CameraEvent::Kind::cross && entry.sequence > counts_.stored_through()) {
+    const nlohmann::json json = parse_json(entry.record);
+    const auto text = [&](const char* key) {
+      return json.contains(key) && json[key].is_string() ? json[key].get<std::string>() : "";
+    };
+    counts_.add(entry.sequence, {entry.camera, text("line"), text("label"), text("direction")},
+                entry.captured_unix_ms);
+  }
+  counted_sequence_ = entry.sequence;
+  index_.add(std::move(entry));
+}
+
+void CameraEvents::store_counts() const {
+  auto batch = counts_.begin_write(counted_sequence_);
+  if (!batch) return;
+  io_.persist(std::move(*batch), [this, sequence = counted_sequence_](const Status& status) {
+    counts_.end_write(sequence, status.ok());
+  });
+}
+
+std::string CameraEvents::counts(const Question& question) const {
+  parse_restored();
+  return counts_.page(question.since_unix_ms, question.until_unix_ms);
 }
 
 void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
@@ -129,13 +162,20 @@ void CameraEvents::put(const Peer& peer, const protocol::PutEvents& put,
     added.push_back(std::move(*entry));
   }
   last_sequence_ += added.size();
-  io_.persist(std::move(batch),
-              [this, peer, request = put.request, added = std::move(added)](const Status& status) {
-                if (!status) return io_.refuse(peer, request, status.error());
-                for (const auto& entry : added) index_.add(entry);
-                if (auto surplus = index_.trim(); !surplus.empty()) io_.erase(std::move(surplus));
-                io_.confirm(peer, request, R"({"several_cameras":true})");
-              });
+  io_.persist(std::move(batch), [this, peer, request = put.request,
+                                 added = std::move(added)](const Status& status) {
+    if (!status) return io_.refuse(peer, request, status.error());
+    for (const auto& entry : added) {
+      if (!index_.contains(entry.id)) {
+        add(entry);
+      } else {  // The gateway repeated its request during this write.
+        io_.erase({camera_event_key(entry.sequence), event_picture_key(entry.sequence)});
+      }
+    }
+    store_counts();
+    if (auto surplus = index_.trim(); !surplus.empty()) io_.erase(std::move(surplus));
+    io_.confirm(peer, request, R"({"several_cameras":true})");
+  });
 }
 
 void CameraEvents::forget_scene(const std::string& camera) { io_.erase({kScenes + camera}); }
@@ -148,13 +188,19 @@ void CameraEvents::list(const Question& question, const ClientRecords& records,
     return reply(
         Error{ErrorKind::not_found, "no camera is called '" + printable(question.name) + "'"});
   }
-  const auto answer = [this, question, reply](bool is_known_label) {
-    if (is_known_label) return reply(index_.page(question, s_.config.store_event_pictures));
-    reply(Error{ErrorKind::not_found,
-                "no camera's model has the label '" + printable(question.label) + "'"});
+  const auto answer = [this, question, reply](const std::set<std::string>& unknown) {
+    const bool shows_pictures = s_.config.store_event_pictures;
+    if (!unknown.empty()) {
+      return reply(Error{ErrorKind::not_found,
+                         "no camera's model has the label '" + printable(*unknown.begin()) + "'"});
+    }
+    reply(question.what == "visits" ? index_.visits(question, shows_pictures)
+                                    : index_.page(question, shows_pictures));
   };
-  if (question.label.empty() || index_.has_label(question.label)) return answer(true);
-  find_label(io_, label_files(s_, records), lower_case(question.label), answer);
+  std::set<std::string> labels = names_in(question.label);
+  std::erase_if(labels, [this](const std::string& label) { return index_.has_label(label); });
+  if (labels.empty()) return answer({});
+  find_labels(io_, label_files(s_, records), labels, answer);
 }
 
 void CameraEvents::read_picture(const std::string& id, const Replier& reply) const {

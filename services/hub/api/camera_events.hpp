@@ -6,6 +6,7 @@
 
 #include "common/cluster/protocol/client.hpp"
 #include "services/hub/api/client_records.hpp"
+#include "services/hub/api/crossing_counts.hpp"
 #include "services/hub/api/event_index.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/state/state.hpp"
@@ -18,20 +19,24 @@ class CameraEvents {
   CameraEvents(const State& state, Io& io) : s_(state), io_(io) {}
 
   // Jobs do not wait for the history. Each tick parses some records, and a request all the rest.
-  void restore(std::map<std::string, std::string> records, std::set<std::string> pictures);
+  void restore(std::map<std::string, std::string> records, std::set<std::string> pictures,
+               const std::map<std::string, std::string>& counts);
   void tick();
   // Only the scenes of the `defined` cameras are stored.
   void put(const Peer& peer, const protocol::PutEvents& put, const std::set<std::string>& defined);
   void forget_scene(const std::string& camera);
 
-  // The queries `events`, `event_picture` and `scene`. The first fails for a camera or label that
-  // neither the stored events nor the cameras in `records` have.
+  // The queries `events` or `visits`, `counts`, `event_picture` and `scene`. The first fails for a
+  // camera or label that neither the stored events nor the cameras in `records` have.
   void list(const Question& question, const ClientRecords& records, const Replier& reply) const;
+  [[nodiscard]] std::string counts(const Question& question) const;
   void read_picture(const std::string& id, const Replier& reply) const;
   void read_scene(const std::string& camera, const Replier& reply) const;
 
  private:
   void parse_restored(std::size_t count = SIZE_MAX) const;
+  void add(EventIndex::Entry entry) const;
+  void store_counts() const;
 
   const State& s_;
   Io& io_;
@@ -39,7 +44,9 @@ class CameraEvents {
   mutable std::map<std::string, std::string> unparsed_;
   mutable std::set<std::string> unclaimed_pictures_;  // The keys that no parsed record has named.
   mutable EventIndex index_;
+  mutable CrossingCounts counts_;
   mutable std::uint64_t last_sequence_ = 0;
+  mutable std::uint64_t counted_sequence_ = 0;
 };
 
 }  // namespace hyps::hub

@@ -54,19 +54,34 @@ void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
         peer, put.request,
         {ErrorKind::overloaded, "the hub already holds 256 records; remove one first"});
   }
+  write(put.key, put.value, [this, peer, request = put.request](const Status& status) {
+    if (!status) return io_.refuse(peer, request, status.error());
+    io_.confirm(peer, request, "{}");
+  });
+}
+
+std::string ClientRecords::latest(const std::string& key) const {
+  if (pending_.contains(key)) return std::prev(pending_.upper_bound(key))->second;
+  return records_.contains(key) ? records_.at(key) : "";
+}
+
+void ClientRecords::write(const std::string& key, const std::string& value, Io::OnStatus then) {
   store::Batch batch;
-  if (put.value.empty()) {
-    batch.deletes.push_back(kClientRecords + put.key);
+  if (value.empty()) {
+    batch.deletes.push_back(kClientRecords + key);
   } else {
-    batch.puts.emplace_back(kClientRecords + put.key, Blob::of(put.value));
+    batch.puts.emplace_back(kClientRecords + key, Blob::of(value));
   }
-  io_.persist(std::move(batch), [this, peer, put](const Status& status) {
-    if (!status) return io_.refuse(peer, put.request, status.error());
-    records_[put.key] = put.value;
-    if (put.value.empty()) records_.erase(put.key);
-    update_digest();
-    notify_watchers();
-    io_.confirm(peer, put.request, "{}");
+  pending_.emplace(key, value);
+  io_.persist(std::move(batch), [this, key, value, then = std::move(then)](const Status& status) {
+    pending_.erase(pending_.lower_bound(key));
+    if (status) {
+      records_[key] = value;
+      if (value.empty()) records_.erase(key);
+      update_digest();
+      notify_watchers();
+    }
+    then(status);
   });
 }
 

@@ -16,6 +16,10 @@ class ClientRecords {
 
   void restore(Records records);
   void put(const Peer& peer, const protocol::PutRecord& put);
+  // An empty value deletes the record.
+  void write(const std::string& key, const std::string& value, Io::OnStatus then);
+  // It includes the writes that are under way, and is empty if there is no such record.
+  [[nodiscard]] std::string latest(const std::string& key) const;
   // The peer is told of the next change. It must ask again after that, or after a minute.
   void watch(const Peer& peer, Milliseconds now);
   void notify_watchers();
@@ -30,6 +34,7 @@ class ClientRecords {
 
   Io& io_;
   Records records_;
+  std::multimap<std::string, std::string> pending_;  // Each key's writes are in order.
   Digest digest_;
   std::map<Peer, Milliseconds> watchers_;  // With the time at which each asked.
 };

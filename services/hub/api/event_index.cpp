@@ -21,6 +21,38 @@ bool lists_name(const std::string& label, const std::string& name) {
   return (", " + label + ",").find(", " + name + ",") != std::string::npos;
 }
 
+// After a longer absence, a track's number may belong to a camera that was added again.
+constexpr std::int64_t kMaxAbsenceMs = 600'000;
+constexpr std::size_t kMaxEventsOfVisit = 20;
+
+CameraEvent::Kind kind_in(const nlohmann::json& json) {
+  using enum CameraEvent::Kind;
+  const nlohmann::json name = json.value("event", nlohmann::json());
+  for (const auto kind : {enter, leave, cross, update, reject}) {
+    if (name == name_of(kind)) return kind;
+  }
+  return unknown;
+}
+
+auto matcher_of(const Question& question) {
+  return [&question,
+          labels = names_in(lower_case(question.label))](const EventIndex::Entry& entry) {
+    const auto is_named = [&](const std::string& name) { return lists_name(entry.label, name); };
+    return (entry.kind == CameraEvent::Kind::reject) == (question.state == "rejected") &&
+           std::cmp_greater_equal(entry.captured_unix_ms, question.since_unix_ms) &&
+           std::cmp_less(entry.captured_unix_ms, question.until_unix_ms) &&
+           (question.name.empty() || entry.camera == question.name) &&
+           (labels.empty() || std::ranges::any_of(labels, is_named));
+  };
+}
+
+std::string public_text(const EventIndex::Entry& entry, bool shows_pictures) {
+  nlohmann::json event = parse_json(entry.record);
+  event.erase("picture_bytes");
+  event["has_picture"] = entry.picture_bytes > 0 && shows_pictures;
+  return dump(event);
+}
+
 }  // namespace
 
 std::optional<EventIndex::Entry> EventIndex::parse(std::string record) {
@@ -33,16 +65,34 @@ std::optional<EventIndex::Entry> EventIndex::parse(std::string record) {
         picture_bytes.get<std::size_t>() > kMaxPictureBytes) {
       return std::nullopt;
     }
-    return Entry{json.at("sequence"),         json.at("id"),
-                 json.at("camera"),           lower_case(json.at("label").get<std::string>()),
-                 json.at("captured_unix_ms"), picture_bytes,
-                 std::move(record),           json.value("event", nlohmann::json()) == "reject"};
+    const nlohmann::json track = json.value("track", nlohmann::json());
+    return Entry{json.at("sequence"),
+                 json.at("id"),
+                 json.at("camera"),
+                 lower_case(json.at("label").get<std::string>()),
+                 json.at("captured_unix_ms"),
+                 picture_bytes,
+                 std::move(record),
+                 kind_in(json),
+                 track.is_number_unsigned() ? track.get<TrackId>() : 0};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
 }
 
 void EventIndex::add(Entry entry) {
+  using Kind = CameraEvent::Kind;
+  entry.visit = entry.sequence;
+  if (entry.kind != Kind::reject) {
+    Visit& visit = visits_[{entry.camera, entry.track, entry.label}];
+    const bool has_been_away = visit.places <= 0 && entry.captured_unix_ms / kMaxAbsenceMs >
+                                                        visit.latest_unix_ms / kMaxAbsenceMs + 1;
+    if (visit.first == 0 || (entry.kind == Kind::enter && has_been_away)) visit = {entry.sequence};
+    visit.latest = entry.sequence;
+    visit.latest_unix_ms = entry.captured_unix_ms;
+    visit.places += entry.kind == Kind::enter ? 1 : entry.kind == Kind::leave ? -1 : 0;
+    entry.visit = visit.first;
+  }
   ids_.insert(entry.id);
   picture_bytes_ += entry.picture_bytes;
   entries_.push_back(std::move(entry));
@@ -57,7 +107,10 @@ std::vector<std::string> EventIndex::trim() {
   for (; entries_.size() > kMaxStoredEvents; entries_.pop_front()) {
     drop_picture(entries_.front());
     keys.push_back(camera_event_key(entries_.front().sequence));
-    ids_.erase(entries_.front().id);
+    const Entry& oldest = entries_.front();
+    ids_.erase(oldest.id);
+    const auto visit = visits_.find({oldest.camera, oldest.track, oldest.label});
+    if (visit != visits_.end() && visit->second.latest == oldest.sequence) visits_.erase(visit);
   }
   for (auto at = entries_.begin(); picture_bytes_ > kMaxStoredPictureBytes; ++at) drop_picture(*at);
   return keys;
@@ -79,32 +132,58 @@ bool EventIndex::has_label(const std::string& label) const {
 }
 
 std::string EventIndex::page(const Question& question, bool shows_pictures) const {
-  const std::string label = lower_case(question.label);
-  const auto is_wanted = [&](const Entry& entry) {
-    return entry.sequence < question.before &&
-           entry.is_rejection == (question.state == "rejected") &&
-           std::cmp_greater_equal(entry.captured_unix_ms, question.since_unix_ms) &&
-           std::cmp_less(entry.captured_unix_ms, question.until_unix_ms) &&
-           (question.name.empty() || entry.camera == question.name) &&
-           (label.empty() || lists_name(entry.label, label));
-  };
+  const auto is_wanted = matcher_of(question);
   JsonText reply;
   reply.open('{').key("events").open('[');
   std::size_t count = 0;
   std::size_t bytes = std::string_view(R"({"events":[],"more":false})").size();
   bool has_more = false;
   for (auto at = entries_.rbegin(); at != entries_.rend() && !has_more; ++at) {
-    if (!is_wanted(*at)) continue;
-    nlohmann::json event = parse_json(at->record);
-    event.erase("picture_bytes");
-    event["has_picture"] = at->picture_bytes > 0 && shows_pictures;
-    const std::string text = dump(event);
+    if (at->sequence >= question.before || !is_wanted(*at)) continue;
+    const std::string text = public_text(*at, shows_pictures);
     bytes += text.size() + 1;
     has_more = count == question.most || (count > 0 && bytes > kMaxPageBytes);
     if (!has_more) reply.raw(text);
     ++count;
   }
   return reply.close(']').key("more").raw(has_more ? "true" : "false").close('}').take();
+}
+
+std::string EventIndex::visits(const Question& question, bool shows_pictures) const {
+  const auto is_wanted = matcher_of(question);
+  std::map<std::uint64_t, std::vector<const Entry*>, std::greater<>> chosen;  // One too many.
+  for (auto at = entries_.rbegin(); at != entries_.rend(); ++at) {
+    if (chosen.size() > question.most && at->sequence < chosen.rbegin()->first) break;
+    if (at->visit >= question.before || !is_wanted(*at)) continue;
+    chosen.try_emplace(at->visit);
+    if (chosen.size() > question.most + 1) chosen.erase(std::prev(chosen.end()));
+  }
+  for (const Entry& entry : entries_) {
+    const auto visit = chosen.find(entry.visit);
+    if (visit == chosen.end()) continue;
+    std::vector<const Entry*>& events = visit->second;
+    if (events.size() == kMaxEventsOfVisit) events.erase(events.begin() + kMaxEventsOfVisit / 2);
+    events.push_back(&entry);
+  }
+  JsonText reply;
+  reply.open('{').key("visits").open('[');
+  std::size_t bytes = 0;
+  auto visit = chosen.begin();
+  for (std::size_t count = 0;
+       visit != chosen.end() && count < question.most && bytes < kMaxPageBytes / 2;
+       ++visit, ++count) {
+    reply.open('{').key("sequence").add(visit->first).key("events").open('[');
+    for (const Entry* entry : visit->second) {
+      reply.raw(public_text(*entry, shows_pictures));
+      bytes += entry->record.size();
+    }
+    reply.close(']').close('}');
+  }
+  return reply.close(']')
+      .key("more")
+      .raw(visit != chosen.end() ? "true" : "false")
+      .close('}')
+      .take();
 }
 
 }  // namespace hyps::hub

@@ -2,11 +2,15 @@
 #pragma once
 
 #include <deque>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
+#include "common/vision/types/camera_event.hpp"
 #include "services/hub/api/queries.hpp"
 
 namespace hyps::hub {
@@ -21,7 +25,9 @@ class EventIndex {
     std::int64_t captured_unix_ms = 0;
     std::int64_t picture_bytes = 0;  // 0 if it has no picture any more.
     std::string record;
-    bool is_rejection = false;
+    CameraEvent::Kind kind = CameraEvent::Kind::unknown;
+    TrackId track = 0;
+    std::uint64_t visit = 0;  // The sequence of the first event of this object.
   };
 
   static constexpr std::size_t kMaxPictureBytes = 256U << 10U;
@@ -41,9 +47,20 @@ class EventIndex {
   [[nodiscard]] bool has_label(const std::string& label) const;
   // The reply to the query `events`. It has at least one event if any matches.
   [[nodiscard]] std::string page(const Question& question, bool shows_pictures) const;
+  // The reply to the query `visits`, which lists the objects that have a matching event.
+  [[nodiscard]] std::string visits(const Question& question, bool shows_pictures) const;
 
  private:
-  std::deque<Entry> entries_;  // By sequence.
+  struct Visit {
+    std::uint64_t first = 0;  // Sequences.
+    std::uint64_t latest = 0;
+    std::int64_t latest_unix_ms = 0;
+    int places = 0;  // That it has entered and not left.
+  };
+  using Object = std::tuple<std::string, TrackId, std::string>;  // With its camera and label.
+
+  std::map<Object, Visit> visits_;  // The latest of each object.
+  std::deque<Entry> entries_;       // By sequence.
   std::set<std::string> ids_;
   std::int64_t picture_bytes_ = 0;
 };

@@ -244,7 +244,7 @@ void HomeAssistant::follow_definitions(const ClientRecords& records) {
 bool HomeAssistant::on_message(const std::string& topic, const Blob& payload,
                                const ClientRecords& records) {
   const home_assistant::Settings settings = sensor_settings(s_.config);
-  if (!settings.prefix.empty() && bus::matches(discovery_filter(settings), topic)) {
+  if (!settings.prefix.empty() && bus::matches(filter_of(settings, "config"), topic)) {
     follow_definitions(records);
     for (auto& message : retained_.on_discovery(topic, payload.text())) publish(std::move(message));
   }

@@ -242,7 +242,7 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
 void add_gateways(std::vector<MetricFamily>& families, const GatewayTable::Health& health) {
   std::vector<std::pair<std::string, GatewayTable::Camera>> cameras;
   for (const auto& [name, camera] : health.cameras) {
-    if (camera.state != "unknown") cameras.emplace_back(name, camera);
+    if (camera.state != "unknown" && camera.state != "off") cameras.emplace_back(name, camera);
   }
   add(families, kOfCameras, "camera", cameras);
   add(families, kOfGateways, "gateway", {health.gateways.begin(), health.gateways.end()});

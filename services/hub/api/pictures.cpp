@@ -6,6 +6,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/job_store.hpp"
 
@@ -60,7 +61,8 @@ std::string to_base64(std::string_view bytes) {
   return text;
 }
 
-void answer_of_pictures(const State& s, const Question& question, const Replier& reply) {
+void answer_of_pictures(const State& s, const ClientRecords& records, const Question& question,
+                        const Replier& reply) {
   if (const Status allowed = check_allowed(s); !allowed.ok()) return reply(allowed.error());
   std::set<Line> seen;
   json list = json::array();
@@ -68,7 +70,8 @@ void answer_of_pictures(const State& s, const Question& question, const Replier&
   for (auto at = kept.rbegin(); at != kept.rend(); ++at) {
     const JobSummary& job = s.finished.at(at->second).summary;
     if (!question.name.empty() && job.model.text != question.name) continue;
-    if (seen.emplace(job.model, job.source).second) list.push_back(to_json(job));
+    if (seen.emplace(job.model, job.source).second && !is_without_camera(records, job))
+      list.push_back(to_json(job));
   }
   reply(dump({{"pictures", list}}));
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/json_text.hpp"
 #include "services/hub/api/api.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/job_answers.hpp"
 #include "services/hub/api/model_answers.hpp"
@@ -82,10 +83,15 @@ void answer_question(const Api& api, const Question& question, const Replier& re
   if (question.what == "profile" || question.what == "samples") {
     return answer_of_profile(api.io, question, reply);
   }
-  if (question.what == "events") return api.events.list(question, api.records, reply);
+  if (question.what == "events" || question.what == "visits") {
+    return api.events.list(question, api.records, reply);
+  }
+  if (question.what == "counts") return reply(api.events.counts(question));
+  if (question.what == "cameras") return reply(cameras_text(api));
+  if (question.what == "incidents") return reply(api.incidents.text());
   if (question.what == "event_picture") return api.events.read_picture(question.name, reply);
   if (question.what == "scene") return api.events.read_scene(question.name, reply);
-  if (question.what == "pictures") return answer_of_pictures(s, question, reply);
+  if (question.what == "pictures") return answer_of_pictures(s, api.records, question, reply);
   if (question.what == "picture") return answer_of_picture(s, api.io, question, reply);
   if (question.what == "worker") {
     const Worker* worker = s.workers.find(WorkerId(question.name));
@@ -97,10 +103,10 @@ void answer_question(const Api& api, const Question& question, const Replier& re
     return reply(s.models.find(name) == nullptr ? Result<std::string>(unknown(question))
                                                 : dump(model_json(s, name)));
   }
-  reply(Error{
-      ErrorKind::invalid,
-      "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
-      "events, status, or one worker, profile, model, job, picture or event_picture by name"});
+  reply(Error{ErrorKind::invalid,
+              "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
+              "cameras, events, visits, counts, incidents, status, or one worker, profile, model, "
+              "job, picture or event_picture by name"});
 }
 
 void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {

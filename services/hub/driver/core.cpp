@@ -3,6 +3,7 @@
 #include <cassert>
 
 #include "common/cluster/protocol/compat.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/api/model_answers.hpp"
 #include "services/hub/api/profiles.hpp"
 #include "services/hub/api/queries.hpp"
@@ -204,6 +205,7 @@ struct Handle {
   }
   void operator()(const ForeignMessage& e) const {
     s.gateways.take(e.topic, e.payload.text(), s.now.steady);
+    on_camera_switch(api, e.topic, e.payload);
     if (api.home_assistant.on_message(e.topic, e.payload, api.records))
       api.records.notify_watchers();
   }
@@ -260,7 +262,9 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   state_.now = now;
   api_.home_assistant.restore(std::move(restored.last_answers));
   api_.records.restore(std::move(restored.client_records));
-  api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures));
+  api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures),
+                      restored.counts);
+  api_.incidents.restore(restored.incidents);
   begin(path_, std::move(restored));
 }
 
@@ -326,6 +330,7 @@ void Core::tick() {
   if (s.now.steady >= next_health_ && s.io.is_connected()) {
     next_health_ = s.now.steady + kHealthPeriod;
     if (s.gateways.update(api_.records.cameras(), s.now.steady, s.lag)) s.due.status = true;
+    api_.incidents.update();
     api_.home_assistant.follow_definitions(api_.records);
   }
   s.due.status = s.due.status || has_stale_frame_rates(api_);

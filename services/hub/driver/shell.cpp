@@ -7,6 +7,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/pseudonym.hpp"
 #include "services/control/joining.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
 
@@ -99,10 +100,12 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   host_.subscribe(bus::kAllInputs);
   host_.subscribe(bus::kQueries);
   host_.subscribe(kGatewayHeartbeats);
+  host_.subscribe(kCameraSwitches);
   if (!config_.home_assistant.empty()) {
     for (const std::string& topic : birth_topics(sensor_settings(config_))) host_.subscribe(topic);
     host_.subscribe(bridge_topic(sensor_settings(config_)));
-    host_.subscribe(discovery_filter(sensor_settings(config_)));
+    host_.subscribe(filter_of(sensor_settings(config_), "config"));
+    host_.subscribe(filter_of(sensor_settings(config_), "switch"));
   }
   bus::Host::Handlers handlers;
   handlers.news = std::bind_front(&Rounds::take_news, &rounds_);

@@ -105,7 +105,8 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
     }
     for (const auto& [name, report] : health.at("cameras").items()) {
       const std::string state = report.at("state");
-      const bool is_known = state == "starting" || state == "online" || state == "failed";
+      const bool is_known =
+          state == "starting" || state == "online" || state == "failed" || state == "off";
       if (!cameras_.contains(name)) continue;
       cameras_[name] = {{is_known ? state : "unknown", problem_in(report), rechecks_in(report)},
                         now};

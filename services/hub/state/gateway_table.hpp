@@ -25,7 +25,8 @@ class GatewayTable {
     bool operator==(const Rechecks&) const = default;
   };
   struct Camera {
-    // "starting", "online" or "failed"; or "unknown" if a gateway before 0.4.0 may be reading it.
+    // "starting", "online", "failed" or "off"; or "unknown" if a gateway before 0.4.0 may be
+    // reading it.
     std::string state = "starting";
     std::string problem = {};
     std::optional<Rechecks> rechecks = {};

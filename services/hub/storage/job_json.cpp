@@ -28,6 +28,7 @@ json to_json(const JobSummary& job) {
   out["error"] = job.error;
   if (!job.is_durable) out["durability"] = "none";
   if (!job.source.empty()) out["source"] = job.source;
+  if (!job.is_discoverable && !job.source.empty()) out["from_gateway"] = true;
   if (!job.superseded_by.empty()) out["superseded_by"] = job.superseded_by.text;
   if (!job.name.empty()) out["name"] = job.name;
   if (!job.best.empty()) out.update(parse_json(job.best));

@@ -35,6 +35,8 @@ inline constexpr const char* kRetainedInputs = "i/";
 inline constexpr const char* kCameraEvents = "e/";
 inline constexpr const char* kEventPictures = "g/";
 inline constexpr const char* kScenes = "h/";
+inline constexpr const char* kCounts = "k/";
+inline constexpr const char* kIncidents = "incidents";
 inline constexpr const char* kFormat = "format";
 
 std::string model_key(const ModelName& model);

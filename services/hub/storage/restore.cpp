@@ -168,6 +168,8 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_texts(store, kClientRecords, out, out.client_records));
   HYPS_CHECK(read_texts(store, kRetainedInputs, out, out.retained_inputs));
   HYPS_CHECK(read_texts(store, kCameraEvents, out, out.camera_events));
+  HYPS_CHECK(read_texts(store, kCounts, out, out.counts));
+  if (const auto incidents = store.get(kIncidents)) out.incidents = incidents->text();
   HYPS_CHECK(store.scan_keys(kEventPictures, [&](std::string_view key) {
     out.event_pictures.emplace(key);
     return true;

@@ -34,6 +34,8 @@ struct Restored {
   std::map<std::string, std::string> client_records;
   std::map<std::string, std::string> retained_inputs;
   std::map<std::string, std::string> camera_events;
+  std::map<std::string, std::string> counts;
+  std::string incidents;
   std::set<std::string> event_pictures;  // Their keys.
   std::map<WorkerId, protocol::Condition> conditions;
   std::map<WorkerId, std::string> drains;  // The incarnation that was drained, in decimal.

@@ -93,6 +93,69 @@ TEST_F(EventHistory, NamesACameraOrLabelThatNeitherEventsNorCamerasHave) {
   EXPECT_EQ(error_for("label", "cow"), "no camera's model has the label 'cow'");
 }
 
+protocol::PutEvents::Event sighting(int id, const char* kind, int track, std::int64_t unix_ms) {
+  return {json{{"event", kind},
+               {"id", std::to_string(id)},
+               {"camera", "door"},
+               {"track", track},
+               {"label", track == 2 ? "car" : "person"},
+               {"line", "gate"},
+               {"direction", "up"},
+               {"captured_unix_ms", unix_ms}}
+              .dump()};
+}
+
+TEST_F(EventHistory, AVisitHasAllEventsOfItsObject) {
+  put({sighting(1, "enter", 1, 1000), sighting(2, "enter", 2, 2000), sighting(3, "leave", 1, 3000),
+       sighting(4, "reject", 3, 4000), sighting(5, "enter", 1, 9'000'000),
+       sighting(6, "leave", 2, 9'000'000)});
+  const auto visits = [&](json query) {
+    query["what"] = "visits";
+    const json reply = ask(query);
+    std::vector<std::string> found;
+    for (const json& visit : reply.at("visits")) {
+      found.emplace_back();
+      for (const json& one : visit.at("events")) found.back() += one.value("id", "");
+    }
+    if (reply.at("more") == true) found.emplace_back("more");
+    return found;
+  };
+  EXPECT_THAT(visits(json::object()), ElementsAre("5", "26", "13"));
+  EXPECT_THAT(visits({{"most", 2}}), ElementsAre("5", "26", "more"));
+  EXPECT_THAT(visits({{"before", 2}}), ElementsAre("13"));
+  EXPECT_THAT(visits({{"label", "Car"}, {"since_unix_ms", 5000}}), ElementsAre("26"));
+  EXPECT_THAT(visits({{"state", "rejected"}}), ElementsAre("4"));
+  EXPECT_THAT(ids({{"label", "car, person"}}), ElementsAre(6, 5, 3, 2, 1));
+}
+
+TEST_F(EventHistory, CountsOutlastTheEventsAndRestarts) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  constexpr int kPerDay = 31;
+  const auto total = [&](std::int64_t since_ms) {
+    int sum = 0;
+    for (const json page = ask({{"what", "counts"}, {"since_unix_ms", since_ms}});
+         const json& day : page.at("days")) {
+      for (const json& quarter : day.at("counts").at(0).at("quarters"))
+        sum += quarter.at(1).get<int>();
+    }
+    return sum;
+  };
+  for (int day = 0; day < 400; ++day) {
+    std::vector<protocol::PutEvents::Event> events;
+    for (int i = 0; i < kPerDay; ++i) {
+      events.push_back(sighting(day * kPerDay + i, "cross", 1, day * kDayMs + i * kDayMs / 200));
+    }
+    put(events);
+    if (day % 97 != 0) continue;
+    restart(false);
+    put(events);
+  }
+  EXPECT_THAT(ids({{"until_unix_ms", kDayMs}}), IsEmpty());
+  restart(false);
+  EXPECT_EQ(total(0), 400 * kPerDay);
+  EXPECT_EQ(total(399 * kDayMs), kPerDay);
+}
+
 TEST_F(EventHistory, AnAcknowledgedEventSurvivesAPowerCutAndIsStoredOnce) {
   put({event(1), event(1)});
   ASSERT_TRUE(std::holds_alternative<protocol::Reply>(w.to_client.back()));

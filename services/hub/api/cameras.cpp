@@ -1,0 +1,66 @@
+#include "services/hub/api/cameras.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/json.hpp"
+#include "common/base/json_text.hpp"
+#include "common/base/text.hpp"
+
+namespace hyps::hub {
+namespace {
+
+// It is an empty object if the camera is unknown or its record is damaged.
+nlohmann::json definition_of(const ClientRecords& records, const std::string& camera) {
+  auto json = parse_json_or_discard(records.latest("camera/" + camera));
+  return json.is_object() ? json : nlohmann::json::object();
+}
+
+std::optional<std::string> camera_of_switch(const Api& api, const std::string& topic) {
+  const home_assistant::Settings settings = sensor_settings(api.state.config);
+  for (const std::string& name : api.records.cameras()) {
+    if (topic == "hyps/camera/" + name + "/switch" ||
+        topic == topic_of(settings, {home_assistant::camera_key(name), {}, {}}, "switch")) {
+      return name;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
+  if (!topic.ends_with("/switch") || payload.empty()) return;
+  const auto camera = camera_of_switch(api, topic);
+  const std::string word = lower_case(payload.text().substr(0, 4));
+  nlohmann::json definition = definition_of(api.records, camera.value_or(""));
+  if (!camera || definition.empty() || (word != "on" && word != "off")) {
+    return api.io.log(Log::Level::warn, "switch.ignored",
+                      {{"topic", topic}, {"why", "name a camera, and send ON or OFF"}});
+  }
+  if (definition.contains("enabled") == (word == "off")) return;
+  definition.erase("enabled");
+  if (word == "off") definition["enabled"] = false;
+  api.records.write("camera/" + *camera, dump(definition), [&io = api.io](const Status& status) {
+    if (status) io.sync([](const Status&) {});
+  });
+}
+
+std::string cameras_text(const Api& api) {
+  nlohmann::json list = nlohmann::json::array();
+  const auto& health = api.state.gateways.health().cameras;
+  for (const std::string& name : api.records.cameras()) {
+    const nlohmann::json definition = definition_of(api.records, name);
+    const auto found = health.find(name);
+    list.push_back({{"name", name},
+                    {"model", definition.value("model", nlohmann::json(""))},
+                    {"state", found == health.end() ? "starting" : found->second.state}});
+  }
+  return dump({{"cameras", list}});
+}
+
+bool is_without_camera(const ClientRecords& records, const JobSummary& job) {
+  return !job.is_discoverable && !job.source.empty() &&
+         definition_of(records, job.source).value("model", nlohmann::json()) != job.model.text;
+}
+
+}  // namespace hyps::hub
