@@ -35,6 +35,8 @@ void to_json(Json& json, const Camera& camera) {
   if (!camera.only.empty()) json["only"] = camera.only;
   if (!camera.masks.empty()) json["masks"] = camera.masks;
   if (camera.has_fixed_size) json["fixed_size"] = true;
+  if (!camera.is_enabled) json["enabled"] = false;
+  if (!camera.webhook.empty()) json["webhook"] = camera.webhook;
   if (camera.recheck.empty()) return;
   json.update({{"recheck", camera.recheck}, {"recheck_timeout_s", camera.recheck_timeout_s}});
 }
@@ -57,6 +59,8 @@ void from_json(const Json& json, Camera& camera) {
   camera.only = json.value("only", camera.only);
   camera.masks = json.value("masks", camera.masks);
   camera.has_fixed_size = json.value("fixed_size", false);
+  camera.is_enabled = json.value("enabled", true);
+  camera.webhook = json.value("webhook", "");
   camera.recheck = json.value("recheck", camera.recheck);
   camera.recheck_timeout_s = json.value("recheck_timeout_s", camera.recheck_timeout_s);
 }
@@ -81,6 +85,11 @@ Status check(const Camera& camera) {
   if (!(camera.sensitivity >= 0 && camera.sensitivity <= 1)) {
     return invalid("--sensitivity must be from 0 to 1");
   }
+  if (const std::string& url = camera.webhook;
+      !url.empty() && (printable(url) != url || url.find(' ') != std::string::npos ||
+                       !(url.starts_with("http://") || url.starts_with("https://")))) {
+    return invalid("--webhook must be an http:// or https:// URL without spaces");
+  }
   HYPS_CHECK(tracking::check(camera));
   if (dump(public_json(camera)).size() <= kMaxPublicBytes) return {};
   return invalid("the camera's definition is too long; use fewer points, digits or thresholds");
@@ -101,6 +110,7 @@ int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max
 Json public_json(const Camera& camera) {
   Json json = camera;
   json["url"] = video::redacted(camera.url);
+  if (!camera.webhook.empty()) json["webhook"] = video::redacted(camera.webhook);
   json.erase("mjpeg");
   json.erase("fixed_size");
   return json;

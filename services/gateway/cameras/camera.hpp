@@ -30,10 +30,13 @@ struct Camera : tracking::Rules {
   // field of view, and with it the meaning of the zones.
   bool asks_for_mjpeg = false;
   bool has_fixed_size = false;  // `max_side` was asked for, so it holds for every model.
+  bool is_enabled = true;
+  std::string webhook = {};
   bool operator==(const Camera&) const = default;
 };
 // The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines`,
-// `confirm`, `only`, `masks`, `fixed_size` and `recheck` only if they differ from the above.
+// `confirm`, `only`, `masks`, `fixed_size`, `enabled`, `webhook` and `recheck` only if they differ
+// from the above.
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 
@@ -42,7 +45,7 @@ Status check(const Camera& camera);
 // The longest side of its frames, if its gateway reads `cameras` with windows or second models.
 int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max_image_bytes);
 
-// The definition with a redacted URL.
+// The definition with redacted URLs.
 Json public_json(const Camera& camera);
 // `what` is "state", "result" or "events".
 std::string camera_topic(const std::string& camera, const char* what);

@@ -65,11 +65,12 @@ Patience patience_for(const video::Source& source, bool is_connected, bool had_f
 
 }  // namespace
 
-Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
-           Admission admission, const home_assistant::Settings& sensors,
-           const std::atomic<bool>& hub_takes_offers)
+Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> webhook,
+           const Options& options, Camera camera, Admission admission,
+           const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers)
     : client_(client),
       recorder_(recorder),
+      webhook_(std::move(webhook)),
       camera_(std::move(camera)),
       admission_(admission),
       created_at_(steady_now()),
@@ -79,6 +80,7 @@ Feed::Feed(client::Client& client, Recorder& recorder, const Options& options, C
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
+  if (!camera_.is_enabled) return;
   if (!camera_.gateway.empty() && camera_.gateway != options.id) {
     step(Monitor::SourceFailed{"the gateway '" + camera_.gateway +
                                "' is offline; run `sudo hyps join --safe` on that machine, start "
@@ -133,6 +135,12 @@ void Feed::on_reconnect() {
   step(Monitor::Rediscover{});
 }
 
+void Feed::turn_off() {
+  thread_ = {};
+  const std::lock_guard lock(mutex_);
+  step(Monitor::TurnedOff{});
+}
+
 void Feed::rediscover() {
   const std::lock_guard lock(mutex_);
   step(Monitor::Rediscover{});
@@ -150,7 +158,7 @@ void Feed::tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report
 
 int Feed::cost() {
   const std::lock_guard lock(mutex_);
-  return budget_.cost();
+  return camera_.is_enabled ? budget_.cost() : 1;
 }
 
 std::optional<std::int64_t> Feed::memory_mb() {
@@ -169,6 +177,7 @@ Json Feed::health() {
 void Feed::step(const Monitor::Event& event) {
   Monitor::Effects messages = monitor_.step(event, steady_now());
   if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
+  for (Post& post : monitor_.take_posts()) webhook_->add(std::move(post));
   for (bus::Message& message : messages) {
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
     // Events are few, because tracks can only end until results resume.

@@ -12,27 +12,31 @@
 #include "services/gateway/cameras/monitor.hpp"
 #include "services/gateway/cameras/recorder.hpp"
 #include "services/gateway/cameras/sampler.hpp"
+#include "services/gateway/cameras/webhook.hpp"
 #include "services/gateway/options.hpp"
 
 namespace hyps::gateway {
 
 class Feed {
  public:
-  // Unless the camera is admitted, the feed only reports its state.
-  Feed(client::Client& client, Recorder& recorder, const Options& options, Camera camera,
-       Admission admission, const home_assistant::Settings& sensors,
-       const std::atomic<bool>& hub_takes_offers);
+  // Unless the camera is admitted, the feed only reports its state. `webhook` may be null.
+  Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> webhook,
+       const Options& options, Camera camera, Admission admission,
+       const home_assistant::Settings& sensors, const std::atomic<bool>& hub_takes_offers);
   ~Feed();
   Feed(const Feed&) = delete;
   Feed& operator=(const Feed&) = delete;
 
   [[nodiscard]] const Camera& camera() const { return camera_; }
+  [[nodiscard]] const std::shared_ptr<Webhook>& webhook() const { return webhook_; }
   [[nodiscard]] Admission admission() const { return admission_; }
   void on_outcome(Json outcome);
   void on_permit(const protocol::FramePermit& permit);
   void on_history(Json events);
   void on_reconnect();
   void rediscover();
+  // Stops reading, and lets all objects leave.
+  void turn_off();
   // Publishes the camera's state, and adds its rates to the report. Call it once per second.
   // Decoding begins at the first call, and restarts if `max_side` changes.
   void tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report);
@@ -59,6 +63,7 @@ class Feed {
 
   client::Client& client_;
   Recorder& recorder_;
+  const std::shared_ptr<Webhook> webhook_;
   const Camera camera_;
   const Admission admission_;
   const Milliseconds created_at_;

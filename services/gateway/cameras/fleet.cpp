@@ -125,7 +125,8 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
               {"refused", Json::array()}};
   for (const auto& [name, feed] : feeds_) {
     const std::string& pin = feed.camera().gateway;
-    if (!pin.empty() && pin != options_.id) memory["needs_mb"][name] = 0;
+    if (!feed.camera().is_enabled || (!pin.empty() && pin != options_.id))
+      memory["needs_mb"][name] = 0;
     if (feed.admission() == Admission::refuse) memory["refused"].push_back(name);
   }
   Json heartbeat{{"id", options_.id},
@@ -143,6 +144,10 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
 std::vector<std::string> Fleet::problems() const {
   std::vector<std::string> problems;
   if (std::string loss = recorder_.problem(); !loss.empty()) problems.push_back(std::move(loss));
+  for (const auto& [name, feed] : feeds_) {
+    const std::string why = feed.webhook() ? feed.webhook()->problem() : "";
+    if (!why.empty()) problems.push_back(fmt::format("camera {}: {}", name, why));
+  }
   const bool is_blocked = std::ranges::any_of(feeds_, [this](const auto& feed) {
     return client_.was_refused(camera_topic(feed.first, "events"));
   });
@@ -189,10 +194,10 @@ std::map<std::string, Admission> Fleet::admit(const Records& records) {
   for (const auto& [name, owner] : assign(records.cameras, gateways, costs_)) {
     if (owner != options_.id) continue;
     const std::string& pin = records.cameras.at(name).gateway;
-    if (pin.empty() || pin == owner) {
+    if (records.cameras.at(name).is_enabled && (pin.empty() || pin == owner)) {
       decoded.insert(name);
     } else {
-      admissions[name] = Admission::wait;  // Its gateway is offline.
+      admissions[name] = Admission::wait;  // It is off, or its gateway is offline.
     }
   }
   admissions.merge(memory_.admit(records.cameras, decoded));
@@ -208,6 +213,14 @@ void Fleet::reconcile(const Records& records) {
   std::erase_if(costs_, [&](const auto& one) { return !records.cameras.contains(one.first); });
   const auto own = admit(records);
 
+  // A webhook's queue outlasts changes to its camera.
+  std::map<std::string, std::shared_ptr<Webhook>> webhooks;
+  for (auto& [name, feed] : feeds_) {
+    webhooks[name] = feed.webhook();
+    const auto wanted = records.cameras.find(name);
+    const bool is_off = wanted != records.cameras.end() && !wanted->second.is_enabled;
+    if (is_off && feed.camera().is_enabled) feed.turn_off();
+  }
   const auto stopped = std::erase_if(feeds_, [&](const auto& feed) {
     return !own.contains(feed.first) || own.at(feed.first) != feed.second.admission() ||
            records.cameras.at(feed.first) != feed.second.camera() ||
@@ -233,8 +246,12 @@ void Fleet::reconcile(const Records& records) {
                                            {"needs_mb", std::to_string(memory_.need_mb(name))},
                                            {"limit_mb", std::to_string(memory_.limit_mb())}});
     }
-    feeds_.try_emplace(name, client_, recorder_, options_, camera, admission, records.sensors,
-                       hub_takes_offers_);
+    std::shared_ptr<Webhook>& webhook = webhooks[name];
+    if (!webhook || webhook->url() != camera.webhook) {
+      webhook = camera.webhook.empty() ? nullptr : std::make_shared<Webhook>(camera.webhook);
+    }
+    feeds_.try_emplace(name, client_, recorder_, webhook, options_, camera, admission,
+                       records.sensors, hub_takes_offers_);
   }
   if (records.home_assistant_births != records_.home_assistant_births) {
     for (auto& [name, feed] : feeds_) feed.rediscover();

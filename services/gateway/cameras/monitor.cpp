@@ -19,6 +19,8 @@ home_assistant::Device device_of(const Camera& camera) {
                                 camera.model};
   auto& zones = device.counted_zones.emplace();
   for (const auto& [name, polygon] : camera.zones) zones.push_back(name);
+  for (const auto& [name, line] : camera.lines) device.lines.push_back(name);
+  device.is_enabled = camera.is_enabled;
   return device;
 }
 
@@ -104,7 +106,10 @@ std::optional<protocol::PutEvents> Monitor::take_history() {
 Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
                                  const home_assistant::Settings& sensors) {
   const auto is_kept = [&](const auto& zone) { return after.zones.contains(zone.first); };
-  if (sensors.prefix.empty() || std::ranges::all_of(before.zones, is_kept)) return {};
+  const auto stays = [&](const auto& line) { return after.lines.contains(line.first); };
+  if (sensors.prefix.empty() ||
+      (std::ranges::all_of(before.zones, is_kept) && std::ranges::all_of(before.lines, stays)))
+    return {};
   return {{topic_of(sensors, device_of(after), "config"),
            Blob::of(discovery_of(sensors, device_of(after), device_of(before))), true}};
 }
@@ -170,6 +175,10 @@ void Monitor::publish_events(CameraEvents events) {
     unrecorded_.push_back({to_json_text(event, kMaxStoredEventBytes), frame});
     if (event.kind == CameraEvent::Kind::reject) continue;
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
+    if (!settings_.prefix.empty()) sensor_events_.push_back(home_assistant::event_message(event));
+    if (!camera_.webhook.empty() && event.kind != CameraEvent::Kind::leave) {
+      posts_.push_back(post_of(event, camera_.display_name));
+    }
     if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
     if (frame.empty()) continue;
     event_frame_ = frame;
@@ -202,6 +211,8 @@ void Monitor::on(const History& history) {
 }
 
 void Monitor::on(const Rechecked& rechecked) { pipeline_.rechecks().take_result(rechecked.result); }
+
+void Monitor::on(const TurnedOff& /*event*/) { publish_events(pipeline_.stop(in_seconds(now_))); }
 
 void Monitor::on(const Rediscover& /*event*/) {
   sensors_.rediscover();
@@ -244,6 +255,7 @@ void Monitor::on(const Tick& tick) {
 Json Monitor::health() const {
   const std::string why = problem();
   const char* working = result_times_.empty() ? "starting" : "online";
+  if (!camera_.is_enabled) return {{"state", "off"}, {"problem", ""}};
   Json health{{"state", why.empty() ? working : "failed"}, {"problem", why}};
   if (camera_.recheck.empty()) return health;
   const auto totals = pipeline_.rechecks().totals(in_seconds(now_));
@@ -291,10 +303,15 @@ void Monitor::update_sensors() {
   std::map<std::string, home_assistant::Counts> by_zone;
   for (const auto& [name, polygon] : camera_.zones) by_zone[name] = pipeline_.counts(name);
   sensors_.set_counts(pipeline_.counts(), by_zone);
+  sensors_.set_crossings(pipeline_.crossings());
   auto told = sensors_.step(problem().empty(), now_);
   for (auto& message : told.announcements) effects_.push_back(to_bus(std::move(message)));
   if (std::exchange(is_event_frame_new_, false) && settings_.show_pictures) {
     effects_.push_back({topic_of(settings_, device_of(camera_), "event_picture"), event_frame_});
+  }
+  for (std::string& event : std::exchange(sensor_events_, {})) {
+    effects_.push_back(
+        {topic_of(settings_, device_of(camera_), "event"), Blob::of(std::move(event))});
   }
   if (!told.state) return;
   if (settings_.show_pictures && !pipeline_.jpeg().empty()) {

@@ -13,6 +13,7 @@
 #include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
 #include "services/gateway/cameras/sampler.hpp"
+#include "services/gateway/cameras/webhook_queue.hpp"
 
 namespace hyps::gateway {
 
@@ -37,6 +38,7 @@ class Monitor {
   struct Rechecked {  // REQUIRES: it answers recheck_request().
     Result<ImageResult> result;
   };
+  struct TurnedOff {};   // It is the last event.
   struct Rediscover {};  // The broker or Home Assistant has restarted.
   struct Tick {          // Once per second.
     std::string cluster_problem = {};
@@ -46,7 +48,8 @@ class Monitor {
     std::string deployment = {};  // See Model. It is empty while the model is unavailable.
     Result<tracking::SharedLabels> recheck = tracking::SharedLabels();
   };
-  using Event = std::variant<Frame, SourceFailed, Outcome, History, Rechecked, Rediscover, Tick>;
+  using Event =
+      std::variant<Frame, SourceFailed, Outcome, History, Rechecked, TurnedOff, Rediscover, Tick>;
   using Effects = std::vector<bus::Message>;
 
   // The IDs of events begin with `id_prefix`.
@@ -57,6 +60,8 @@ class Monitor {
   Effects step(const Event& event, Milliseconds now);
   // What the steps since the last call have added to the history. Events have their whole frames.
   std::optional<protocol::PutEvents> take_history();
+  // Likewise for the webhook.
+  std::vector<Post> take_posts() { return std::exchange(posts_, {}); }
   [[nodiscard]] bool needs_frames() const { return pipeline_.scene().needs_frames(); }
   [[nodiscard]] Sampler::Focus focus(double captured_s) const {
     return pipeline_.focus(captured_s);
@@ -66,7 +71,7 @@ class Monitor {
   // The keys `state`, `problem` and `rechecks` of the camera's state.
   [[nodiscard]] Json health() const;
 
-  // Deletes the sensors of the zones that a camera has lost from Home Assistant.
+  // Deletes the sensors of the zones and lines that a camera has lost from Home Assistant.
   static Effects change(const Camera& before, const Camera& after,
                         const home_assistant::Settings& sensors);
   // Deletes a camera from Home Assistant.
@@ -78,6 +83,7 @@ class Monitor {
   void on(const Outcome& outcome);
   void on(const History& history);
   void on(const Rechecked& rechecked);
+  void on(const TurnedOff& event);
   void on(const Rediscover& event);
   void on(const Tick& tick);
   void take_result(ImageResult result, const Sampler::Sent& sent);
@@ -111,6 +117,8 @@ class Monitor {
   std::vector<protocol::PutEvents::Event> unrecorded_;
   Blob event_frame_;  // That of the latest event with a picture.
   bool is_event_frame_new_ = false;
+  std::vector<Post> posts_;
+  std::vector<std::string> sensor_events_;  // They follow the picture.
   Json sensor_state_;
   home_assistant::Sensors sensors_;
 };

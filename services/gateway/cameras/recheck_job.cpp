@@ -7,23 +7,29 @@
 
 namespace hyps::gateway {
 
-Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
-                                                  const std::string& recheck,
-                                                  Milliseconds max_age) {
-  if (model == recheck) return invalid(model + " cannot recheck itself; name a larger detector");
-  HYPS_TRY(const auto large, catalog.available(recheck, max_age));
-  if (large->layout.empty()) {
-    return invalid(recheck + " is not a detector, so it cannot say what is in an object's box");
+Result<tracking::SharedLabels> labels_for_recheck(const Model& small, const Model& large) {
+  if (small.name == large.name) {
+    return invalid(small.name + " cannot recheck itself; name a larger detector");
   }
-  HYPS_TRY(const auto small, catalog.available(model, max_age));
-  if (small->layout.empty()) {
-    return invalid(model + " is not a detector, so it has no objects to recheck");
+  if (large.layout.empty()) {
+    return invalid(large.name + " is not a detector, so it cannot say what is in an object's box");
   }
-  tracking::SharedLabels labels(small->labels, large->labels);
+  if (small.layout.empty()) {
+    return invalid(small.name + " is not a detector, so it has no objects to recheck");
+  }
+  tracking::SharedLabels labels(small.labels, large.labels);
   if (!labels.empty()) return labels;
   return invalid(
       fmt::format("{} and {} share no label; choose another model, or deploy both with --labels",
-                  recheck, model));
+                  large.name, small.name));
+}
+
+Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
+                                                  const std::string& recheck,
+                                                  Milliseconds max_age) {
+  HYPS_TRY(const auto large, catalog.available(recheck, max_age));
+  HYPS_TRY(const auto small, catalog.available(model, max_age));
+  return labels_for_recheck(*small, *large);
 }
 
 Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Request& request,

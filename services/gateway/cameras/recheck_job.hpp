@@ -6,8 +6,9 @@
 
 namespace hyps::gateway {
 
-// Errors: not_found; disconnected, while a model is not ready; invalid, if `recheck` cannot judge
-// the objects of `model`.
+// Errors: invalid, if `large` cannot judge the objects of `small`.
+Result<tracking::SharedLabels> labels_for_recheck(const Model& small, const Model& large);
+// Further errors: not_found; disconnected, while a model is not ready.
 Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
                                                   const std::string& recheck,
                                                   Milliseconds max_age = Catalog::kCacheTime);

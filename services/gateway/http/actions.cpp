@@ -62,8 +62,15 @@ Result<HypsCommand> command_for(const std::string& action, const Json& fields) {
   };
   if (action == "add-camera") {
     words = {"camera", "add", "--no-wait"};
-    for (const char* option : {"model", "fps", "display-name", "on", "only"}) add_option(option);
+    for (const char* option : {"model", "fps", "display-name", "on", "only", "recheck"})
+      add_option(option);
     command.input = text_in(fields, "address");  // It may hold a password.
+  } else if (action == "set-camera") {
+    words = {"camera", "set", "--no-wait"};
+    for (const char* option : {"model", "fps", "display-name", "only", "recheck", "enabled"})
+      add_option(option);
+    command.input = text_in(fields, "address");
+    if (!command.input.empty()) words.emplace_back("--address=-");
   } else if (action == "edit-camera") {
     words = {"camera", "edit"};
     for (const char* option : {"zone", "line", "mask"}) add_option(option);

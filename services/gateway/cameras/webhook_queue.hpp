@@ -1,0 +1,48 @@
+// The events that a camera's webhook has yet to get, and when to try again. A pure core.
+#pragma once
+
+#include <deque>
+#include <optional>
+
+#include "common/base/result.hpp"
+#include "common/base/time.hpp"
+#include "common/vision/types/camera_event.hpp"
+
+namespace hyps::gateway {
+
+struct Post {
+  std::vector<std::string> headers;  // "Name: value", in ASCII.
+  Blob body;
+};
+
+// The body is the event's JPEG, or else a sentence.
+Post post_of(const CameraEvent& event, const std::string& camera_name);
+
+class WebhookQueue {
+ public:
+  // A full queue drops its oldest events.
+  void push(Post post, Milliseconds now);
+  // The oldest event, if it is due. REQUIRES: finish() follows before the next call.
+  std::optional<Post> next(Milliseconds now);
+  // An error of kind `invalid` would only be repeated.
+  void finish(const Status& status, Milliseconds now);
+  // It is empty unless the latest attempt failed, or an event was lost in the last ten minutes.
+  [[nodiscard]] std::string problem(Milliseconds now) const;
+
+ private:
+  struct Entry {
+    Post post;
+    Milliseconds at{0};
+  };
+  void lose(Milliseconds now);
+
+  std::deque<Entry> entries_;
+  std::optional<Entry> current_;
+  Milliseconds pause_{0};
+  Milliseconds retry_at_{0};
+  std::string failure_;
+  std::size_t lost_ = 0;
+  Milliseconds report_until_{0};
+};
+
+}  // namespace hyps::gateway
