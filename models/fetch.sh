@@ -88,7 +88,8 @@ for line in "${files[@]}"; do
     fi
   done
   [[ $got == yes ]] || fail "$name could not be fetched; is this machine online?" \
-    "Run the same command again: it goes on where it stopped"
+    "Run the same command again: it goes on where it stopped." \
+    "Or download ${addresses%% *} elsewhere, copy it to $file, and run the command again"
 done
 
 for name in "$model.yaml" "$model.labels.txt"; do

@@ -4,7 +4,7 @@ namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
   hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "key"});
-  hyps.group("Run models", {"deploy", "infer", "camera", "models", "remove"});
+  hyps.group("Run models", {"deploy", "infer", "camera", "models", "remove", "export", "apply"});
   hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
@@ -48,6 +48,9 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("camera", "hyps camera list");
   hyps.example("camera add",
                "hyps camera add door rtsp://192.168.1.20/stream --model yolo11n --fps 5");
+  hyps.example("camera set", "hyps camera set door --fps 3 --zone steps=0,0.5,1,0.5,1,1,0,1");
+  hyps.example("export", "hyps export > home.yaml");
+  hyps.example("apply", "hyps apply home.yaml");
   hyps.example("camera list", "hyps camera list");
   hyps.example("camera remove", "hyps camera remove door");
   hyps.example("key", "hyps key list");

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <malloc.h>
 
+#include <thread>
+
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
@@ -14,6 +16,7 @@
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
 #include "services/cli/cluster/known_images.hpp"
+#include "services/cli/cluster/model_settings.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/models/networks.hpp"
@@ -24,6 +27,39 @@
 namespace hyps::cli {
 
 namespace {
+
+// What the options ask for; a quorum that is not given is the smallest one that is a majority.
+Result<partition::Replication> replication_of(const DeployOptions& options) {
+  using Mode = partition::Replication::Mode;
+  partition::Replication replication = options.replication;
+  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
+    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
+  }
+  if (replication.quorum == 0) {
+    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
+  }
+  HYPS_CHECK(partition::check(replication));
+  return replication;
+}
+
+// A file, or a network that is fetched by its name.
+Result<ModelFiles> files_of_model(ModelFiles files) {
+  if (std::filesystem::exists(files.model)) return files;
+  const auto known = networks();
+  if (!known) return files;
+  for (const Network& network : *known) {
+    if (network.name != files.model) continue;
+    HYPS_TRY(const auto file, fetched(network));
+    files.model = file.string();
+  }
+  return files;
+}
+
+Result<DeployOptions> resolved(DeployOptions options) {
+  HYPS_TRY(options.replication, replication_of(options));
+  HYPS_TRY(options.files, files_of_model(options.files));
+  return options;
+}
 
 // Rounds fp16 weights into `scratch` instead of into memory, unless --known has to run the model.
 Result<Model> load_for_deployment(const DeployOptions& options,
@@ -157,19 +193,14 @@ void print_advice(Client& client) {
   }
 }
 
-}  // namespace
-
-Result<int> deploy(const Cli& cli, const DeployOptions& options) {
-  const partition::Replication& replication = options.replication;
-  const ScratchFolder scratch("hyps-deploy");
-  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
+// Checks what needs no cluster, and returns the model's name.
+Result<std::string> check_options(const DeployOptions& options, const Model& model) {
   HYPS_CHECK(check_no_payload(model));
-  const bool is_fp16 = model.graph.precision == cnn::Precision::fp16;
-  const std::string& precision = options.files.precision;
-  const bool is_verified = replication.replicas > 1 || !options.known.empty();
-  if (precision != "fp32" && is_verified) return cannot_be_verified(precision);
-  const bool has_regions = options.pipeline.apply_to(model);
-  if (has_regions) HYPS_CHECK(check_with_pipeline(options, model));
+  if (options.files.precision != "fp32" &&
+      (options.replication.replicas > 1 || !options.known.empty())) {
+    return cannot_be_verified(options.files.precision);
+  }
+  if (options.pipeline.apply_to(model)) HYPS_CHECK(check_with_pipeline(options, model));
   const std::string name = options.name.empty() ? model.name : options.name;
   if (!is_valid_name(name) || bus::is_reserved(ModelName(name))) {
     return Error{
@@ -179,6 +210,56 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
                     "{}",
                     name, options.name.empty() ? "; give it one with --name" : "")};
   }
+  return name;
+}
+
+}  // namespace
+
+Result<Model> check_deployment(Client& client, const DeployOptions& given) {
+  HYPS_TRY(const DeployOptions options, resolved(given));
+  HYPS_TRY(Model model, load_model(options.files, options.cut));
+  HYPS_TRY(const std::string name, check_options(options, model));
+  for (const std::string& image : options.known) {
+    if (!std::filesystem::exists(image)) return Error{ErrorKind::not_found, "there is no " + image};
+  }
+  CutOptions cut = options.cut;
+  if (cut.names_workers() && cut.workers == 0) {
+    HYPS_TRY(cut.devices, planning_devices(client, name, model.graph));
+  }
+  if (cut.given()) HYPS_CHECK(plan_with(model, cut));
+  HYPS_CHECK(test_before_upload(model, options.files));
+  return model;
+}
+
+Status remove_model(Client& client, const std::string& name, bool cancels_jobs) {
+  constexpr int kTries = 20;  // Jobs may come, or be closing, between the two requests.
+  const ModelName model(name);
+  auto reply = client.request(protocol::Remove{0, model});
+  const auto has_jobs = [&] { return !reply && reply.error().kind == ErrorKind::overloaded; };
+  for (int i = 0; cancels_jobs && has_jobs() && i < kTries; ++i) {
+    HYPS_TRY(const std::int64_t count, client.cancel_jobs_of(model));
+    if (count > 0) fmt::print("{} job{} cancelled\n", count, count == 1 ? "" : "s");
+    if (i > 0) std::this_thread::sleep_for(Milliseconds(100));
+    reply = client.request(protocol::Remove{0, model});
+  }
+  if (has_jobs() && !cancels_jobs) {
+    return Error{reply.error().kind, reply.error().message + ", or use --force"};
+  }
+  if (!reply) return reply.error();
+  forget_deployment(client, name);
+  return {};
+}
+
+Result<int> deploy(const Cli& cli, const DeployOptions& given) {
+  HYPS_TRY(const DeployOptions options, resolved(given));
+  const partition::Replication& replication = options.replication;
+  const ScratchFolder scratch("hyps-deploy");
+  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
+  HYPS_TRY(const std::string name, check_options(options, model));
+  const bool is_fp16 = model.graph.precision == cnn::Precision::fp16;
+  const std::string& precision = options.files.precision;
+  const bool is_verified = replication.replicas > 1 || !options.known.empty();
+  const bool has_regions = options.pipeline.apply_to(model);
   const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
     Model named = model;
     named.name = name;
@@ -202,7 +283,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
                "this model again\n",
                keeps_int8_weights(model) ? "the 8-bit weights take four times their size in memory"
                                          : "the task in config.json is ignored");
-    DeployOptions plainer = options;
+    DeployOptions plainer = given;
     plainer.files.as_of_0_4_0 = true;
     return deploy(cli, plainer);
   }
@@ -253,6 +334,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& options) {
   const protocol::DeployWithOptions extended{
       order, protocol::encode_options(model_options(options, model))};
   HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
+  remember_deployment(*client, name, given, references);
   if (options.keep == "newest" && !reply.contains("keep")) {
     fmt::print(stderr,
                "the hub runs an older release that ignores --keep newest and processes every "

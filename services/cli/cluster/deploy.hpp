@@ -27,6 +27,10 @@ struct DeployOptions {
   bool no_test = false;
 };
 
-Result<int> deploy(const Cli& cli, const DeployOptions& options);
+// The file may also be a name from `hyps models`.
+Result<int> deploy(const Cli& cli, const DeployOptions& given);
+// Loads the model, and checks what it can without changing the cluster.
+Result<Model> check_deployment(Client& client, const DeployOptions& given);
+Status remove_model(Client& client, const std::string& name, bool cancels_jobs);
 
 }  // namespace hyps::cli

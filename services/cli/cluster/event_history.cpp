@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
+#include "services/cli/cluster/period.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/gateway/json.hpp"
 #include "services/gateway/records.hpp"
@@ -18,25 +18,20 @@ namespace {
 
 using Events = std::vector<nlohmann::json>;
 
-Result<std::int64_t> start_of_period(const std::string& text) {
-  static const std::map<std::string, double> seconds{
-      {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
-  char* unit = nullptr;
-  const double count = std::strtod(text.c_str(), &unit);
-  if (!(count > 0) || !seconds.contains(unit)) {
-    return invalid("--since " + printable(text) + ": write a period such as 30s, 10m, 1h or 7d");
-  }
-  const auto now_ms = static_cast<double>(runtime::now().unix_ms);
-  return std::llround(std::max(now_ms - count * seconds.at(unit) * 1000, 0.0));
-}
-
 Result<Events> fetch_events(Client& client, const EventFilter& filter) {
   constexpr std::size_t kLatest = 100;
   nlohmann::json query{
       {"what", "events"}, {"name", printable(filter.camera)}, {"label", printable(filter.label)}};
   if (filter.rejected) query["state"] = "rejected";
-  if (!filter.since.empty()) {
-    HYPS_TRY(query["since_unix_ms"], start_of_period(filter.since));
+  HYPS_TRY(const Period period, parse_period(filter.since, filter.until, runtime::now().unix_ms));
+  if (!filter.since.empty()) query["since_unix_ms"] = period.since_unix_ms;
+  if (!filter.until.empty()) query["until_unix_ms"] = period.until_unix_ms;
+  // An earlier hub would find nothing, and does not know this query.
+  if (names_in(filter.label).size() > 1) {
+    const auto known = client.public_query({{"what", "cameras"}});
+    if (!known && known.error().kind == ErrorKind::invalid) {
+      return Error{ErrorKind::unsupported, "several labels need hyps 0.5.0 on the hub"};
+    }
   }
   Events events;
   for (bool has_more = true; has_more;) {

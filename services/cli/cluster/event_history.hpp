@@ -7,8 +7,9 @@ namespace hyps::cli {
 
 struct EventFilter {
   std::string camera;
-  std::string label;
-  std::string since;  // Such as "1h".
+  std::string label;  // Several are separated by commas.
+  std::string since;  // As parse_period() takes them.
+  std::string until;
   bool rejected = false;
   bool operator==(const EventFilter&) const = default;
 };

@@ -1,19 +1,19 @@
-// hyps camera: adds, edits, lists and removes cameras.
+// hyps camera: adds, changes, lists and removes cameras.
 #include "services/cli/commands/camera.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <filesystem>
 #include <iostream>
 #include <limits>
 
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "common/vision/video/address.hpp"
+#include "services/cli/cluster/choose_gateway.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/commands/region_options.hpp"
 #include "services/cli/output/table.hpp"
+#include "services/cli/setup/camera_settings.hpp"
 #include "services/gateway/catalog.hpp"
 #include "services/gateway/records.hpp"
 
@@ -32,6 +32,7 @@ struct CameraOptions {
   std::string motion;  // "on", "off", or empty for the default.
   int size = kNoSize;
   bool no_wait = false;
+  std::map<std::string, std::vector<std::string>> settings;  // Of `set`, by key.
 };
 
 Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {
@@ -57,9 +58,10 @@ void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
         "--only and --mask have no effect, because the camera's gateway is older than 0.5.0; "
         "upgrade it");
   }
-  if (state.contains("recheck") && !reported.contains("recheck")) {
-    state["warnings"].push_back(
-        "--recheck has no effect, because the camera's gateway is older than 0.5.0; upgrade it");
+  for (const char* key : {"recheck", "webhook", "enabled"}) {
+    if (!state.contains(key) || reported.contains(key)) continue;
+    state["warnings"].push_back(fmt::format(
+        "--{} has no effect, because the camera's gateway is older than 0.5.0; upgrade it", key));
   }
   if (!reported.contains("confirm")) {
     state["warnings"].push_back(
@@ -121,64 +123,64 @@ void print_camera_states(const Cli& cli, const CameraStates& states) {
   fmt::print("{}", cli.json() ? all.dump(2) + "\n" : table.text() + notes);
 }
 
+std::string or_standard_input(std::string text) {
+  if (text == "-") std::getline(std::cin, text);
+  return text;
+}
+
+Result<gateway::Camera> find_camera(Client& client, const std::string& name) {
+  HYPS_TRY(const auto records, gateway::fetch_records(client));
+  const auto found = records.cameras.find(name);
+  if (found != records.cameras.end()) return found->second;
+  return Error{ErrorKind::not_found, "no camera is called '" + name + "'"};
+}
+
+Status store_camera(Client& client, gateway::Camera& camera) {
+  camera.revision = random_name();
+  HYPS_CHECK(check(camera));
+  HYPS_CHECK(
+      client.request(protocol::PutRecord{0, gateway::kCameraRecords + camera.name, dump(camera)}));
+  return {};
+}
+
+// Names the settings that were not the defaults before, and are now.
+void print_dropped(const gateway::Camera& before, const gateway::Camera& after) {
+  SettingTexts usual = texts_of(new_camera(after.name));
+  SettingTexts now = texts_of(after);
+  std::vector<std::string> keys = differences(texts_of(before), now);
+  usual.erase("motion");
+  std::erase_if(keys, [&](const std::string& key) { return now[key] != usual[key]; });
+  if (keys.empty()) return;
+  fmt::print(stderr, "This dropped {}; `hyps camera set` changes only what you name\n",
+             printable(fmt::format("{}", fmt::join(keys, ", "))));
+}
+
+Result<int> await_first_result(const Cli& cli, Client& client, const gateway::Camera& camera) {
+  CameraStates states;
+  do {
+    states = listen_to(client, {{camera.name, camera}});
+  } while (states[camera.name]["state"] == "starting");
+  print_camera_states(cli, states);
+  return states[camera.name]["state"] == (camera.is_enabled ? "online" : "off") ? kOk : kBadResult;
+}
+
 Result<gateway::Camera> camera_of(const CameraOptions& options) {
   gateway::Camera camera = options.camera;
-  if (camera.url == "-") std::getline(std::cin, camera.url);
-  std::error_code ignored;
-  if (std::filesystem::exists(camera.url, ignored)) {
-    camera.url = std::filesystem::absolute(camera.url);
-  } else if (!camera.url.empty() && !camera.url.starts_with('/') &&
-             camera.url.find_first_of(":@?") == std::string::npos) {  // It holds no password.
-    return invalid("there is no file '" + printable(camera.url) +
-                   "'; use an absolute path for a file on another machine, or a URL such as "
-                   "rtsp://CAMERA/stream");
-  }
-  HYPS_CHECK(video::check_password(camera.url));
-  HYPS_TRY(const video::Kind kind, video::kind_of(camera.url));
-  camera.asks_for_mjpeg = kind == video::Kind::device;
+  HYPS_CHECK(set_setting(camera, "address", or_standard_input(std::exchange(camera.url, ""))));
   camera.has_fixed_size = options.size != kNoSize;
   if (camera.has_fixed_size) camera.max_side = options.size;
   if (camera.display_name.empty()) camera.display_name = camera.name;
   HYPS_CHECK(options.regions.read(camera));
   for (const std::string& one : options.thresholds) HYPS_CHECK(add_threshold(camera, one));
-  camera.revision = random_name();
   HYPS_CHECK(check(camera));
   return camera;
-}
-
-// Pins a source that exists on one machine only, and checks that the gateways know its kind.
-Status choose_gateway(const Cli& cli, gateway::Camera& camera) {
-  const bool needs_pin = video::is_local(camera.url) && camera.gateway.empty();
-  const bool is_socket = *video::kind_of(camera.url) == video::Kind::socket;
-  if (!needs_pin && !is_socket) return {};
-  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000), {"hyps/gateway/+/beat"}));
-  std::set<std::string> ids;
-  const Milliseconds start = runtime::now().steady;
-  while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 2500)) {
-    const auto message = client->next_message(Milliseconds(100));
-    const auto beat = parse_json_or_discard(message ? message->payload.text() : "");
-    if (!beat.contains("id") || !beat["id"].is_string()) continue;
-    const std::string id = beat["id"];
-    ids.insert(id);
-    // It would ignore the camera, and disagree with the others about who reads which.
-    if (is_socket && !beat.contains("cameras")) {
-      return invalid("tcp:// and udp:// need 0.4.0 on every gateway; upgrade " + printable(id));
-    }
-  }
-  if (!needs_pin) return {};
-  if (ids.size() != 1) {
-    return invalid(fmt::format(
-        "use --on to name the gateway that has this file, device or port; online are [{}]",
-        fmt::join(ids, ", ")));
-  }
-  camera.gateway = *ids.begin();
-  return {};
 }
 
 Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
   HYPS_TRY(gateway::Camera camera, camera_of(options));
   HYPS_TRY(const auto client, watch_cameras(cli));
-  HYPS_CHECK(gateway::fetch_records(*client));  // An earlier hub would not reply to PutRecord.
+  // This also fails with an earlier hub, which would not reply to PutRecord.
+  HYPS_TRY(const auto records, gateway::fetch_records(*client));
   HYPS_TRY(camera.model, choose_model(*client, camera.model));
   HYPS_CHECK(check_models(*client, camera.model, camera));
   camera.motion = options.motion == "on";
@@ -186,33 +188,55 @@ Result<int> create_camera(const Cli& cli, const CameraOptions& options) {
     HYPS_TRY(camera.motion, gateway::is_detector(*client, camera.model));
   }
   HYPS_CHECK(choose_gateway(cli, camera));
-  HYPS_CHECK(check(camera));
-  HYPS_CHECK(
-      client->request(protocol::PutRecord{0, gateway::kCameraRecords + camera.name, dump(camera)}));
+  HYPS_CHECK(store_camera(*client, camera));
   fmt::print(stderr, "{} is added; its results appear on {}\n", camera.name,
              gateway::camera_topic(camera.name, "result"));
-  if (options.no_wait) return kOk;
-  CameraStates states;
-  do {
-    states = listen_to(*client, {{camera.name, camera}});
-  } while (states[camera.name]["state"] == "starting");
-  print_camera_states(cli, states);
-  return states[camera.name]["state"] == "online" ? kOk : kBadResult;
+  if (records.cameras.contains(camera.name)) print_dropped(records.cameras.at(camera.name), camera);
+  return options.no_wait ? kOk : await_first_result(cli, *client, camera);
+}
+
+Result<int> set_camera(const Cli& cli, const CameraOptions& options) {
+  HYPS_TRY(const auto client, watch_cameras(cli));
+  HYPS_TRY(const gateway::Camera before, find_camera(*client, options.camera.name));
+  gateway::Camera camera = before;
+  for (const CameraSetting& setting : camera_settings()) {
+    for (const std::string& text : options.settings.at(setting.key)) {
+      const Status status = set_setting(camera, setting.key, or_standard_input(text));
+      if (!status)
+        return status.error().message.starts_with("--") ? status.error()
+                                                        : status.error().about(setting.option);
+    }
+  }
+  HYPS_CHECK(check(camera));
+  const auto changed = differences(texts_of(before), texts_of(camera));
+  if (changed.empty()) {
+    fmt::print(stderr, "{} is unchanged{}\n", camera.name,
+               camera == before
+                   ? ""
+                   : "; --sensitivity needs --motion on, and --recheck-timeout needs --recheck");
+    return kOk;
+  }
+  if (camera.model != before.model) HYPS_CHECK(client->check_model(camera.model));
+  if (camera.model != before.model || camera.only != before.only ||
+      camera.recheck != before.recheck) {
+    HYPS_CHECK(check_models(*client, camera.model, camera));
+  }
+  if (camera.url != before.url || camera.gateway != before.gateway)
+    HYPS_CHECK(choose_gateway(cli, camera));
+  HYPS_CHECK(store_camera(*client, camera));
+  fmt::print(stderr, "{} is changed: {}\n", camera.name,
+             printable(fmt::format("{}", fmt::join(changed, ", "))));
+  return options.no_wait ? kOk : await_first_result(cli, *client, camera);
 }
 
 Result<int> edit_camera(const Cli& cli, const CameraOptions& options) {
   const std::string& name = options.camera.name;
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(auto records, gateway::fetch_records(*client));
-  const auto found = records.cameras.find(name);
-  if (found == records.cameras.end()) {
-    return Error{ErrorKind::not_found, "no camera is called '" + name + "'"};
-  }
-  gateway::Camera& camera = found->second;
+  HYPS_TRY(const gateway::Camera before, find_camera(*client, name));
+  gateway::Camera camera = before;
   HYPS_CHECK(options.regions.read(camera));
-  camera.revision = random_name();
-  HYPS_CHECK(check(camera));
-  HYPS_CHECK(client->request(protocol::PutRecord{0, gateway::kCameraRecords + name, dump(camera)}));
+  HYPS_CHECK(store_camera(*client, camera));
+  print_dropped(before, camera);
   const auto counted = [](std::size_t count, const char* noun) {
     return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
   };
@@ -290,8 +314,17 @@ void add_camera(Cli& cli) {
       .option("--sensitivity", &camera.sensitivity,
               "Of --motion, from 0 to 1. Raise it for small or distant objects")
       .show_default();
+  adding.option("--webhook", &camera.webhook, "URL that gets each event with its image");
   adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
+
+  const Arguments setting = verb.verb("set", "Change only the named settings of a camera");
+  setting.option("name", &camera.name, "Name of the camera").required();
+  for (const CameraSetting& one : camera_settings()) {
+    setting.option(one.option, &options->settings[one.key], one.summary).one_at_a_time();
+  }
+  setting.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the change");
+  cli.when_given(setting, [&cli, options] { return set_camera(cli, *options); });
 
   const Arguments editing = verb.verb(
       "edit", "Replace all zones, lines and masks of a camera, and keep its other settings");

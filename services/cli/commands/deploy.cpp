@@ -1,43 +1,9 @@
 // hyps deploy: a model for a cluster.
 #include "services/cli/cluster/deploy.hpp"
 
-#include <filesystem>
 #include <memory>
 
-#include "services/cli/models/networks.hpp"
-
 namespace hyps::cli {
-
-namespace {
-
-// What the options ask for; a quorum that is not given is the smallest one that is a majority.
-Result<partition::Replication> replication_of(const DeployOptions& options) {
-  using Mode = partition::Replication::Mode;
-  partition::Replication replication = options.replication;
-  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
-    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
-  }
-  if (replication.quorum == 0) {
-    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
-  }
-  HYPS_CHECK(partition::check(replication));
-  return replication;
-}
-
-// A file, or a network that is fetched by its name.
-Result<ModelFiles> files_of_model(ModelFiles files) {
-  if (std::filesystem::exists(files.model)) return files;
-  const auto known = networks();
-  if (!known) return files;
-  for (const Network& network : *known) {
-    if (network.name != files.model) continue;
-    HYPS_TRY(const auto file, fetched(network));
-    files.model = file.string();
-  }
-  return files;
-}
-
-}  // namespace
 
 void add_deploy(Cli& cli) {
   auto options = std::make_shared<DeployOptions>();
@@ -85,11 +51,7 @@ void add_deploy(Cli& cli) {
   verb.group("Research and manual partitioning",
              {"--threshold", "--memory", "--workers", "--cut-after", "--slices", "--tiles",
               "--plan", "--strategy", "--pin", "--forbid", "--tiers"});
-  cli.when_given(verb, [&cli, options]() -> Result<int> {
-    HYPS_TRY(options->replication, replication_of(*options));
-    HYPS_TRY(options->files, files_of_model(options->files));
-    return deploy(cli, *options);
-  });
+  cli.when_given(verb, [&cli, options] { return deploy(cli, *options); });
 }
 
 }  // namespace hyps::cli

@@ -6,6 +6,7 @@
 #include "common/base/units.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/counts.hpp"
 #include "services/cli/cluster/event_history.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/commands/camera.hpp"
@@ -23,10 +24,15 @@ struct GetOptions {
   bool failed = false;
   bool draw = false;
   EventFilter events;
+  std::string by;
 };
 
 // What is wrong with words that do not go together.
-std::string problem_of(const GetOptions& options) {
+std::string problem_of(const Cli& cli, const GetOptions& options) {
+  const bool wants_counts = options.what == "counts";
+  if (!wants_counts && (cli.format == "csv" || !options.by.empty())) {
+    return "-o csv and --by apply only to counts: hyps get counts --by hour -o csv";
+  }
   if (options.failed && options.what != "jobs") {
     return "--failed applies only to jobs: hyps get jobs --failed";
   }
@@ -34,11 +40,13 @@ std::string problem_of(const GetOptions& options) {
   const bool wants_events = options.what == "events";
   if (options.draw && !wants_output && !wants_events)
     return "--draw applies only to output and events: hyps get output JOB --draw";
-  if (options.events != EventFilter() && !wants_events) {
-    return "--camera, --label, --since and --rejected apply only to events: hyps get events "
-           "--camera door";
+  if (options.events.rejected && !wants_events) return "--rejected applies only to events";
+  if (options.events != EventFilter() && !wants_events && !wants_counts) {
+    return "--camera, --label, --since and --until apply only to events and counts: hyps get "
+           "events --camera door";
   }
-  if (wants_events && !options.name.empty()) return "events have no --model; use --camera";
+  if ((wants_events || wants_counts) && !options.name.empty())
+    return options.what + " have no --model; use --camera";
   if (wants_output != options.job.empty()) return "";
   return wants_output ? "a job ID is required: hyps get output JOB"
                       : "only `hyps get output JOB` takes a name; for details, use `hyps describe`";
@@ -51,6 +59,7 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
   if (options.what == "events") {
     return get_events(cli, *client, options.events, options.draw ? options.folder : "");
   }
+  if (options.what == "counts") return get_counts(cli, *client, options.events, options.by);
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
   if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
   const std::string what = options.failed ? "failed_jobs" : options.what;
@@ -67,14 +76,17 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
 
 void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();
-  const Arguments verb = cli.add_verb(
-      "get",
-      "List workers, models, cameras, events, jobs, partitions or votes; fetch a job's output",
-      true);
+  const Arguments verb = cli.add_verb("get",
+                                      "List workers, models, cameras, events, counts, jobs, "
+                                      "partitions or votes; fetch a job's output",
+                                      false);
+  verb.option("-o,--output-format", &cli.format, "Output format")
+      .one_of({"table", "json", "csv"})
+      .show_default();
   verb.option("what", &options->what, "What to list or fetch")
       .required()
-      .one_of({"workers", "models", "cameras", "events", "jobs", "partitions", "votes", "status",
-               "output"});
+      .one_of({"workers", "models", "cameras", "events", "counts", "jobs", "partitions", "votes",
+               "status", "output"});
   verb.option("job", &options->job, "For `get output`: the ID of a finished job");
   verb.option("--dir", &options->folder,
               "The folder for the NAME.npy files of `get output`, and for --draw")
@@ -82,16 +94,20 @@ void add_get(Cli& cli) {
   verb.flag("--draw", &options->draw,
             "For `get output`: write the annotated image as JOB.jpg instead. For `get events`: "
             "also write their pictures as ID.jpg");
-  verb.option("--camera", &options->events.camera, "Only events of this camera");
-  verb.option("--label", &options->events.label, "Only events with this label");
+  verb.option("--camera", &options->events.camera, "Only events or counts of this camera");
+  verb.option("--label", &options->events.label, "Only those with these labels: person,car");
   verb.option("--since", &options->events.since,
-              "All events of this period, such as 30s, 10m, 1h or 7d [the latest 100]");
+              "From this long ago or this time: 1h30m, 1w, today, 08:00, 2026-12-29 [the latest "
+              "100 events; a week of counts]");
+  verb.option("--until", &options->events.until, "Up to this time, or to the end of this day");
+  verb.option("--by", &options->by, "Sum the counts of each line by this period [day]")
+      .one_of({"hour", "day"});
   verb.flag("--rejected", &options->events.rejected,
             "Instead of the events, list the objects that a recheck has rejected");
   verb.option("--model", &options->name, "Only jobs or partitions of this model");
   verb.flag("--failed", &options->failed,
             "Only failed jobs; their input is kept (hyps describe job, hyps replay)");
-  verb.check([options] { return problem_of(*options); });
+  verb.check([&cli, options] { return problem_of(cli, *options); });
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }
 

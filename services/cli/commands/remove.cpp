@@ -3,10 +3,10 @@
 #include <fmt/ranges.h>
 
 #include <memory>
-#include <thread>
 
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/deploy.hpp"
 #include "services/gateway/records.hpp"
 
 namespace hyps::cli {
@@ -28,29 +28,16 @@ void warn_of_cameras(Client& client, const std::string& model) {
   if (names.empty()) return;
   fmt::print(stderr,
              "These cameras used {0} and now get no results: {1}. Deploy {0} again, or change them "
-             "with `hyps camera add` or `hyps camera remove`.\n",
+             "with `hyps camera set` or `hyps camera remove`.\n",
              model, fmt::join(names, ", "));
 }
 
 Result<int> remove(const Cli& cli, const RemoveOptions& options) {
-  constexpr int kTries = 20;  // jobs may come, or be closing, between the two requests
-  const ModelName model(options.model);
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  auto reply = client->request(protocol::Remove{0, model});
-  const auto has_jobs = [&] { return !reply && reply.error().kind == ErrorKind::overloaded; };
-  for (int i = 0; options.force && has_jobs() && i < kTries; ++i) {
-    HYPS_TRY(const std::int64_t count, client->cancel_jobs_of(model));
-    if (count > 0) fmt::print("{} job{} cancelled\n", count, count == 1 ? "" : "s");
-    if (i > 0) std::this_thread::sleep_for(Milliseconds(100));
-    reply = client->request(protocol::Remove{0, model});
-  }
-  if (has_jobs() && !options.force) {
-    return Error{reply.error().kind, reply.error().message + ", or use --force"};
-  }
-  if (!reply) return reply.error();
-  fmt::print("{} is removed\n", model.text);
+  HYPS_CHECK(remove_model(*client, options.model, options.force));
+  fmt::print("{} is removed\n", options.model);
   (void)std::fflush(stdout);
-  warn_of_cameras(*client, model.text);
+  warn_of_cameras(*client, options.model);
   return kOk;
 }
 

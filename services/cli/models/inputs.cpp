@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
+#include "common/base/text.hpp"
 #include "common/model/cnn/npy.hpp"
 
 namespace hyps::cli {
@@ -19,7 +20,7 @@ Status add_named(const std::string& text, std::size_t equals, onnx::GivenInputs&
   if (given.shapes.contains(name) || given.constants.contains(name)) {
     return invalid(fmt::format("--input {}: '{}' is given twice", text, name));
   }
-  if (const auto shape = cnn::parse_shape(value)) {
+  if (const auto shape = cnn::parse_shape(lower_case(value))) {
     given.shapes[name] = *shape;
     return {};
   }
@@ -47,7 +48,7 @@ Status add(const std::string& text, Inputs& inputs) {
     inputs.payload = text;
     return {};
   }
-  if (const auto shape = cnn::parse_shape(text)) {
+  if (const auto shape = cnn::parse_shape(lower_case(text))) {
     if (!inputs.given.shape.empty()) {
       return invalid(
           fmt::format("--input {}: several shapes need input names; write NAME={}", text, text));

@@ -63,7 +63,7 @@ Result<std::map<std::string, int>> parse_slices(const std::string& text) {
 
 // "4", or "2x3": rows of so many tiles each.
 std::optional<std::pair<int, int>> parse_grid(std::string_view text) {
-  const std::size_t times = std::min(text.find('x'), text.size());
+  const std::size_t times = std::min(text.find_first_of("xX"), text.size());
   const auto number = [](std::string_view digits) {
     int value = 0;
     const char* const end = digits.data() + digits.size();
@@ -220,8 +220,9 @@ Status read_yaml_file(const std::string& given, const std::string& stem, Model& 
 // The keys that stand for options, which override them.
 Status read_option_keys(Model& model) {
   return image::parse_yaml(model.yaml, [&](const YAML::Node& root) -> Status {
-    if (const YAML::Node node = root["windows"]; node.IsDefined() && node.Scalar() != "none") {
-      model.windows = node.Scalar();
+    if (const YAML::Node node = root["windows"];
+        node.IsDefined() && lower_case(node.Scalar()) != "none") {
+      model.windows = lower_case(node.Scalar());
       if (model.windows.empty())
         return image::wrong("windows", node, "a grid such as 3x2, auto or none");
       HYPS_CHECK(regions::max_regions(model.windows));

@@ -1,7 +1,7 @@
 #include "services/cli/models/pipeline_options.hpp"
 
 #include "common/base/file.hpp"
-#include "common/cluster/protocol/model_options.hpp"
+#include "common/base/text.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 
@@ -31,7 +31,6 @@ Result<bundle::Stage> load_second_model(regions::Crops crops) {
 }  // namespace
 
 void PipelineOptions::add_options(const Arguments& verb, const std::string& second) {
-  max_crops = protocol::ModelOptions().max_crops;
   verb.option("--windows", &windows,
               "Also run the detector on overlapping windows of the image, to find small objects: "
               "COLUMNSxROWS such as 3x2, auto or none [as in the model's YAML]");
@@ -46,7 +45,7 @@ void PipelineOptions::add_options(const Arguments& verb, const std::string& seco
 
 std::string PipelineOptions::windows_of(const Model& model) const {
   if (windows.empty()) return model.windows;
-  return windows == "none" ? "" : windows;
+  return lower_case(windows) == "none" ? "" : lower_case(windows);
 }
 
 Status check_pipeline_options(const PipelineOptions& options, const Model& model) {

@@ -1,6 +1,7 @@
 // The options --windows, --then and --max-crops, and running such a model in this process.
 #pragma once
 
+#include "common/cluster/protocol/model_options.hpp"
 #include "common/plan/bundle/pipeline.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
@@ -10,7 +11,7 @@ namespace hyps::cli {
 struct PipelineOptions {
   std::string windows;  // Empty: as the model's YAML says.
   std::vector<std::string> then;
-  int max_crops = 0;
+  int max_crops = protocol::ModelOptions().max_crops;
 
   // `second` says what MODEL is for this command.
   void add_options(const Arguments& verb, const std::string& second);

@@ -196,7 +196,7 @@ std::string rechecks_text(const json& rechecks) {
 
 std::string cameras_text(const json& counts) {
   std::string out = fmt::format("cameras  {} online", number(counts, "online"));
-  for (const char* state : {"starting", "failed", "unknown"}) {
+  for (const char* state : {"starting", "failed", "unknown", "off"}) {
     if (const auto count = number(counts, state); count > 0) {
       out += fmt::format(", {} {}", count, state);
     }

@@ -1,0 +1,32 @@
+// The YAML file of `hyps export` and `hyps apply` (docs/setup.md).
+#pragma once
+
+#include "services/cli/cluster/model_settings.hpp"
+#include "services/gateway/records.hpp"
+
+namespace hyps::cli {
+
+// Each part knows where it stands, as in "home.yaml, line 7".
+struct Setup {
+  struct Model {
+    DeployOptions options;
+    std::string place;
+  };
+  struct Camera {
+    gateway::Camera definition;
+    std::map<std::string, std::string> places;  // By the keys that it has; "" is its own.
+  };
+  std::vector<Model> models;
+  std::vector<Camera> cameras;
+  std::string detector;
+  std::string detector_place;
+};
+
+// `name` is for errors. Secrets that the environment lacks come from the `present` cameras.
+Result<Setup> parse_setup(const std::string& text, const std::string& name,
+                          const gateway::Records& present);
+
+std::string setup_text(const std::map<std::string, Deployed>& models,
+                       const gateway::Records& records);
+
+}  // namespace hyps::cli
