@@ -88,6 +88,7 @@ export interface Job extends Result {
   error: string;
   source?: string;
   name?: string;
+  from_gateway?: boolean;
 }
 
 export interface JobEvent {
@@ -144,6 +145,21 @@ export interface Frames {
   limited_by: string;
 }
 
+export interface Rechecks {
+  confirmed: number;
+  rejected: number;
+  late: number;
+  per_minute: number;
+  delay_ms: number;
+  problem?: string;
+}
+
+export interface Incident {
+  unix_ms: number;
+  text: string;
+  failure: boolean;
+}
+
 export interface Status {
   control?: Control;
   frames?: Frames;
@@ -192,7 +208,7 @@ export interface Camera {
   name: string;
   display_name: string;
   model: string;
-  state: 'starting' | 'online' | 'failed';
+  state: 'starting' | 'online' | 'failed' | 'off';
   problem: string;
   warnings: string[];
   measured_fps: number;
@@ -205,23 +221,48 @@ export interface Camera {
   lines?: Record<string, Point[]>;
   masks?: Record<string, Point[]>;
   only?: string[];
+  url?: string;
+  fps?: number;
+  enabled?: boolean;
+  recheck?: string;
+  rechecks?: Rechecks;
   thresholds: Record<string, number>;
 }
 
+export interface Recheck {
+  model: string;
+  verdict: 'confirmed' | 'corrected' | 'rejected' | 'unchecked';
+  score?: number;
+  detected?: string;
+  reason?: string;
+}
+
 export interface CameraEvent {
-  event: 'enter' | 'leave' | 'cross' | 'update';
+  event: 'enter' | 'leave' | 'cross' | 'update' | 'reject';
   id: string;
   sequence: number;
   camera: string;
   track: number;
   label: string;
   score: number;
-  box: [number, number, number, number];
-  picture: {width: number; height: number};
+  box?: [number, number, number, number];
+  picture?: {width: number; height: number};
   captured_unix_ms: number;
   zone?: string;
   line?: string;
   direction?: string;
   has_picture: boolean;
   then?: Record<string, Result>;
+  recheck?: Recheck;
+  path?: Point[];
+}
+
+export interface Visit {
+  sequence: number;
+  events: [CameraEvent, ...CameraEvent[]];
+}
+
+export interface CountedDay {
+  unix_ms: number;
+  counts: {camera: string; line: string; label: string; direction: string; quarters: [number, number][]}[];
 }

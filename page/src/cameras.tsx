@@ -3,15 +3,16 @@ import {filtered} from './filter';
 import {CropNotices, Framed, outcome} from './jobs';
 import type {Actions, State} from './main';
 import {ratesOf, type Source} from './sources';
-import {duration} from './words';
+import {duration, rechecksText} from './words';
 
-const HEALTH = {online: 'Live', starting: 'Starting', failed: 'Failed', idle: 'Idle', silent: 'Not reporting'};
+const HEALTH = {online: 'Live', starting: 'Starting', failed: 'Failed', off: 'Off', idle: 'Idle', silent: 'Not reporting'};
 
 function Card({source: {key, name, model, health, fps, ageMs, camera}, state, actions}: {source: Source; state: State; actions: Actions}) {
-  const picture = state.pictures.get(key);
+  const picture = health === 'off' ? undefined : state.pictures.get(key);
   const answer = picture && camera ? state.tracks.of(picture) ?? filtered(picture, camera) : picture;
   const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === 'online' && 'rate unknown';
-  const age = ageMs === undefined ? 'no frames yet' : `last frame ${ageMs < 1000 ? '< 1 s' : duration(ageMs)} ago`;
+  const age = health === 'off' ? '' : ageMs === undefined ? 'no frames yet' : `last frame ${ageMs < 1000 ? '< 1 s' : duration(ageMs)} ago`;
+  const turn = camera?.enabled === false ? 'Turn on' : 'Turn off';
   return (
     <li class={`camera ${health}`}>
       {picture && <Framed src={`data:image/jpeg;base64,${picture.jpeg}`} answer={answer} camera={camera} alt={`the latest image from ${name}`} />}
@@ -21,12 +22,16 @@ function Card({source: {key, name, model, health, fps, ageMs, camera}, state, ac
         <CropNotices answer={answer} />
         <p class="number">{[rate, age, model].filter(Boolean).join(' · ')}</p>
         {health === 'online' && camera?.asked_fps !== undefined && <p class="dim">{ratesOf(camera)}</p>}
+        {camera?.rechecks && <p class="dim">{rechecksText(camera.rechecks)}</p>}
+        {camera?.rechecks?.problem && <p class="warning">Events are not rechecked: {camera.rechecks.problem}</p>}
         {health === 'failed' && <p class="bad">{camera?.problem}</p>}
-        {health === 'silent' && <p class="warning">The camera was removed, or its gateway is unreachable.</p>}
+        {health === 'silent' && <p class="warning">Its gateway is unreachable.</p>}
         {camera?.warnings.map(warning => <p class="warning" key={warning}>{warning}</p>)}
         {camera && (
           <p class="buttons hint">
             <button class="link" aria-label={`Zones and lines of ${name}`} onClick={() => actions.showForm({kind: 'edit-camera', camera})}>Zones and lines</button>
+            <button class="link" aria-label={`Settings of ${name}`} onClick={() => actions.showForm({kind: 'set-camera', camera})}>Settings</button>
+            <button class="link" aria-label={`${turn} ${name}`} onClick={() => actions.showForm({kind: 'switch-camera', camera})}>{turn}</button>
             <button class="link" aria-label={`Remove ${name}`} onClick={() => actions.showForm({kind: 'remove-camera', camera})}>Remove</button>
           </p>
         )}

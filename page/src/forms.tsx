@@ -6,29 +6,70 @@ import {deploy, perform} from './gateway';
 import type {Actions, State} from './main';
 import {ActionForm, Panel} from './panel';
 import {keyOf} from './sources';
+import {nameFor} from './words';
 import {ZoneEditor} from './zones';
 
 export type Form =
   | {kind: 'add-camera' | 'deploy'}
-  | {kind: 'edit-camera' | 'remove-camera'; camera: Camera}
+  | {kind: 'set-camera' | 'switch-camera' | 'edit-camera' | 'remove-camera'; camera: Camera}
   | {kind: 'drain' | 'undrain'; worker: string};
 
+// The inputs keep what the user has typed while the page is drawn again.
+function ModelChoices({state, camera}: {state: State; camera?: Camera}) {
+  const names = state.cluster?.models.map(({name}) => name) ?? [];
+  const [model, setModel] = useState(camera?.model);
+  const [recheck, setRecheck] = useState(camera?.recheck ?? '');
+  const options = (chosen?: string) => [...new Set([...names, chosen])].map(name => name && <option key={name}>{name}</option>);
+  return (
+    <>
+      <label>Model <select name="model" value={model ?? names[0]} onChange={event => setModel(event.currentTarget.value)}>{options(model)}</select></label>
+      {(names.length > 1 || camera?.recheck) && (
+        <label>Recheck each object with
+          <select name="recheck" value={recheck} onChange={event => setRecheck(event.currentTarget.value)}><option value="">None</option>{options(recheck)}</select>
+        </label>
+      )}
+    </>
+  );
+}
+
+// It sends only what the user has changed.
+function Settings({state, camera}: {state: State; camera: Camera}) {
+  const before: Record<string, string> = {
+    'address': '', 'display-name': camera.display_name, 'model': camera.model, 'recheck': camera.recheck ?? '', 'only': camera.only?.join() ?? '', 'fps': String(camera.fps),
+  };
+  const cleared: Record<string, string> = {'display-name': camera.name, 'recheck': 'none', 'only': 'all'};
+  const run = (fields: FormData) => {
+    const changed = [...fields].filter(([key, value]) => value !== before[key]).map(([key, value]) => [key, value || cleared[key]]);
+    return perform('set-camera', {name: camera.name, ...Object.fromEntries(changed)});
+  };
+  return (
+    <ActionForm submit="Save" command={['camera', 'set', camera.name, '--address', 'ADDRESS']} run={run}>
+      <label>Display name <input name="display-name" autofocus defaultValue={before['display-name']} /></label>
+      <label>New address (optional) <input name="address" autocomplete="off" spellcheck={false} placeholder={camera.url} /></label>
+      <ModelChoices state={state} camera={camera} />
+      <label>Report only <input name="only" defaultValue={before['only']} placeholder="all labels" spellcheck={false} /></label>
+      <label>Frames per second <input name="fps" type="number" required min="0.01" max="60" step="any" defaultValue={before['fps']} /></label>
+    </ActionForm>
+  );
+}
+
 function AddCamera({state}: {state: State}) {
-  const [name, setName] = useState('');
+  const [typed, setTyped] = useState('');
+  const name = typed && nameFor(typed, [...state.reports.keys()]);
   const models = state.cluster?.models ?? [];
   const gateways = state.cluster?.status.gateways?.filter(({online}) => online) ?? [];
   const exists = state.reports.has(name);
   return (
     <ActionForm submit={exists ? 'Replace' : 'Add'} command={['camera', 'add', name || 'NAME', 'ADDRESS']}
-                run={fields => perform('add-camera', Object.fromEntries(fields) as Record<string, string>)}>
-      <label>Name <input name="name" required autofocus placeholder="door" onInput={event => setName(event.currentTarget.value)} /></label>
-      {exists && <p class="warning">This replaces the camera {name}, including its zones and lines.</p>}
+                run={fields => perform('add-camera', {...Object.fromEntries(fields), name, 'display-name': typed})}>
+      <label>Name <input name="name" required autofocus placeholder="Front door" onInput={event => setTyped(event.currentTarget.value.trim())} /></label>
+      {name !== typed && <p class="dim">Commands and topics call it <code>{name}</code>.</p>}
+      {exists && <p class="warning">This replaces the camera {name}, including its zones and lines. To keep them, use its Settings.</p>}
       <label>Address <input name="address" required autocomplete="off" spellcheck={false} placeholder="rtsp://user:password@192.168.1.30/stream" /></label>
-      <label>Model <select name="model">{models.map(model => <option key={model.name}>{model.name}</option>)}</select></label>
+      <ModelChoices state={state} />
       {models.length === 0 && <p class="warning">Deploy a model first.</p>}
       <label>Report only <input name="only" defaultValue="person,vehicle,animal" placeholder="all labels" spellcheck={false} /></label>
       <label>Frames per second (optional) <input name="fps" type="number" min="0.01" max="60" step="any" /></label>
-      <label>Display name (optional) <input name="display-name" /></label>
       {gateways.length > 1 && (
         <label>Gateway
           <select name="on"><option value="">Any</option>{gateways.map(gateway => <option key={gateway.name}>{gateway.name}</option>)}</select>
@@ -68,6 +109,18 @@ function contentOf(form: Form, state: State, actions: Actions) {
       return {title: 'Add a camera', body: <AddCamera state={state} />};
     case 'deploy':
       return {title: 'Deploy a model', body: <Deploy />};
+    case 'set-camera':
+      return {title: `Settings of ${form.camera.display_name || form.camera.name}`, body: <Settings state={state} camera={form.camera} />};
+    case 'switch-camera': {
+      const {name} = form.camera;
+      const [enabled, text] = form.camera.enabled === false
+        ? ['on', 'The cluster reads this camera again.'] : ['off', 'The cluster stops reading this camera, and keeps its settings.'];
+      const run = () => perform('set-camera', {name, enabled});
+      return {
+        title: `Turn ${enabled} ${form.camera.display_name || name}`,
+        body: <ActionForm submit={`Turn ${enabled}`} command={['camera', 'set', name, '--enabled', enabled]} run={run}><p>{text}</p></ActionForm>,
+      };
+    }
     case 'edit-camera': {
       const {camera} = form;
       const picture = state.pictures.get(keyOf({model: camera.model, source: camera.name}));

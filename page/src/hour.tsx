@@ -5,7 +5,7 @@ import {duration, plural} from './words';
 const MINUTES = 60;
 
 // Rounds up to a value whose half is a round number too.
-function axisLimit(value: number): number {
+export function axisLimit(value: number): number {
   const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
   return Math.ceil(value / step) * step;
 }

@@ -1,7 +1,7 @@
 // Jobs: what is stored of them, what they were answered, and when what was computed.
 import {useRef} from 'preact/hooks';
 
-import type {Answer, Camera, Job, Result, WholeJob} from './api';
+import type {Answer, Camera, Job, Point, Result, WholeJob} from './api';
 import type {Actions, State} from './main';
 import {Overlay} from './overlay';
 import {cropNotices, objectText, resultText} from './results';
@@ -115,11 +115,11 @@ export function Timeline({job}: {job: WholeJob}) {
 }
 
 // A picture with its boxes; the network's pixels are the answer's, whatever the size on the screen.
-export function Framed({src, answer, alt, camera}: {src: string; answer?: Answer | null; alt: string; camera?: Camera}) {
+export function Framed({src, answer, alt, camera, path}: {src: string; answer?: Answer | null; alt: string; camera?: Camera; path?: Point[]}) {
   return (
     <span class="framed">
       <img src={src} alt={alt} onError={event => { event.currentTarget.hidden = true; }} onLoad={event => { event.currentTarget.hidden = false; }} />
-      {answer && <Overlay answer={answer} camera={camera} />}
+      {answer && <Overlay answer={answer} camera={camera} path={path} />}
     </span>
   );
 }

@@ -1,17 +1,18 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Camera, Copy, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
-import type {EventFilter, EventPage} from './events';
+import type {Camera, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
 import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
 import type {Form} from './forms';
 import {checkAccess} from './gateway';
 import {earlierEvents} from './history';
 import {Hub} from './hub';
 import {savedUser, saveUser} from './login';
-import {Page} from './page';
+import {Page, VIEWS, type View} from './page';
 import {keyOf, latestPerSource, type Report} from './sources';
+import {spanOf} from './tally';
 import {MAX_FOLLOWED_FPS, Tracks} from './tracks';
+import {coverOf, type VisitFilter, type VisitPage} from './visit';
 import {sentence} from './words';
 
 const LOOK_MS = 500;
@@ -19,7 +20,8 @@ const LOOK_AT_REST_MS = 5000;  // while nobody sees the page
 const PICTURES_MS = 1000;
 const HOUR_MS = 5000;
 const EVENTS_MS = 2000;
-const EVENTS_PER_PAGE = 12;
+const VISITS_PER_PAGE = 24;
+const COUNTS_MS = 15_000;
 const RECENT_JOBS = 100;
 const THUMBNAILS_PER_POLL = 2;
 const THUMBNAIL_PIXELS = 640;
@@ -53,10 +55,12 @@ export interface State {
   form?: Form;
   tracks: Tracks;
   removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
-  hasCameraEvents?: boolean;
-  eventFilter: EventFilter;
-  eventPage: EventPage;
-  eventPictures: Map<string, string>;  // The JPEGs of eventPage, by event ID.
+  view?: View;  // It is unknown until the address or the cluster suggests one.
+  visitFilter: VisitFilter;
+  visitPage: VisitPage;
+  visit?: Visit;  // It is open.
+  eventPictures: Map<string, string>;  // The JPEGs of the visits' tiles, by event ID.
+  counts: CountedDay[];
 }
 
 const state: State = {
@@ -74,8 +78,9 @@ const state: State = {
   recent: [],
   tracks: new Tracks(),
   removed: new Map(),
-  eventFilter: {pages: []},
-  eventPage: {events: [], more: false},
+  visitFilter: {pages: []},
+  visitPage: {visits: [], more: false},
+  counts: [],
   eventPictures: new Map(),
 };
 const services = new Map<string, boolean>();  // whether it is online, by its status topic
@@ -93,7 +98,8 @@ function change(news: Partial<State>) {
 }
 
 const announce = (entry: Omit<Entry, 'at'>) => change({feed: [{...entry, at: new Date()}, ...state.feed].slice(0, MOST_ENTRIES)});
-const noteSources = (jobs: Job[]) => change({latest: latestPerSource([...state.latest, ...jobs])});
+// A gateway's cameras describe themselves.
+const noteSources = (jobs: Job[]) => change({latest: latestPerSource([...state.latest, ...jobs.filter(job => !job.from_gateway)])});
 
 async function lookAtRecentJobs() {
   const {jobs} = await hub.ask<{jobs: Job[]}>('jobs', {state: 'done', most: RECENT_JOBS});
@@ -121,7 +127,9 @@ async function lookAtCluster() {
   const cluster: Cluster = {workers, models, copies: partitions, jobs, status};
   if (!state.cluster) await lookAtRecentJobs();
   noteSources(jobs);
-  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, new Date())];
+  const {incidents = []} = state.cluster ? {} : await hub.ask<{incidents: Incident[]}>('incidents').catch(() => ({incidents: []}));
+  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, incidents, new Date())];
+  if (!state.view) location.replace(status.cameras || state.latest.length > 0 ? '#cameras' : '#cluster');
   const previous = state.cluster && {workers: state.cluster.workers, copies: state.cluster.copies, at: state.at};
   change({cluster, feed, previous, at: performance.now(), gone: new Set(), problem: ''});
   for (const plan of state.plans.keys()) {
@@ -153,12 +161,13 @@ async function lookAtPictures() {
   }
   noteSources(reply.pictures);
   const cameraFps = [...state.reports.values()].reduce((sum, {camera}) => sum + camera.measured_fps, 0);
-  hub.followResults(!document.hidden && cameraFps <= MAX_FOLLOWED_FPS);
+  const isShown = !document.hidden && state.view === 'cameras';
+  hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
   // The map is in order of refresh, so that the cameras take turns.
   const order = [...state.pictures.keys()];
   const outdated = latestPerSource(reply.pictures).filter(job => state.pictures.get(keyOf(job))?.job !== job.job)
     .sort((a, b) => order.indexOf(keyOf(a)) - order.indexOf(keyOf(b)));
-  let budget = document.hidden ? 0 : THUMBNAILS_PER_POLL;
+  let budget = isShown ? THUMBNAILS_PER_POLL : 0;
   for (const job of outdated) {
     if (budget === 0) break;
     // One that is gone already has a successor, which the next look finds.
@@ -169,28 +178,55 @@ async function lookAtPictures() {
     state.pictures.set(keyOf(job), picture);
   }
   for (const key of order) {
-    if (!state.latest.some(job => keyOf(job) === key)) state.pictures.delete(key);
+    const isOfCamera = [...state.reports.values()].some(({camera}) => keyOf({model: camera.model, source: camera.name}) === key);
+    if (!isOfCamera && !state.latest.some(job => keyOf(job) === key)) state.pictures.delete(key);
   }
   change({picturesAllowed: true});
 }
 
-async function lookAtEvents() {
-  const filter = state.eventFilter;
+// A camera that is removed simply stops reporting.
+async function lookAtCameras() {
+  const known = [...state.reports.keys()];
+  const reply = await hub.ask<{cameras: {name: string}[]}>('cameras').catch(() => undefined);
+  for (const name of known) {
+    if (reply && !reply.cameras.some(camera => camera.name === name)) state.reports.delete(name);
+  }
+}
+
+async function lookAtVisits() {
+  if (state.view !== 'visits') return;
+  const filter = state.visitFilter;
   const {pages, ...conditions} = filter;
-  const page = await hub.ask<EventPage>('events', {...conditions, before: pages.at(-1), most: EVENTS_PER_PAGE}).catch((error: Error): EventPage => {
-    if (error.cause === undefined) return state.eventPage;  // The header reports a silent hub.
-    const advice = error.cause === 'invalid' ? ' If the hub runs an earlier release, upgrade it.' : '';
-    return {events: [], more: false, problem: `The hub cannot list events: ${error.message}.${advice}`};
+  const page = await hub.ask<VisitPage>('visits', {...conditions, before: pages.at(-1), most: VISITS_PER_PAGE}).catch((error: Error): VisitPage => {
+    if (error.cause === undefined) return state.visitPage;  // The header reports a silent hub.
+    const reason = error.cause === 'invalid' ? 'it runs a release before 0.5.0; upgrade it' : error.message;
+    return {visits: [], more: false, problem: `The hub cannot list visits: ${reason}.`};
   });
-  if (filter !== state.eventFilter) return;
-  const eventPictures = new Map([...state.eventPictures].filter(([id]) => page.events.some(event => event.id === id)));
-  change({eventPage: page, eventPictures, hasCameraEvents: state.hasCameraEvents || state.reports.size > 0 || page.events.length > 0});
-  for (const {id, has_picture} of page.events) {
-    if (document.hidden || filter !== state.eventFilter) break;
+  if (filter !== state.visitFilter) return;
+  const visit = page.visits.find(({sequence}) => sequence === state.visit?.sequence) ?? state.visit;
+  const covers = [...visit ? [visit] : [], ...page.visits].map(coverOf);
+  const eventPictures = new Map([...state.eventPictures].filter(([id]) => covers.some(event => event.id === id)));
+  change({visitPage: page, visit, eventPictures});
+  for (const {id, has_picture} of covers) {
+    if (document.hidden || filter !== state.visitFilter) break;
     if (!has_picture || eventPictures.has(id)) continue;
     const picture = await hub.ask<{jpeg: string}>('event_picture', {name: id}).catch(() => undefined);
     if (picture) change({eventPictures: eventPictures.set(id, picture.jpeg)});
   }
+}
+
+async function lookAtCounts() {
+  if (state.view !== 'visits' || document.hidden) return;
+  const {since, until} = spanOf(state.visitFilter, new Date());
+  const counts: CountedDay[] = [];
+  for (let more = true; more;) {
+    const since_unix_ms = Math.max(0, (counts.at(-1)?.unix_ms ?? -Infinity) + 86_400_000, since);
+    const page = await hub.ask<{days: CountedDay[]; more: boolean}>('counts', {since_unix_ms, until_unix_ms: until}).catch(() => undefined);
+    if (!page) return;  // The visits say why.
+    counts.push(...page.days);
+    more = page.more;
+  }
+  change({counts});
 }
 
 async function lookAtJobs() {
@@ -287,7 +323,8 @@ export interface Actions {
   open(job?: string): void;
   showForm(form?: Form): void;
   forget(camera: Camera): void;
-  filterEvents(filter: EventFilter): void;
+  filterVisits(filter: VisitFilter): void;
+  openVisit(visit?: Visit): void;
 }
 
 const actions: Actions = {
@@ -313,19 +350,28 @@ const actions: Actions = {
     state.removed.set(name, revision);
     state.reports.delete(name);
   },
-  filterEvents: eventFilter => {
-    change({eventFilter});
+  filterVisits: visitFilter => {
+    change({visitFilter});
     looks[2]?.();
+    looks[3]?.();
   },
+  openVisit: visit => change({visit}),
 };
 
 const looks: (() => void)[] = [];
-change({});
+function followAddress() {
+  change({view: VIEWS.find(view => `#${view}` === location.hash) ?? state.view, form: undefined, visit: undefined, job: undefined});
+  looks.forEach(look => look());
+}
+addEventListener('hashchange', followAddress);
+followAddress();
 connect(savedUser());
 looks.push(
   repeat(lookAtCluster, whileSeen(LOOK_MS)),
   repeat(lookAtJobs, whileSeen(LOOK_MS)),
-  repeat(lookAtEvents, whileSeen(EVENTS_MS)),
+  repeat(lookAtVisits, whileSeen(EVENTS_MS)),
+  repeat(lookAtCounts, whileSeen(COUNTS_MS)),
+  repeat(lookAtCameras, whileSeen(EVENTS_MS)),
   repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
   repeat(lookAtVotes, whileSeen(PICTURES_MS)),
   repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),

@@ -59,7 +59,7 @@ function labelsOf(findings: Finding[], width: number, height: number, size: numb
   return labels;
 }
 
-export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
+export function Overlay({answer, camera, path = []}: {answer: Answer; camera?: Camera; path?: Point[]}) {
   if (!answer.picture) return null;
   const {width, height} = answer.picture;
   const objects = (answer.detections ?? answer.segments ?? []).flatMap(found => [found, ...nestedBoxes(found)]);
@@ -71,6 +71,9 @@ export function Overlay({answer, camera}: {answer: Answer; camera?: Camera}) {
       {Object.entries(camera?.zones ?? {}).map(([name, points]) => <polygon class="zone" points={inPixels(points)}><title>{name}</title></polygon>)}
       {Object.entries(camera?.masks ?? {}).map(([name, points]) => <polygon class="mask" points={inPixels(points)}><title>{name}</title></polygon>)}
       {Object.entries(camera?.lines ?? {}).map(([name, points]) => <polyline class="line" points={inPixels(points)}><title>{name}</title></polyline>)}
+      {path.length > 1 && (
+        <g class="path"><polyline points={path.join(' ')} /><circle cx={path.at(-1)?.[0]} cy={path.at(-1)?.[1]} r={size / 4} /></g>
+      )}
       {objects.slice(MAX_DETAILED, MAX_OUTLINED).map(found => <g style={{color: colourOf(found)}}><Outline found={found} /></g>)}
       {findings.map((found, i) => (
         <g key={i} style={{color: colourOf(found)}}>

@@ -2,7 +2,8 @@ import type {ComponentChildren} from 'preact';
 import {useState} from 'preact/hooks';
 
 import {Cameras} from './cameras';
-import {CameraEvents} from './events';
+import {Counts, downloadCounts} from './counts';
+import type {Cluster} from './feed';
 import {FormPanel} from './forms';
 import {Hour} from './hour';
 import {Framed, Jobs, Outcome, Timeline} from './jobs';
@@ -11,8 +12,13 @@ import type {Actions, State} from './main';
 import {Panel} from './panel';
 import {Plan} from './plan';
 import {plainSource, ratesOf, sourcesOf} from './sources';
-import {list, plural, time} from './words';
+import {startOfDay} from './visit';
+import {Filters, VisitPanel, Visits} from './visits';
+import {dateAndTime, list, plural, time} from './words';
 import {Workers} from './workers';
+
+export const VIEWS = ['cameras', 'visits', 'cluster'] as const;
+export type View = typeof VIEWS[number];
 
 interface Props {
   state: State;
@@ -64,6 +70,7 @@ function Head({state, actions}: Props) {
   return (
     <header class="head">
       <h1>hyps</h1>
+      {status && <nav>{VIEWS.map(view => <a key={view} href={`#${view}`} aria-current={view === state.view ? 'page' : undefined}>{view}</a>)}</nav>}
       {status && (
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
@@ -118,7 +125,7 @@ const Feed = ({state}: {state: State}) => (
   <div class="feed" role="log" tabIndex={0} aria-labelledby="cluster-events">
     {state.feed.length === 0 && <p class="dim">No recent events.</p>}
     {state.feed.map(({at, text, bad, undated}, i) => (
-      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : time(at)}</time> {text}</p>
+      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : at.getTime() < startOfDay(new Date()) ? dateAndTime(at) : time(at)}</time> {text}</p>
     ))}
   </div>
 );
@@ -134,17 +141,36 @@ const Votes = ({state}: {state: State}) => (
   </ul>
 );
 
-export function Page({state, actions}: Props) {
-  if (state.connection === 'password') return <Password state={state} actions={actions} />;
-  const {cluster, job} = state;
-  if (!cluster) {
-    return <main><Head state={state} actions={actions} /><p role="status">Looking for the hub…</p></main>;
-  }
+function CamerasView({state, actions, cluster}: Props & {cluster: Cluster}) {
+  const now = performance.now();
+  const plain = state.latest.filter(latest => cluster.models.some(({name}) => name === latest.model) && !state.removed.has(latest.source ?? ''))
+    .map(latest => plainSource(latest, state.recent, cluster.status.unix_ms + now - state.at));
+  return (
+    <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}
+             button={{text: 'Add camera', onClick: () => actions.showForm({kind: 'add-camera'})}}>
+      <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} actions={actions} />
+    </Section>
+  );
+}
+
+function VisitsView({state, actions}: Props) {
+  const hasLines = state.counts.length > 0 || [...state.reports.values()].some(({camera}) => camera.lines);
+  return (
+    <>
+      <Section title="Visits" wide><Filters state={state} actions={actions} /><Visits state={state} actions={actions} /></Section>
+      {hasLines && (
+        <Section title="Counts" wide extra={!state.visitFilter.since_unix_ms && <span class="dim">One week; set From for more</span>}
+                 button={{text: 'Download CSV', onClick: () => downloadCounts(state)}}><Counts state={state} /></Section>
+      )}
+      {state.visit && <VisitPanel visit={state.visit} state={state} actions={actions} />}
+    </>
+  );
+}
+
+function ClusterView({state, actions, cluster}: Props & {cluster: Cluster}) {
+  const {job} = state;
   const models = cluster.models.map(({name}) => name);
   const model = models.find(name => name === state.shown) ?? models[0];
-  const now = performance.now();
-  const plain = state.latest.filter(latest => models.includes(latest.model) && !state.removed.has(latest.source ?? ''))
-    .map(latest => plainSource(latest, state.recent, cluster.status.unix_ms + now - state.at));
   const written = cluster.status.disk_written_bytes_per_day;
   const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day</span>;
   const choice = models.length > 1 && (
@@ -153,13 +179,7 @@ export function Page({state, actions}: Props) {
     </select>
   );
   return (
-    <main>
-      <Head state={state} actions={actions} />
-      <Section title="Cameras" wide extra={<span class="dim">{ratesOf(cluster.status.frames ?? {})}</span>}
-               button={{text: 'Add camera', onClick: () => actions.showForm({kind: 'add-camera'})}}>
-        <Cameras sources={sourcesOf(plain, [...state.reports.values()], now)} state={state} actions={actions} />
-      </Section>
-      {state.hasCameraEvents && <Section title="Camera events" wide><CameraEvents state={state} actions={actions} /></Section>}
+    <>
       <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}
                button={{text: 'Deploy model', onClick: () => actions.showForm({kind: 'deploy'})}}>
         {model ? <Plan state={state} model={model} /> : <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
@@ -171,6 +191,21 @@ export function Page({state, actions}: Props) {
       <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
       {job && <Panel title={job.name || job.job} onClose={() => actions.open()}><div class="job"><Outcome job={job} /><Timeline job={job} /></div></Panel>}
+    </>
+  );
+}
+
+export function Page({state, actions}: Props) {
+  if (state.connection === 'password') return <Password state={state} actions={actions} />;
+  const {cluster, view} = state;
+  if (!cluster || !view) {
+    return <main><Head state={state} actions={actions} /><p role="status" class="wide">Looking for the hub…</p></main>;
+  }
+  const Shown = {cameras: CamerasView, visits: VisitsView, cluster: ClusterView}[view];
+  return (
+    <main>
+      <Head state={state} actions={actions} />
+      <Shown state={state} actions={actions} cluster={cluster} />
       {state.form && <FormPanel form={state.form} state={state} actions={actions} />}
     </main>
   );

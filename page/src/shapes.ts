@@ -18,7 +18,7 @@ export function newShape(kind: Shape['kind'], others: Shape[]): Shape {
 }
 
 export function pointsOf({text}: Shape): Point[] {
-  const numbers = text.split(',').map(parseFloat);
+  const numbers = text.trim().split(/[\s,;]+/).map(parseFloat);
   return numbers.map((x, i): Point => [x, numbers[i + 1] ?? NaN]).filter((point, i) => i % 2 === 0 && point.every(Number.isFinite));
 }
 
@@ -37,4 +37,4 @@ export function withPoint(shape: Shape, [x, y]: Point, index?: number): Shape {
 
 export const withoutLastPoint = (shape: Shape): Shape => ({...shape, text: pointsOf(shape).slice(0, -1).join()});
 
-export const definitionOf = ({name, text}: Shape) => `${name}=${text.replace(/\s/g, '')}`;
+export const definitionOf = ({name, text}: Shape) => `${name}=${text.trim().replace(/[\s,;]+/g, ',')}`;

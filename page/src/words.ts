@@ -1,5 +1,5 @@
 // Numbers and names, as people read them.
-import type {CameraEvent, Finding} from './api';
+import type {CameraEvent, Finding, Recheck, Rechecks} from './api';
 
 export function bytes(count: number): string {
   for (const [size, unit] of [[2 ** 30, 'GB'], [2 ** 20, 'MB'], [2 ** 10, 'KB']] as const) {
@@ -29,8 +29,32 @@ export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day:
 
 export function eventText({event, label, track, zone, line, direction}: CameraEvent): string {
   if (event === 'update') return `${label} #${track} has a new reading`;
+  if (event === 'reject') return `${label} #${track} was not reported`;
   const what = event === 'cross' ? `crossed ${line}, going ${direction}` : `${event === 'enter' ? 'entered' : 'left'} ${zone ?? ''}`;
   return `${label} #${track} ${what}`.trim();
+}
+
+export function recheckText({model, verdict, score, detected, reason}: Recheck): string {
+  if (verdict === 'unchecked') return `${model} did not check it: ${reason}.`;
+  const sure = score === undefined ? '' : ` (${Math.round(100 * score)} %)`;
+  if (verdict === 'rejected') return `${model} rejected it: ${reason ?? 'it found nothing there'}${sure}.`;
+  return `${model} ${detected ? `corrected the label “${detected}”` : 'confirmed it'}${sure}.`;
+}
+
+export const rechecksText = ({per_minute, delay_ms, confirmed, rejected, late}: Rechecks) =>
+  `${per_minute.toFixed(1)} rechecks per minute, delaying events by ${duration(delay_ms)}; ${confirmed} confirmed, ${rejected} rejected, ${late} late`;
+
+/** The value of an input of type datetime-local. */
+export const localInput = (unixMs?: number) =>
+  unixMs === undefined ? '' : new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+
+/** A camera's name for topics. One that had to be changed avoids the `taken` names. */
+export function nameFor(typed: string, taken: string[]): string {
+  if (/^[\w.-]+$/.test(typed)) return typed;
+  const plain = typed.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(/[^\w.]+/g, '-').replace(/^-|-$/g, '').slice(0, 60) || 'camera';
+  let name = plain;
+  for (let number = 2; taken.includes(name); number++) name = `${plain}-${number}`;
+  return name;
 }
 
 export const sentence = (clause: string) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;

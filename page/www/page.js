@@ -282,8 +282,24 @@
   var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
   function eventText({ event, label: label2, track, zone, line, direction }) {
     if (event === "update") return `${label2} #${track} has a new reading`;
+    if (event === "reject") return `${label2} #${track} was not reported`;
     const what = event === "cross" ? `crossed ${line}, going ${direction}` : `${event === "enter" ? "entered" : "left"} ${zone ?? ""}`;
     return `${label2} #${track} ${what}`.trim();
+  }
+  function recheckText({ model, verdict, score, detected, reason }) {
+    if (verdict === "unchecked") return `${model} did not check it: ${reason}.`;
+    const sure = score === void 0 ? "" : ` (${Math.round(100 * score)} %)`;
+    if (verdict === "rejected") return `${model} rejected it: ${reason ?? "it found nothing there"}${sure}.`;
+    return `${model} ${detected ? `corrected the label “${detected}”` : "confirmed it"}${sure}.`;
+  }
+  var rechecksText = ({ per_minute, delay_ms, confirmed, rejected, late }) => `${per_minute.toFixed(1)} rechecks per minute, delaying events by ${duration(delay_ms)}; ${confirmed} confirmed, ${rejected} rejected, ${late} late`;
+  var localInput = (unixMs) => unixMs === void 0 ? "" : new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 6e4).toISOString().slice(0, 16);
+  function nameFor(typed, taken) {
+    if (/^[\w.-]+$/.test(typed)) return typed;
+    const plain = typed.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase().replace(/[^\w.]+/g, "-").replace(/^-|-$/g, "").slice(0, 60) || "camera";
+    let name = plain;
+    for (let number = 2; taken.includes(name); number++) name = `${plain}-${number}`;
+    return name;
   }
   var sentence = (clause) => `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
   var shellWords = (words) => words.map((word) => /^[\w=,.-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(" ");
@@ -430,20 +446,24 @@
 
   // src/history.ts
   var label = ({ name, source, job }) => name || (source ? `a frame from ${source}` : `job ${job}`);
-  function earlierEvents({ workers, models, jobs }, recent, at) {
+  function earlierEvents({ workers, models, jobs }, recent, incidents, at) {
     const faults = [
       ...workers.filter((worker) => !worker.online).map(({ id }) => `${id} is offline`),
       ...workers.filter((worker) => worker.reputation.quarantined).map(({ id }) => `${id} is quarantined`),
       ...models.filter((model) => model.state === "failed").map(({ name, problem }) => `${name}: ${problem}`)
     ];
     const ended = [...jobs.filter((job) => job.state === "failed"), ...recent.filter((job) => job.recoveries > 0).slice(0, 5)];
-    return [
-      ...faults.map((text) => ({ at, text, bad: true, undated: true })),
-      ...ended.sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).map((job) => ({
+    const dated = [
+      ...incidents.map(({ unix_ms, text, failure }) => ({ at: new Date(unix_ms), text, bad: failure })),
+      ...ended.map((job) => ({
         at: new Date(job.finished_unix_ms),
         text: `${label(job)} ${job.state === "failed" ? `failed: ${job.error}` : "finished after a recovery"}`,
         bad: job.state === "failed"
       }))
+    ];
+    return [
+      ...faults.filter((fault) => !incidents.some(({ text }) => text === fault)).map((text) => ({ at, text, bad: true, undated: true })),
+      ...dated.sort((a4, b) => b.at.getTime() - a4.at.getTime())
     ];
   }
 
@@ -857,7 +877,7 @@
     }
     return labels;
   }
-  function Overlay({ answer, camera }) {
+  function Overlay({ answer, camera, path = [] }) {
     if (!answer.picture) return null;
     const { width, height } = answer.picture;
     const objects = (answer.detections ?? answer.segments ?? []).flatMap((found) => [found, ...nestedBoxes(found)]);
@@ -868,6 +888,10 @@
       Object.entries(camera?.zones ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "zone", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
       Object.entries(camera?.masks ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polygon", { class: "mask", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
       Object.entries(camera?.lines ?? {}).map(([name, points]) => /* @__PURE__ */ a3("polyline", { class: "line", points: inPixels(points), children: /* @__PURE__ */ a3("title", { children: name }) })),
+      path.length > 1 && /* @__PURE__ */ a3("g", { class: "path", children: [
+        /* @__PURE__ */ a3("polyline", { points: path.join(" ") }),
+        /* @__PURE__ */ a3("circle", { cx: path.at(-1)?.[0], cy: path.at(-1)?.[1], r: size / 4 })
+      ] }),
       objects.slice(MAX_DETAILED, MAX_OUTLINED).map((found) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: /* @__PURE__ */ a3(Outline, { found }) })),
       findings.map((found, i3) => /* @__PURE__ */ a3("g", { style: { color: colourOf(found) }, children: [
         found.mask && /* @__PURE__ */ a3("path", { d: stripesOf(found.mask).map(({ x: x3, y: y3, w: w2, h: h3 }) => `M${x3} ${y3}h${w2}v${h3}h${-w2}z`).join("") }),
@@ -963,14 +987,14 @@
       ] })
     ] });
   }
-  function Framed({ src, answer, alt, camera }) {
+  function Framed({ src, answer, alt, camera, path }) {
     return /* @__PURE__ */ a3("span", { class: "framed", children: [
       /* @__PURE__ */ a3("img", { src, alt, onError: (event) => {
         event.currentTarget.hidden = true;
       }, onLoad: (event) => {
         event.currentTarget.hidden = false;
       } }),
-      answer && /* @__PURE__ */ a3(Overlay, { answer, camera })
+      answer && /* @__PURE__ */ a3(Overlay, { answer, camera, path })
     ] });
   }
 
@@ -1017,12 +1041,13 @@
   }
 
   // src/cameras.tsx
-  var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", idle: "Idle", silent: "Not reporting" };
+  var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", off: "Off", idle: "Idle", silent: "Not reporting" };
   function Card({ source: { key: key2, name, model, health, fps, ageMs, camera }, state: state2, actions: actions2 }) {
-    const picture = state2.pictures.get(key2);
+    const picture = health === "off" ? void 0 : state2.pictures.get(key2);
     const answer = picture && camera ? state2.tracks.of(picture) ?? filtered(picture, camera) : picture;
     const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === "online" && "rate unknown";
-    const age = ageMs === void 0 ? "no frames yet" : `last frame ${ageMs < 1e3 ? "< 1 s" : duration(ageMs)} ago`;
+    const age = health === "off" ? "" : ageMs === void 0 ? "no frames yet" : `last frame ${ageMs < 1e3 ? "< 1 s" : duration(ageMs)} ago`;
+    const turn = camera?.enabled === false ? "Turn on" : "Turn off";
     return /* @__PURE__ */ a3("li", { class: `camera ${health}`, children: [
       picture && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer, camera, alt: `the latest image from ${name}` }),
       /* @__PURE__ */ a3("div", { children: [
@@ -1035,11 +1060,18 @@
         /* @__PURE__ */ a3(CropNotices, { answer }),
         /* @__PURE__ */ a3("p", { class: "number", children: [rate, age, model].filter(Boolean).join(" · ") }),
         health === "online" && camera?.asked_fps !== void 0 && /* @__PURE__ */ a3("p", { class: "dim", children: ratesOf(camera) }),
+        camera?.rechecks && /* @__PURE__ */ a3("p", { class: "dim", children: rechecksText(camera.rechecks) }),
+        camera?.rechecks?.problem && /* @__PURE__ */ a3("p", { class: "warning", children: [
+          "Events are not rechecked: ",
+          camera.rechecks.problem
+        ] }),
         health === "failed" && /* @__PURE__ */ a3("p", { class: "bad", children: camera?.problem }),
-        health === "silent" && /* @__PURE__ */ a3("p", { class: "warning", children: "The camera was removed, or its gateway is unreachable." }),
+        health === "silent" && /* @__PURE__ */ a3("p", { class: "warning", children: "Its gateway is unreachable." }),
         camera?.warnings.map((warning) => /* @__PURE__ */ a3("p", { class: "warning", children: warning }, warning)),
         camera && /* @__PURE__ */ a3("p", { class: "buttons hint", children: [
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Zones and lines of ${name}`, onClick: () => actions2.showForm({ kind: "edit-camera", camera }), children: "Zones and lines" }),
+          /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Settings of ${name}`, onClick: () => actions2.showForm({ kind: "set-camera", camera }), children: "Settings" }),
+          /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${turn} ${name}`, onClick: () => actions2.showForm({ kind: "switch-camera", camera }), children: turn }),
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Remove ${name}`, onClick: () => actions2.showForm({ kind: "remove-camera", camera }), children: "Remove" })
         ] })
       ] })
@@ -1061,67 +1093,167 @@
     ] });
   }
 
-  // src/events.tsx
-  function Card2({ event, camera, jpeg }) {
-    const { track, label: label2, score, box, picture, then } = event;
-    const at = new Date(event.captured_unix_ms);
-    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box, then }] };
-    return /* @__PURE__ */ a3("li", { class: "event", "data-sequence": event.sequence, children: [
-      jpeg && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, alt: `${label2} at ${camera}` }),
-      /* @__PURE__ */ a3("p", { children: eventText(event) }),
-      then && /* @__PURE__ */ a3("p", { children: thenText(event) }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        /* @__PURE__ */ a3("time", { dateTime: at.toISOString(), children: dateAndTime(at) }),
-        " ",
-        camera
+  // src/hour.tsx
+  var MINUTES = 60;
+  function axisLimit(value) {
+    const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
+    return Math.ceil(value / step) * step;
+  }
+  function Chart({ minutes, of, unit, title }) {
+    const most = axisLimit(Math.max(2, ...minutes.map(of)));
+    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
+      /* @__PURE__ */ a3("figcaption", { children: title }),
+      /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: unit(tick) }, tick)) }),
+      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${MINUTES * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: minutes.map((minute) => {
+        const height = Math.max(2, 100 * of(minute) / most);
+        return /* @__PURE__ */ a3("rect", { x: (MINUTES - 1 - minute.minutes_ago) * 10 + 1, width: 8, y: 100 - height, height, children: /* @__PURE__ */ a3("title", { children: `${plural(minute.minutes_ago, "minute")} ago: ${unit(of(minute))}` }) }, minute.minutes_ago);
+      }) }),
+      /* @__PURE__ */ a3("p", { class: "axis", children: [
+        /* @__PURE__ */ a3("span", { children: "60 min ago" }),
+        /* @__PURE__ */ a3("span", { children: "30 min ago" }),
+        /* @__PURE__ */ a3("span", { children: "now" })
       ] })
     ] });
   }
-  function CameraEvents({ state: state2, actions: actions2 }) {
-    const { eventFilter: filter, eventPage: { events, more, problem } } = state2;
-    const { pages, ...conditions } = filter;
-    const narrow = (change2) => actions2.filterEvents({ ...filter, ...change2, pages: [] });
-    const turnTo = (other) => actions2.filterEvents({ ...filter, pages: other });
-    const displayName = (name) => state2.reports.get(name)?.camera.display_name || name;
-    const cameras = [.../* @__PURE__ */ new Set([...state2.reports.keys(), ...events.map(({ camera }) => camera), filter.name ?? ""])].filter(Boolean).sort();
-    const last = events.at(-1);
-    const lacksPictures = events.some(({ event }) => event !== "leave") && !events.some(({ has_picture }) => has_picture);
+  function Hour({ minutes }) {
+    const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
+    const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
+    const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
     return /* @__PURE__ */ a3($, { children: [
-      /* @__PURE__ */ a3("div", { class: "filters", role: "search", children: [
-        /* @__PURE__ */ a3("label", { children: [
-          "Camera",
-          /* @__PURE__ */ a3("select", { onChange: (event) => narrow({ name: event.currentTarget.value || void 0 }), children: [
-            /* @__PURE__ */ a3("option", { value: "", children: "All" }),
-            cameras.map((name) => /* @__PURE__ */ a3("option", { value: name, children: displayName(name) }, name))
-          ] })
-        ] }),
-        /* @__PURE__ */ a3("label", { children: [
-          "Label ",
-          /* @__PURE__ */ a3("input", { type: "search", list: "labels", placeholder: "All", onInput: (event) => narrow({ label: event.currentTarget.value.trim() || void 0 }) })
-        ] }),
-        /* @__PURE__ */ a3("label", { children: [
-          "From ",
-          /* @__PURE__ */ a3("input", { type: "datetime-local", onInput: (event) => narrow({ since_unix_ms: Date.parse(event.currentTarget.value) || void 0 }) })
-        ] }),
-        /* @__PURE__ */ a3("label", { children: [
-          "Until ",
-          /* @__PURE__ */ a3("input", { type: "datetime-local", onInput: (event) => narrow({ until_unix_ms: Date.parse(event.currentTarget.value) || void 0 }) })
-        ] }),
-        /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label: label2 }) => label2))].sort().map((label2) => /* @__PURE__ */ a3("option", { value: label2 }, label2)) })
+      /* @__PURE__ */ a3("p", { children: [
+        plural(done, "image"),
+        " processed",
+        done > 0 && ` in ${duration(mean)} on average`,
+        failed > 0 && `, ${failed} failed`
       ] }),
-      problem && /* @__PURE__ */ a3("p", { class: "warning", children: problem }),
-      !problem && !last && /* @__PURE__ */ a3("p", { class: "dim", children: Object.values(conditions).some(Boolean) ? "No event matches these filters." : "No object has entered or left yet." }),
-      /* @__PURE__ */ a3("ul", { class: "events", children: events.map((event) => /* @__PURE__ */ a3(Card2, { event, camera: displayName(event.camera), jpeg: state2.eventPictures.get(event.id) }, event.sequence)) }),
-      lacksPictures && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
-        "These events have no images. The hub stores them only with its setting ",
-        /* @__PURE__ */ a3("code", { children: "store_event_pictures" }),
-        "."
-      ] }),
-      (more || pages.length > 0) && /* @__PURE__ */ a3("p", { class: "buttons hint", children: [
-        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": pages.length === 0, onClick: () => turnTo(pages.slice(0, -1)), children: "Newer" }),
-        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": !more, onClick: () => more && last && last.sequence !== pages.at(-1) && turnTo([...pages, last.sequence]), children: "Older" })
+      /* @__PURE__ */ a3("div", { class: "charts", children: [
+        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: String, title: "Images per minute" }),
+        /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "Mean latency" })
       ] })
     ] });
+  }
+
+  // src/visit.ts
+  function clarityOf({ score, box, picture }) {
+    if (!box || !picture) return score;
+    const [x1, y1, x22, y22] = box;
+    const isCut = Math.min(x1, y1, picture.width - x22, picture.height - y22) < 2;
+    return score * Math.sqrt((x22 - x1) * (y22 - y1)) * (isCut ? 0.5 : 1);
+  }
+  var coverOf = ({ events }) => events.filter(({ has_picture }) => has_picture).sort((a4, b) => clarityOf(b) - clarityOf(a4))[0] ?? events[0];
+  function pathOf({ events }) {
+    const feet = events.flatMap(({ box }) => box ? [[(box[0] + box[2]) / 2, box[3]]] : []);
+    return events.filter(({ path }) => path).at(-1)?.path ?? feet;
+  }
+  function startOfDay(now, daysLater = 0) {
+    return new Date(now.getFullYear(), now.getMonth(), now.getDate() + daysLater).getTime();
+  }
+  function dayName(at, now) {
+    if (startOfDay(at) === startOfDay(now)) return "Today";
+    if (startOfDay(at) === startOfDay(now, -1)) return "Yesterday";
+    return at.toLocaleDateString("en-GB", { weekday: "long", day: "numeric", month: "long", year: "numeric" });
+  }
+  function byDay(visits, now) {
+    const days = /* @__PURE__ */ new Map();
+    for (const visit of [...visits].sort((a4, b) => b.events[0].captured_unix_ms - a4.events[0].captured_unix_ms)) {
+      const day = dayName(new Date(visit.events[0].captured_unix_ms), now);
+      days.set(day, [...days.get(day) ?? [], visit]);
+    }
+    return [...days];
+  }
+
+  // src/tally.ts
+  var QUARTER_MS = 9e5;
+  var HOUR_MS = 36e5;
+  var DAY_MS = 864e5;
+  var MAX_DAYS = 800;
+  function spanOf({ since_unix_ms, until_unix_ms }, now) {
+    const until = Math.min(until_unix_ms ?? Infinity, startOfDay(now, 1));
+    const since = Math.max(since_unix_ms ?? startOfDay(new Date(until - 1), -6), until - MAX_DAYS * DAY_MS);
+    return { since, until, by: until - since <= 2 * DAY_MS + HOUR_MS ? "hour" : "day" };
+  }
+  var timeOf = (unixMs, by) => localInput(unixMs).replace(/T(\d+):.*/, by === "hour" ? " $1:00" : "");
+  function timesOf({ since, until, by }) {
+    const times = /* @__PURE__ */ new Set();
+    for (let at = since; at < until; at += by === "hour" ? QUARTER_MS : 6 * HOUR_MS) times.add(timeOf(at, by));
+    return since < until ? [...times.add(timeOf(until - 1, by))] : [];
+  }
+  function rowsOf2(days, { since, until, by }, { name, label: label2 = "" }) {
+    const namesIn = (text) => text.toLowerCase().split(",").map((word) => word.trim()).filter(Boolean);
+    const wanted = namesIn(label2);
+    const rows = /* @__PURE__ */ new Map();
+    for (const { unix_ms, counts } of days) {
+      for (const { quarters, ...crossing } of counts) {
+        if (name && crossing.camera !== name || wanted.length > 0 && !namesIn(crossing.label).some((one) => wanted.includes(one))) continue;
+        for (const [quarter, count] of quarters) {
+          const at = unix_ms + quarter * QUARTER_MS;
+          if (at + QUARTER_MS <= since || at >= until) continue;
+          const row = { time: timeOf(at, by), ...crossing };
+          const key2 = [row.time, row.camera, row.line, row.label, row.direction].join("\n");
+          rows.set(key2, { ...row, count: count + (rows.get(key2)?.count ?? 0) });
+        }
+      }
+    }
+    return [...rows].sort(([a4], [b]) => a4 < b ? -1 : 1).map(([, row]) => row);
+  }
+  var cell = (text) => `"${/^\p{L}/u.test(text) ? "" : "'"}${text.replaceAll('"', '""')}"`;
+  var csvOf = (rows) => `\uFEFFtime,camera,line,label,direction,count\r
+${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `${[time2, ...[camera, line, label2, direction].map(cell), count].join()}\r
+`).join("")}`;
+
+  // src/counts.tsx
+  var colourOf2 = (index) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
+  function sums(rows, keyOf2) {
+    const totals = /* @__PURE__ */ new Map();
+    for (const row of rows) totals.set(keyOf2(row), (totals.get(keyOf2(row)) ?? 0) + row.count);
+    return totals;
+  }
+  function Chart2({ title, rows, times, labels }) {
+    const most = axisLimit(Math.max(2, ...sums(rows, ({ time: time2 }) => time2).values()));
+    const counts = sums(rows, ({ time: time2, label: label2 }) => time2 + label2);
+    const bars = times.flatMap((time2, column) => {
+      let y3 = 100;
+      return labels.filter((label2) => counts.has(time2 + label2)).map((label2) => {
+        const count = counts.get(time2 + label2) ?? 0;
+        y3 -= 100 * count / most;
+        return /* @__PURE__ */ a3("rect", { x: column * 10 + 1, width: 8, y: y3, height: 100 * count / most, style: { fill: colourOf2(labels.indexOf(label2)) }, children: /* @__PURE__ */ a3("title", { children: `${time2}: ${count} ${label2}` }) }, time2 + label2);
+      });
+    });
+    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
+      /* @__PURE__ */ a3("figcaption", { children: [
+        title,
+        ": ",
+        /* @__PURE__ */ a3("span", { class: "dim", children: [...sums(rows, ({ direction }) => direction)].map(([way, count]) => `${count} ${way}`).join(", ") })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: tick }, tick)) }),
+      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${times.length * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: bars }),
+      /* @__PURE__ */ a3("p", { class: "axis", children: [
+        /* @__PURE__ */ a3("span", { children: times[0] }),
+        /* @__PURE__ */ a3("span", { children: times.at(-1) })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "axis keys", children: [...sums(rows, ({ label: label2 }) => label2)].map(([label2, count]) => /* @__PURE__ */ a3("span", { children: [
+        /* @__PURE__ */ a3("i", { style: { color: colourOf2(labels.indexOf(label2)) }, children: "■" }),
+        " ",
+        count,
+        " ",
+        label2
+      ] }, label2)) })
+    ] });
+  }
+  function downloadCounts(state2) {
+    const rows = rowsOf2(state2.counts, spanOf(state2.visitFilter, /* @__PURE__ */ new Date()), state2.visitFilter);
+    const href = URL.createObjectURL(new Blob([csvOf(rows)], { type: "text/csv" }));
+    Object.assign(document.createElement("a"), { href, download: "counts.csv" }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 6e4);
+  }
+  var Counts = ({ state: state2 }) => A2(() => chartsOf(state2), [state2.counts, state2.visitFilter]);
+  function chartsOf(state2) {
+    const span = spanOf(state2.visitFilter, /* @__PURE__ */ new Date());
+    const rows = rowsOf2(state2.counts, span, state2.visitFilter);
+    if (rows.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No object has crossed a line in this period." });
+    const titleOf = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+    const labels = [...new Set(rows.map(({ label: label2 }) => label2))].sort();
+    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart2, { title, rows: rows.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
   }
 
   // src/panel.tsx
@@ -1186,7 +1318,7 @@
     return { kind, name: `${kind}${number}`, text: "" };
   }
   function pointsOf({ text }) {
-    const numbers = text.split(",").map(parseFloat);
+    const numbers = text.trim().split(/[\s,;]+/).map(parseFloat);
     return numbers.map((x3, i3) => [x3, numbers[i3 + 1] ?? NaN]).filter((point, i3) => i3 % 2 === 0 && point.every(Number.isFinite));
   }
   var SNAP = 0.015;
@@ -1198,7 +1330,7 @@
     return { ...shape, text: points.join() };
   }
   var withoutLastPoint = (shape) => ({ ...shape, text: pointsOf(shape).slice(0, -1).join() });
-  var definitionOf = ({ name, text }) => `${name}=${text.replace(/\s/g, "")}`;
+  var definitionOf = ({ name, text }) => `${name}=${text.trim().replace(/[\s,;]+/g, ",")}`;
 
   // src/zones.tsx
   function Canvas({ picture, shapes, selected, onPoint }) {
@@ -1280,8 +1412,62 @@
   }
 
   // src/forms.tsx
+  function ModelChoices({ state: state2, camera }) {
+    const names = state2.cluster?.models.map(({ name }) => name) ?? [];
+    const [model, setModel] = s2(camera?.model);
+    const [recheck, setRecheck] = s2(camera?.recheck ?? "");
+    const options = (chosen) => [.../* @__PURE__ */ new Set([...names, chosen])].map((name) => name && /* @__PURE__ */ a3("option", { children: name }, name));
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3("label", { children: [
+        "Model ",
+        /* @__PURE__ */ a3("select", { name: "model", value: model ?? names[0], onChange: (event) => setModel(event.currentTarget.value), children: options(model) })
+      ] }),
+      (names.length > 1 || camera?.recheck) && /* @__PURE__ */ a3("label", { children: [
+        "Recheck each object with",
+        /* @__PURE__ */ a3("select", { name: "recheck", value: recheck, onChange: (event) => setRecheck(event.currentTarget.value), children: [
+          /* @__PURE__ */ a3("option", { value: "", children: "None" }),
+          options(recheck)
+        ] })
+      ] })
+    ] });
+  }
+  function Settings({ state: state2, camera }) {
+    const before = {
+      "address": "",
+      "display-name": camera.display_name,
+      "model": camera.model,
+      "recheck": camera.recheck ?? "",
+      "only": camera.only?.join() ?? "",
+      "fps": String(camera.fps)
+    };
+    const cleared = { "display-name": camera.name, "recheck": "none", "only": "all" };
+    const run = (fields) => {
+      const changed = [...fields].filter(([key2, value]) => value !== before[key2]).map(([key2, value]) => [key2, value || cleared[key2]]);
+      return perform("set-camera", { name: camera.name, ...Object.fromEntries(changed) });
+    };
+    return /* @__PURE__ */ a3(ActionForm, { submit: "Save", command: ["camera", "set", camera.name, "--address", "ADDRESS"], run, children: [
+      /* @__PURE__ */ a3("label", { children: [
+        "Display name ",
+        /* @__PURE__ */ a3("input", { name: "display-name", autofocus: true, defaultValue: before["display-name"] })
+      ] }),
+      /* @__PURE__ */ a3("label", { children: [
+        "New address (optional) ",
+        /* @__PURE__ */ a3("input", { name: "address", autocomplete: "off", spellcheck: false, placeholder: camera.url })
+      ] }),
+      /* @__PURE__ */ a3(ModelChoices, { state: state2, camera }),
+      /* @__PURE__ */ a3("label", { children: [
+        "Report only ",
+        /* @__PURE__ */ a3("input", { name: "only", defaultValue: before["only"], placeholder: "all labels", spellcheck: false })
+      ] }),
+      /* @__PURE__ */ a3("label", { children: [
+        "Frames per second ",
+        /* @__PURE__ */ a3("input", { name: "fps", type: "number", required: true, min: "0.01", max: "60", step: "any", defaultValue: before["fps"] })
+      ] })
+    ] });
+  }
   function AddCamera({ state: state2 }) {
-    const [name, setName] = s2("");
+    const [typed, setTyped] = s2("");
+    const name = typed && nameFor(typed, [...state2.reports.keys()]);
     const models = state2.cluster?.models ?? [];
     const gateways = state2.cluster?.status.gateways?.filter(({ online }) => online) ?? [];
     const exists = state2.reports.has(name);
@@ -1290,25 +1476,27 @@
       {
         submit: exists ? "Replace" : "Add",
         command: ["camera", "add", name || "NAME", "ADDRESS"],
-        run: (fields) => perform("add-camera", Object.fromEntries(fields)),
+        run: (fields) => perform("add-camera", { ...Object.fromEntries(fields), name, "display-name": typed }),
         children: [
           /* @__PURE__ */ a3("label", { children: [
             "Name ",
-            /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "door", onInput: (event) => setName(event.currentTarget.value) })
+            /* @__PURE__ */ a3("input", { name: "name", required: true, autofocus: true, placeholder: "Front door", onInput: (event) => setTyped(event.currentTarget.value.trim()) })
+          ] }),
+          name !== typed && /* @__PURE__ */ a3("p", { class: "dim", children: [
+            "Commands and topics call it ",
+            /* @__PURE__ */ a3("code", { children: name }),
+            "."
           ] }),
           exists && /* @__PURE__ */ a3("p", { class: "warning", children: [
             "This replaces the camera ",
             name,
-            ", including its zones and lines."
+            ", including its zones and lines. To keep them, use its Settings."
           ] }),
           /* @__PURE__ */ a3("label", { children: [
             "Address ",
             /* @__PURE__ */ a3("input", { name: "address", required: true, autocomplete: "off", spellcheck: false, placeholder: "rtsp://user:password@192.168.1.30/stream" })
           ] }),
-          /* @__PURE__ */ a3("label", { children: [
-            "Model ",
-            /* @__PURE__ */ a3("select", { name: "model", children: models.map((model) => /* @__PURE__ */ a3("option", { children: model.name }, model.name)) })
-          ] }),
+          /* @__PURE__ */ a3(ModelChoices, { state: state2 }),
           models.length === 0 && /* @__PURE__ */ a3("p", { class: "warning", children: "Deploy a model first." }),
           /* @__PURE__ */ a3("label", { children: [
             "Report only ",
@@ -1317,10 +1505,6 @@
           /* @__PURE__ */ a3("label", { children: [
             "Frames per second (optional) ",
             /* @__PURE__ */ a3("input", { name: "fps", type: "number", min: "0.01", max: "60", step: "any" })
-          ] }),
-          /* @__PURE__ */ a3("label", { children: [
-            "Display name (optional) ",
-            /* @__PURE__ */ a3("input", { name: "display-name" })
           ] }),
           gateways.length > 1 && /* @__PURE__ */ a3("label", { children: [
             "Gateway",
@@ -1364,6 +1548,17 @@
         return { title: "Add a camera", body: /* @__PURE__ */ a3(AddCamera, { state: state2 }) };
       case "deploy":
         return { title: "Deploy a model", body: /* @__PURE__ */ a3(Deploy, {}) };
+      case "set-camera":
+        return { title: `Settings of ${form.camera.display_name || form.camera.name}`, body: /* @__PURE__ */ a3(Settings, { state: state2, camera: form.camera }) };
+      case "switch-camera": {
+        const { name } = form.camera;
+        const [enabled, text] = form.camera.enabled === false ? ["on", "The cluster reads this camera again."] : ["off", "The cluster stops reading this camera, and keeps its settings."];
+        const run = () => perform("set-camera", { name, enabled });
+        return {
+          title: `Turn ${enabled} ${form.camera.display_name || name}`,
+          body: /* @__PURE__ */ a3(ActionForm, { submit: `Turn ${enabled}`, command: ["camera", "set", name, "--enabled", enabled], run, children: /* @__PURE__ */ a3("p", { children: text }) })
+        };
+      }
       case "edit-camera": {
         const { camera } = form;
         const picture = state2.pictures.get(keyOf({ model: camera.model, source: camera.name }));
@@ -1392,46 +1587,6 @@
     return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
   }
 
-  // src/hour.tsx
-  var MINUTES = 60;
-  function axisLimit(value) {
-    const step = 2 * 10 ** Math.floor(Math.log10(value / 2));
-    return Math.ceil(value / step) * step;
-  }
-  function Chart({ minutes, of, unit, title }) {
-    const most = axisLimit(Math.max(2, ...minutes.map(of)));
-    return /* @__PURE__ */ a3("figure", { class: "chart", children: [
-      /* @__PURE__ */ a3("figcaption", { children: title }),
-      /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: unit(tick) }, tick)) }),
-      /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${MINUTES * 10} 100`, preserveAspectRatio: "none", "aria-hidden": "true", children: minutes.map((minute) => {
-        const height = Math.max(2, 100 * of(minute) / most);
-        return /* @__PURE__ */ a3("rect", { x: (MINUTES - 1 - minute.minutes_ago) * 10 + 1, width: 8, y: 100 - height, height, children: /* @__PURE__ */ a3("title", { children: `${plural(minute.minutes_ago, "minute")} ago: ${unit(of(minute))}` }) }, minute.minutes_ago);
-      }) }),
-      /* @__PURE__ */ a3("p", { class: "axis", children: [
-        /* @__PURE__ */ a3("span", { children: "60 min ago" }),
-        /* @__PURE__ */ a3("span", { children: "30 min ago" }),
-        /* @__PURE__ */ a3("span", { children: "now" })
-      ] })
-    ] });
-  }
-  function Hour({ minutes }) {
-    const done = minutes.reduce((sum, minute) => sum + minute.done, 0);
-    const failed = minutes.reduce((sum, minute) => sum + minute.failed, 0);
-    const mean = minutes.reduce((sum, minute) => sum + minute.done * minute.mean_ms, 0) / Math.max(1, done);
-    return /* @__PURE__ */ a3($, { children: [
-      /* @__PURE__ */ a3("p", { children: [
-        plural(done, "image"),
-        " processed",
-        done > 0 && ` in ${duration(mean)} on average`,
-        failed > 0 && `, ${failed} failed`
-      ] }),
-      /* @__PURE__ */ a3("div", { class: "charts", children: [
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ done: done2 }) => done2, unit: String, title: "Images per minute" }),
-        /* @__PURE__ */ a3(Chart, { minutes, of: ({ mean_ms }) => mean_ms, unit: duration, title: "Mean latency" })
-      ] })
-    ] });
-  }
-
   // src/plan.tsx
   var bytesOf = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
   var sizeOf = ({ type, shape }) => shape.reduce((size, n2) => size * n2, bytesOf(type));
@@ -1451,7 +1606,7 @@
     if (next?.kind === "region") return i3 > 0 ? "crops" : next.max_regions === 1 ? "image" : "windows";
     return bytes(stage.flatMap(({ outputs }) => outputs).reduce((sum, value) => sum + sizeOf(value), 0));
   }
-  function Card3({ partition, copies, state: state2 }) {
+  function Card2({ partition, copies, state: state2 }) {
     const { name, kind, layers, weight_bytes, max_regions = 0 } = partition;
     const old = state2.previous?.copies.find((copy) => copy.plan === copies[0]?.plan && copy.partition === name);
     const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
@@ -1486,7 +1641,7 @@
       const rate = (runs - (old?.runs ?? runs)) / seconds;
       return /* @__PURE__ */ a3("li", { class: "stage", children: [
         /* @__PURE__ */ a3("ul", { class: stage.length > 8 ? "many" : "", children: stage.map((partition) => /* @__PURE__ */ a3(
-          Card3,
+          Card2,
           {
             partition,
             state: state2,
@@ -1506,6 +1661,129 @@
     }) });
   }
 
+  // src/visits.tsx
+  var cameraName = (state2, name) => state2.reports.get(name)?.camera.display_name || name;
+  var latestReading = ({ events }) => thenText(events.filter(({ then }) => then).at(-1) ?? {});
+  function Picture({ event, state: state2, path }) {
+    const { track, label: label2, score, box, picture, then } = event;
+    const jpeg = state2.eventPictures.get(event.id);
+    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box, then }] };
+    if (!jpeg) return null;
+    return /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, path, alt: `${label2} at ${cameraName(state2, event.camera)}` });
+  }
+  function Tile({ visit, state: state2, actions: actions2 }) {
+    const { events } = visit;
+    const [first] = events;
+    const at = new Date(first.captured_unix_ms);
+    const last = events.at(-1) ?? first;
+    const places = new Set(events.map(({ zone, line, direction }) => line ? `${line} ${direction}` : zone).filter(Boolean));
+    return /* @__PURE__ */ a3("li", { class: "visit", "data-sequence": visit.sequence, children: /* @__PURE__ */ a3("button", { onClick: () => actions2.openVisit(visit), children: [
+      /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2 }),
+      /* @__PURE__ */ a3("b", { children: [
+        first.label,
+        first.recheck?.verdict === "unchecked" && /* @__PURE__ */ a3("span", { class: "warning", children: " unchecked" })
+      ] }),
+      latestReading(visit) && /* @__PURE__ */ a3("span", { children: latestReading(visit) }),
+      /* @__PURE__ */ a3("span", { class: "dim", children: [
+        /* @__PURE__ */ a3("time", { dateTime: at.toISOString(), children: time(at) }),
+        cameraName(state2, first.camera),
+        last.event === "leave" && ` · ${duration(Math.max(0, last.captured_unix_ms - first.captured_unix_ms))}`
+      ] }),
+      places.size > 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [...places].join(", ") })
+    ] }) });
+  }
+  function VisitPanel({ visit, state: state2, actions: actions2 }) {
+    const [first] = visit.events;
+    return /* @__PURE__ */ a3(Panel, { title: `${first.label} at ${cameraName(state2, first.camera)}`, onClose: () => actions2.openVisit(), children: /* @__PURE__ */ a3("div", { class: "whole-visit", children: [
+      /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2, path: pathOf(visit) }),
+      first.recheck && /* @__PURE__ */ a3("p", { children: recheckText(first.recheck) }),
+      latestReading(visit) && /* @__PURE__ */ a3("p", { children: latestReading(visit) }),
+      /* @__PURE__ */ a3("ol", { children: visit.events.map((event) => /* @__PURE__ */ a3("li", { children: [
+        /* @__PURE__ */ a3("time", { children: dateAndTime(new Date(event.captured_unix_ms)) }),
+        eventText(event)
+      ] }, event.id)) })
+    ] }) });
+  }
+  var PERIODS = {
+    "Last hour": (now) => [now.getTime() - 36e5],
+    "Today": (now) => [startOfDay(now)],
+    "Yesterday": (now) => [startOfDay(now, -1), startOfDay(now)],
+    "Any time": () => []
+  };
+  function Filters({ state: state2, actions: actions2 }) {
+    const filter = state2.visitFilter;
+    const narrow = (change2) => actions2.filterVisits({ ...filter, ...change2, pages: [] });
+    const events = state2.visitPage.visits.map((visit) => visit.events[0]);
+    const cameras = [.../* @__PURE__ */ new Set([...state2.reports.keys(), ...events.map(({ camera }) => camera), filter.name ?? ""])].filter(Boolean).sort();
+    const [preset, setPreset] = s2({ ...filter, presses: 0 });
+    const choose = ([since_unix_ms, until_unix_ms]) => {
+      narrow({ since_unix_ms, until_unix_ms });
+      setPreset({ ...filter, since_unix_ms, until_unix_ms, presses: preset.presses + 1 });
+    };
+    return /* @__PURE__ */ a3("div", { class: "filters", role: "search", children: [
+      /* @__PURE__ */ a3("label", { children: [
+        "Camera",
+        /* @__PURE__ */ a3("select", { value: filter.name ?? "", onChange: (event) => narrow({ name: event.currentTarget.value || void 0 }), children: [
+          /* @__PURE__ */ a3("option", { value: "", children: "All" }),
+          cameras.map((name) => /* @__PURE__ */ a3("option", { value: name, children: cameraName(state2, name) }, name))
+        ] })
+      ] }),
+      /* @__PURE__ */ a3("label", { children: [
+        "Labels",
+        /* @__PURE__ */ a3(
+          "input",
+          {
+            type: "search",
+            list: "labels",
+            placeholder: "All, or person, car",
+            value: filter.label ?? "",
+            onInput: (event) => narrow({ label: event.currentTarget.value || void 0 })
+          }
+        )
+      ] }),
+      [["From", "since_unix_ms"], ["Until", "until_unix_ms"]].map(([name, key2]) => /* @__PURE__ */ a3("label", { children: [
+        name,
+        /* @__PURE__ */ a3(
+          "input",
+          {
+            type: "datetime-local",
+            defaultValue: localInput(preset[key2]),
+            onInput: (event) => narrow({ [key2]: Math.max(Date.parse(event.currentTarget.value), 1) || void 0 })
+          },
+          preset.presses
+        )
+      ] }, key2)),
+      /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label: label2 }) => label2))].sort().map((label2) => /* @__PURE__ */ a3("option", { value: label2 }, label2)) }),
+      /* @__PURE__ */ a3("p", { class: "buttons", children: [
+        Object.entries(PERIODS).map(([name, period]) => /* @__PURE__ */ a3("button", { class: "button", onClick: () => choose(period(/* @__PURE__ */ new Date())), children: name }, name)),
+        (filter.state || [...state2.reports.values()].some(({ camera }) => camera.recheck)) && /* @__PURE__ */ a3("button", { class: "button", "aria-pressed": filter.state === "rejected", onClick: () => narrow({ state: filter.state ? void 0 : "rejected" }), children: "Rejected" })
+      ] })
+    ] });
+  }
+  function Visits({ state: state2, actions: actions2 }) {
+    const { visitFilter: filter, visitPage: { visits, more, problem } } = state2;
+    const { pages, ...conditions } = filter;
+    const turnTo = (other) => actions2.filterVisits({ ...filter, pages: other });
+    const last = visits.at(-1);
+    return /* @__PURE__ */ a3($, { children: [
+      problem && /* @__PURE__ */ a3("p", { class: "warning", children: problem }),
+      !problem && !last && /* @__PURE__ */ a3("p", { class: "dim", children: Object.values(conditions).some(Boolean) ? "No visit matches these filters." : "No camera has seen an object yet." }),
+      byDay(visits, /* @__PURE__ */ new Date()).map(([day, own]) => /* @__PURE__ */ a3("div", { children: [
+        /* @__PURE__ */ a3("h3", { class: "day", children: day }),
+        /* @__PURE__ */ a3("ul", { class: "visits", children: own.map((visit) => /* @__PURE__ */ a3(Tile, { visit, state: state2, actions: actions2 }, visit.sequence)) })
+      ] }, day)),
+      last && !visits.some((visit) => coverOf(visit).has_picture) && /* @__PURE__ */ a3("p", { class: "hint dim", children: [
+        "These visits have no images. The hub stores them only with its setting ",
+        /* @__PURE__ */ a3("code", { children: "store_event_pictures" }),
+        "."
+      ] }),
+      (more || pages.length > 0) && /* @__PURE__ */ a3("p", { class: "buttons hint", children: [
+        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": pages.length === 0, onClick: () => turnTo(pages.slice(0, -1)), children: "Newer" }),
+        /* @__PURE__ */ a3("button", { class: "button", "aria-disabled": !more, onClick: () => more && last && last.sequence !== pages.at(-1) && turnTo([...pages, last.sequence]), children: "Older" })
+      ] })
+    ] });
+  }
+
   // src/workers.tsx
   function loadOf(worker, state2) {
     const old = state2.previous?.workers.find(({ id }) => id === worker.id);
@@ -1517,7 +1795,7 @@
     /* @__PURE__ */ a3("span", { class: "number", children: text }),
     /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
   ] });
-  function Card4({ worker, state: state2, actions: actions2 }) {
+  function Card3({ worker, state: state2, actions: actions2 }) {
     const { id, online, draining, zone, problem, reputation } = worker;
     const isOnline = online && !state2.gone.has(id);
     const load = loadOf(worker, state2);
@@ -1547,9 +1825,10 @@
       /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
     ] });
   }
-  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card4, { worker, state: state2, actions: actions2 }, worker.id)) });
+  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2, actions: actions2 }, worker.id)) });
 
   // src/page.tsx
+  var VIEWS = ["cameras", "visits", "cluster"];
   function Section({ title, wide, extra, button, children }) {
     const id = title.toLowerCase().replace(/ /g, "-");
     return /* @__PURE__ */ a3("section", { "aria-labelledby": id, class: wide ? "wide" : "", children: [
@@ -1590,6 +1869,7 @@
     const offlineGateways = status?.gateways?.filter(({ online }) => !online).length ?? 0;
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
+      status && /* @__PURE__ */ a3("nav", { children: VIEWS.map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.view ? "page" : void 0, children: view }, view)) }),
       status && /* @__PURE__ */ a3("ul", { class: "summary", children: [
         /* @__PURE__ */ a3("li", { class: "badge", children: [
           plural(status.workers_online, "worker"),
@@ -1673,7 +1953,7 @@
   var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "cluster-events", children: [
     state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No recent events." }),
     state2.feed.map(({ at, text, bad, undated }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
-      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : time(at) }),
+      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : at.getTime() < startOfDay(/* @__PURE__ */ new Date()) ? dateAndTime(at) : time(at) }),
       " ",
       text
     ] }, state2.feed.length - i3))
@@ -1688,38 +1968,51 @@
     agree.length === 1 && "s",
     differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
   ] }, `${job}${partition}${unix_ms}`)) });
-  function Page({ state: state2, actions: actions2 }) {
-    if (state2.connection === "password") return /* @__PURE__ */ a3(Password, { state: state2, actions: actions2 });
-    const { cluster, job } = state2;
-    if (!cluster) {
-      return /* @__PURE__ */ a3("main", { children: [
-        /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
-        /* @__PURE__ */ a3("p", { role: "status", children: "Looking for the hub…" })
-      ] });
-    }
+  function CamerasView({ state: state2, actions: actions2, cluster }) {
+    const now = performance.now();
+    const plain = state2.latest.filter((latest) => cluster.models.some(({ name }) => name === latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
+    return /* @__PURE__ */ a3(
+      Section,
+      {
+        title: "Cameras",
+        wide: true,
+        extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }),
+        button: { text: "Add camera", onClick: () => actions2.showForm({ kind: "add-camera" }) },
+        children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2, actions: actions2 })
+      }
+    );
+  }
+  function VisitsView({ state: state2, actions: actions2 }) {
+    const hasLines = state2.counts.length > 0 || [...state2.reports.values()].some(({ camera }) => camera.lines);
+    return /* @__PURE__ */ a3($, { children: [
+      /* @__PURE__ */ a3(Section, { title: "Visits", wide: true, children: [
+        /* @__PURE__ */ a3(Filters, { state: state2, actions: actions2 }),
+        /* @__PURE__ */ a3(Visits, { state: state2, actions: actions2 })
+      ] }),
+      hasLines && /* @__PURE__ */ a3(
+        Section,
+        {
+          title: "Counts",
+          wide: true,
+          extra: !state2.visitFilter.since_unix_ms && /* @__PURE__ */ a3("span", { class: "dim", children: "One week; set From for more" }),
+          button: { text: "Download CSV", onClick: () => downloadCounts(state2) },
+          children: /* @__PURE__ */ a3(Counts, { state: state2 })
+        }
+      ),
+      state2.visit && /* @__PURE__ */ a3(VisitPanel, { visit: state2.visit, state: state2, actions: actions2 })
+    ] });
+  }
+  function ClusterView({ state: state2, actions: actions2, cluster }) {
+    const { job } = state2;
     const models = cluster.models.map(({ name }) => name);
     const model = models.find((name) => name === state2.shown) ?? models[0];
-    const now = performance.now();
-    const plain = state2.latest.filter((latest) => models.includes(latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
     const written = cluster.status.disk_written_bytes_per_day;
     const disk = written !== void 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
       (written / 1e9).toFixed(1),
       " GB written per day"
     ] });
     const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
-    return /* @__PURE__ */ a3("main", { children: [
-      /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
-      /* @__PURE__ */ a3(
-        Section,
-        {
-          title: "Cameras",
-          wide: true,
-          extra: /* @__PURE__ */ a3("span", { class: "dim", children: ratesOf(cluster.status.frames ?? {}) }),
-          button: { text: "Add camera", onClick: () => actions2.showForm({ kind: "add-camera" }) },
-          children: /* @__PURE__ */ a3(Cameras, { sources: sourcesOf(plain, [...state2.reports.values()], now), state: state2, actions: actions2 })
-        }
-      ),
-      state2.hasCameraEvents && /* @__PURE__ */ a3(Section, { title: "Camera events", wide: true, children: /* @__PURE__ */ a3(CameraEvents, { state: state2, actions: actions2 }) }),
+    return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3(
         Section,
         {
@@ -1742,7 +2035,22 @@
       job && /* @__PURE__ */ a3(Panel, { title: job.name || job.job, onClose: () => actions2.open(), children: /* @__PURE__ */ a3("div", { class: "job", children: [
         /* @__PURE__ */ a3(Outcome, { job }),
         /* @__PURE__ */ a3(Timeline, { job })
-      ] }) }),
+      ] }) })
+    ] });
+  }
+  function Page({ state: state2, actions: actions2 }) {
+    if (state2.connection === "password") return /* @__PURE__ */ a3(Password, { state: state2, actions: actions2 });
+    const { cluster, view } = state2;
+    if (!cluster || !view) {
+      return /* @__PURE__ */ a3("main", { children: [
+        /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
+        /* @__PURE__ */ a3("p", { role: "status", class: "wide", children: "Looking for the hub…" })
+      ] });
+    }
+    const Shown = { cameras: CamerasView, visits: VisitsView, cluster: ClusterView }[view];
+    return /* @__PURE__ */ a3("main", { children: [
+      /* @__PURE__ */ a3(Head, { state: state2, actions: actions2 }),
+      /* @__PURE__ */ a3(Shown, { state: state2, actions: actions2, cluster }),
       state2.form && /* @__PURE__ */ a3(FormPanel, { form: state2.form, state: state2, actions: actions2 })
     ] });
   }
@@ -1771,9 +2079,10 @@
   var LOOK_MS = 500;
   var LOOK_AT_REST_MS = 5e3;
   var PICTURES_MS = 1e3;
-  var HOUR_MS = 5e3;
+  var HOUR_MS2 = 5e3;
   var EVENTS_MS = 2e3;
-  var EVENTS_PER_PAGE = 12;
+  var VISITS_PER_PAGE = 24;
+  var COUNTS_MS = 15e3;
   var RECENT_JOBS = 100;
   var THUMBNAILS_PER_POLL = 2;
   var THUMBNAIL_PIXELS = 640;
@@ -1792,8 +2101,9 @@
     recent: [],
     tracks: new Tracks(),
     removed: /* @__PURE__ */ new Map(),
-    eventFilter: { pages: [] },
-    eventPage: { events: [], more: false },
+    visitFilter: { pages: [] },
+    visitPage: { visits: [], more: false },
+    counts: [],
     eventPictures: /* @__PURE__ */ new Map()
   };
   var services = /* @__PURE__ */ new Map();
@@ -1809,7 +2119,7 @@
     });
   }
   var announce = (entry) => change({ feed: [{ ...entry, at: /* @__PURE__ */ new Date() }, ...state.feed].slice(0, MOST_ENTRIES) });
-  var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs]) });
+  var noteSources = (jobs) => change({ latest: latestPerSource([...state.latest, ...jobs.filter((job) => !job.from_gateway)]) });
   async function lookAtRecentJobs() {
     const { jobs } = await hub.ask("jobs", { state: "done", most: RECENT_JOBS });
     change({ recent: jobs });
@@ -1834,7 +2144,9 @@
     const cluster = { workers, models, copies: partitions, jobs, status };
     if (!state.cluster) await lookAtRecentJobs();
     noteSources(jobs);
-    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, /* @__PURE__ */ new Date())];
+    const { incidents = [] } = state.cluster ? {} : await hub.ask("incidents").catch(() => ({ incidents: [] }));
+    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, incidents, /* @__PURE__ */ new Date())];
+    if (!state.view) location.replace(status.cameras || state.latest.length > 0 ? "#cameras" : "#cluster");
     const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
     change({ cluster, feed, previous, at: performance.now(), gone: /* @__PURE__ */ new Set(), problem: "" });
     for (const plan of state.plans.keys()) {
@@ -1863,10 +2175,11 @@
     }
     noteSources(reply.pictures);
     const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
-    hub.followResults(!document.hidden && cameraFps <= MAX_FOLLOWED_FPS);
+    const isShown = !document.hidden && state.view === "cameras";
+    hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
     const order = [...state.pictures.keys()];
     const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
-    let budget = document.hidden ? 0 : THUMBNAILS_PER_POLL;
+    let budget = isShown ? THUMBNAILS_PER_POLL : 0;
     for (const job of outdated) {
       if (budget === 0) break;
       const picture = await hub.ask("picture", { name: job.job, pixels: THUMBNAIL_PIXELS }).catch(() => null);
@@ -1876,27 +2189,51 @@
       state.pictures.set(keyOf(job), picture);
     }
     for (const key2 of order) {
-      if (!state.latest.some((job) => keyOf(job) === key2)) state.pictures.delete(key2);
+      const isOfCamera = [...state.reports.values()].some(({ camera }) => keyOf({ model: camera.model, source: camera.name }) === key2);
+      if (!isOfCamera && !state.latest.some((job) => keyOf(job) === key2)) state.pictures.delete(key2);
     }
     change({ picturesAllowed: true });
   }
-  async function lookAtEvents() {
-    const filter = state.eventFilter;
+  async function lookAtCameras() {
+    const known = [...state.reports.keys()];
+    const reply = await hub.ask("cameras").catch(() => void 0);
+    for (const name of known) {
+      if (reply && !reply.cameras.some((camera) => camera.name === name)) state.reports.delete(name);
+    }
+  }
+  async function lookAtVisits() {
+    if (state.view !== "visits") return;
+    const filter = state.visitFilter;
     const { pages, ...conditions } = filter;
-    const page = await hub.ask("events", { ...conditions, before: pages.at(-1), most: EVENTS_PER_PAGE }).catch((error) => {
-      if (error.cause === void 0) return state.eventPage;
-      const advice = error.cause === "invalid" ? " If the hub runs an earlier release, upgrade it." : "";
-      return { events: [], more: false, problem: `The hub cannot list events: ${error.message}.${advice}` };
+    const page = await hub.ask("visits", { ...conditions, before: pages.at(-1), most: VISITS_PER_PAGE }).catch((error) => {
+      if (error.cause === void 0) return state.visitPage;
+      const reason = error.cause === "invalid" ? "it runs a release before 0.5.0; upgrade it" : error.message;
+      return { visits: [], more: false, problem: `The hub cannot list visits: ${reason}.` };
     });
-    if (filter !== state.eventFilter) return;
-    const eventPictures = new Map([...state.eventPictures].filter(([id]) => page.events.some((event) => event.id === id)));
-    change({ eventPage: page, eventPictures, hasCameraEvents: state.hasCameraEvents || state.reports.size > 0 || page.events.length > 0 });
-    for (const { id, has_picture } of page.events) {
-      if (document.hidden || filter !== state.eventFilter) break;
+    if (filter !== state.visitFilter) return;
+    const visit = page.visits.find(({ sequence }) => sequence === state.visit?.sequence) ?? state.visit;
+    const covers = [...visit ? [visit] : [], ...page.visits].map(coverOf);
+    const eventPictures = new Map([...state.eventPictures].filter(([id]) => covers.some((event) => event.id === id)));
+    change({ visitPage: page, visit, eventPictures });
+    for (const { id, has_picture } of covers) {
+      if (document.hidden || filter !== state.visitFilter) break;
       if (!has_picture || eventPictures.has(id)) continue;
       const picture = await hub.ask("event_picture", { name: id }).catch(() => void 0);
       if (picture) change({ eventPictures: eventPictures.set(id, picture.jpeg) });
     }
+  }
+  async function lookAtCounts() {
+    if (state.view !== "visits" || document.hidden) return;
+    const { since, until } = spanOf(state.visitFilter, /* @__PURE__ */ new Date());
+    const counts = [];
+    for (let more = true; more; ) {
+      const since_unix_ms = Math.max(0, (counts.at(-1)?.unix_ms ?? -Infinity) + 864e5, since);
+      const page = await hub.ask("counts", { since_unix_ms, until_unix_ms: until }).catch(() => void 0);
+      if (!page) return;
+      counts.push(...page.days);
+      more = page.more;
+    }
+    change({ counts });
   }
   async function lookAtJobs() {
     const { sent, job } = state;
@@ -1999,21 +2336,30 @@
       state.removed.set(name, revision);
       state.reports.delete(name);
     },
-    filterEvents: (eventFilter) => {
-      change({ eventFilter });
+    filterVisits: (visitFilter) => {
+      change({ visitFilter });
       looks[2]?.();
-    }
+      looks[3]?.();
+    },
+    openVisit: (visit) => change({ visit })
   };
   var looks = [];
-  change({});
+  function followAddress() {
+    change({ view: VIEWS.find((view) => `#${view}` === location.hash) ?? state.view, form: void 0, visit: void 0, job: void 0 });
+    looks.forEach((look) => look());
+  }
+  addEventListener("hashchange", followAddress);
+  followAddress();
   connect(savedUser());
   looks.push(
     repeat(lookAtCluster, whileSeen(LOOK_MS)),
     repeat(lookAtJobs, whileSeen(LOOK_MS)),
-    repeat(lookAtEvents, whileSeen(EVENTS_MS)),
+    repeat(lookAtVisits, whileSeen(EVENTS_MS)),
+    repeat(lookAtCounts, whileSeen(COUNTS_MS)),
+    repeat(lookAtCameras, whileSeen(EVENTS_MS)),
     repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
     repeat(lookAtVotes, whileSeen(PICTURES_MS)),
-    repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),
-    repeat(lookAtHour, whileSeen(HOUR_MS))
+    repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS2)),
+    repeat(lookAtHour, whileSeen(HOUR_MS2))
   );
 })();

@@ -1,13 +1,13 @@
 // The dashboard's actions and camera events, as an operator, as a guest and from other sites.
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
-import {readdirSync} from 'node:fs';
+import {readdirSync, readFileSync} from 'node:fs';
 import {createServer} from 'node:http';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 import mqtt from 'mqtt';
 
-import {open, PUBLIC_NAME, shoot} from './browser.js';
+import {open, PUBLIC_NAME, shoot, showView} from './browser.js';
 import {Cluster, GuardedCluster, root, until} from './cluster.js';
 
 const PHONE = {viewport: {width: 390, height: 800}, colorScheme: 'dark'};
@@ -18,6 +18,7 @@ const fitsScreen = page => page.evaluate(() => [document.documentElement, ...doc
   .every(element => element.scrollWidth <= element.clientWidth));
 
 async function openPanel(page, name) {
+  await showView(page, /^(Deploy|Drain|Resume)/.test(name) ? 'cluster' : 'cameras');
   await button(page, name).click();
   return page.getByRole('dialog');
 }
@@ -45,7 +46,7 @@ describe('A cluster with passwords and roles', () => {
     await tab.getByLabel('Name').fill(name);
     await tab.getByLabel('Password').fill(GuardedCluster.PASSWORDS[name]);
     await button(tab, 'Log in').click();
-    await tab.locator('[data-worker=w2]').waitFor();
+    await tab.getByText('2 workers online').waitFor();
     return tab;
   }
 
@@ -120,26 +121,39 @@ describe('A cluster with passwords and roles', () => {
     for (const shape of ['.zone', '.line', '.mask']) await page.locator(`.camera ${shape}`).waitFor({state: 'attached'});
   });
 
-  test('a guest sees events with their images, and filters them', async () => {
+  test('a guest sees visits with their images, opens one, and filters them', async () => {
     const phone = await logIn('guest', PHONE);
-    const events = phone.locator('.event');
-    await events.getByText(/crossed line1, going (left|right)/).first().waitFor();
-    await until('an image', () => events.locator('img').first().evaluate(image => image.naturalWidth > 0));
+    await showView(phone, 'visits');
+    const visits = phone.locator('.visit');
+    const ended = visits.filter({hasText: /line1 (left|right)/}).filter({hasText: /\d s/}).first();
+    await ended.getByRole('img').click();
+    const panel = phone.getByRole('dialog');
+    await panel.getByText(/crossed line1, going (left|right)/).waitFor();
+    await panel.locator('.path polyline').waitFor({state: 'attached'});
+    assert.ok((await panel.getByRole('img').boundingBox()).width > 300);
     assert.ok(await fitsScreen(phone));
-    await shoot(phone, 'events-phone');
-    await shoot(page, 'events');
+    await shoot(phone, 'visit-phone', false);
+    await escape(phone);
+    await shoot(phone, 'visits-phone');
 
     const filters = phone.getByRole('search');
-    const none = phone.getByText(/No event matches these filters|has the label 'zebra'/);
+    const none = phone.getByText(/No visit matches these filters|has the label 'zebra'/);
     await filters.getByLabel('Camera').selectOption('road');
     for (const [filter, excluding, including] of [['From', '2099-01-01T00:00', '2001-01-01T00:00'],
-                                                  ['Until', '2001-01-01T00:00', '2099-01-01T00:00'], ['Label', 'zebra', 'car']]) {
+                                                  ['Until', '2001-01-01T00:00', '2099-01-01T00:00'], ['Labels', 'zebra', 'car']]) {
       await filters.getByLabel(filter, {exact: true}).fill(excluding);
       await none.waitFor();
       await filters.getByLabel(filter, {exact: true}).fill(including);
-      await events.first().waitFor();
+      await visits.first().waitFor();
     }
-    assert.deepEqual((await events.allInnerTexts()).filter(text => !text.includes('car #')), []);
+    assert.deepEqual(new Set(await visits.locator('b').allInnerTexts()), new Set(['car']));
+    await filters.getByLabel('Labels').fill('Car, person');
+    await visits.locator('b', {hasText: 'person'}).first().waitFor();
+    await button(filters, 'Last hour').click();
+    assert.equal(await filters.getByLabel('Until').inputValue(), '');
+    await phone.locator('.chart', {hasText: 'line1 at road, per hour'}).getByText(/\d car/).last().waitFor({state: 'attached'});
+    const [download] = await Promise.all([phone.waitForEvent('download'), button(phone, 'Download CSV').click()]);
+    assert.match(readFileSync(await download.path(), 'utf8'), /count\r\n[\d-]+ \d\d:00,"road","line1","(car|person)","(left|right)",\d+\r\n/);
 
     await cluster.hyps('camera', 'add', 'unplugged', `${cluster.gatewayUrl}/missing.jpg`, '--no-wait');
     await filters.getByLabel('Camera').selectOption('unplugged');
@@ -148,10 +162,41 @@ describe('A cluster with passwords and roles', () => {
     await phone.close();
   });
 
-  test('older events are a page away', async () => {
-    const first = async () => Number(await page.locator('.event').first().getAttribute('data-sequence'));
+  test('an operator changes one setting, and the camera keeps the others and its one card', async () => {
+    const road = async () => (await cameras()).find(({name}) => name === 'road');
+    const before = await road();
+    for (const name of ['second', 'large']) await cluster.hyps('deploy', model('traffic.onnx'), '--name', name);
+    const panel = await openPanel(page, 'Settings of road');
+    await panel.getByLabel('Model').selectOption('second');
+    await panel.getByLabel('Recheck').selectOption('large');
+    await shoot(page, 'settings', false);
+    await submit(panel, 'Save', 'road is changed: model, recheck');
+    await page.locator('.camera', {hasText: 'second'}).getByText(/rechecks per minute.* [1-9]\d* confirmed/).waitFor();
+    assert.equal(await page.locator('.camera', {hasText: 'road'}).count(), 1);
+    const after = await road();
+    for (const key of ['url', 'zones', 'lines', 'masks', 'only', 'fps']) assert.deepEqual(after[key], before[key]);
+    await showView(page, 'visits');
+    await until('a visit that was rechecked', async () => {
+      await page.locator('.visit button').first().click();
+      const text = await page.getByRole('dialog').innerText();
+      await escape(page);
+      return text.includes('large confirmed it');
+    });
+
+    await submit(await openPanel(page, 'Turn off road'), 'Turn off', 'road is changed: enabled');
+    await page.locator('.camera.off').waitFor();
+    await submit(await openPanel(page, 'Turn on road'), 'Turn on', 'road is changed: enabled');
+    await page.locator('.camera.online').waitFor();
+  });
+
+  test('older visits are a page away', async () => {
+    const copies = ['a', 'b', 'c', 'd'];
+    for (const name of copies) await cluster.hyps('camera', 'add', name, model('traffic.mp4'), '--model', 'street', '--on', 'gateway', '--no-wait');
+    await showView(page, 'visits');
+    const first = async () => Number(await page.locator('.visit').first().getAttribute('data-sequence'));
     const older = page.locator('button[aria-disabled=false]', {hasText: 'Older'});
-    await older.waitFor();
+    await older.waitFor({timeout: 90_000});
+    for (const name of copies) await cluster.hyps('camera', 'remove', name);
     const newest = await first();
     await older.click();
     await until('the older page', async () => await first() < newest);
@@ -159,9 +204,17 @@ describe('A cluster with passwords and roles', () => {
     await until('the first page', async () => await first() >= newest);
   });
 
+  test('an operator types a name as people write it', async () => {
+    const panel = await openPanel(page, 'Add camera');
+    await panel.getByLabel('Name', {exact: true}).fill('Front Door');
+    await panel.getByLabel('Address').fill(`${cluster.gatewayUrl}/missing.jpg`);
+    await submit(panel, 'Add', 'front-door is added');
+    await submit(await openPanel(page, 'Remove Front Door'), 'Remove', 'front-door is removed');
+  });
+
   test('a guest can change nothing, and is told why', async () => {
     const phone = await logIn('guest', PHONE);
-    for (const name of ['Add camera', 'Remove road', 'Deploy model', 'Drain w1', 'Zones and lines of road']) {
+    for (const name of ['Add camera', 'Settings of road', 'Turn off road', 'Remove road', 'Deploy model', 'Drain w1', 'Zones and lines of road']) {
       const panel = await openPanel(phone, name);
       await panel.getByRole('note').getByText('log in as an operator').waitFor();
       assert.equal(await panel.locator('.primary').count(), 0);
@@ -173,9 +226,9 @@ describe('A cluster with passwords and roles', () => {
     const statuses = await phone.evaluate(async () => {
       const headers = {'Hyps-Login': sessionStorage.getItem('hyps-user')};
       const post = async action => (await fetch(`dashboard/${action}`, {method: 'POST', headers, body: '{"name": "road"}'})).status;
-      return [await post('add-camera'), await post('edit-camera'), await post('remove-camera'), await post('deploy'), await post('drain')];
+      return [await post('add-camera'), await post('set-camera'), await post('edit-camera'), await post('remove-camera'), await post('deploy'), await post('drain')];
     });
-    assert.deepEqual(statuses, [403, 403, 403, 403, 403]);
+    assert.deepEqual(statuses, [403, 403, 403, 403, 403, 403]);
     await phone.close();
   });
 
@@ -185,6 +238,7 @@ describe('A cluster with passwords and roles', () => {
       const target = await jobsDone() + count;
       await until('more jobs', async () => await jobsDone() >= target);
     };
+    await showView(page, 'cluster');
     await page.keyboard.press('Tab');
     const job = await page.evaluateHandle(() => {
       document.querySelector('.jobs li:last-child button').focus();
@@ -198,6 +252,7 @@ describe('A cluster with passwords and roles', () => {
     await escape(page);
     assert.ok(await hasFocus(job));
 
+    await showView(page, 'cameras');
     await button(page, 'Add camera').press('Enter');
     const name = page.getByRole('dialog').getByLabel('Name', {exact: true});
     await name.waitFor();

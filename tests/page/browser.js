@@ -29,3 +29,8 @@ export async function open(url, options = {}) {
 }
 
 export const shoot = (page, name, fullPage = true) => folder && page.screenshot({path: join(folder, `${name}.png`), fullPage});
+
+export const showView = async (page, view) => {
+  await page.getByRole('navigation').getByRole('link', {name: view}).click();
+  await page.locator('nav [aria-current]', {hasText: view}).waitFor();
+};

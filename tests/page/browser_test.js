@@ -4,7 +4,7 @@ import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 
-import {open, shoot} from './browser.js';
+import {open, shoot, showView} from './browser.js';
 import {Cluster, GuardedHub, root, until} from './cluster.js';
 
 const star = join(root, 'models/images/star.jpg');
@@ -48,10 +48,12 @@ describe('A cluster that is harmed', () => {
   test('shows the latest image from each camera, as its operator allows', async () => {
     const [host, port] = cluster.broker.split(':');
     cluster.start('mosquitto_pub', ['-h', host, '-p', port, '-t', 'hyps/shapes/input/door', '-f', star]);
+    await showView(page, 'cameras');
     const shown = page.getByRole('img', {name: 'the latest image from door'});
     await shown.waitFor();
     await until('its pixels', () => shown.evaluate(image => image.naturalWidth > 0));
     await page.locator('.camera').getByText(/last frame .* ago/).waitFor();
+    await showView(page, 'cluster');
   });
 
   test('a killed worker is red and its work elsewhere within a second', async () => {
@@ -73,8 +75,6 @@ describe('A cluster that is harmed', () => {
 
   test('opened later through the gateway, it shows cameras first and earlier failures', async () => {
     const phone = await open(cluster.gatewayUrl, {viewport: {width: 390, height: 800}});
-    await phone.getByRole('log').getByText(/w\d is offline/).waitFor();
-    await phone.getByRole('log').getByText('no.jpg failed').waitFor();
     const {y, width} = await phone.getByRole('img', {name: 'the latest image from door'}).boundingBox();
     assert.ok(y < 300 && width > 350, `${width} px wide, ${y} px down`);
     await assert.rejects(cluster.hyps('camera', 'add', 'porch', `${cluster.gatewayUrl}/missing.jpg`, '--display-name', 'Haustür'), /porch is added/);
@@ -83,6 +83,10 @@ describe('A cluster that is harmed', () => {
     await phone.locator('.head').getByRole('alert').getByText(/^camera porch: /).waitFor();
     await cluster.hyps('camera', 'remove', 'porch');
     await phone.locator('.head').getByRole('alert').waitFor({state: 'detached'});
+    await phone.locator('.camera', {hasText: 'Haustür'}).waitFor({state: 'detached', timeout: 10_000});
+    await showView(phone, 'cluster');
+    await phone.reload();
+    for (const text of [/w\d is offline/, /the camera porch: /, 'no.jpg failed']) await phone.getByRole('log').getByText(text).first().waitFor();
     assert.deepEqual(phone.faults, []);
     await phone.close();
   });
@@ -99,7 +103,7 @@ describe('A cluster that is harmed', () => {
   });
 
   test('on a phone, in the dark, and by keyboard', async () => {
-    const phone = await open(cluster.url, {viewport: {width: 390, height: 800}, colorScheme: 'dark'});
+    const phone = await open(`${cluster.url}#cluster`, {viewport: {width: 390, height: 800}, colorScheme: 'dark'});
     await phone.locator('.partition').first().waitFor();
     assert.ok(await phone.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'it is wider than the screen');
     const job = phone.locator('.jobs button').first();
@@ -121,6 +125,7 @@ test('Without show_pictures, a camera has a card and a hint', async context => {
   await cluster.hyps('deploy', join(root, 'models/shapes.onnx'));
   const [host, port] = cluster.broker.split(':');
   cluster.start('mosquitto_pub', ['-h', host, '-p', port, '-t', 'hyps/shapes/input/door', '-f', star]);
+  await showView(page, 'cameras');
   await page.locator('.camera', {hasText: 'door'}).waitFor();
   await page.getByText('HYPS_SHOW_PICTURES=true').waitFor();
   assert.equal(await page.locator('.bad, .gone').count(), 0, 'a normal deployment is red');
@@ -154,9 +159,10 @@ test('Windows and second models appear in the plan, results, timeline and events
   }
   await cluster.hyps('camera', 'add', 'road', join(root, 'models/traffic.mp4'), '--model', 'traffic');
   const page = await open(cluster.gatewayUrl);
-  await page.locator('.event:has(img)').getByText(/^shapes: \w+ \d+ %$/).first().waitFor();
   await page.locator('.camera svg').getByText(/^(car|person) #\d+ · \w+$/).first().waitFor();
   await shoot(page, 'regions-camera', false);
+  await showView(page, 'visits');
+  await page.locator('.visit:has(img)').getByText(/^shapes: \w+ \d+ %$/).first().waitFor();
 });
 
 describe('Three control nodes', () => {

@@ -1,0 +1,67 @@
+// Charts how many objects have crossed each line.
+import {useMemo} from 'preact/hooks';
+
+import {axisLimit} from './hour';
+import type {State} from './main';
+import {csvOf, rowsOf, spanOf, timesOf, type Row} from './tally';
+
+const colourOf = (index: number) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
+
+function sums(rows: Row[], keyOf: (row: Row) => string): Map<string, number> {
+  const totals = new Map<string, number>();
+  for (const row of rows) totals.set(keyOf(row), (totals.get(keyOf(row)) ?? 0) + row.count);
+  return totals;
+}
+
+function Chart({title, rows, times, labels}: {title: string; rows: Row[]; times: string[]; labels: string[]}) {
+  const most = axisLimit(Math.max(2, ...sums(rows, ({time}) => time).values()));
+  const counts = sums(rows, ({time, label}) => time + label);
+  const bars = times.flatMap((time, column) => {
+    let y = 100;
+    return labels.filter(label => counts.has(time + label)).map(label => {
+      const count = counts.get(time + label) ?? 0;
+      y -= 100 * count / most;
+      return (
+        <rect key={time + label} x={column * 10 + 1} width={8} y={y} height={100 * count / most} style={{fill: colourOf(labels.indexOf(label))}}>
+          <title>{`${time}: ${count} ${label}`}</title>
+        </rect>
+      );
+    });
+  });
+  return (
+    <figure class="chart">
+      <figcaption>{title}: <span class="dim">{[...sums(rows, ({direction}) => direction)].map(([way, count]) => `${count} ${way}`).join(', ')}</span></figcaption>
+      <p class="axis vertical">{[most, most / 2, 0].map(tick => <span key={tick}>{tick}</span>)}</p>
+      <svg viewBox={`0 0 ${times.length * 10} 100`} preserveAspectRatio="none" aria-hidden="true">{bars}</svg>
+      <p class="axis"><span>{times[0]}</span><span>{times.at(-1)}</span></p>
+      <p class="axis keys">
+        {[...sums(rows, ({label}) => label)].map(([label, count]) => <span key={label}><i style={{color: colourOf(labels.indexOf(label))}}>■</i> {count} {label}</span>)}
+      </p>
+    </figure>
+  );
+}
+
+export function downloadCounts(state: State) {
+  const rows = rowsOf(state.counts, spanOf(state.visitFilter, new Date()), state.visitFilter);
+  const href = URL.createObjectURL(new Blob([csvOf(rows)], {type: 'text/csv'}));
+  Object.assign(document.createElement('a'), {href, download: 'counts.csv'}).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
+
+// The page is drawn several times a second, and a year has many counts.
+export const Counts = ({state}: {state: State}) => useMemo(() => chartsOf(state), [state.counts, state.visitFilter]);
+
+function chartsOf(state: State) {
+  const span = spanOf(state.visitFilter, new Date());
+  const rows = rowsOf(state.counts, span, state.visitFilter);
+  if (rows.length === 0) return <p class="dim">No object has crossed a line in this period.</p>;
+  const titleOf = ({camera, line}: Row) => `${line} at ${state.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+  const labels = [...new Set(rows.map(({label}) => label))].sort();
+  return (
+    <div class="charts">
+      {[...new Set(rows.map(titleOf))].sort().map(title => (
+        <Chart key={title} title={title} rows={rows.filter(row => titleOf(row) === title)} times={timesOf(span)} labels={labels} />
+      ))}
+    </div>
+  );
+}

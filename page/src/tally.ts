@@ -1,0 +1,65 @@
+// Sums the hub's counts of crossings by local hour or day. Pure functions.
+import type {CountedDay} from './api';
+import {startOfDay, type VisitFilter} from './visit';
+import {localInput} from './words';
+
+const QUARTER_MS = 900_000;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+const MAX_DAYS = 800;
+
+export interface Span {
+  since: number;
+  until: number;
+  by: 'hour' | 'day';
+}
+
+export interface Row {
+  time: string;  // "2026-12-29" or "2026-12-29 08:00".
+  camera: string;
+  line: string;
+  label: string;
+  direction: string;
+  count: number;
+}
+
+/** Without a start, it is a week. */
+export function spanOf({since_unix_ms, until_unix_ms}: Partial<VisitFilter>, now: Date): Span {
+  const until = Math.min(until_unix_ms ?? Infinity, startOfDay(now, 1));
+  const since = Math.max(since_unix_ms ?? startOfDay(new Date(until - 1), -6), until - MAX_DAYS * DAY_MS);
+  return {since, until, by: until - since <= 2 * DAY_MS + HOUR_MS ? 'hour' : 'day'};
+}
+
+const timeOf = (unixMs: number, by: Span['by']) => localInput(unixMs).replace(/T(\d+):.*/, by === 'hour' ? ' $1:00' : '');
+
+export function timesOf({since, until, by}: Span): string[] {
+  const times = new Set<string>();
+  for (let at = since; at < until; at += by === 'hour' ? QUARTER_MS : 6 * HOUR_MS) times.add(timeOf(at, by));
+  return since < until ? [...times.add(timeOf(until - 1, by))] : [];
+}
+
+export function rowsOf(days: CountedDay[], {since, until, by}: Span, {name, label = ''}: Partial<VisitFilter>): Row[] {
+  const namesIn = (text: string) => text.toLowerCase().split(',').map(word => word.trim()).filter(Boolean);
+  const wanted = namesIn(label);
+  const rows = new Map<string, Row>();
+  for (const {unix_ms, counts} of days) {
+    for (const {quarters, ...crossing} of counts) {
+      if ((name && crossing.camera !== name) || (wanted.length > 0 && !namesIn(crossing.label).some(one => wanted.includes(one)))) continue;
+      for (const [quarter, count] of quarters) {
+        const at = unix_ms + quarter * QUARTER_MS;
+        if (at + QUARTER_MS <= since || at >= until) continue;
+        const row = {time: timeOf(at, by), ...crossing};
+        const key = [row.time, row.camera, row.line, row.label, row.direction].join('\n');
+        rows.set(key, {...row, count: count + (rows.get(key)?.count ?? 0)});
+      }
+    }
+  }
+  return [...rows].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
+}
+
+// A spreadsheet would read a name such as "=A1" as a formula, and "1-2" as a date.
+const cell = (text: string) => `"${/^\p{L}/u.test(text) ? '' : "'"}${text.replaceAll('"', '""')}"`;
+
+/** It is the same as that of `hyps get counts -o csv`. */
+export const csvOf = (rows: Row[]) => `\ufefftime,camera,line,label,direction,count\r\n${
+  rows.map(({time, camera, line, label, direction, count}) => `${[time, ...[camera, line, label, direction].map(cell), count].join()}\r\n`).join('')}`;
