@@ -79,6 +79,7 @@ if [[ $extent == --all ]]; then
   long_test "Two gateways that read one camera" tests/gateway/two_readers.py
   long_test "The cost of the event history" tests/failover/events_test.py
   long_test "The gateway with real clients" tests/gateway/clients.sh
+  long_test "Home Assistant and ntfy" tests/gateway/home_assistant.sh
   long_test "This machine's Debian package" tests/package/run.sh
   long_test "deploy/cluster.sh on four machines" tests/cluster/run.sh
   long_test "Four streams for 30 minutes" show_background soak
@@ -89,7 +90,7 @@ if [[ $extent == --all ]]; then
   fi
 else
   skip "the linters, the sanitizers and the Raspberry Pi package; in .ci/run, and here only with --all"
-  skip "tritonclient, Ultralytics and the camera soak test; only with --all"
+  skip "tritonclient, Ultralytics, Home Assistant, ntfy and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "the search for the simulation's planted bugs; only with --all"
   skip "fuzzing; only with --all"

@@ -94,7 +94,7 @@ class Events(unittest.TestCase):
         self.assertEqual(self.history("--label", "sofa"), [])
         self.assertIn("'persno'", site.hyps("get", "events", "--label", "persno", code=3))
         self.assertIn("'dor'", site.hyps("get", "events", "--camera", "dor", code=3))
-        self.assertIn("1h", site.hyps("get", "events", "--since", "yesterday", code=4))
+        self.assertIn("1h", site.hyps("get", "events", "--since", "soon", code=4))
         with hyps.Cluster(f"127.0.0.1:{site.port}") as cluster:
             self.assertEqual(cluster.events("door", "person", since_s=3600), self.history())
             self.assertEqual(cluster.events(label="sofa"), [])

@@ -7,7 +7,7 @@ import onnx
 from onnx import helper, numpy_helper
 
 from crossings import CLIP, KNOWN
-from installation import NAMES, ROOT, Installation, eventually, jpeg, save_detector
+from installation import BIN, NAMES, ROOT, Installation, eventually, jpeg, save_detector
 from sources import start_webcam
 
 
@@ -108,6 +108,20 @@ class Recheck(unittest.TestCase):
         eventually(lambda: "not rechecked: no model" in site.json("get", "status")["problem"])
         webcam.image = jpeg()
         self.assertIn("no model", events.next()["recheck"]["reason"])
+
+    def test_a_backlog_of_rechecks_leaves_workers_to_the_camera(self):
+        site = self.site
+        self.deploy(products=20)
+        self.add_camera("--motion", "off")
+        results = site.subscribe("hyps/camera/door/result")
+        (site.home / "in.jpg").write_bytes(jpeg())
+        flood = site.spawn("flood", BIN / "hyps", "infer", "--model", "large", "--source", "door",
+                           "--durability", "none", *["in.jpg"] * 8)
+        running = set()
+        while flood.poll() is None:
+            results.until()
+            running.add(site.json("describe", "model", "large")["jobs_running"])
+        self.assertEqual((flood.returncode, max(running)), (0, 1))
 
     def test_an_object_enters_once_whatever_is_killed(self):
         site = self.site

@@ -1,0 +1,128 @@
+"""The real Home Assistant behind the manual's bridge, and the real ntfy. See home_assistant.sh."""
+import json
+import os
+import re
+import shutil
+import subprocess
+import time
+import unittest
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from crossings import CLIP
+from installation import ROOT, Installation, eventually, free_port
+from sources import start_webcam
+
+PROGRAMS = Path(os.environ["HOME_PREFIX"], "bin")
+
+
+def fetch(url):
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as reply:
+            return reply.read()
+    except urllib.error.URLError:
+        return b""
+
+
+class HomeAssistant(unittest.TestCase):
+    def setUp(self):
+        self.site, self.broker_port = self.enterContext(Installation()), free_port()
+        self.http_port = free_port()
+        self.site.broker("home", self.broker_port)
+        bridge = re.search("```conf\n(.*?)```", (ROOT / "docs/home-assistant.md").read_text(), re.S)
+        self.site.start(re.sub("address .*", f"address 127.0.0.1:{self.broker_port}", bridge[1]),
+                        {"home_assistant": "homeassistant", "home_assistant_labels": "person,car",
+                         "show_pictures": "true"})
+        blueprints = self.site.home / "config/blueprints/automation"
+        shutil.copytree(ROOT / "deploy/home-assistant", blueprints / "hyps")
+        (self.site.home / "config/configuration.yaml").touch()
+        self.start_home()
+
+    def start_home(self):
+        with (self.site.home / "assistant.log").open("a") as log:
+            self.home = subprocess.Popen(
+                [PROGRAMS / "python", "-B", ROOT / "tests/gateway/home_assistant_host.py",
+                 self.site.home / "config", str(self.broker_port), str(self.http_port)],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+        self.enterContext(self.home)
+        self.addCleanup(self.home.kill)
+
+    def ask(self, **request):
+        print(json.dumps(request), file=self.home.stdin, flush=True)
+        line = self.home.stdout.readline()
+        self.assertTrue(line, self.site.log("assistant"))
+        return json.loads(line)
+
+    def state(self, entity):
+        return self.ask()["states"].get(entity, {}).get("state")
+
+    def becomes(self, entity, pattern):
+        eventually(lambda: re.fullmatch(pattern, str(self.state(entity))))
+
+    def test_a_camera_from_discovery_to_removal(self):
+        site = self.site
+        site.hyps("deploy", ROOT / "models/traffic.onnx")
+        site.hyps("camera", "add", "street", CLIP, "--model", "traffic", "--line",
+                  "gate=0.5,0,0.5,1", "--zone", "road=0,0,1,0,1,1,0,1")
+        self.becomes("switch.street_enabled", "on")
+        inputs = {"all": {}, "cars": {"labels": ["Car"], "places": ["gate"]},
+                  "never": {"after": time.strftime("%H:00:00", time.gmtime(time.time() + 7200)),
+                            "before": time.strftime("%H:30:00", time.gmtime(time.time() + 7200))}}
+        self.ask(automation=[
+            {"id": phone, "alias": phone, "use_blueprint": {"path": "hyps/notify.yaml", "input": {
+                "cameras": ["event.street_events"], "notifier": f"notify.{phone}", **more}}}
+            for phone, more in inputs.items()])
+
+        def received(phone):
+            return [one for one in self.ask()["notifications"] if one["phone"] == phone]
+
+        eventually(lambda: received("cars"))
+        eventually(lambda: any(one["message"] == "person entered road" for one in received("all")))
+        self.assertEqual(received("never"), [])
+        for one in received("cars"):
+            self.assertRegex(one["message"], "^car crossed gate, going (left|right)$")
+            self.assertEqual(one["title"], "street")
+        image = fetch(f"http://127.0.0.1:{self.http_port}" + received("cars")[0]["data"]["image"])
+        self.assertEqual(image[:2], b"\xff\xd8")
+        for entity, pattern in (("sensor.street_gate_crossings", r"[1-9]\d*"),
+                                ("sensor.street_answer", "car|person"),
+                                ("binary_sensor.street_car", "on"),
+                                ("sensor.street_road_car_count", "[1-9]"),
+                                ("binary_sensor.street_car_occupancy", "on")):
+            self.becomes(entity, pattern)
+        states = self.ask()["states"]
+        self.assertEqual([name for name, one in states.items()
+                          if one["state"] in ("unknown", "unavailable")], [])
+
+        count = int(states["sensor.street_gate_crossings"]["state"])
+        self.ask(call=["switch", "turn_off", {"entity_id": "switch.street_enabled"}])
+        self.becomes("switch.street_enabled", "off")
+        self.becomes("binary_sensor.street_car", "unavailable")
+        self.assertEqual(site.json("camera", "list")[0]["state"], "off")
+        self.home.stdin.close()
+        self.home.wait(60)
+        self.start_home()
+        self.becomes("switch.street_enabled", "off")
+        self.ask(call=["switch", "turn_on", {"entity_id": "switch.street_enabled"}])
+        self.becomes("sensor.street_gate_crossings", r"\d+")
+        self.assertGreaterEqual(int(self.state("sensor.street_gate_crossings")), count)
+
+        site.hyps("camera", "set", "street", "--line", "gate=")
+        self.becomes("sensor.street_gate_crossings", "None")
+        self.becomes("binary_sensor.street_car", "on")
+        site.hyps("camera", "remove", "street")
+        eventually(lambda: not [name for name in self.ask()["registered"] if "street" in name])
+        self.assertEqual(site.log("assistant"), "")
+
+
+class Ntfy(unittest.TestCase):
+    def test_a_notification_has_the_image(self):
+        site, address = self.enterContext(Installation()).start(), f"127.0.0.1:{free_port()}"
+        site.spawn("ntfy", PROGRAMS / "ntfy", "serve", "--listen-http", address, "--base-url",
+                   f"http://{address}", "--attachment-cache-dir", "attachments")
+        site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
+                  "--display-name", "Haustür", "--webhook", f"http://{address}/door")
+        message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
+        self.assertEqual((message["title"], message["message"]), ("Haustür", "Person entered"))
+        self.assertEqual(fetch(message["attachment"]["url"])[:2], b"\xff\xd8")

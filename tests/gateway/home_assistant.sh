@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Runs home_assistant.py, and installs Home Assistant and ntfy unless the folder HOME_PREFIX already has them.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+export HOME_PREFIX=${HOME_PREFIX:-$PWD/build/home-assistant}
+if [[ ! -x $HOME_PREFIX/bin/hass ]]; then
+  if ! command -v micromamba >/dev/null; then
+    echo "SKIPPED: Home Assistant and ntfy; micromamba is not installed"
+    exit
+  fi
+  micromamba create -y -q -p "$HOME_PREFIX" -c conda-forge python=3.13 pip ntfy
+  "$HOME_PREFIX/bin/pip" install --quiet homeassistant==2026.2.3 paho-mqtt==2.1.0
+fi
+cd tests/gateway
+exec /usr/bin/python3 -B -m unittest home_assistant

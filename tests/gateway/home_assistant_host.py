@@ -1,0 +1,58 @@
+"""Runs Home Assistant's core with MQTT and automations. Usage: FOLDER BROKER_PORT HTTP_PORT
+
+Each line of standard input is a JSON request, and gets one line of JSON in reply.
+"""
+import asyncio
+import json
+import logging
+import sys
+
+from homeassistant import auth, bootstrap, config_entries, core, loader
+from homeassistant.helpers import entity_registry
+from homeassistant.setup import async_setup_component
+
+
+async def start(folder, broker_port, http_port):
+    hass = core.HomeAssistant(folder)
+    hass.config.skip_pip = True
+    loader.async_setup(hass)
+    hass.config_entries = config_entries.ConfigEntries(hass, {})
+    await bootstrap.async_load_base_functionality(hass)
+    hass.auth = await auth.auth_manager_from_config(hass, [], [])
+    config = {"http": {"server_host": "127.0.0.1", "server_port": http_port}}
+    for name in "homeassistant", "http", "mqtt":
+        assert await async_setup_component(hass, name, config), name
+    if not hass.config_entries.async_entries("mqtt"):
+        flow = await hass.config_entries.flow.async_init("mqtt", context={"source": "user"})
+        flow = await hass.config_entries.flow.async_configure(
+            flow["flow_id"], {"broker": "127.0.0.1", "port": broker_port})
+        assert flow["type"] == "create_entry", flow
+    await hass.async_start()
+    return hass
+
+
+async def main():
+    logging.basicConfig(level=logging.WARNING)
+    # These warn of a missing compression library, and of Home Assistant's own order of starting.
+    for name in "aiohttp_fast_zlib", "homeassistant.helpers.frame":
+        logging.getLogger(name).setLevel(logging.ERROR)
+    hass = await start(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]))
+    notifications = []
+    for phone in "all", "cars", "never":
+        hass.services.async_register(
+            "notify", phone,
+            lambda call: notifications.append({"phone": call.service, **call.data}))
+    while line := await hass.async_add_executor_job(sys.stdin.readline):
+        request = json.loads(line)
+        if "automation" in request:
+            assert await async_setup_component(hass, "automation", request)
+        if "call" in request:
+            await hass.services.async_call(*request["call"], blocking=True)
+        print(json.dumps({"states": {one.entity_id: {"state": one.state, **one.attributes}
+                                     for one in hass.states.async_all()},
+                          "registered": list(entity_registry.async_get(hass).entities),
+                          "notifications": notifications}, default=str), flush=True)
+    await hass.async_stop()
+
+
+asyncio.run(main())
