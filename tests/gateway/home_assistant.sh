@@ -8,7 +8,7 @@ if [[ ! -x $HOME_PREFIX/bin/hass ]]; then
     echo "SKIPPED: Home Assistant and ntfy; micromamba is not installed"
     exit
   fi
-  micromamba create -y -q -p "$HOME_PREFIX" -c conda-forge python=3.13 pip ntfy
+  micromamba create -y -q -p "$HOME_PREFIX" -c conda-forge python=3.13 pip ntfy=2.21
   "$HOME_PREFIX/bin/pip" install --quiet homeassistant==2026.2.3 paho-mqtt==2.1.0
 fi
 cd tests/gateway
