@@ -67,7 +67,9 @@ class Setup(unittest.TestCase):
                          for cluster in (site, empty))
         self.assertEqual(first, second)
 
-        self.assertIn("--prune would remove the model far", self.apply(HOME, PW="x"))
+        self.assertIn("door needs a model", self.apply(HOME, PW="x", code=4))
+        self.assertIn("--prune would remove the model far",
+                      self.apply(HOME + "    model: det\n", PW="x"))
         self.assertEqual(len(site.json("get", "models")["models"]), 3)
         self.apply(HOME, "--prune", PW="x")
         self.assertNotRegex(site.hyps("export"), "yard|far|shapes")

@@ -59,7 +59,7 @@ json rechecks_json(const GatewayTable::Health& health) {
   std::optional<GatewayTable::Rechecks> sum;
   for (const auto& [name, camera] : health.cameras) {
     if (!camera.rechecks) continue;
-    if (!sum) sum.emplace();
+    if (!sum) sum = GatewayTable::Rechecks{};
     sum->confirmed += camera.rechecks->confirmed;
     sum->rejected += camera.rechecks->rejected;
     sum->late += camera.rechecks->late;
