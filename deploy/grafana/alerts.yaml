@@ -37,6 +37,12 @@ groups:
         annotations:
           summary: Worker {{ $labels.worker }} is offline; other workers take over its tasks
           description: Check the machine, its network and `hyps get workers`.
+      - alert: HypsAcceleratorSetAside
+        expr: hyps_accelerator_set_aside == 1
+        labels: {severity: warning}
+        annotations:
+          summary: Accelerator {{ $labels.accelerator }} is set aside; the workers compute its images
+          description: Run `hyps accelerator list` for the reason.
       - alert: HypsCameraDown
         expr: hyps_camera_online == 0
         for: 2m

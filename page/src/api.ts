@@ -160,7 +160,19 @@ export interface Incident {
   failure: boolean;
 }
 
+export interface Accelerator {
+  name: string;
+  address: string;
+  model: string;
+  state: 'starting' | 'unreachable' | 'trial' | 'serving' | 'set_aside';
+  problem: string;
+  host: string;
+  compute_ms: number;
+  load: number;
+}
+
 export interface Status {
+  accelerators?: Accelerator[];
   control?: Control;
   frames?: Frames;
   cameras?: {starting: number; online: number; failed: number; unknown: number};

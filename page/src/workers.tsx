@@ -1,5 +1,5 @@
 // Who is there, with memory, load and link.
-import type {Worker} from './api';
+import type {Accelerator, Worker} from './api';
 import type {Actions, State} from './main';
 import {bytes} from './words';
 
@@ -41,8 +41,25 @@ function Card({worker, state, actions}: {worker: Worker; state: State; actions: 
   );
 }
 
+const STATES = {starting: 'starting', unreachable: 'unreachable', trial: 'on trial', serving: 'serving', set_aside: 'set aside'};
+
+function AcceleratorCard({accelerator: {name, address, model, state, problem, host, compute_ms, load}}: {accelerator: Accelerator}) {
+  const look = state === 'serving' ? 'ready' : state === 'unreachable' ? 'offline' : state === 'set_aside' ? 'quarantined' : 'draining';
+  return (
+    <li class={`worker ${look}`} data-accelerator={name}>
+      <h3>{name} <span class="what">{STATES[state]}</span></h3>
+      <Bar name="load" part={load} text={`${Math.round(load * 100)} %`} />
+      <p class="dim">
+        accelerator for {model} at {address}{host && `, through ${host}`}{state === 'serving' && `, ${Math.round(compute_ms)} ms per image`}
+      </p>
+      {problem && state !== 'starting' && <p class="bad">{problem}</p>}
+    </li>
+  );
+}
+
 export const Workers = ({state, actions}: {state: State; actions: Actions}) => (
   <ul class={`workers ${(state.cluster?.workers.length ?? 0) > 12 ? 'many' : ''}`}>
     {state.cluster?.workers.map(worker => <Card key={worker.id} worker={worker} state={state} actions={actions} />)}
+    {state.cluster?.status.accelerators?.map(one => <AcceleratorCard key={one.name} accelerator={one} />)}
   </ul>
 );

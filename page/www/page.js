@@ -1825,7 +1825,31 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
     ] });
   }
-  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2, actions: actions2 }, worker.id)) });
+  var STATES = { starting: "starting", unreachable: "unreachable", trial: "on trial", serving: "serving", set_aside: "set aside" };
+  function AcceleratorCard({ accelerator: { name, address, model, state: state2, problem, host, compute_ms, load } }) {
+    const look = state2 === "serving" ? "ready" : state2 === "unreachable" ? "offline" : state2 === "set_aside" ? "quarantined" : "draining";
+    return /* @__PURE__ */ a3("li", { class: `worker ${look}`, "data-accelerator": name, children: [
+      /* @__PURE__ */ a3("h3", { children: [
+        name,
+        " ",
+        /* @__PURE__ */ a3("span", { class: "what", children: STATES[state2] })
+      ] }),
+      /* @__PURE__ */ a3(Bar, { name: "load", part: load, text: `${Math.round(load * 100)} %` }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "accelerator for ",
+        model,
+        " at ",
+        address,
+        host && `, through ${host}`,
+        state2 === "serving" && `, ${Math.round(compute_ms)} ms per image`
+      ] }),
+      problem && state2 !== "starting" && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
+    ] });
+  }
+  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: [
+    state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2, actions: actions2 }, worker.id)),
+    state2.cluster?.status.accelerators?.map((one) => /* @__PURE__ */ a3(AcceleratorCard, { accelerator: one }, one.name))
+  ] });
 
   // src/page.tsx
   var VIEWS = ["cameras", "visits", "cluster"];

@@ -80,8 +80,8 @@ int run_command_line(int argc, char** argv) {
         add_logs,       add_replay,    add_cancel, add_drain,  add_models,   add_remove,
         add_backup,     add_chaos,     add_init,   add_join,   add_leave,    add_inspect,
         add_plan,       add_partition, add_run,    add_verify, add_bench,    add_profile,
-        add_make_model, add_certs,     add_camera, add_setup,  add_key,      add_completion,
-        add_manual}) {
+        add_make_model, add_certs,     add_camera, add_setup,  add_key,      add_accelerator,
+        add_completion, add_manual}) {
     add(cli);
   }
   arrange_help(cli.arguments);

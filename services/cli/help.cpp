@@ -4,7 +4,8 @@ namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
   hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "key"});
-  hyps.group("Run models", {"deploy", "infer", "camera", "models", "remove", "export", "apply"});
+  hyps.group("Run models",
+             {"deploy", "infer", "camera", "accelerator", "models", "remove", "export", "apply"});
   hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
   hyps.group("Maintain a cluster", {"replay", "cancel", "drain", "backup", "chaos"});
   hyps.group("Work with model files",
@@ -53,6 +54,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("apply", "hyps apply home.yaml");
   hyps.example("camera list", "hyps camera list");
   hyps.example("camera remove", "hyps camera remove door");
+  hyps.example("accelerator", "hyps accelerator list");
   hyps.example("key", "hyps key list");
   hyps.example("key add", "hyps key add frigate --model yolo11n");
   hyps.example("key list", "hyps key list");

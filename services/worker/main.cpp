@@ -11,6 +11,7 @@
 #include "common/cluster/service/links.hpp"
 #include "common/cluster/service/program.hpp"
 #include "common/model/engine/engine.hpp"
+#include "services/worker/accelerators/host.hpp"
 #include "services/worker/options.hpp"
 #include "services/worker/pace.hpp"
 #include "services/worker/process_memory.hpp"
@@ -37,6 +38,7 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   info.isa = engine.isa();
   info.arithmetic = engine.arithmetic();
   if (engine.has_fp16()) shell.core.capabilities.add(protocol::capability::kFp16);
+  shell.core.capabilities.add(protocol::capability::kAccelerators);
   shell.measure = [threads = static_cast<int>(options.threads),
                    kernels = engine::kernels_named(options.engine)] {
     return worker::measure_pace(threads, kernels);
@@ -72,8 +74,15 @@ Status serve(const worker::Options& options) {
                      {"isa", shell_config.core.info.isa},
                      {"broker", fmt::format("{}:{}", options.broker.host, options.broker.port)}});
   HYPS_TRY(auto links, service::make_links("worker", options.id, options.broker));
+  accelerators::Host* host = nullptr;
+  shell_config.on_record = [&host](const protocol::PutRecord& record) { host->take(record); };
+  shell_config.on_hub_lost = [&host] { host->follow({}); };
   worker::Shell shell(std::move(shell_config), std::move(links.bus), std::move(links.pulse),
                       std::move(engine));
+  accelerators::Host hosting(
+      {options.broker, std::filesystem::path(options.cache_dir) / "accelerators",
+       [&shell](protocol::PutRecord record) { shell.send(std::move(record)); }});
+  host = &hosting;
   return shell.run(runtime::stop_requested());
 }
 

@@ -58,6 +58,10 @@ Status Shell::run(const std::atomic<bool>& stopped) {
   return {};
 }
 
+void Shell::send(protocol::Message message) {
+  link_.post([this, message = std::move(message)] { link_.publish(message); });
+}
+
 bus::HubLink::Handlers Shell::handlers() {
   bus::HubLink::Handlers handlers;
   handlers.message = [this](Result<protocol::Message> message) { handle(std::move(message)); };
@@ -69,8 +73,13 @@ bus::HubLink::Handlers Shell::handlers() {
     condition_.tell_again();
     step(Connected{});
   };
-  handlers.disconnected = [this] { step(Disconnected{}); };
+  handlers.disconnected = [this] {
+    options_.on_hub_lost();
+    step(Disconnected{});
+  };
   handlers.hub_online = [this] {
+    options_.on_hub_lost();
+    if (!options_.greets_new_hub) return;
     condition_.tell_again();
     step(HubOnline{});
   };
@@ -88,6 +97,8 @@ void Shell::handle(Result<protocol::Message> message) {
     check_fetches();
   } else if (const auto* refused = std::get_if<protocol::Refused>(&*message)) {
     on_refused(*refused);
+  } else if (std::holds_alternative<protocol::PutRecord>(*message) && options_.on_record) {
+    options_.on_record(std::get<protocol::PutRecord>(*message));
   } else {
     step(Received{std::move(*message)});
   }

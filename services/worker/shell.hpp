@@ -29,6 +29,10 @@ struct ShellOptions {
   std::uint64_t cache_bytes = 0;
   std::string compression = "auto";              // of results: auto, on, off
   std::function<protocol::Pace()> measure = {};  // how fast this machine is now
+  // These serve accelerators, and are called on the shell's thread.
+  std::function<void(const protocol::PutRecord&)> on_record = {};
+  std::function<void()> on_hub_lost = [] {};  // The connection has ended, or another hub has come.
+  bool greets_new_hub = true;
 };
 
 class Shell {
@@ -41,6 +45,7 @@ class Shell {
 
   // Until `stopped`; then says goodbye. The error: the cache folder cannot be used.
   Status run(const std::atomic<bool>& stopped);
+  void send(protocol::Message message);  // It is thread-safe.
 
  private:
   // Ends of streams, told by the bus's thread, which must never wait for ours.

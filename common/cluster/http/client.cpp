@@ -9,6 +9,8 @@
 #include <boost/beast/http/string_body.hpp>
 #include <utility>
 
+#include "common/base/text.hpp"
+
 namespace hyps::http {
 namespace {
 
@@ -36,7 +38,7 @@ void Client::cancel() {
 }
 
 Status Client::connect(Milliseconds timeout) {
-  if (!tls_) {
+  if (!tls_ && !identity_.certificate.empty()) {
     tls_.reset(::SSL_CTX_new(::TLS_client_method()));
     if (!tls_ || ::SSL_CTX_load_verify_file(tls_.get(), identity_.authority.c_str()) != 1 ||
         ::SSL_CTX_use_certificate_chain_file(tls_.get(), identity_.certificate.c_str()) != 1 ||
@@ -48,14 +50,14 @@ Status Client::connect(Milliseconds timeout) {
   }
   reset(Socket::connect(server_, std::min(timeout, kConnectTimeout)));
   if (!socket_) return failure(server_, "cannot be reached");
-  socket_->connect_tls(tls_.get());
+  if (tls_) socket_->connect_tls(tls_.get());
   return {};
 }
 
-Result<Reply> Client::read_reply(const OnBody& on_body) {
+Result<Reply> Client::read_reply(std::uint64_t max_bytes, const OnBody& on_body) {
   namespace beast = boost::beast::http;
   beast::response_parser<beast::string_body> parser;
-  parser.body_limit(kMaxReplyBytes);
+  parser.body_limit(max_bytes);
   parser.eager(true);
   std::string unparsed;
   std::array<char, 16U << 10U> bytes{};
@@ -66,24 +68,37 @@ Result<Reply> Client::read_reply(const OnBody& on_body) {
     boost::system::error_code error;
     unparsed.erase(0,
                    parser.put(boost::asio::const_buffer(unparsed.data(), unparsed.size()), error));
+    if (error == beast::error::body_limit) return failure(server_, "sent an oversized reply");
     if (error && error != beast::error::need_more) return failure(server_, "does not speak HTTP");
     if (on_body && parser.is_header_done() && !on_body(parser.get().body())) break;
   }
   if (!parser.is_done() || !parser.keep_alive()) reset(nullptr);
-  return Reply{static_cast<int>(parser.get().result_int()), std::move(parser.get().body())};
+  Reply reply{static_cast<int>(parser.get().result_int()), std::move(parser.get().body())};
+  for (const auto& field : parser.get()) {
+    reply.headers[lower_case(std::string(field.name_string()))] = std::string(field.value());
+  }
+  return reply;
 }
 
 Result<Reply> Client::post(const std::string& path, std::string_view body, Milliseconds timeout,
                            const OnBody& on_body) {
+  return call({"POST", path, {}, {body}, kMaxReplyBytes}, timeout, on_body);
+}
+
+Result<Reply> Client::call(const Call& call, Milliseconds timeout, const OnBody& on_body) {
   ::ERR_clear_error();  // SSL_get_error() would report an earlier failure of this thread.
   if (socket_ && socket_->has_input()) reset(nullptr);  // The server has closed it meanwhile.
   if (!socket_) HYPS_CHECK(connect(timeout));
   socket_->expire_after(timeout);
-  const std::string head = fmt::format("POST {} HTTP/1.1\r\nHost: {}\r\nContent-Length: {}\r\n\r\n",
-                                       path, server_.host, body.size());
-  auto reply = socket_->write(head) && socket_->write(body)
-                   ? read_reply(on_body)
-                   : failure(server_, "did not accept the request or the certificate");
+  std::size_t bytes = 0;
+  for (const std::string_view part : call.body) bytes += part.size();
+  bool is_sent =
+      socket_->write(fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}Content-Length: {}\r\n\r\n",
+                                 call.method, call.path, server_.host, call.headers, bytes));
+  for (const std::string_view part : call.body) is_sent = is_sent && socket_->write(part);
+  auto reply = is_sent ? read_reply(call.max_reply_bytes, on_body)
+                       : failure(server_, tls_ ? "did not accept the request or the certificate"
+                                               : "did not accept the request");
   if (!reply) reset(nullptr);
   return reply;
 }

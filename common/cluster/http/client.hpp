@@ -1,4 +1,4 @@
-// An HTTP/1.1 client with one persistent connection and mutual TLS.
+// An HTTP/1.1 client with one persistent connection and, given an identity, mutual TLS.
 #pragma once
 
 #include <openssl/types.h>
@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "common/cluster/http/socket.hpp"
 
@@ -31,12 +32,21 @@ class Client {
   // been executed; invalid, for the identity's files.
   Result<Reply> post(const std::string& path, std::string_view body, Milliseconds timeout,
                      const OnBody& on_body = {});
+  struct Call {
+    const char* method;
+    std::string path;
+    std::string headers;  // Each ends with CR LF.
+    std::vector<std::string_view> body;
+    std::uint64_t max_reply_bytes;
+  };
+  // The general form of post(). The reply's headers have names in lower case.
+  Result<Reply> call(const Call& call, Milliseconds timeout, const OnBody& on_body = {});
   // Makes the running call and all later ones fail. It is thread-safe.
   void cancel();
 
  private:
   Status connect(Milliseconds timeout);
-  Result<Reply> read_reply(const OnBody& on_body);
+  Result<Reply> read_reply(std::uint64_t max_bytes, const OnBody& on_body);
   void reset(std::unique_ptr<Socket> socket);
 
   const Address server_;

@@ -1,5 +1,6 @@
 #include "common/cluster/protocol/capabilities.hpp"
 
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/large_models.hpp"
 
 namespace hyps::protocol {
@@ -14,7 +15,7 @@ Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
            capability::kLevels, capability::kOffers, capability::kFp16, capability::kEvents,
-           capability::kRegions, capability::kLargeModels}};
+           capability::kRegions, capability::kLargeModels, capability::kAccelerators}};
 }
 
 }  // namespace hyps::protocol

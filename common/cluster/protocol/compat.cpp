@@ -1,5 +1,7 @@
 #include "common/cluster/protocol/compat.hpp"
 
+#include "common/cluster/protocol/accelerators.hpp"
+
 namespace hyps::protocol {
 
 bool has_base_protocol_only(const std::string& arithmetic) {
@@ -17,7 +19,8 @@ bool lacks_scaled_jpeg(const std::string& arithmetic) {
 void learn_capabilities(const Message& message, Capabilities& known) {
   if (const auto* declared = std::get_if<Capabilities>(&message)) {
     known = worker_capabilities();
-    known.add(capability::kFp16);  // It depends on the processor.
+    known.add(capability::kFp16);          // It depends on the processor.
+    known.add(capability::kAccelerators);  // A group cannot host one.
     std::erase_if(known.names, [&](const std::string& name) { return !declared->has(name); });
   } else if (const auto* report = std::get_if<HubReport>(&message)) {
     known = report->capabilities;

@@ -122,6 +122,12 @@ Result<ImageResult> merge_windows(Progress progress, std::vector<ImageResult> re
   }
   std::ranges::stable_sort(found.detections, std::greater(), &Detection::score_or_zero);
   found.detections.resize(std::min(found.detections.size(), std::size_t(merging.max_detections)));
+  // A window's result may be marked, for example as possibly cut.
+  for (const ImageResult& result : results) {
+    for (const auto& key : result.other) {
+      if (std::ranges::count(found.other, key) == 0) found.other.push_back(key);
+    }
+  }
   return std::move(found);
 }
 

@@ -4,6 +4,8 @@
 #include <cmath>
 
 #include "common/cluster/voting/audit.hpp"
+#include "common/vision/answer/agreement.hpp"
+#include "common/vision/types/codec.hpp"
 
 namespace hyps::cli {
 
@@ -31,6 +33,11 @@ bool are_near(const nlohmann::json& a, const nlohmann::json& b) {
 
 bool same_answer(const nlohmann::json& a, const nlohmann::json& b) {
   const nlohmann::json none;
+  if (a.contains("accelerators") || b.contains("accelerators")) {
+    const auto first = read_result(a);
+    const auto second = read_result(b);
+    return first && second && answer::compare_builds(*first, *second).difference.empty();
+  }
   // A result of windows or crops has no digests.
   if (a.value("outputs", none).empty()) {
     return are_near(a.value("detections", none), b.value("detections", none));

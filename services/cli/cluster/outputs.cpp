@@ -40,6 +40,10 @@ Result<std::vector<cnn::Value>> outputs_of(const json& reply, const std::string&
   if (state != "done") {
     return Error{ErrorKind::invalid, "job " + job + " is not finished yet, it is " + state};
   }
+  if (reply.contains("/answer/accelerators"_json_pointer)) {
+    return invalid("an accelerator computed job " + job +
+                   ", so it has no raw outputs; send its image with --keep-outputs");
+  }
   std::vector<cnn::Value> outputs;
   try {
     for (const json& entry : reply.at("answer").at("outputs")) {

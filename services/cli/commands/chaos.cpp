@@ -6,6 +6,7 @@
 
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "services/cli/chaos/accelerator_nodes.hpp"
 #include "services/cli/chaos/control_nodes.hpp"
 #include "services/cli/chaos/experiment.hpp"
 #include "services/cli/cli.hpp"
@@ -113,8 +114,11 @@ Status check_node(Nodes& nodes, const std::string& node) {
 }
 
 Result<int> run_one(const Cli& cli, ChaosOptions options) {
-  HYPS_TRY(auto processes, nodes_of(options));
-  auto nodes = with_control_nodes(std::move(processes));
+  auto nodes = accelerator_nodes(cli);
+  if (!nodes || !check_node(*nodes, options.fault.node)) {
+    HYPS_TRY(auto processes, nodes_of(options));
+    nodes = with_control_nodes(std::move(processes));
+  }
   if (options.fault.node == "leader") {
     HYPS_TRY(options.fault.node, find_leader(cli));
   }
@@ -157,9 +161,12 @@ Result<int> run_random(const Cli& cli, const ChaosOptions& options) {
   return code;
 }
 
-Result<int> run_heal(const ChaosOptions& options) {
-  HYPS_TRY(const auto nodes, nodes_of(options));
-  HYPS_CHECK(nodes->heal());
+Result<int> run_heal(const Cli& cli, const ChaosOptions& options) {
+  const auto processes = nodes_of(options);
+  if (processes) HYPS_CHECK((*processes)->heal());
+  const auto accelerators = accelerator_nodes(cli);
+  if (!accelerators && !processes) return processes.error();
+  if (accelerators) HYPS_CHECK(accelerators->heal());
   fmt::print("all nodes are running\n");
   return kOk;
 }
@@ -187,7 +194,8 @@ Arguments add_deed(const Arguments& chaos, Cli& cli, const std::shared_ptr<Chaos
                    const std::string& seconds_summary) {
   const Arguments verb = chaos.verb(what, summary);
   verb.option("node", &options->fault.node,
-              "Name of the node in `hyps up` or in the compose file, or `leader` for all processes "
+              "Name of an accelerator, of the node in `hyps up` or in the compose file, or "
+              "`leader` for all processes "
               "of the leading control node")
       .required();
   verb.option("--watch", &options->watch_seconds, "Seconds to keep observing after the fault")
@@ -238,7 +246,7 @@ void add_chaos(Cli& cli) {
   add_deeds(verb, cli, options);
   const Arguments heal = verb.verb("heal", "Restart killed nodes and resume paused ones");
   add_common(heal, *options);
-  cli.when_given(heal, [options] { return run_heal(*options); });
+  cli.when_given(heal, [&cli, options] { return run_heal(cli, *options); });
   verb.footer(
       "Examples:\n  hyps chaos kill w2\n  hyps chaos pause hub --seconds 5\n  hyps chaos slow w1 "
       "--percent 5 --seconds 20\n  hyps chaos --every 2 --for 30\n  hyps chaos heal\nThe command "

@@ -21,7 +21,8 @@ Result<int> export_setup(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto records, gateway::fetch_records(*client));
   HYPS_TRY(const auto models, deployed_models(*client));
-  fmt::print("{}", setup_text(models, records));
+  HYPS_TRY(const auto accelerators, fetch_accelerators(*client));
+  fmt::print("{}", setup_text(models, accelerators, records));
   return kOk;
 }
 

@@ -233,6 +233,20 @@ std::string gateways_text(const json& gateways) {
                      offline, requests);
 }
 
+std::string accelerators_text(const json& accelerators) {
+  std::string out;
+  for (const json& one : accelerators) {
+    std::string state = text(one, "state");
+    std::ranges::replace(state, '_', ' ');
+    if (state == "serving") {
+      state += fmt::format(" through {}, {:.0f} ms per image, {:.0f} % busy", text(one, "host"),
+                           real(one, "compute_ms"), 100 * real(one, "load"));
+    }
+    out += fmt::format("accelerator {} for {}: {}\n", text(one, "name"), text(one, "model"), state);
+  }
+  return out;
+}
+
 std::string status_text(const json& status) {
   std::string out = fmt::format(
       "workers  {} online, {} offline\njobs     {} running, {} waiting, {} done, {} failed\n",
@@ -247,6 +261,7 @@ std::string status_text(const json& status) {
     out += fmt::format("model    {}: {}{}\n", text(model, "name"), text(model, "state"),
                        text(model, "problem").empty() ? "" : ", " + text(model, "problem"));
   }
+  if (status.contains("accelerators")) out += accelerators_text(status["accelerators"]);
   if (status.contains("gateways")) out += gateways_text(status["gateways"]);
   if (status.contains("cameras")) out += cameras_text(status["cameras"]);
   if (status.contains("frames")) out += frames_text(status["frames"]);

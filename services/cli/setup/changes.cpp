@@ -78,6 +78,7 @@ class ChangePlanner {
     }
     HYPS_CHECK(plan_detector(setup));
     for (const Setup::Camera& camera : setup.cameras) HYPS_CHECK(plan_camera(camera));
+    HYPS_CHECK(plan_accelerators(setup));
     plan_removals(setup, wanted);
     return std::move(changes_);
   }
@@ -183,6 +184,27 @@ class ChangePlanner {
     if (const Status status = check(camera); !status)
       return status.error().about(source.places.at(""));
     changes_.push_back({summary, put(gateway::kCameraRecords + camera.name, dump(camera))});
+    return {};
+  }
+
+  Status plan_accelerators(const Setup& setup) {
+    HYPS_TRY(Accelerators surplus, fetch_accelerators(client_));
+    for (const auto& [wanted, place] : setup.accelerators) {
+      const auto present = surplus.extract(wanted.name);
+      Status status = check_available(wanted.model);
+      if (status && present && present.mapped() == wanted) continue;
+      const auto image = status ? check_accelerator(client_, wanted) : status.error();
+      if (!image) return image.error().about(place);
+      changes_.push_back(
+          {(present ? "change the accelerator " : "add the accelerator ") + wanted.name,
+           [&client = client_, one = wanted, jpeg = *image] {
+             return put_accelerator(client, one, jpeg);
+           }});
+    }
+    for (const auto& [name, accelerator] : surplus) {
+      changes_.push_back({"remove the accelerator " + name,
+                          put(std::string(protocol::kAcceleratorRecords) + name, ""), true});
+    }
     return {};
   }
 

@@ -24,7 +24,7 @@ class SetupReader {
   [[nodiscard]] Result<Setup> read(const YAML::Node& root) const {
     Setup setup;
     HYPS_TRY(const Entries sections, entries_of({"the file", root, place_of(root.Mark())},
-                                                {"models", "cameras", "detector"}));
+                                                {"models", "cameras", "detector", "accelerators"}));
     for (const Entry& section : sections) {
       if (section.key == "detector") {
         HYPS_TRY(setup.detector, text_of(section));
@@ -33,6 +33,10 @@ class SetupReader {
       }
       HYPS_TRY(const Entries entries, entries_of(section));
       for (const Entry& entry : entries) {
+        if (section.key == "accelerators") {
+          HYPS_CHECK(read_accelerator(entry, setup.accelerators.emplace_back()));
+          continue;
+        }
         HYPS_CHECK(section.key == "models" ? read_model(entry, setup.models.emplace_back())
                                            : read_camera(entry, setup.cameras.emplace_back()));
       }
@@ -110,6 +114,19 @@ class SetupReader {
       if (!status) return status.error().about(setting.place);
     }
     return {};
+  }
+
+  Status read_accelerator(const Entry& entry, Setup::Accelerator& accelerator) const {
+    HYPS_TRY(const Entries settings, entries_of(entry, {"address", "model", "known"}));
+    std::map<std::string, std::string> texts;
+    for (const Entry& setting : settings) {
+      HYPS_TRY(texts[setting.key], text_of(setting));
+    }
+    if (texts["model"].empty()) return invalid(entry.place + ": " + entry.key + " needs a model");
+    if (!texts["known"].empty()) texts["known"] = std::filesystem::absolute(texts["known"]);
+    accelerator = {{entry.key, texts["address"], texts["model"], texts["known"]}, entry.place};
+    const Status status = check(accelerator.definition);
+    return status ? status : status.error().about(entry.place);
   }
 
   // The camera is checked after each step, so that an error names the line that caused it.
@@ -225,7 +242,7 @@ Result<Setup> parse_setup(const std::string& text, const std::string& name,
 }
 
 std::string setup_text(const std::map<std::string, Deployed>& models,
-                       const gateway::Records& records) {
+                       const Accelerators& accelerators, const gateway::Records& records) {
   YAML::Emitter out;
   out << YAML::BeginMap << YAML::Key << "models" << YAML::Value << YAML::BeginMap;
   for (const auto& [name, model] : models) write_model(name, model, out);
@@ -233,6 +250,12 @@ std::string setup_text(const std::map<std::string, Deployed>& models,
   if (models.contains(records.default_detector)) {
     out << YAML::Key << "detector" << YAML::Value << records.default_detector;
   }
+  std::map<std::string, SettingTexts> servers;
+  for (const auto& [name, one] : accelerators) {
+    servers[name] = {{"address", one.address}, {"model", one.model}};
+    if (!one.known.empty()) servers[name]["known"] = one.known;
+  }
+  if (!servers.empty()) out << YAML::Key << "accelerators" << YAML::Value << servers;
   out << YAML::Key << "cameras" << YAML::Value << YAML::BeginMap;
   for (const auto& [name, camera] : records.cameras) write_camera(camera, out);
   out << YAML::EndMap << YAML::EndMap;

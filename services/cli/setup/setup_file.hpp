@@ -1,6 +1,7 @@
 // The YAML file of `hyps export` and `hyps apply` (docs/setup.md).
 #pragma once
 
+#include "services/cli/cluster/accelerators.hpp"
 #include "services/cli/cluster/model_settings.hpp"
 #include "services/gateway/records.hpp"
 
@@ -16,7 +17,12 @@ struct Setup {
     gateway::Camera definition;
     std::map<std::string, std::string> places;  // By the keys that it has; "" is its own.
   };
+  struct Accelerator {
+    protocol::Accelerator definition;
+    std::string place;
+  };
   std::vector<Model> models;
+  std::vector<Accelerator> accelerators;
   std::vector<Camera> cameras;
   std::string detector;
   std::string detector_place;
@@ -27,6 +33,6 @@ Result<Setup> parse_setup(const std::string& text, const std::string& name,
                           const gateway::Records& present);
 
 std::string setup_text(const std::map<std::string, Deployed>& models,
-                       const gateway::Records& records);
+                       const Accelerators& accelerators, const gateway::Records& records);
 
 }  // namespace hyps::cli

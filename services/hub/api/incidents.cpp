@@ -47,11 +47,18 @@ void Incidents::compare(const std::string& subject, const std::optional<std::str
 void Incidents::update() {
   std::map<std::string, std::string> troubles;
   for (const auto& [id, worker] : s_.workers) {
+    if (is_accelerator(worker)) continue;
     const auto reputation = s_.workers.reputations().find(id);
     const bool is_quarantined =
         reputation != s_.workers.reputations().end() && reputation->second.quarantined;
     const char* trouble = !worker.online ? " is offline" : is_quarantined ? " is quarantined" : "";
     compare(id.text, worker.known ? std::optional<std::string>(trouble) : std::nullopt, troubles);
+  }
+  for (const auto& [name, accelerator] : s_.accelerators) {
+    std::optional<std::string> trouble;
+    if (accelerator.is_serving()) trouble = "";
+    if (accelerator.has_failed()) trouble = " is set aside";
+    compare("the accelerator " + name.text, trouble, troubles);
   }
   const GatewayTable::Health& health = s_.gateways.health();
   for (const auto& [name, gateway] : health.gateways) {

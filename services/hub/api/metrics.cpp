@@ -201,6 +201,13 @@ constexpr Measure<Known> kOfWorkers[] = {
      [](const Known& k) { return number(k.reputation.quarantined); }},
 };
 
+constexpr Measure<Accelerator> kOfAccelerators[] = {
+    {"hyps_accelerator_serving", kGauge, "1 if the accelerator has passed its tests and gets tasks",
+     [](const Accelerator& a) { return number(a.is_serving()); }},
+    {"hyps_accelerator_set_aside", kGauge, "1 if it is unreachable or has failed a test",
+     [](const Accelerator& a) { return number(a.has_failed()); }},
+};
+
 // ---- gateways and cameras -----------------------------------------------------------------------
 
 constexpr Measure<GatewayTable::Camera> kOfCameras[] = {
@@ -314,6 +321,9 @@ std::string metrics_text(const State& s, const bus::Load& load) {
     workers.emplace_back(id.text, Known{worker, s.workers.reputation(id)});
   }
   add(families, kOfWorkers, "worker", workers);
+  std::vector<std::pair<std::string, Accelerator>> accelerators;
+  for (const auto& [name, one] : s.accelerators) accelerators.emplace_back(name.text, one);
+  add(families, kOfAccelerators, "accelerator", accelerators);
   add_gateways(families, s.gateways.health());
   return prometheus::TextSerializer().Serialize(families);
 }

@@ -48,7 +48,9 @@ json list_json(const State& s, const Question& question) {
   if (what == "hour") return hour_json(s);
   json list = json::array();
   if (what == "workers") {
-    for (const auto& [id, worker] : s.workers) list.push_back(worker_json(s, worker));
+    for (const auto& [id, worker] : s.workers) {
+      if (!is_accelerator(worker)) list.push_back(worker_json(s, worker));
+    }
     return {{"workers", list}};
   }
   if (what == "models") {

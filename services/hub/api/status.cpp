@@ -74,6 +74,24 @@ json rechecks_json(const GatewayTable::Health& health) {
           {"delay_ms", sum->delay_ms}};
 }
 
+json accelerators_json(const State& s) {
+  json list = json::array();
+  for (const auto& [name, accelerator] : s.accelerators) {
+    const Worker* worker = s.workers.find(name);
+    list.push_back({{"name", name.text},
+                    {"address", accelerator.definition.address},
+                    {"model", accelerator.definition.model},
+                    {"state", to_string(accelerator.report.state)},
+                    {"problem", accelerator.report.problem},
+                    {"host", accelerator.host.text},
+                    {"format", accelerator.report.format},
+                    {"compute_ms", std::round(accelerator.compute_ms * 10) / 10},
+                    {"load", std::round(std::min(accelerator.busy_share, 1.0) * 100) / 100},
+                    {"done", worker == nullptr ? 0 : worker->done}});
+  }
+  return list;
+}
+
 json gateways_json(const GatewayTable::Health& health) {
   json list = json::array();
   for (const auto& [name, gateway] : health.gateways) {
@@ -112,7 +130,10 @@ std::string problem_of(const State& s, const protocol::ModelRecord& model) {
 json status_json(const Api& api) {
   const State& s = api.state;
   std::int64_t online = 0;
-  for (const auto& [id, worker] : s.workers) online += worker.online ? 1 : 0;
+  std::int64_t offline = 0;
+  for (const auto& [id, worker] : s.workers) {
+    if (!is_accelerator(worker)) ++(worker.online ? online : offline);
+  }
   json models = json::array();
   Totals totals;
   JobCounts jobs;
@@ -136,6 +157,11 @@ json status_json(const Api& api) {
       if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
     }
   }
+  for (const auto& [name, accelerator] : s.accelerators) {
+    if (!accelerator.has_failed()) continue;
+    trouble += (trouble.empty() ? "the accelerator " : "; the accelerator ") + name.text +
+               " is set aside: " + accelerator.report.problem;
+  }
   auto advice = advice_of(s);
   for (const std::string& warning : api.home_assistant.label_warnings()) advice.push_back(warning);
   json quarantined = json::array();
@@ -153,7 +179,7 @@ json status_json(const Api& api) {
               {"workers_quarantined", quarantined},
               {"votes_open", s.ballots.size()},
               {"voters", s.ballots.voters().size()},
-              {"workers_offline", static_cast<std::int64_t>(s.workers.size()) - online},
+              {"workers_offline", offline},
               {"models", models},
               {"jobs_waiting", jobs.waiting},
               {"jobs_running", jobs.running},
@@ -167,6 +193,7 @@ json status_json(const Api& api) {
   if (!health.cameras.empty()) status["cameras"] = cameras_json(health);
   if (!health.gateways.empty()) status["gateways"] = gateways_json(health);
   if (json rechecks = rechecks_json(health); !rechecks.is_null()) status["rechecks"] = rechecks;
+  if (!s.accelerators.empty()) status["accelerators"] = accelerators_json(s);
   if (has_frames(s)) status["frames"] = frames_json(s);
   return status;
 }

@@ -63,7 +63,9 @@ json votes_json(const State& s) {
                         {"detail", note->detail}});
   }
   json workers = json::array();
-  for (const auto& [id, worker] : s.workers) workers.push_back(reputation_json(s, id));
+  for (const auto& [id, worker] : s.workers) {
+    if (!is_accelerator(worker)) workers.push_back(reputation_json(s, id));
+  }
   return {{"verdicts", verdicts},
           {"workers", workers},
           {"voters", s.ballots.voters()},

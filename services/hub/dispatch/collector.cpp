@@ -64,7 +64,8 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
 }  // namespace
 
 Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
-                     Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting)
+                     Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
+                     Accelerators& accelerators)
     : Rules(state),
       jobs_(state.jobs),
       workers_(state.workers),
@@ -77,7 +78,8 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       delivery_(delivery),
       replicas_(replicas),
       attempts_(attempts),
-      voting_(voting) {}
+      voting_(voting),
+      accelerators_(accelerators) {}
 
 void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
   update_costs(worker, done);
@@ -143,7 +145,7 @@ void Collector::on_task_failed(const WorkerId& worker, const protocol::TaskFaile
     return is_replica ? replicas_.lose(failed.task, worker, why, Cause::failed)
                       : drop_stale(worker, failed.task);
   }
-  if (failed.permanent)
+  if (failed.permanent && !is_accelerator(workers_.at(worker)))
     return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + why);
   attempts_.fail(*task, worker, why);
 }
@@ -155,7 +157,7 @@ void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done)
   due_.schedule = true;
   const PlanState* plan = plans_.find(done.task.plan);
   const auto index = plan == nullptr ? std::nullopt : index_of(*plan, done.task.partition);
-  if (!index) return;
+  if (!index || is_accelerator(workers_.at(id))) return;
   const planning::Device& device = workers_.at(id).device;
   CostModel& costs = plans_.costs(plan->id);
   const double sustained_ms = std::min(ms, costs.compute_ms(*index, device, s_.now.steady));
@@ -237,7 +239,8 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
   }
   const Worker& worker = workers_.at(attempt.worker);
   const bool is_alone = !s_.ballots.contains(key);
-  if (is_alone) {
+  accelerators_.on_computed(task, attempt);
+  if (is_alone && !is_accelerator(worker)) {
     const auto elapsed_ms = static_cast<double>((s_.now.steady - attempt.given).count());
     const double compute_ms = static_cast<double>(attempt.done->compute_us) / 1000;
     plans_.costs(key.plan).add_overhead(task.index(), elapsed_ms - attempt.queued_ms - compute_ms);

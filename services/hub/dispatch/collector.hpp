@@ -2,13 +2,15 @@
 #pragma once
 
 #include "services/hub/verification/voting.hpp"
+#include "services/hub/workers/accelerators.hpp"
 
 namespace hyps::hub {
 
 class Collector : Rules {
  public:
   Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
-            Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting);
+            Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
+            Accelerators& accelerators);
 
   void on_task_done(const WorkerId& worker, const protocol::TaskDone& done);
   void on_task_failed(const WorkerId& worker, const protocol::TaskFailed& failed);
@@ -36,6 +38,7 @@ class Collector : Rules {
   Replicas& replicas_;
   Attempts& attempts_;
   Voting& voting_;
+  Accelerators& accelerators_;
 };
 
 }  // namespace hyps::hub

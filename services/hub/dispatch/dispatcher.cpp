@@ -239,6 +239,8 @@ void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
   if (task.job().has_resident(task.partition().inputs)) return;
   const Worker& holder = workers_.at(attempt.worker);
   if (!attempt.received.empty() || is_short(s_, task, holder)) return;
+  const Accelerator* accelerator = lookup(s_.accelerators, attempt.worker);
+  if (accelerator != nullptr && accelerator->keeps_up()) return;  // The CPUs rest.
   const double wait_ms = holder.credits.backlog_ms(s_.now.steady, task.key());
   if (wait_ms == 0) return;
   const double finish_ms = wait_ms + compute_ms(s_, task, holder);

@@ -48,6 +48,11 @@ struct FromWorker {
   WorkerId id{peer.id};
   void operator()(const protocol::Hello& m) const {
     path.membership.on_hello(id, protocol::upgraded(m));
+    path.accelerators.on_hello(id);
+  }
+  void operator()(const protocol::PutRecord& m) const {
+    const auto report = protocol::report_in(m);
+    report ? path.accelerators.on_report(id, *report) : drop(s, peer);
   }
   void operator()(const protocol::Pace& m) const { path.membership.on_pace(id, m); }
   void operator()(const protocol::Condition& m) const {
@@ -86,6 +91,7 @@ struct FromClient {
               });
   }
   void operator()(const protocol::Remove& m) const {
+    path.accelerators.drop_samples(m.model);
     on_remove(s, path.spot_checker, path.outputs, peer, m);
     api.home_assistant.forget_last_answers();
   }
@@ -99,6 +105,8 @@ struct FromClient {
   void operator()(const protocol::KeepProfile& m) const { on_keep_profile(s.io, peer, m); }
   void operator()(const protocol::OutputGet& m) const { path.outputs.on_output_get(peer, m); }
   void operator()(const protocol::PutRecord& m) const {
+    if (m.key.starts_with(protocol::kKnownImageRecords))
+      return path.accelerators.put_known_image(peer, m);
     api.records.put(peer, m);
     const auto camera = ClientRecords::camera_in(m.key);
     if (camera && m.value.empty()) api.events.forget_scene(*camera);
@@ -280,6 +288,8 @@ std::vector<Effect> Core::step(const Event& event, Now now) {
 std::vector<Effect> Core::settle(Now now) {
   State& s = state_;
   s.now = now;
+  if (std::exchange(defined_records_, api_.records.digest()) != api_.records.digest())
+    path_.accelerators.define(api_.records.all());
   path_.attempts.redo_work_of_quarantined();
   path_.lifecycle.release_held_results();
   deliver_notices();
@@ -287,6 +297,7 @@ std::vector<Effect> Core::settle(Now now) {
   path_.store.flush();  // A job's record must name its new plan before the old one is deleted.
   if (std::exchange(s.due.plans, false)) {
     collect_plans(s);
+    path_.accelerators.update_routes();
     path_.membership.assign_all();  // before the tasks that need it
   }
   path_.delivery.abort_stale_relays();  // they take credits
@@ -309,6 +320,7 @@ void Core::tick() {
     check_invariants(s);
   }
   path_.membership.lose_silent_workers();
+  path_.accelerators.tick();
   path_.attempts.tick();
   path_.dispatcher.speculate();
   note_crowds(s);
@@ -347,8 +359,14 @@ void Core::deliver_notices() {
     if (kind == Notice::Kind::answered) api_.home_assistant.on_answered(*job, *result);
     if (kind == Notice::Kind::finished && result) api_.home_assistant.on_finished(*job, *result);
     if (kind != Notice::Kind::internal_job_ended) continue;
-    const Job& ended = *s.jobs.find(id);
-    job->known_image ? path_.spot_checker.on_ended(ended) : path_.outputs.end_recomputation(ended);
+    Job& ended = *s.jobs.find(id);
+    if (job->known_image) {
+      path_.spot_checker.on_ended(ended);
+    } else if (!job->sample_for.empty()) {
+      path_.lifecycle.forget(ended);
+    } else {
+      path_.outputs.end_recomputation(ended);
+    }
   }
 }
 

@@ -34,9 +34,11 @@ struct JobPath {
   Attempts attempts{state, store, lifecycle, delivery, replicas};
   Voting voting{state, store, lifecycle, delivery, replicas, attempts};
   SpotChecker spot_checker{state, lifecycle, intake, voting};
+  Accelerators accelerators{state, lifecycle, intake, attempts};
   Membership membership{state, delivery, attempts};
   Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};
-  Collector collector{state, store, publisher, lifecycle, delivery, replicas, attempts, voting};
+  Collector collector{state,    store,    publisher, lifecycle,   delivery,
+                      replicas, attempts, voting,    accelerators};
 };
 
 // The constructor, step() and settle() throw InvariantViolation. The core is then unusable.
@@ -65,6 +67,7 @@ class Core {
   JobPath path_{state_};
   Api api_{state_, state_.io, {state_, state_.io, [this] { state_.due.status = true; }}};
   Scrubber scrubber_;
+  Digest defined_records_;  // The records from which the accelerators were last defined.
   bool has_connected_ = false;
   Milliseconds next_prune_{0};
   Milliseconds next_health_{0};

@@ -30,6 +30,12 @@ void set_result(const State& s, Job& job, json report) {
   report["latency_ms"] = summary.latency_ms;
   report["recoveries"] = summary.recoveries;
   report["votes"] = summary.votes;
+  std::set<std::string> accelerators;
+  for (const Task& task : job.tasks()) {
+    const Worker* maker = task.maker() ? s.workers.find(task.maker()->worker) : nullptr;
+    if (maker != nullptr && is_accelerator(*maker)) accelerators.insert(maker->info.id.text);
+  }
+  if (!accelerators.empty()) report["accelerators"] = accelerators;
   std::string text = dump(report);
   report.erase("outputs");  // They can be large, and only subscribers need them.
   auto read = read_result(report);

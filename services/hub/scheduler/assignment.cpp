@@ -87,9 +87,14 @@ double remaining_ms(const State& s, const Task& task) {
 
 }  // namespace
 
-bool can_fuse(const State& s, const PlanState& plan) {
+bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators) {
   if (!plan.fused) return false;
   const auto& fused = plan.plan.partitions[*plan.fused];
+  const auto serves = [&](const protocol::Route& route) {
+    return objection_to_partition(s, plan, fused, route.worker, As::alone) == Objection::none;
+  };
+  if (may_use_accelerators && std::ranges::any_of(plan.accelerator_routes, serves)) return true;
+  if (!plan.is_uncut()) return false;
   const auto& network = plan.plan.partitions[1];
   // Fusion idles the workers that cannot take part, such as those of an earlier release.
   int capable = 0;

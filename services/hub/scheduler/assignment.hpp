@@ -13,9 +13,9 @@ inline bool is_small(const cnn::Value& value) {
 }
 
 // Whether the plan's jobs run as one task, from which only the result returns.
-bool can_fuse(const State& s, const PlanState& plan);
+bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators = true);
 inline bool should_fuse(const State& s, const PlanState& plan, const Job& job) {
-  return !job.summary().keeps_outputs && can_fuse(s, plan);
+  return !job.summary().keeps_outputs && can_fuse(s, plan, job.may_use_accelerators());
 }
 
 struct AssignedTask {

@@ -50,7 +50,7 @@ bool shares_work(const PlanState& plan) {
 
 std::int64_t batch_of(const Worker& worker, const partition::Partition& partition) {
   const bool gains = cnn::is_worth_sharing(partition.cost.weight_bytes, partition.cost.flops);
-  return gains ? max_batch_of(worker) : 1;
+  return gains || is_accelerator(worker) ? max_batch_of(worker) : 1;
 }
 
 std::int64_t max_credits(const State& s, const Worker& worker) {
@@ -58,7 +58,7 @@ std::int64_t max_credits(const State& s, const Worker& worker) {
 }
 
 bool is_short(const State& s, const Task& task, const Worker& worker) {
-  return task.plan().costs.is_measured(task.index()) &&
+  return !is_accelerator(worker) && task.plan().costs.is_measured(task.index()) &&
          compute_ms(s, task, worker) * static_cast<double>(s.config.worker_credits) <
              static_cast<double>(s.config.worker_ahead_ms);
 }
@@ -115,7 +115,8 @@ std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
     const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
     return s.config.worker_credits * std::max<std::int64_t>(1, workers);
   }
-  if (plan.plan.objective != partition::Objective::throughput && !shares_work(plan)) {
+  if (plan.plan.objective != partition::Objective::throughput && !shares_work(plan) &&
+      plan.accelerator_routes.empty()) {
     return s.config.jobs_in_flight;
   }
   std::map<WorkerId, std::int64_t> largest_batches;
@@ -127,6 +128,10 @@ std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
       std::int64_t& batch = largest_batches[route.worker];
       batch = std::max(batch, batch_of(*worker, *partition));
     }
+  }
+  for (const protocol::Route& route : plan.accelerator_routes) {
+    if (const Worker* worker = s.workers.find(route.worker))
+      largest_batches[route.worker] = max_batch_of(*worker);
   }
   std::int64_t credits = 0;
   for (const auto& [worker, batch] : largest_batches) credits += s.config.worker_credits * batch;
@@ -158,7 +163,7 @@ std::int64_t max_running_frames(const PlanState& plan) {
     const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
     return 1 + workers / initial_weight(plan);
   }
-  if (plan.plan.objective != partition::Objective::throughput && !plan.fused) return 1;
+  if (plan.plan.objective != partition::Objective::throughput && !plan.is_uncut()) return 1;
   std::set<WorkerId> workers;
   std::set<WorkerId> with_copies;
   for (const auto& [partition, routes] : plan.routes) {

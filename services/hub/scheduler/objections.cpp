@@ -24,6 +24,8 @@ const char* to_string(Objection objection) {
       return "needs a file that is damaged in the store";
     case Objection::quarantined:
       return "is in quarantine";
+    case Objection::set_aside:
+      return "is an accelerator that cannot take it";
     case Objection::owes_votes:
       return "has too many pending votes";
     case Objection::would_see:
@@ -67,6 +69,11 @@ Objection objection_to_partition(const State& s, const PlanState& plan,
   if (worker == nullptr || !worker->online) return Objection::offline;
   if (!worker->assigned) return Objection::unassigned;
   if (!may_see(worker->info, partition)) return Objection::zone;
+  if (is_accelerator(*worker)) {
+    const Accelerator* accelerator = lookup(s.accelerators, id);
+    return accelerator != nullptr && accelerator->is_serving() ? Objection::none
+                                                               : Objection::set_aside;
+  }
   if (!knows_how(*worker, partition)) return Objection::release;
   if (!may_run(*worker, partition)) return Objection::memory;
   if (lacks_bundle(*worker, plan, partition.name)) return Objection::lacks_files;
@@ -78,6 +85,7 @@ Objection objection_to_task(const State& s, const Task& task, const WorkerId& id
   const Objection to_any = objection_to_partition(s, task.plan(), task.partition(), id, as);
   if (to_any != Objection::none) return to_any;
   const Worker& worker = *s.workers.find(id);
+  if (is_accelerator(worker) && !task.job().may_use_accelerators()) return Objection::set_aside;
   const auto owed = static_cast<std::int64_t>(worker.late.size());
   if (as == As::replica && owed >= s.config.worker_credits) return Objection::owes_votes;
   for (const protocol::TaskKey& vote : owed_votes(s, task, id)) {

@@ -19,6 +19,7 @@ enum class Objection : std::uint8_t {
   memory,
   lacks_files,
   quarantined,
+  set_aside,  // It is an accelerator that has not passed its tests, or that this job must avoid.
   // Nor this task:
   owes_votes,  // too many that do not matter any more: it is slow
   would_see,   // a result that it has still to vote on

@@ -46,8 +46,7 @@ Candidate assess(const State& s, const PlanState& plan, std::size_t index,
                  const protocol::Route& route) {
   const Worker& worker = s.workers.at(route.worker);
   const PartitionName& name = plan.plan.partitions[plan.declared_index(index)].name;
-  Candidate candidate{.route = &route,
-                      .compute_ms = plan.costs.compute_ms(index, worker.device, s.now.steady)};
+  Candidate candidate{.route = &route, .compute_ms = compute_ms(s, plan, index, worker)};
   if (const auto failed = failed_at(worker, {plan.id, name}, s.now.steady)) {
     candidate.health = Health::failed;
     candidate.failed_at = *failed;
@@ -88,6 +87,18 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
   });
 }
 
+// The CPUs rest while an accelerator keeps up. Returns whether they do.
+bool rest_cpus(const State& s, std::vector<Candidate>& candidates) {
+  const auto is_cpu = [&](const Candidate& c) {
+    return !is_accelerator(s.workers.at(c.route->worker));
+  };
+  const bool may_rest = !s.accelerators.empty() && std::ranges::any_of(candidates, [&](auto& c) {
+    return !is_cpu(c) && s.accelerators.at(c.route->worker).keeps_up();
+  });
+  if (may_rest) std::erase_if(candidates, is_cpu);
+  return may_rest;
+}
+
 // Drops the worker that probably shares the hub's CPU. Trying it again would delay the hub, and
 // with it all other workers, so its time is remembered for longer.
 void spare_late_hub(const State& s, const PlanState& plan, std::vector<Candidate>& candidates) {
@@ -102,9 +113,15 @@ void spare_late_hub(const State& s, const PlanState& plan, std::vector<Candidate
 }
 
 // The workers that are worth giving camera frames.
-std::vector<Candidate> camera_workers(const State& s, const PlanState& plan) {
+std::vector<Candidate> camera_workers(const State& s, const PlanState& plan,
+                                      bool may_use_accelerators = true) {
   std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
-  spare_late_hub(s, plan, candidates);
+  const auto is_remote = [&](const Candidate& c) {
+    return is_accelerator(s.workers.at(c.route->worker));
+  };
+  if (!may_use_accelerators) std::erase_if(candidates, is_remote);
+  if (!rest_cpus(s, candidates) && std::ranges::none_of(candidates, is_remote))
+    spare_late_hub(s, plan, candidates);
   keep_worthwhile(candidates, kMaxSlowdown);
   const auto would_starve_decoders = [&](const Candidate& c) {
     const Worker& worker = s.workers.at(c.route->worker);
@@ -179,6 +196,7 @@ bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double
                 Milliseconds minimum) {
   const Milliseconds elapsed = s.silence_since(attempt.given);
   if (attempt.done || elapsed <= minimum) return false;
+  if (is_accelerator(s.workers.at(attempt.worker))) return false;  // It has its own timeout.
   const auto turnaround =
       attempt.turnaround_ms ? attempt.turnaround_ms
                             : task.plan().costs.turnaround_ms(
@@ -216,6 +234,7 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
   };
   if (!task.job().is_durable() && !std::ranges::all_of(candidates, lacks_input))
     std::erase_if(candidates, lacks_input);
+  rest_cpus(s, candidates);
   sort_best_first(candidates);
   return candidates;
 }
@@ -225,7 +244,8 @@ const protocol::Route* choose_route(const State& s, const Task& task) {
   if (candidates.empty()) return nullptr;
   const Job& job = task.job();
   if (job.is_frame() && job.is_fused()) {
-    const std::vector<Candidate> usable = camera_workers(s, task.plan());
+    const std::vector<Candidate> usable =
+        camera_workers(s, task.plan(), job.may_use_accelerators());
     std::erase_if(candidates, [&](const Candidate& c) {
       return std::ranges::count(usable, c.route, &Candidate::route) == 0 ||
              !is_hungry(s, task.plan(), job, c);
@@ -261,10 +281,17 @@ std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const J
 }
 
 std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double ms) {
-  return std::ranges::count_if(camera_workers(s, plan), [&](const Candidate& c) {
+  // An accelerator computes several frames while one is on its way.
+  constexpr double kMaxFramesAhead = 3;
+  std::int64_t count = 0;
+  for (const Candidate& c : camera_workers(s, plan)) {
     const Worker& worker = s.workers.at(c.route->worker);
-    return is_free_in(s, plan, worker, ms + worker.credits.round_trip_ms());
-  });
+    const double lead_ms = ms + worker.credits.round_trip_ms();
+    if (!is_free_in(s, plan, worker, lead_ms)) continue;
+    const double frames = (lead_ms - worker.credits.backlog_ms(s.now.steady)) / c.compute_ms;
+    count += is_accelerator(worker) ? std::lround(std::clamp(frames, 1.0, kMaxFramesAhead)) : 1;
+  }
+  return count;
 }
 
 }  // namespace hyps::hub

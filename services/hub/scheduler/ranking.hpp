@@ -7,8 +7,15 @@
 
 namespace hyps::hub {
 
+inline double compute_ms(const State& s, const PlanState& plan, std::size_t index,
+                         const Worker& worker) {
+  const Accelerator* accelerator = lookup(s.accelerators, worker.info.id);
+  return accelerator != nullptr && is_accelerator(worker)
+             ? accelerator->compute_ms
+             : plan.costs.compute_ms(index, worker.device, s.now.steady);
+}
 inline double compute_ms(const State& s, const Task& task, const Worker& worker) {
-  return task.plan().costs.compute_ms(task.index(), worker.device, s.now.steady);
+  return compute_ms(s, task.plan(), task.index(), worker);
 }
 // The time to send the inputs that the worker has not computed itself.
 double transfer_ms(const Task& task, const Worker& worker);

@@ -96,13 +96,15 @@ struct JobSummary {
   bool keeps_outputs = false;   // Its raw outputs must reach the hub, so it is not fused.
   bool is_discoverable = true;  // The hub announces its source to Home Assistant. Not stored.
   JobId recomputes;             // The job whose outputs it computes again (jobs/outputs.hpp).
+  std::string sample_for;       // The accelerator that its result tests (workers/accelerators.hpp).
+  bool is_known_sample = false;  // Its image is that accelerator's known image.
   JobId superseded_by;
   std::string name;  // of the picture, for people; empty: nobody said
   std::string best;  // JSON: of its answer what a list of jobs tells
 };
 // The hub created the job itself. It has no events and no published result.
 inline bool is_internal(const JobSummary& job) {
-  return job.known_image || !job.recomputes.empty();
+  return job.known_image || !job.recomputes.empty() || !job.sample_for.empty();
 }
 inline Line line_of(const JobSummary& job) { return {job.model, job.source}; }
 // Of one whose outcome is decided.
@@ -168,6 +170,9 @@ class Job {
   [[nodiscard]] bool is_fused() const { return is_fused_; }
   [[nodiscard]] bool has_restarted() const { return has_restarted_; }
   [[nodiscard]] bool has_recomputed() const { return has_recomputed_; }
+  [[nodiscard]] bool may_use_accelerators() const {
+    return !needs_cpu_ && !summary().keeps_outputs;
+  }
   [[nodiscard]] const std::optional<Hold>& hold() const { return hold_; }
   // The result as it was parsed from the worker's output. It is null unless the job has succeeded.
   [[nodiscard]] const std::shared_ptr<const ImageResult>& result() const { return result_; }
@@ -187,6 +192,8 @@ class Job {
   // A resident tensor was lost, so all outputs return from now on.
   void mark_restarted() { has_restarted_ = true; }
   void mark_recomputed() { has_recomputed_ = true; }
+  // An accelerator has failed at it. Only a CPU can tell whether the image is at fault.
+  void avoid_accelerators() { needs_cpu_ = true; }
   std::optional<Hold> set_hold(std::optional<Hold> hold) {
     return std::exchange(hold_, std::move(hold));
   }
@@ -219,6 +226,7 @@ class Job {
   bool is_fused_ = false;
   bool has_restarted_ = false;
   bool has_recomputed_ = false;
+  bool needs_cpu_ = false;
   std::set<std::uint64_t> pending_events_;
   std::optional<Hold> hold_;
   std::shared_ptr<const ImageResult> result_;

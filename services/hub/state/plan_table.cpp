@@ -38,6 +38,13 @@ void add_fanouts(partition::Plan& plan, PlanState& state) {
   }
 }
 
+partition::Partition whole_image_task(const partition::Plan& plan) {
+  partition::Partition task = plan.partitions.back();
+  task.name.text = plan.partitions.front().name.text + "+" + task.name.text;
+  task.inputs = plan.partitions.front().inputs;
+  return task;
+}
+
 }  // namespace
 
 PartitionName declared_name(const PartitionName& task) {
@@ -71,7 +78,8 @@ std::optional<std::size_t> index_of(const PlanState& plan, const PartitionName& 
 
 const std::vector<protocol::Route>& PlanState::routes_of(const PartitionName& name) const {
   static const std::vector<protocol::Route> none;
-  const auto* found = lookup(routes, has_regions() ? declared_name(name) : name);
+  const PartitionName& declared = has_regions() ? declared_name(name) : name;
+  const auto* found = lookup(joined_routes.contains(declared) ? joined_routes : routes, declared);
   return found == nullptr ? none : *found;
 }
 
@@ -91,7 +99,7 @@ void PlanState::set_routes(const std::vector<protocol::Route>& all) {
   for (const auto& route : all) {
     if (plan.find(route.partition) != nullptr) routes[route.partition].push_back(route);
   }
-  if (!fused) return;
+  if (!fused || !is_uncut()) return join_routes();
   const PartitionName& name = plan.partitions[*fused].name;
   for (const auto& route : all) {
     const auto is_there = [&](const auto& stage) {
@@ -100,6 +108,16 @@ void PlanState::set_routes(const std::vector<protocol::Route>& all) {
     if (route.partition == plan.partitions[1].name && std::ranges::all_of(declared(), is_there)) {
       routes[name].push_back({name, route.worker, route.epoch});
     }
+  }
+  join_routes();
+}
+
+void PlanState::join_routes() {
+  joined_routes.clear();
+  for (const protocol::Route& route : accelerator_routes) {
+    const auto [at, is_new] = joined_routes.try_emplace(route.partition);
+    if (is_new && routes.contains(route.partition)) at->second = routes.at(route.partition);
+    at->second.push_back(route);
   }
 }
 
@@ -129,6 +147,10 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
     plan.partitions.push_back(partition::fuse(plan));
   }
   state.order = partition::dispatch_order(plan);
+  if (!state.fused && !partition::has_regions(plan)) {
+    state.order.push_back(state.fused.emplace(plan.partitions.size()));
+    plan.partitions.push_back(whole_image_task(plan));
+  }
   state.runs.resize(plan.partitions.size());
   state.costs = CostModel(plan.partitions);
   if (partition::has_regions(plan)) add_fanouts(plan, state);

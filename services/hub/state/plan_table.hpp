@@ -50,7 +50,12 @@ struct PlanState {
   CostModel costs;
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
+  // A cut network has one too, "ingest+report", which only accelerators can run.
   std::optional<std::size_t> fused;
+  // To the fused task and to region partitions. Managers know nothing of them.
+  std::vector<protocol::Route> accelerator_routes;
+  // For the partitions that have any, `routes` followed by those.
+  std::map<PartitionName, std::vector<protocol::Route>> joined_routes;
   std::vector<Fanout> fanouts;  // One for each region partition.
   std::map<std::tuple<PartitionName, std::string, Way>, Traffic> traffic;
   // An old plan's: since when a partition has no worker that is there (jobs/migration.hpp).
@@ -62,6 +67,10 @@ struct PlanState {
     return std::span(plan.partitions)
         .first(has_regions() ? fanouts.front().first : fused.value_or(plan.partitions.size()));
   }
+  // Whether one CPU worker can run the fused task.
+  [[nodiscard]] bool is_uncut() const {
+    return fused && plan.partitions[*fused].kind == partition::Kind::vertical;
+  }
   [[nodiscard]] bool has_regions() const { return !fanouts.empty(); }
   // The fanout of a region partition or of one of its numbered tasks, or null.
   [[nodiscard]] const Fanout* fanout_of(std::size_t index) const;
@@ -72,6 +81,7 @@ struct PlanState {
   }
   [[nodiscard]] const std::vector<protocol::Route>& routes_of(const PartitionName& name) const;
   void set_routes(const std::vector<protocol::Route>& all);
+  void join_routes();
 };
 
 // The name without the number of a numbered task.
@@ -95,6 +105,10 @@ class PlanTable : public Table<PlanId, PlanState> {
   void remove(const PlanId& id) { rows_.erase(id); }
   void set_routes(const PlanId& id, const std::vector<protocol::Route>& routes) {
     rows_.at(id).set_routes(routes);
+  }
+  void set_accelerator_routes(const PlanId& id, std::vector<protocol::Route> routes) {
+    rows_.at(id).accelerator_routes = std::move(routes);
+    rows_.at(id).join_routes();
   }
   void note_stalled(const PlanId& id, bool is_stalled, Milliseconds now);
   // Returns how long the plan has had all its routes.

@@ -9,6 +9,7 @@
 
 #include "common/base/random.hpp"
 #include "services/hub/config.hpp"
+#include "services/hub/state/accelerator.hpp"
 #include "services/hub/state/ballot_box.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
@@ -88,10 +89,11 @@ struct State {
   GatewayTable gateways;
 
   // Each of these is changed only by the rules that its comment names.
-  SpotChecks spot_checks;                      // verification/spot_checker
-  Managers managers;                           // models/snapshots
-  bus::Announcement control;                   // driver/core
-  std::vector<InvariantViolation> violations;  // driver/begin; they have restarted the hub.
+  SpotChecks spot_checks;                        // verification/spot_checker
+  std::map<WorkerId, Accelerator> accelerators;  // workers/accelerators
+  Managers managers;                             // models/snapshots
+  bus::Announcement control;                     // driver/core
+  std::vector<InvariantViolation> violations;    // driver/begin; they have restarted the hub.
 };
 
 // The base of the classes that hold the rules for jobs. They may read the whole state, emit effects

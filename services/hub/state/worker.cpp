@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
+
+bool is_accelerator(const Worker& worker) { return worker.info.isa == protocol::kAcceleratorIsa; }
 
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
   return worker.safe_zone || !partition.safe_zone;
@@ -22,6 +25,7 @@ bool knows_how(const Worker& worker, const partition::Partition& partition) {
 }
 
 bool may_run(const Worker& worker, const partition::Partition& partition) {
+  if (is_accelerator(worker)) return may_see(worker.info, partition);  // Its server has the model.
   return may_see(worker.info, partition) && knows_how(worker, partition) &&
          static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.info.memory_bytes;
 }

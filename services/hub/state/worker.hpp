@@ -46,6 +46,7 @@ struct Worker {
   std::int64_t compute_us = 0;
 };
 
+bool is_accelerator(const Worker& worker);
 // Only the safe zone sees images and answers.
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);
 // Whether the worker has the capabilities that the partition needs.

@@ -36,6 +36,7 @@ inline constexpr const char* kCameraEvents = "e/";
 inline constexpr const char* kEventPictures = "g/";
 inline constexpr const char* kScenes = "h/";
 inline constexpr const char* kCounts = "k/";
+inline constexpr const char* kKnownImages = "q/";
 inline constexpr const char* kIncidents = "incidents";
 inline constexpr const char* kFormat = "format";
 

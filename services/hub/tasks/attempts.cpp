@@ -77,6 +77,10 @@ void Attempts::revoke_all(Task& task, const std::string& why, Cause cause) {
 }
 
 void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) {
+  if (is_accelerator(workers_.at(worker))) {
+    task.job().avoid_accelerators();
+    return revoke(task, worker, why, Cause::moved);
+  }
   workers_.note_failure(worker, task.key(), s_.now.steady);
   request_backup(task.key());
   if (!task.routes().empty() && task.routes().front().worker == worker) {
@@ -114,7 +118,8 @@ void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
     if (task.running_on(worker) != nullptr) revoke(task, worker, why, Cause::lost);
   });
   for (const auto& key : ballots_.keys()) replicas_.lose(key, worker, why);
-  if (running != nullptr) blame(*running, worker, was_isolated);
+  if (running != nullptr && !is_accelerator(workers_.at(worker)))
+    blame(*running, worker, was_isolated);
 }
 
 // Only the first worker that was lost with a poison task counts, and those that ran it in

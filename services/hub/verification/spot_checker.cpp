@@ -114,7 +114,7 @@ void SpotChecker::maybe_start(const ModelName& name) {
         check.known_image = known.number;
         // Unfused, one check would write as much as dozens of fused jobs.
         const PlanState* plan = s_.plans.find(record->plan);
-        check.is_durable = record->options.durable && (plan == nullptr || !plan->fused);
+        check.is_durable = record->options.durable && (plan == nullptr || !plan->is_uncut());
         checks_.running[name] = intake_.add_internal_job(std::move(check), *image,
                                                          [this](const JobId& id) { forget(id); });
       });

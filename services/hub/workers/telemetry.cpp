@@ -12,6 +12,7 @@ namespace {
 // A rate or round-trip time of 0 is unknown, and keeps its previous value.
 void merge_condition(WorkerRegistry& workers, Io& io, Due& due, const Worker& worker,
                      const protocol::Condition& news) {
+  if (is_accelerator(worker)) return;
   const protocol::Condition before = worker.condition.value_or(protocol::Condition());
   protocol::Condition after = before;
   if (news.sending_rate > 0) after.sending_rate = news.sending_rate;
@@ -48,7 +49,7 @@ void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms, Milliseconds now) {
   const Worker* worker = workers.find(id);
-  if (worker == nullptr) return;
+  if (worker == nullptr || is_accelerator(*worker)) return;
   planning::ModelSpeed& speed = workers.speed(id, model);
   // The planner accounts for shared cores itself, so they must not lower this speed as well.
   if (!speed.wants_run(partition, compute_ms, now) || workers.spare_cores(*worker) < 0) return;

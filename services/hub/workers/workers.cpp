@@ -16,9 +16,27 @@ constexpr Milliseconds kLately{600};  // three heartbeats
 constexpr Milliseconds kTimeToFollow{700};
 constexpr std::size_t kMaxText = WorkerRegistry::kMaxText;
 
+// An accelerator's worker needs only what precedes and follows the network, and no memory for it.
+void add_accelerator_work(const PlanState& plan, const Worker& worker, protocol::Assign& assign) {
+  for (const protocol::Route& route : plan.accelerator_routes) {
+    if (route.worker != worker.info.id) continue;
+    for (const PartitionName& stage : protocol::stages_of(route.partition)) {
+      const partition::Kind kind = plan.plan.find(stage)->kind;
+      assign.partitions.push_back({plan.id, stage, to_string(kind), 0, {}, route.epoch});
+      const auto bundle = std::ranges::find(plan.bundles, stage, &protocol::BundleRef::partition);
+      if (kind != partition::Kind::vertical && bundle != plan.bundles.end())
+        assign.partitions.back().files = bundle->files;
+    }
+  }
+}
+
 protocol::Assign work_of(const State& s, const Worker& worker) {
   protocol::Assign assign{worker.info.incarnation, {}};
   for (const auto& [id, plan] : s.plans) {
+    if (is_accelerator(worker)) {
+      add_accelerator_work(plan, worker, assign);
+      continue;
+    }
     for (const auto& partition : plan.declared()) {
       const auto* route = route_to(plan, partition.name, worker.info.id);
       if (route == nullptr) continue;
@@ -109,7 +127,8 @@ void Membership::on_hello(const WorkerId& id, const protocol::Hello& hello) {
   if (known != nullptr) settle_previous_process(*known, info.incarnation);
   const bool has_changed = known == nullptr || known->info != info;
   // Should this be lost, the next Hello brings it again.
-  if (has_changed) io_.put(worker_key(id), encode_worker(info));
+  if (has_changed && info.isa != protocol::kAcceleratorIsa)
+    io_.put(worker_key(id), encode_worker(info));
   if (has_changed || !known->online) due_.snapshot = due_.status = true;
   const Worker& worker = workers_.set_online(info, s_.now.steady);
   workers_.learn_capabilities(id, hello);

@@ -21,7 +21,9 @@ constexpr std::int64_t kKeepFeatureMaps = 2;
 }  // namespace
 
 Cluster::Cluster(std::uint64_t seed, bool with_history)
-    : world(seed, with_history), has_regions_(seed > kRegionSeeds) {
+    : world(seed, with_history),
+      has_accelerator_(seed > kAcceleratorSeeds),
+      has_regions_(has_accelerator_ ? seed % 2 == 1 : seed > kRegionSeeds) {
   trouble = world.random_ms(8000, 40'000);
   if (world.random.below(3) == 0) world.latency_ms = world.random.between(1, 200);
   if (world.random.below(6) == 0) {
@@ -36,6 +38,7 @@ Cluster::Cluster(std::uint64_t seed, bool with_history)
   const int jobs = static_cast<int>(world.random.between(3, 20));
   user = std::make_unique<UserProcess>(world, network, jobs, trouble);
   user->set_options_for(plan);
+  if (has_accelerator_) user->use_accelerator();
   network.tap = [this](const bus::Message& message) { ledger.on_broker(message); };
 }
 
@@ -100,6 +103,10 @@ void Cluster::add_workers() {
     const bool lies = i >= liars_from && i < liars_from + voting_.liars;
     add_worker(!lies, mixed);
   }
+  if (!has_accelerator_) return;
+  const WorkerSetup setup{kAccelerator, true, 1'000'000, 1'000'000};
+  workers.insert(workers.begin(), std::make_unique<WorkerProcess>(world, network, setup));
+  ledger.scrutineer.add_worker(setup);
 }
 
 void Cluster::add_worker(bool honest, bool mixed) {
@@ -120,9 +127,9 @@ void Cluster::add_worker(bool honest, bool mixed) {
 
 bool Cluster::can_miss(const WorkerProcess& worker) const {
   const auto honest = std::count_if(workers.begin(), workers.end(), [&](const auto& other) {
-    return other.get() != &worker && other->setup().lies == 0;
+    return other.get() != &worker && other->setup().lies == 0 && other->name() != kAccelerator;
   });
-  return workers.size() > 2 && honest >= voting_.quorum;
+  return workers.size() > (has_accelerator_ ? 3U : 2U) && honest >= voting_.quorum;
 }
 
 std::vector<Process*> Cluster::processes() {

@@ -22,6 +22,9 @@ namespace hyps::sim {
 // Clusters whose seeds are above this run models with windows and crops.
 inline constexpr std::uint64_t kRegionSeeds = 1'000'000'000;
 
+// Above this, they have an accelerator, and only the odd seeds have regions.
+inline constexpr std::uint64_t kAcceleratorSeeds = 10'000'000'000;
+
 // The value of an environment variable, such as HYPS_SEED.
 inline std::optional<std::uint64_t> number_from(const char* variable) {
   const char* text = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe)
@@ -84,6 +87,7 @@ class Cluster {
   void add_worker(bool honest, bool mixed);
   [[nodiscard]] hub::Config hub_config();
 
+  const bool has_accelerator_;
   const bool has_regions_;
   Voting voting_;
 };

@@ -54,6 +54,11 @@ TEST_P(Seeds, KeepEveryPromiseWithRegions) {
   run_shard(kRegionSeeds, seeds / kSeedsPerRegionSeed);
 }
 
+TEST_P(Seeds, KeepEveryPromiseWithAnAccelerator) {
+  if (number_from("HYPS_SEED")) GTEST_SKIP() << "only seed HYPS_SEED is wanted";
+  run_shard(kAcceleratorSeeds, seeds / kSeedsPerRegionSeed);
+}
+
 INSTANTIATE_TEST_SUITE_P(Shard, Seeds, testing::Range(std::uint64_t{0}, kShards));
 
 // Seeds beyond the default ones that have found a bug.
@@ -85,6 +90,16 @@ TEST(OneSeed, HasJobsThatAreAnswered) {
   }
   EXPECT_GT(answered, 60U);
   EXPECT_GT(plan_changes, 3U);
+}
+
+TEST(OneSeed, HasResultsOfAnAccelerator) {
+  std::ptrdiff_t lines = 0;
+  for (std::uint64_t i = 1; i <= 20; ++i) {
+    lines += std::ranges::count_if(simulate(kAcceleratorSeeds + i, true).history, [](auto& line) {
+      return line.find("\"accelerators\":[\"coral\"]") != std::string::npos;
+    });
+  }
+  EXPECT_GT(lines, 0);
 }
 
 TEST(OneSeed, HasWindowsAndCrops) {

@@ -242,6 +242,11 @@ void Ledger::check_run(const hub::State& state, const WorkerId& worker,
   const auto* ballot = state.ballots.find(run.task);
   const partition::Partition* part = partition_of(run.task);
   if (part == nullptr) return world_.violate("a task of no plan is given out");
+  if (worker.text == kAccelerator &&
+      (part->replication.votes() ||
+       (!protocol::is_fused(run.task.partition) && part->kind != partition::Kind::region))) {
+    world_.violate("an accelerator gets a vote or a partition: " + part->name.text);
+  }
   const bool stored =
       std::all_of(part->outputs.begin(), part->outputs.end(),
                   [&](const auto& output) { return is_intact(run.task.job, output.name); });
@@ -334,7 +339,7 @@ void Ledger::check_forget(const hub::State& state, const WorkerId& worker,
   const hub::Task* task = state.jobs.find_task(forget.task);
   if (task == nullptr || task->state() != TaskState::storing) return;
   if (task->with(worker) == nullptr) return;
-  if (is_volatile(forget.task.job.text)) return;
+  if (is_volatile(forget.task.job.text) || !task->job().summary().sample_for.empty()) return;
   const auto* part = partition_of(forget.task);
   for (const auto& output : part->outputs) {
     if (world_.disk.now().get(hub::feature_map_key(forget.task.job, output.name)).ok()) continue;

@@ -241,6 +241,7 @@ const Partition* partition_of(const protocol::TaskKey& task) {
   static const Partition fused = partition::fuse(plans().front());
   const Plan* found = find_plan(task.plan);
   if (found == nullptr) return nullptr;
+  if (task.partition.text == "ingest+report") return &fused;  // An accelerator's, for a cut plan.
   return partition::is_fusable(*found) && task.partition == fused.name ? &fused
                                                                        : unfused_partition_of(task);
 }

@@ -14,6 +14,7 @@
 namespace hyps::sim {
 
 inline constexpr const char* kModel = "net";
+inline constexpr const char* kAccelerator = "coral";
 
 // "t2" whole, or a slice of it: "t2#0.2". REQUIRES: one of this network.
 std::string tensor_of(const std::string& image, const std::string& tensor);

@@ -195,7 +195,7 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
   const PartitionName name = hub::declared_name(part->name);
   const auto routes = plan->routes.find(name);
   const bool again = given_.contains({run.task, worker});
-  if (!standby || again || routes == plan->routes.end()) return;
+  if (!standby || again || worker.text == kAccelerator || routes == plan->routes.end()) return;
   for (const protocol::Route& route : routes->second) {
     if (route.worker == worker) return;
     const auto* known = state.workers.find(route.worker);

@@ -9,6 +9,7 @@
 #include "common/base/json.hpp"
 #include "common/cluster/messaging/stream.hpp"
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/protocol/model_options.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -101,6 +102,12 @@ void UserProcess::deploy() {
 }
 
 void UserProcess::proceed_with_deploying() {
+  if (uses_accelerator_ && world_.random.below(10) == 0) {
+    protocol::PutRecord put{0, std::string(protocol::kAcceleratorRecords) + kAccelerator, {}};
+    if (world_.random.below(8) > 0)
+      put.value = to_text(protocol::Accelerator{kAccelerator, "zmq://server:1", kModel});
+    (void)bus_->publish({bus::outbox(kSelf), protocol::encode(put), false, {}, {}, {}});
+  }
   if (deployed_) return;
   for (const auto& message : upload_.on_tick(now().steady)) {
     (void)bus_->publish({bus::outbox(kSelf), protocol::encode(message), false, {}, {}, {}});

@@ -20,6 +20,8 @@ class UserProcess final : public Process {
 
   // Deploys the model with --windows if this plan has regions.
   void set_options_for(std::size_t plan);
+  // From now on, it adds an accelerator every few seconds, and sometimes removes it.
+  void use_accelerator() { uses_accelerator_ = true; }
   // Deploys the same network with another plan.
   void redeploy(std::size_t plan);
   // A few last jobs; they and what is under way are waited for.
@@ -62,6 +64,7 @@ class UserProcess final : public Process {
   std::vector<Job> jobs_;
   int next_job_ = 0;
   std::string wanted_plan_json_;
+  bool uses_accelerator_ = false;
   bool has_windows_ = false;
   std::uint64_t request_ = 1;
   std::uint64_t stream_ = 1;

@@ -75,6 +75,11 @@ void WorkerProcess::on_start() {
   config.info.safe_zone = setup_.safe;
   if (setup_.safe) config.sources = {{"gate"}};
   config.info.isa = fmt::format("isa{}", setup_.arithmetic);
+  if (setup_.id == kAccelerator) {
+    config.info.isa = protocol::kAcceleratorIsa;
+  } else {
+    config.capabilities.add(protocol::capability::kAccelerators);
+  }
   config.limits.bytes = setup_.buffer_bytes;
   life_ = std::make_shared<Life>(
       config, cache_, [this](const bus::News& news) { std::visit(TakeNews{*this}, news); });
@@ -128,8 +133,22 @@ void WorkerProcess::take(const protocol::Message& message) {
     check_fetches();
   } else if (const auto* refused = std::get_if<protocol::Refused>(&message)) {
     take_refused(*refused);
+  } else if (const auto* record = std::get_if<protocol::PutRecord>(&message)) {
+    check_secrets(partition::kImageTensor);
+    report_on(orders_in(*record).value_or(protocol::AcceleratorOrders()));
   } else {
     step(worker::Received{message});
+  }
+}
+
+// The accelerator's own worker is a process of its own here, which fails independently.
+void WorkerProcess::report_on(const protocol::AcceleratorOrders& orders) {
+  using State = protocol::AcceleratorState;
+  for (const protocol::AcceleratorOrder& order : orders) {
+    State state = order.is_host ? State::serving : State::starting;
+    if (world_.random.below(10) == 0)
+      state = world_.random.below(2) == 0 ? State::set_aside : State::unreachable;
+    publish(to_record(protocol::AcceleratorReport{order.accelerator.name, state}));
   }
 }
 
@@ -279,7 +298,7 @@ void WorkerProcess::do_work(const worker::Load& load) {
   if (part->safe_zone && !setup_.safe) {
     world_.violate(setup_.id + ", outside the safe zone, loads " + part->name.text);
   }
-  life_->loaded[load.serial] = {part, load.partition.memory_bytes};
+  life_->loaded[load.serial] = {part, load.partition.memory_bytes, find_plan(load.partition.plan)};
   std::uint64_t used = 0;
   for (const auto& [serial, other] : life_->loaded) used += other.memory_bytes;
   if (used > setup_.memory_bytes) world_.violate(setup_.id + " loads more than its memory");
@@ -303,6 +322,9 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   if (world_.happens(world_.rates.failing_work)) {
     return step(worker::ComputeFailed{item.task, false, "the engine failed"});
   }
+  if (setup_.id == kAccelerator && world_.random.below(10) == 0) {
+    return step(worker::ComputeFailed{item.task, world_.random.below(2) == 0, "a bad reply"});
+  }
   std::map<std::string, Blob> inputs;
   for (const auto& input : item.inputs) inputs[input.name] = input.data;
   const auto together = static_cast<std::uint32_t>(batch.items.size());
@@ -310,7 +332,14 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   if (reports_true_times_) {
     done.compute_us = static_cast<std::uint64_t>(work_time_.count()) * 1000 / together;
   }
-  for (std::size_t i = 0; i + 1 < stages.size(); ++i) {
+  const bool has_whole_network = stages.size() == 2;  // It is not among the stages.
+  if (has_whole_network) {
+    const auto& parts = life_->loaded.at(stages.front()).plan->partitions;
+    for (const partition::Partition& part : std::span(parts).first(parts.size() - 1)) {
+      inputs.merge(sim::compute(part, inputs, setup_.arithmetic));
+    }
+  }
+  for (std::size_t i = 0; i + 1 < stages.size() && !has_whole_network; ++i) {
     inputs = sim::compute(*life_->loaded.at(stages[i]).partition, inputs, setup_.arithmetic);
   }
   const partition::Partition& part = *life_->loaded.at(stages.back()).partition;

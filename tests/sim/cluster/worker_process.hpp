@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "lying.hpp"
 #include "process.hpp"
@@ -48,6 +49,7 @@ class WorkerProcess final : public Process {
   struct Loaded {
     const partition::Partition* partition = nullptr;
     std::uint64_t memory_bytes = 0;
+    const partition::Plan* plan = nullptr;
   };
   struct Life {
     Life(const worker::CoreConfig& config, FileCache& cache, std::function<void(bus::News)> take)
@@ -74,6 +76,7 @@ class WorkerProcess final : public Process {
   void connect();
   void tell_condition() { publish(condition_); }
   void take(const protocol::Message& message);
+  void report_on(const protocol::AcceleratorOrders& orders);
   void take_refused(const protocol::Refused& refused);
   void check_secrets(const std::string& tensor);
   void check_fetches();

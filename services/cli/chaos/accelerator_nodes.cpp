@@ -1,0 +1,55 @@
+#include "services/cli/chaos/accelerator_nodes.hpp"
+
+#include "services/cli/cluster/accelerators.hpp"
+
+namespace hyps::cli {
+namespace {
+
+class AcceleratorNodes final : public Nodes {
+ public:
+  AcceleratorNodes(std::unique_ptr<Client> client, Accelerators accelerators)
+      : client_(std::move(client)), accelerators_(std::move(accelerators)) {}
+
+  Result<std::vector<std::string>> names() override {
+    std::vector<std::string> names;
+    for (const auto& [name, accelerator] : accelerators_) names.push_back(name);
+    return names;
+  }
+  Status kill(const std::string& node) override { return set_fault(node, "kill"); }
+  Status pause(const std::string& node) override { return set_fault(node, "pause"); }
+  Status resume(const std::string& node) override { return set_fault(node, ""); }
+  Status slow(const std::string& node, int percent) override {
+    return set_fault(node, "slow", percent);
+  }
+  Status unslow(const std::string& node) override { return set_fault(node, ""); }
+  Status heal() override {
+    for (const auto& [name, accelerator] : accelerators_) {
+      if (!accelerator.fault.empty()) HYPS_CHECK(set_fault(name, ""));
+    }
+    return {};
+  }
+
+ private:
+  Status set_fault(const std::string& node, const char* fault, int percent = 100) {
+    protocol::Accelerator& accelerator = accelerators_.at(node);
+    accelerator.fault = fault;
+    accelerator.percent = percent;
+    return put_accelerator(*client_, accelerator);
+  }
+
+  const std::unique_ptr<Client> client_;
+  Accelerators accelerators_;
+};
+
+}  // namespace
+
+std::unique_ptr<Nodes> accelerator_nodes(const Cli& cli) {
+  constexpr Milliseconds kTimeout{2000};
+  auto client = connect_client(cli, kTimeout);
+  if (!client) return nullptr;
+  auto accelerators = fetch_accelerators(**client, kTimeout);
+  if (!accelerators || accelerators->empty()) return nullptr;
+  return std::make_unique<AcceleratorNodes>(std::move(*client), std::move(*accelerators));
+}
+
+}  // namespace hyps::cli

@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""Accelerators with the trained YOLOX-nano: real servers, and the figures of the manual.
+
+Usage: accelerators.py [servers] [speed] [faults] [int8], with HYPS_ASSETS. See README.md.
+"""
+import json
+import os
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import numpy as np
+import onnx
+from onnx import helper, numpy_helper
+
+from installation import BIN, Installation, eventually, free_port
+from sources import start_rtsp
+
+ASSETS = Path(os.environ["HYPS_ASSETS"]).resolve()
+NANO, SERVER = ASSETS / "detectors/yolox_nano.onnx", Path(__file__).with_name("onnx_server.py")
+PHOTOS, CLIP = sorted((ASSETS / "coco").glob("*.jpg")), ASSETS / "video/street.mp4"
+SETTINGS = "detector: yolov8\nresize: letterbox\nchannels: bgr\nscale: 1\nmean: 0\ndeviation: 1\n"
+
+
+def save_generic_yolo(path):
+    """Frigate's server cannot decode YOLOX, so the graph gets the output of a YOLOv8."""
+    model = onnx.load(NANO)
+    graph, node = model.graph, helper.make_node
+    cells = np.float32([[x, y, stride] for stride in (8, 16, 32)
+                        for y in range(416 // stride) for x in range(416 // stride)])
+    graph.initializer.extend([numpy_helper.from_array(cells[:, :2].copy(), "cell"),
+                              numpy_helper.from_array(cells[:, 2:].copy(), "stride")])
+    graph.node.extend([
+        node("Split", [graph.output[0].name], ["xy", "wh", "obj", "cls"], axis=2,
+             split=[2, 2, 1, 80]),
+        node("Add", ["xy", "cell"], ["at"]), node("Mul", ["at", "stride"], ["centre"]),
+        node("Exp", ["wh"], ["cells"]), node("Mul", ["cells", "stride"], ["size"]),
+        node("Mul", ["obj", "cls"], ["scores"]),
+        node("Concat", ["centre", "size", "scores"], ["rows"], axis=2),
+        node("Transpose", ["rows"], ["output0"], perm=[0, 2, 1])])
+    graph.output[0].CopyFrom(helper.make_tensor_value_info("output0", 1, [1, 84, len(cells)]))
+    onnx.save(model, path)
+
+
+class Site(Installation):
+    def begin(self):
+        self.start(memory="256M")
+        save_generic_yolo(self.home / "nano.onnx")
+        (self.home / "nano.yaml").write_text(SETTINGS)
+        self.hyps("deploy", "nano.onnx", "--labels", ASSETS / "detectors/coco.labels.txt",
+                  "--durability", "none")
+        subprocess.run(["ffmpeg", "-v", "error", "-i", CLIP, "-vf", "fps=5,scale=640:360", "-t",
+                        "4", "-bf", "0", "-g", "10", "clip.mp4", "-vf", "scale=640:360",
+                        "-frames:v", "1", "known.jpg"], cwd=self.home, check=True)
+        return self
+
+    def add(self, name, scheme, *command, known="known.jpg"):
+        port = free_port()
+        self.spawn(name, sys.executable, *(str(word).format(port=port) for word in command))
+        eventually(lambda: subprocess.run(["bash", "-c", f": </dev/tcp/127.0.0.1/{port}"],
+                                          capture_output=True).returncode == 0)
+        print(self.hyps("accelerator", "add", name, f"{scheme}://127.0.0.1:{port}", "--model",
+                        "nano", "--known", known), end="")
+
+    def add_simulated(self, name, ms):
+        self.add(name, "zmq", SERVER, "recorded", "nano.onnx", "{port}", ms)
+
+    def infer(self, photos):
+        return self.json("infer", "--model", "nano", *photos)
+
+    def add_cameras(self, numbers):
+        if "rtsp" not in self.processes:
+            self.url = start_rtsp(self, self.home / "clip.mp4")
+            self.arrivals = []
+            self.subscribe("hyps/camera/+/result").client.on_message = (
+                lambda _client, _data, message: self.arrivals.append((time.time(), message)))
+        for number in numbers:
+            self.hyps("camera", "add", f"c{number}", self.url, "--model", "nano", "--fps", "5",
+                      "--motion", "off")
+
+    def watch(self, seconds):
+        """Returns the results of that period, each with its time of arrival."""
+        self.arrivals.clear()
+        time.sleep(seconds)
+        return [json.loads(message.payload) | {"at": at} for at, message in list(self.arrivals)]
+
+    def cpu_ms(self, name):
+        fields = Path(f"/proc/{self.processes[name].pid}/stat").read_text().split()
+        return (int(fields[13]) + int(fields[14])) * 1000 / os.sysconf("SC_CLK_TCK")
+
+    def state(self):
+        return self.json("accelerator", "list")[0]
+
+
+def iou(a, b):
+    def area(box):
+        return max(box[2] - box[0], 0) * max(box[3] - box[1], 0)
+    shared = area([*map(max, a[:2], b[:2]), *map(min, a[2:], b[2:])])
+    return shared / (area(a) + area(b) - shared)
+
+
+def overlaps(pairs):
+    """The best IoU within its class, for each box with a score of at least 0.6."""
+    return [max((iou(box["box"], other["box"]) for other in theirs["detections"]
+                 if other["id"] == box["id"]), default=0)
+            for ours, theirs in pairs for box in ours["detections"]
+            if box["score"] >= 0.6]
+
+
+def servers(site):
+    expected = site.infer(PHOTOS[:40])
+    commands = {"kserve": ("http", SERVER, "kserve", "nano.onnx", "{port}")}
+    if folder := os.environ.get("APPLE_SILICON_DETECTOR"):
+        shutil.copytree(f"{folder}/detector", site.home / "detector")
+        (site.home / "models").mkdir()
+        shutil.copy(site.home / "nano.onnx", site.home / "models")
+        commands["frigate"] = ("zmq", site.home / "detector/zmq_onnx_client.py", "--endpoint",
+                               "tcp://127.0.0.1:{port}", "--providers", "CPUExecutionProvider")
+    for name, command in commands.items():
+        site.add(name, *command, known=PHOTOS[0])
+        found = [site.infer([photo])[0] for photo in PHOTOS[:40]]
+        pairs = [pair for pair in zip(expected, found) if "accelerators" in pair[1]]
+        used, matches = len(pairs), overlaps(pairs)
+        same = sum(match > 0.9 for match in matches)
+        print(f"{name}: computed {used} of 40 photos; {same} of {len(matches)} boxes match")
+        # Frigate's server suppresses neighbouring boxes, whatever their classes.
+        assert used >= 20 and same >= (0.8 if name == "frigate" else 1) * len(matches)
+        outputs = site.subscribe("hyps/nano/output")
+        with subprocess.Popen([BIN / "hyps", "infer", "--model", "nano", *PHOTOS[:40], "-o",
+                               "json"], env=site.environment, stdout=subprocess.PIPE) as infer:
+            outputs.next()
+            site.kill(name)
+            assert [result["state"] for result in json.load(infer.stdout)] == ["done"] * 40
+        eventually(lambda: site.state()["state"] == "unreachable")
+        print(f"{name}: killed during 40 jobs, and all have a result")
+        site.hyps("accelerator", "remove", name)
+
+
+def speed(site):
+    site.add_simulated("fast", 12)
+    site.add_cameras(range(1))
+    site.watch(8)
+    added = [(r["at"] * 1000 - r["captured_unix_ms"]) - 12 for r in site.watch(8)]
+    print(f"one camera: hyps adds {statistics.median(added):.1f} ms")
+    site.add_cameras(range(1, 12))
+    site.watch(15)
+    host = site.state()["host"]
+    for _ in range(3):
+        before = {name: site.cpu_ms(name) for name in ("hub", "broker", "gateway", host)}
+        results = site.watch(8)
+        costs = {name: round((site.cpu_ms(name) - ms) / len(results), 1)
+                 for name, ms in before.items()}
+        share = statistics.mean("accelerators" in result for result in results)
+        print(f"twelve cameras: {len(results) / 8:.1f} frames/s, {share:.0%} on the accelerator;",
+              "CPU ms per frame:", costs)
+    site.hyps("accelerator", "remove", "fast")
+    for name in "slow1", "slow2":
+        site.add_simulated(name, 50)
+        site.watch(6)
+        rate = sum("accelerators" in result for result in site.watch(8)) / 8
+        print(f"with {name}: {rate:.1f} frames/s on accelerators of 50 ms")
+
+
+def faults(site):
+    site.add_simulated("fast", 12)
+    site.add_cameras(range(2))
+    for fault in (signal.SIGSTOP, signal.SIGKILL) * 3:
+        eventually(lambda: site.state()["state"] == "serving")
+        site.watch(3)
+        site.processes["fast"].send_signal(fault)
+        start = time.time()
+        first = min(r["at"] for r in site.watch(3) if "accelerators" not in r)
+        print(f"{fault.name}: the first result of a CPU follows after {first - start:.2f} s")
+        site.restart("fast")
+    eventually(lambda: site.state()["state"] == "serving")
+    site.processes["fast"].send_signal(signal.SIGUSR1)
+    start = time.time()
+    eventually(lambda: "empty results" in site.json("get", "status")["problem"])
+    print(f"zeros: set aside after {time.time() - start:.1f} s")
+
+
+def int8(site):
+    subprocess.run([sys.executable, SERVER, "quantise", "nano.onnx", "int8.onnx", *PHOTOS[-16:]],
+                   cwd=site.home, check=True, capture_output=True)
+    (site.home / "frames").mkdir()
+    for clip in CLIP, CLIP.with_name("avenue.mp4"), CLIP.with_name("two_way_road.mp4"):
+        subprocess.run(["ffmpeg", "-v", "error", "-i", clip, "-vf", "fps=5,scale=640:-2",
+                        "-frames:v", "100", f"frames/{clip.stem}%03d.jpg"], cwd=site.home,
+                       check=True)
+    frames = sorted((site.home / "frames").iterdir()) + PHOTOS[:-16]
+    site.add("int8", "zmq", SERVER, "computed", "int8.onnx", "{port}", 0)
+    while (state := site.state())["done"] < 10_000:
+        assert state["state"] == "serving", state
+        site.infer(frames)
+    count = site.log("hub").count("set_aside")
+    print(f"int8: set aside {count} times in {state['done']} frames, as {state['format']}")
+
+
+for part in sys.argv[1:] or ["servers"]:
+    with Site() as cluster:
+        {"servers": servers, "speed": speed, "faults": faults, "int8": int8}[part](cluster.begin())
