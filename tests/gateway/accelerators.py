@@ -74,7 +74,9 @@ class Site(Installation):
 
     def add_cameras(self, numbers):
         if "rtsp" not in self.processes:
-            self.url = start_rtsp(self, self.home / "clip.mp4")
+            subprocess.run(["ffmpeg", "-v", "error", "-stream_loop", "100", "-i", "clip.mp4", "-c",
+                            "copy", "-an", "long.mkv"], cwd=self.home, check=True)
+            self.url = start_rtsp(self, "long.mkv")
             self.arrivals = []
             self.subscribe("hyps/camera/+/result").client.on_message = (
                 lambda _client, _data, message: self.arrivals.append((time.time(), message)))
