@@ -71,6 +71,8 @@ std::string table_of(const std::string& metrics) {
 
 TEST_F(Metrics, AreListedForPeople) {
   w.request(protocol::PutRecord{1, "camera/door", "{}"});
+  w.request(protocol::PutRecord{2, "accelerator/coral",
+                                R"({"name": "coral", "address": "zmq://pc:1", "model": "net"})"});
   w.step(ForeignMessage{"hyps/gateway/pi/beat", Blob::copy_of(R"({"health": {"api": true,
       "cameras": {}, "zmq": {"requests": 0, "late": 0, "failed": 0}}})")});
   w.advance(500);
