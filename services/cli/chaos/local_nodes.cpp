@@ -54,9 +54,10 @@ class LocalNodes : public Nodes {
     for (const auto& [name, pid] : cluster.nodes) {
       if (pid > 0) (void)send(pid, SIGCONT);  // it may die meanwhile
     }
-    HYPS_CHECK(send(cluster.up, SIGUSR1));
     const auto deadline = std::chrono::steady_clock::now() + kHealPatience;
     while (std::chrono::steady_clock::now() < deadline) {
+      // On a busy machine, a killed node may end only after the first request.
+      HYPS_CHECK(send(cluster.up, SIGUSR1));
       HYPS_TRY(const LocalCluster now, find_local_cluster());
       if (std::all_of(now.nodes.begin(), now.nodes.end(),
                       [](const auto& node) { return node.second > 0; })) {

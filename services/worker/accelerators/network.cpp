@@ -33,8 +33,7 @@ std::vector<Format> formats_for(const image::Preprocess& settings, const cnn::Va
   const auto add = [&](image::Preprocess how, cnn::DType type) {
     cnn::Shape shape = input.shape;
     if (how.channels_last != settings.channels_last) {
-      std::ranges::rotate(shape.begin() + 1, shape.begin() + (how.channels_last ? 2 : 3),
-                          shape.end());
+      std::rotate(shape.begin() + 1, shape.begin() + (how.channels_last ? 2 : 3), shape.end());
     }
     for (const bool swaps : {false, true}) {
       how.bgr = settings.bgr != (swaps && !settings.gray);

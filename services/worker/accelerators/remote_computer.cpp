@@ -124,7 +124,7 @@ Status RemoteComputer::load(const worker::Load& load) {
     const Status status = network.read(folder, part.kind);
     const auto manifest = bundle::read_manifest(folder / "manifest.json");
     worker::BundleCache::remove_bundle(folder);
-    HYPS_CHECK(status);
+    if (!status) return status.error();
     if (manifest && !manifest->outputs.empty()) output = manifest->outputs.front().name;
   }
   lock.lock();

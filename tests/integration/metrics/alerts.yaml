@@ -20,7 +20,7 @@ tests:
       - {series: 'hyps_jobs_waiting{model="m"}', values: 5x60}
       - {series: 'hyps_jobs_running{model="m"}', values: 4x60}
       - {series: hyps_suspects, values: 0x20 1x3 0x37}
-      - {series: 'hyps_accelerator_set_aside{accelerator="a"}', values: 0x30 1x30}
+      - {series: 'hyps_accelerator_set_aside{accelerator="a"}', values: 0x60}
       - {series: 'hyps_camera_online{camera="door"}', values: 1x21 0x1 1x37}
       - {series: 'hyps_gateway_online{gateway="g"}', values: 1x20 0x3 1x37}
       - {series: 'hyps_zmq_requests_total{gateway="g"}', values: 0+100x60}
@@ -48,6 +48,7 @@ tests:
       - {series: 'hyps_jobs_waiting{model="m"}', values: 5x60}
       - {series: 'hyps_jobs_running{model="m"}', values: 4x60}
       - {series: hyps_suspects, values: 0x30 1x30}
+      - {series: 'hyps_accelerator_set_aside{accelerator="a"}', values: 0x30 1x30}
       - {series: 'hyps_camera_online{camera="door"}', values: 1x30 0x30}
       - {series: 'hyps_gateway_online{gateway="g"}', values: 1x30 0x30}
       - {series: 'hyps_zmq_requests_total{gateway="h"}', values: 0+100x60}
