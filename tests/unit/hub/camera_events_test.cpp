@@ -142,6 +142,7 @@ TEST_F(EventHistory, CountsOutlastTheEventsAndRestarts) {
   };
   for (int day = 0; day < 400; ++day) {
     std::vector<protocol::PutEvents::Event> events;
+    events.reserve(kPerDay);
     for (int i = 0; i < kPerDay; ++i) {
       events.push_back(sighting(day * kPerDay + i, "cross", 1, day * kDayMs + i * kDayMs / 200));
     }
