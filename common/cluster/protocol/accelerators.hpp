@@ -20,7 +20,7 @@ inline constexpr const char* kAccelerators = "accelerators";
 inline constexpr const char* kAcceleratorIsa = "accelerator";  // In its WorkerInfo.
 inline constexpr std::string_view kAcceleratorRecords = "accelerator/";
 inline constexpr std::string_view kKnownImageRecords = "known-image/";
-inline constexpr std::size_t kMaxSampleBytes = 4U << 20U;  // Of an image that tests a server.
+inline constexpr std::size_t kMaxSampleBytes = 4U << 20U;  // The largest test image.
 
 struct Accelerator {
   std::string name;
@@ -64,7 +64,7 @@ struct AcceleratorReport {
   std::string name;
   AcceleratorState state = AcceleratorState::starting;
   std::string problem = {};
-  std::string format = {};  // Of the tensors that it is sent.
+  std::string format = {};  // The tensor format that the server gets.
   bool operator==(const AcceleratorReport&) const = default;
 };
 PutRecord to_record(const AcceleratorReport& report);

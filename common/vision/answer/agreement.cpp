@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* kPossiblyCut = "possibly_cut";
 constexpr double kSamePlace = 0.5;     // IoU.
-constexpr double kMaxMeanError = 0.3;  // Of a box: the change of its score, plus 1 - IoU.
+constexpr double kMaxMeanError = 0.3;  // A box's error is its change in score, plus 1 - IoU.
 constexpr double kMinCosine = 0.9;
 
 // The box that overlaps `box` most, among those of its class or of any.

@@ -19,7 +19,7 @@ class SharedLabels {
   [[nodiscard]] bool empty() const { return spellings_.empty(); }
 
  private:
-  std::map<std::string, std::string> spellings_;  // Of the shared labels, by their plain form.
+  std::map<std::string, std::string> spellings_;  // Shared labels, by their normalised spelling.
   std::set<std::string> unknown_;
 };
 

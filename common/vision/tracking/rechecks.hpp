@@ -80,7 +80,7 @@ class Rechecks {
     SharedView judged;              // The latest that was sent.
     int looks = 0;
     std::optional<Opinion> opinion;  // The best so far.
-    std::string failure;             // Of a job that it has waited for.
+    std::string failure;             // Why a job that it waited for has failed.
 
     std::string label;  // As announced.
     std::optional<Recheck> recheck;

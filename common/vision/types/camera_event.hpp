@@ -47,7 +47,7 @@ struct CameraEvent {
   std::string video = {};
   bool has_picture = false;  // In the hub's history.
   std::optional<Recheck> recheck = {};
-  std::vector<Point> path = {};  // Of a `leave`: where the object stood, in pixels.
+  std::vector<Point> path = {};  // A `leave` has the object's path, in pixels.
   Blob jpeg = {};  // The frame of its sighting, if that is still known. It is not in the JSON.
 };
 using CameraEvents = std::vector<CameraEvent>;

@@ -21,7 +21,7 @@ struct VideoEvents {
   double fps = 0;
   std::string folder;  // For draw().
   tracking::Rules rules;
-  Milliseconds timeout{0};  // Of a recheck.
+  Milliseconds timeout{0};  // How long an event waits for its recheck.
   tracking::SharedLabels labels = {};
 };
 

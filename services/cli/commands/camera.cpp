@@ -32,7 +32,7 @@ struct CameraOptions {
   std::string motion;  // "on", "off", or empty for the default.
   int size = kNoSize;
   bool no_wait = false;
-  std::map<std::string, std::vector<std::string>> settings;  // Of `set`, by key.
+  std::map<std::string, std::vector<std::string>> settings;  // The values for `set`, by key.
 };
 
 Result<std::unique_ptr<Client>> watch_cameras(const Cli& cli) {

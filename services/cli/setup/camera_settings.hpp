@@ -7,7 +7,7 @@ namespace hyps::cli {
 
 struct CameraSetting {
   const char* key;     // In the set-up file.
-  const char* option;  // Of `hyps camera set`.
+  const char* option;  // Its option in `hyps camera set`.
   const char* summary;
   // A collection takes NAME=VALUE, and an empty VALUE removes that one.
   bool is_collection = false;

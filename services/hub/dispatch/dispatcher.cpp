@@ -119,7 +119,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
 
 // Frames wait for idle workers and other jobs do not, so rechecks could starve the cameras.
 bool Dispatcher::may_start_recheck() {
-  constexpr Milliseconds kPatience{2000};  // Of a camera, and then of the recheck.
+  constexpr Milliseconds kPatience{2000};  // A camera waits this long, and then the recheck.
   const auto running = std::ranges::count_if(s_.jobs.active(), [this](const auto& entry) {
     return entry.second.is(JobState::running) && is_recheck(s_, entry.second);
   });

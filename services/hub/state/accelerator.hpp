@@ -10,7 +10,7 @@ namespace hyps::hub {
 
 struct Accelerator {
   protocol::Accelerator definition;
-  std::string deployment;  // Of its model. It is empty while the accelerator cannot be used.
+  std::string deployment;  // Identifies its model's files. It is empty while it cannot be used.
   WorkerId host;           // The worker that talks to its server.
   std::map<WorkerId, Milliseconds> reached_by;  // Since when, while it has no host.
   protocol::AcceleratorReport report;
@@ -18,7 +18,7 @@ struct Accelerator {
 
   double compute_ms = 20;
   double busy_ms = 0;     // Since the last tick.
-  double busy_share = 0;  // Of the last few seconds.
+  double busy_share = 0;  // The fraction of the last few seconds that it was busy.
 
   Milliseconds sampled_at{0};
   std::int64_t tasks_since_sample = 0;

@@ -50,9 +50,9 @@ class Examiner {
   SamplePtr known_;
   SamplePtr pending_;
   std::map<std::size_t, double> errors_;  // The sum for each format that has passed `known_`.
-  int comparisons_ = 0;                   // Of those formats with each other.
+  int comparisons_ = 0;                   // How many samples have compared those formats.
   std::string failure_;                   // Why it has not passed `known_` since.
-  std::deque<std::string> differences_;   // Of the latest samples; empty for one that agreed.
+  std::deque<std::string> differences_;   // One for each recent sample; empty if it agreed.
   bool passes_ = false;
   bool has_served_ = false;
   bool known_is_empty_ = false;
