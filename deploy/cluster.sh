@@ -11,7 +11,9 @@
 #   --open HOST               gives this machine no work that shows images or results (repeatable)
 #   --safe HOST               undoes --open
 #   --control-nodes 3         lets the first three machines take over from each other
-#   --secure                  requires certificates
+#   --secure                  requires certificates, and a password for the dashboard
+#   --home-assistant          announces the cameras to Home Assistant, and prints what to enter there
+#   --accelerator NAME        gives an accelerator its certificate in a secured cluster (repeatable)
 #   --set SERVICE.KEY=VALUE   changes a setting, such as hub.show_pictures=true; no value resets it
 #   --image NAME|FILE         pulls this image, or copies this archive, instead of building one
 #   --package[=FILE]          installs the Debian package instead of containers
@@ -175,19 +177,19 @@ trap 'exit 143' TERM
 echo '[hyps]' >"$work/inventory"
 
 # The lists hold JSON, with a comma before each item.
-names='' open='' safe='' settings='' variables='' package=''
+names='' open='' safe='' accelerators='' settings='' variables='' package=''
 unset source # Empty means --build, and unset leaves the choice to the cluster's record.
 while [ $# -gt 0 ]; do
   word=$1
   shift
   case $word in
-    --open=* | --safe=* | --control-nodes=* | --set=* | --image=*)
+    --open=* | --safe=* | --control-nodes=* | --set=* | --image=* | --accelerator=*)
       set -- "${word#*=}" "$@"
       word=${word%%=*}
       ;;
   esac
   case $word in
-    --open | --safe | --control-nodes | --set | --image)
+    --open | --safe | --control-nodes | --set | --image | --accelerator)
       [ -n "${1:-}" ] || fail "$word needs a value"
       value=$1
       shift
@@ -200,6 +202,8 @@ while [ $# -gt 0 ]; do
     up:--safe) safe="$safe,$(quoted "$(name_of "$value")")" ;;
     up:--control-nodes) variables="$variables,\"hyps_control_nodes\": $(quoted "$value")" ;;
     up:--secure) variables="$variables,\"hyps_secure\": true" ;;
+    up:--home-assistant) settings="$settings,\"hub.home_assistant\": \"homeassistant\"" ;;
+    up:--accelerator) accelerators="$accelerators,$(quoted "$value")" ;;
     up:--set)
       [ "${value#*=}" != "$value" ] || fail "write --set SERVICE.KEY=VALUE"
       settings="$settings,$(quoted "${value%%=*}"): $(quoted "${value#*=}")"
@@ -222,6 +226,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 [ -n "$names" ] || fail "name the machines, for example: deploy/cluster.sh $action pi1 pi2 pi3"
+[ -z "$accelerators" ] || variables="$variables,\"hyps_accelerators\": [${accelerators#,}]"
 [ -z "$package" ] || variables="$variables,\"hyps_package\": $package"
 [ -z "${source+given}" ] || variables="$variables,\"hyps_source\": $(quoted "$source")"
 printf '{"hyps_open": [%s], "hyps_safe": [%s], "hyps_settings": {%s}, "hyps_output": %s%s}\n' \

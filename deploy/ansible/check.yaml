@@ -12,6 +12,7 @@
           'source': hyps_source | default(none),
           'open': hyps_open | default([]),
           'safe': hyps_safe | default([]),
+          'accelerators': hyps_accelerators | default([]),
           'settings': hyps_settings | default({})} }}
   tasks:
     - name: Probe the machines

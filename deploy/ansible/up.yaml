@@ -49,6 +49,16 @@
       ansible.builtin.include_tasks: tasks/prepare_package.yaml
       when: machine.package
 
+- name: Dissolve open control nodes, so that they can join again with certificates
+  hosts: hyps
+  gather_facts: false
+  become: true
+  any_errors_fatal: true
+  tasks:
+    - name: Move all data to the first machine
+      ansible.builtin.include_tasks: tasks/dissolve.yaml
+      when: machine.has_open_secrets
+
 - name: Apply the changes to one machine at a time
   hosts: hyps
   gather_facts: false
@@ -84,8 +94,8 @@
       changed_when: true
       when: (deployed.stdout | from_json).models | length == 0
 
-    - name: Fetch the operator's certificate
-      ansible.builtin.include_tasks: tasks/fetch_certificate.yaml
+    - name: Give the operator access
+      ansible.builtin.include_tasks: tasks/operator.yaml
       when: machine.secure
 
     - name: Report

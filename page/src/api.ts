@@ -186,6 +186,7 @@ export interface Status {
   jobs_done: number;
   jobs_failed: number;
   accepting: boolean;
+  access?: 'open' | 'passwords' | 'certificates';
   advice?: string[];
   disk_written_bytes_per_day?: number;
   problem: string;

@@ -1,10 +1,11 @@
 // Asks the gateway that serves this page to change the cluster (services/gateway/http/README.md).
-import {currentUser} from './login';
+import {currentUser, type User} from './login';
 import {bytes} from './words';
 
 export type Fields = Record<string, string | string[]>;
 
 export class NoGateway extends Error {}
+class NotFound extends Error {}
 /** The gateway is busy, or the hub is away. Another attempt may succeed. */
 export class Unavailable extends Error {}
 
@@ -12,17 +13,35 @@ export class Unavailable extends Error {}
 const asHeader = (value: object) =>
   JSON.stringify(value).replace(/[^ -~]/g, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
+let base = '';
+/** A session's actions follow its connection to another control node. */
+export const useGatewayAt = (host: string) => void (base = host === location.host ? '' : `https://${host}/`);
+
 async function post<Reply>(action: string, body?: BodyInit, headers = {}): Promise<Reply> {
   // The surrounding page could disguise the dashboard's buttons as its own.
-  if (self !== top) throw new Error('the dashboard is embedded in another page; open it in its own tab to make changes');
-  const response = await fetch(`dashboard/${action}`, {method: 'POST', body, headers: {...headers, 'Hyps-Login': asHeader(currentUser() ?? {})}})
+  if (self !== top && !action.startsWith('log-')) throw new Error('the dashboard is embedded in another page; open it in its own tab to make changes');
+  const response = await fetch(`${base}dashboard/${action}`, {method: 'POST', body, headers: {'Hyps-Login': asHeader(currentUser() ?? {}), ...headers}})
     .catch(() => undefined);
   const reply = await response?.json().catch(() => undefined);
   if (!reply) throw new NoGateway('the gateway did not reply; check that it is running, and whether the change took effect');
   if (response?.ok) return reply;
-  const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : Error;
+  const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : response?.status === 404 ? NotFound : Error;
   throw new Failure(String(reply.error).replace(/^hyps: /m, '').trim());
 }
+
+/** Returns a session, or nothing if only the broker has passwords here. */
+export async function startSession(name: string, password: string): Promise<Partial<User> | undefined> {
+  if (location.protocol !== 'https:') return undefined;
+  useGatewayAt(location.host);
+  try {
+    return await post('log-in', undefined, {'Hyps-Login': asHeader({name, password})});
+  } catch (error) {
+    if (error instanceof NoGateway || error instanceof NotFound) return undefined;
+    throw error;
+  }
+}
+
+export const endSession = () => post('log-out');
 
 /** Fails with the reason if this user cannot change the cluster from here. */
 export const checkAccess = () => post<{max_model_bytes: number}>('check');

@@ -3,6 +3,7 @@ import type {IClientOptions, IPublishPacket, MqttClient} from 'mqtt';
 
 import type {Answer, Camera} from './api';
 import {Brokers} from './leader';
+import type {User} from './login';
 
 declare const mqtt: typeof import('mqtt');  // mqtt.js, a script of its own
 
@@ -22,7 +23,7 @@ interface Asked {
 }
 
 export interface Listener {
-  connected(): void;
+  connected(host: string): void;
   disconnected(): void;
   refused(): void;  // user name or password
   status(service: string, id: string, online: boolean): void;
@@ -43,10 +44,10 @@ export class Hub {
   private requests = 0;
   private followsResults = false;
 
-  constructor(url: string, private readonly listener: Listener, user?: {name: string; password: string}) {
+  constructor(url: string, private readonly listener: Listener, user?: User) {
     // A broker's access list may give each user what is below his name.
     const name = user && /^[\w.-]+$/.test(user.name) ? user.name : `page-${randomName()}`;
-    this.own = `hyps/c/${name}/${randomName()}`;
+    this.own = `hyps/c/${user?.session ? `hyps-${user.role}` : name}/${randomName()}`;
     this.options = {
       protocolVersion: 5,
       clientId: `hyps-page-${randomName()}`,
@@ -55,9 +56,10 @@ export class Hub {
       connectTimeout: 5000,
       keepalive: 10,
       properties: {maximumPacketSize: MOST_PACKET_BYTES},
-      ...(user && {username: user.name, password: user.password}),
+      ...(user?.session ? {createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`])}
+        : user && {username: user.name, password: user.password}),
     };
-    this.brokers = new Brokers(url);
+    this.brokers = new Brokers(url, Boolean(user?.session));
     this.client = this.connect();
   }
 
@@ -87,7 +89,7 @@ export class Hub {
   private subscribe() {
     // What a user may not read stays silent; the rest works.
     const topics = [`${this.own}/+`, 'hyps/status', 'hyps/+/+/status', 'hyps/camera/+/state', CONTROL_TOPIC];
-    this.client.subscribe(topics, {qos: 1}, () => this.listener.connected());
+    this.client.subscribe(topics, {qos: 1}, () => this.listener.connected(new URL(this.brokers.current).host));
     this.followsResults = false;
   }
 

@@ -14,6 +14,12 @@ test('it moves from a follower to the leader, and stays there', () => {
   assert.equal(brokers.current, 'ws://c:8080/?cluster=f0');
 });
 
+test('a session stays with its gateway', () => {
+  const brokers = new Brokers('wss://a:32168', true);
+  assert.equal(brokers.follow(control('a', 'c')), false);
+  assert.equal(brokers.current, 'wss://a:32168');
+});
+
 test('it tries every node after a lost connection', () => {
   const brokers = new Brokers('wss://a:32168');
   assert.equal(brokers.next(), false);

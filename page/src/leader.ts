@@ -4,7 +4,8 @@ import type {Control} from './api';
 export class Brokers {
   private urls = new Map<string, string>();  // by node
 
-  constructor(private readonly first: string, public current = first) {}
+  /** A gateway relays a session to the leader, so the page need not move there. */
+  constructor(private readonly first: string, private readonly isRelayed = false, public current = first) {}
 
   /** Takes the announcement of the current broker, and returns whether to move to the leader. */
   follow(control: Control): boolean {
@@ -14,7 +15,7 @@ export class Brokers {
     this.urls = new Map(control.nodes.map(node =>
       [node.name, protocol === 'wss:' ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
     const leader = this.urls.get(control.leader);
-    if (leader === undefined || control.leader === control.node) return false;
+    if (this.isRelayed || leader === undefined || control.leader === control.node) return false;
     this.current = leader;
     return true;
   }

@@ -1,7 +1,9 @@
 // Keeps the credentials in the tab's sessionStorage, so that a reload does not log out.
-interface User {
+export interface User {
   name: string;
-  password: string;
+  password?: string;  // For the broker.
+  session?: string;   // From the gateway of a secured cluster.
+  role?: string;      // The session's.
 }
 
 const KEY = 'hyps-user';

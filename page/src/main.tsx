@@ -4,10 +4,10 @@ import {render} from 'preact';
 import type {Camera, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
 import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
 import type {Form} from './forms';
-import {checkAccess} from './gateway';
+import {checkAccess, endSession, startSession, Unavailable, useGatewayAt} from './gateway';
 import {earlierEvents} from './history';
 import {Hub} from './hub';
-import {savedUser, saveUser} from './login';
+import {currentUser, savedUser, saveUser, type User} from './login';
 import {Page, VIEWS, type View} from './page';
 import {keyOf, latestPerSource, type Report} from './sources';
 import {spanOf} from './tally';
@@ -271,12 +271,13 @@ function explainRefusal() {
   explanation ??= checkAccess().catch(({message}: Error) => message.includes('dashboard_origins') && change({problem: sentence(message)}));
 }
 
-function connect(user?: {name: string; password: string}) {
+function connect(user?: User, refusal = 'The broker refuses this name or password.') {
   if (!user) change({connection: 'connecting'});  // else the form stays until the broker has said yes
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}`;
   hub = new Hub(url, {
-    connected: () => {
+    connected: host => {
       saveUser(user);
+      if (user?.session) useGatewayAt(host);
       change({connection: 'connected'});
       looks.forEach(look => look());
     },
@@ -286,7 +287,7 @@ function connect(user?: {name: string; password: string}) {
     },
     refused: () => {
       saveUser();
-      change({connection: 'password', problem: user ? 'The broker refuses this name or password.' : ''});
+      change({connection: 'password', problem: user?.session ? 'Your session has ended. Log in again.' : user ? refusal : ''});
     },
     result: result => {
       const shown = [...state.pictures.values()];
@@ -315,8 +316,21 @@ function connect(user?: {name: string; password: string}) {
   }, user);
 }
 
+// A name that the gateway does not know may be one of the broker's.
+async function logIn(name: string, password: string) {
+  change({problem: ''});
+  try {
+    const session = await startSession(name, password);
+    connect({name, ...session ?? {password}});
+  } catch (error) {
+    const problem = sentence((error as Error).message);
+    if (error instanceof Unavailable) change({problem});
+    else connect({name, password}, problem);
+  }
+}
+
 export interface Actions {
-  connect(user: {name: string; password: string}): void;
+  logIn(name: string, password: string): void;
   logOut(): void;
   show(model: string): void;
   send(model: string, file: File): void;
@@ -328,8 +342,10 @@ export interface Actions {
 }
 
 const actions: Actions = {
-  connect,
-  logOut: () => {
+  logIn,
+  logOut: async () => {
+    // Without the hub, the session cannot be ended, but nobody has its token any more.
+    if (currentUser()?.session) await endSession().catch(() => undefined);
     saveUser();
     location.reload();
   },

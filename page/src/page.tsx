@@ -47,12 +47,12 @@ function Password({state, actions}: Props) {
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const fields = new FormData(event.target as HTMLFormElement);
-    actions.connect({name: String(fields.get('name')), password: String(fields.get('password'))});
+    actions.logIn(String(fields.get('name')), String(fields.get('password')));
   };
   return (
     <form class="password" onSubmit={submit}>
       <h1>hyps</h1>
-      <p>Log in with your user name and password for the broker.</p>
+      <p>Log in to see the cluster.</p>
       {state.problem && <p class="bad" role="alert">{state.problem}</p>}
       <label>Name <input name="name" autocomplete="username" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
@@ -88,6 +88,10 @@ function Head({state, actions}: Props) {
       {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
       {trouble && <p class="bad" role="alert">{trouble}</p>}
       {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
+      {status?.access === 'open' && (
+        <p class="advice">This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it,
+          run <code>deploy/cluster.sh up --secure</code>, or <code>sudo hyps init --secure</code> with the package.</p>
+      )}
       {status?.advice?.map((line) => <p class="advice" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
     </header>
   );

@@ -421,18 +421,33 @@
   // src/gateway.ts
   var NoGateway = class extends Error {
   };
+  var NotFound = class extends Error {
+  };
   var Unavailable = class extends Error {
   };
   var asHeader = (value) => JSON.stringify(value).replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  var base = "";
+  var useGatewayAt = (host) => void (base = host === location.host ? "" : `https://${host}/`);
   async function post(action, body, headers = {}) {
-    if (self !== top) throw new Error("the dashboard is embedded in another page; open it in its own tab to make changes");
-    const response = await fetch(`dashboard/${action}`, { method: "POST", body, headers: { ...headers, "Hyps-Login": asHeader(currentUser() ?? {}) } }).catch(() => void 0);
+    if (self !== top && !action.startsWith("log-")) throw new Error("the dashboard is embedded in another page; open it in its own tab to make changes");
+    const response = await fetch(`${base}dashboard/${action}`, { method: "POST", body, headers: { "Hyps-Login": asHeader(currentUser() ?? {}), ...headers } }).catch(() => void 0);
     const reply = await response?.json().catch(() => void 0);
     if (!reply) throw new NoGateway("the gateway did not reply; check that it is running, and whether the change took effect");
     if (response?.ok) return reply;
-    const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : Error;
+    const Failure = response?.status === 429 || response?.status === 503 ? Unavailable : response?.status === 404 ? NotFound : Error;
     throw new Failure(String(reply.error).replace(/^hyps: /m, "").trim());
   }
+  async function startSession(name, password) {
+    if (location.protocol !== "https:") return void 0;
+    useGatewayAt(location.host);
+    try {
+      return await post("log-in", void 0, { "Hyps-Login": asHeader({ name, password }) });
+    } catch (error) {
+      if (error instanceof NoGateway || error instanceof NotFound) return void 0;
+      throw error;
+    }
+  }
+  var endSession = () => post("log-out");
   var checkAccess = () => post("check");
   var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
   async function deploy(model, files) {
@@ -470,11 +485,14 @@
   // src/leader.ts
   var Brokers = class {
     // by node
-    constructor(first, current2 = first) {
+    /** A gateway relays a session to the leader, so the page need not move there. */
+    constructor(first, isRelayed = false, current2 = first) {
       this.first = first;
+      this.isRelayed = isRelayed;
       this.current = current2;
     }
     first;
+    isRelayed;
     current;
     urls = /* @__PURE__ */ new Map();
     /** Takes the announcement of the current broker, and returns whether to move to the leader. */
@@ -482,7 +500,7 @@
       const { protocol, port } = new URL(this.first);
       this.urls = new Map(control.nodes.map((node) => [node.name, protocol === "wss:" ? `wss://${node.host}:${port}` : `ws://${node.host}:${node.page_port}/?cluster=${control.cluster}`]));
       const leader = this.urls.get(control.leader);
-      if (leader === void 0 || control.leader === control.node) return false;
+      if (this.isRelayed || leader === void 0 || control.leader === control.node) return false;
       this.current = leader;
       return true;
     }
@@ -505,7 +523,7 @@
     constructor(url, listener, user) {
       this.listener = listener;
       const name = user && /^[\w.-]+$/.test(user.name) ? user.name : `page-${randomName()}`;
-      this.own = `hyps/c/${name}/${randomName()}`;
+      this.own = `hyps/c/${user?.session ? `hyps-${user.role}` : name}/${randomName()}`;
       this.options = {
         protocolVersion: 5,
         clientId: `hyps-page-${randomName()}`,
@@ -514,9 +532,9 @@
         connectTimeout: 5e3,
         keepalive: 10,
         properties: { maximumPacketSize: MOST_PACKET_BYTES },
-        ...user && { username: user.name, password: user.password }
+        ...user?.session ? { createWebsocket: (address, protocols) => new WebSocket(address, [...protocols, `session.${user.session}`]) } : user && { username: user.name, password: user.password }
       };
-      this.brokers = new Brokers(url);
+      this.brokers = new Brokers(url, Boolean(user?.session));
       this.client = this.connect();
     }
     listener;
@@ -552,7 +570,7 @@
     }
     subscribe() {
       const topics = [`${this.own}/+`, "hyps/status", "hyps/+/+/status", "hyps/camera/+/state", CONTROL_TOPIC];
-      this.client.subscribe(topics, { qos: 1 }, () => this.listener.connected());
+      this.client.subscribe(topics, { qos: 1 }, () => this.listener.connected(new URL(this.brokers.current).host));
       this.followsResults = false;
     }
     followResults(wanted) {
@@ -1868,11 +1886,11 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     const submit = (event) => {
       event.preventDefault();
       const fields = new FormData(event.target);
-      actions2.connect({ name: String(fields.get("name")), password: String(fields.get("password")) });
+      actions2.logIn(String(fields.get("name")), String(fields.get("password")));
     };
     return /* @__PURE__ */ a3("form", { class: "password", onSubmit: submit, children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
-      /* @__PURE__ */ a3("p", { children: "Log in with your user name and password for the broker." }),
+      /* @__PURE__ */ a3("p", { children: "Log in to see the cluster." }),
       state2.problem && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: state2.problem }),
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
@@ -1932,6 +1950,13 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
       status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
+      status?.access === "open" && /* @__PURE__ */ a3("p", { class: "advice", children: [
+        "This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, run ",
+        /* @__PURE__ */ a3("code", { children: "deploy/cluster.sh up --secure" }),
+        ", or ",
+        /* @__PURE__ */ a3("code", { children: "sudo hyps init --secure" }),
+        " with the package."
+      ] }),
       status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
     ] });
   }
@@ -2294,12 +2319,13 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   function explainRefusal() {
     explanation ??= checkAccess().catch(({ message }) => message.includes("dashboard_origins") && change({ problem: sentence(message) }));
   }
-  function connect(user) {
+  function connect(user, refusal = "The broker refuses this name or password.") {
     if (!user) change({ connection: "connecting" });
     const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}`;
     hub = new Hub(url, {
-      connected: () => {
+      connected: (host) => {
         saveUser(user);
+        if (user?.session) useGatewayAt(host);
         change({ connection: "connected" });
         looks.forEach((look) => look());
       },
@@ -2309,7 +2335,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       },
       refused: () => {
         saveUser();
-        change({ connection: "password", problem: user ? "The broker refuses this name or password." : "" });
+        change({ connection: "password", problem: user?.session ? "Your session has ended. Log in again." : user ? refusal : "" });
       },
       result: (result) => {
         const shown = [...state.pictures.values()];
@@ -2337,9 +2363,21 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       changed: () => looks[0]?.()
     }, user);
   }
+  async function logIn(name, password) {
+    change({ problem: "" });
+    try {
+      const session = await startSession(name, password);
+      connect({ name, ...session ?? { password } });
+    } catch (error) {
+      const problem = sentence(error.message);
+      if (error instanceof Unavailable) change({ problem });
+      else connect({ name, password }, problem);
+    }
+  }
   var actions = {
-    connect,
-    logOut: () => {
+    logIn,
+    logOut: async () => {
+      if (currentUser()?.session) await endSession().catch(() => void 0);
       saveUser();
       location.reload();
     },

@@ -76,12 +76,12 @@ int run_command_line(int argc, char** argv) {
       "HYPS_BROKER_PASSWORD.\nTo use a certificate, pass --broker mqtts://HOST:8883 and set "
       "HYPS_BROKER_CERTIFICATE.");
   for (auto* add :
-       {add_up,         add_deploy,    add_infer,  add_get,    add_describe, add_watch,
-        add_logs,       add_replay,    add_cancel, add_drain,  add_models,   add_remove,
-        add_backup,     add_chaos,     add_init,   add_join,   add_leave,    add_inspect,
-        add_plan,       add_partition, add_run,    add_verify, add_bench,    add_profile,
-        add_make_model, add_certs,     add_camera, add_setup,  add_key,      add_accelerator,
-        add_completion, add_manual}) {
+       {add_up,          add_deploy,     add_infer,  add_get,    add_describe, add_watch,
+        add_logs,        add_replay,     add_cancel, add_drain,  add_models,   add_remove,
+        add_backup,      add_chaos,      add_init,   add_join,   add_leave,    add_inspect,
+        add_plan,        add_partition,  add_run,    add_verify, add_bench,    add_profile,
+        add_make_model,  add_certs,      add_camera, add_setup,  add_key,      add_login,
+        add_accelerator, add_completion, add_manual}) {
     add(cli);
   }
   arrange_help(cli.arguments);

@@ -62,6 +62,7 @@ void add_camera(Cli& cli);
 void add_accelerator(Cli& cli);
 void add_setup(Cli& cli);
 void add_key(Cli& cli);
+void add_login(Cli& cli);
 void add_replay(Cli& cli);
 void add_cancel(Cli& cli);
 void add_drain(Cli& cli);

@@ -3,7 +3,7 @@
 namespace hyps::cli {
 
 void arrange_help(const Arguments& hyps) {
-  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "key"});
+  hyps.group("Set up a cluster", {"up", "init", "join", "leave", "certs", "login", "key"});
   hyps.group("Run models",
              {"deploy", "infer", "camera", "accelerator", "models", "remove", "export", "apply"});
   hyps.group("Inspect a cluster", {"get", "describe", "watch", "logs"});
@@ -55,6 +55,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("camera list", "hyps camera list");
   hyps.example("camera remove", "hyps camera remove door");
   hyps.example("accelerator", "hyps accelerator list");
+  hyps.example("login", "hyps login add alice --as operator");
   hyps.example("key", "hyps key list");
   hyps.example("key add", "hyps key add frigate --model yolo11n");
   hyps.example("key list", "hyps key list");

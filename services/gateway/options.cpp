@@ -42,6 +42,11 @@ void declare(runtime::Schema& schema, Options& options) {
               "Private key for http_certificate. The default for NAME.crt is NAME.key");
   schema.integer("websocket_port", &options.websocket_port, 1, 65535,
                  "The broker's WebSocket port, to which the dashboard's connections are relayed");
+  schema.integer(
+      "users_port", &options.users_port, 1, 65535,
+      "A secured broker's port for users, through which the dashboard's sessions connect");
+  schema.integer("session_s", &options.session_s, 1, 315'360'000,
+                 "Time in seconds after which a session of the dashboard expires");
   schema.list("dashboard_origins", &options.dashboard_origins,
               "Addresses of the dashboard that use a public domain or a proxy, such as "
               "https://hyps.example.org. IP addresses and local names need no entry");

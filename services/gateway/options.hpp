@@ -13,6 +13,8 @@ struct Options {
   std::string http_certificate;
   std::string http_key;
   std::int64_t websocket_port = 8080;
+  std::int64_t users_port = 8883;
+  std::int64_t session_s = 604'800;
   std::string dashboard_origins;  // Separated by commas.
   std::int64_t zmq_port = 0;
   std::string zmq_allow;  // Separated by commas.

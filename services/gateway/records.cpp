@@ -8,6 +8,8 @@ bool add_record(const std::string& key, const std::string& text, Records& record
   try {
     if (key == kDefaultDetectorRecord) parse_json(text).get_to(records.default_detector);
     if (key.starts_with(kKeyRecords)) records.keys.emplace(name, parse_json(text).get<ApiKey>());
+    if (key.starts_with(kLoginRecords)) parse_json(text).get_to(records.logins.people[name]);
+    if (key.starts_with(kSessionRecords)) parse_json(text).get_to(records.logins.sessions[name]);
     if (!key.starts_with(kCameraRecords)) return true;
     auto camera = parse_json(text).get<Camera>();
     return camera.name == name && check(camera) &&

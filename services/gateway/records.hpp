@@ -5,6 +5,7 @@
 #include "common/vision/home_assistant/messages.hpp"
 #include "services/gateway/api_key.hpp"
 #include "services/gateway/cameras/camera.hpp"
+#include "services/gateway/logins.hpp"
 
 namespace hyps::gateway {
 
@@ -14,6 +15,7 @@ inline constexpr int kEventPictureSide = 480;  // The longest side of a thumbnai
 struct Records {
   std::map<std::string, Camera> cameras;
   std::map<std::string, ApiKey> keys;
+  Logins logins;
   std::string default_detector;
   home_assistant::Settings sensors;
   std::vector<std::string> unreadable;  // The keys of records that were skipped.

@@ -9,6 +9,7 @@
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/service/links.hpp"
 #include "common/cluster/service/program.hpp"
+#include "common/cluster/transport/leader_tracker.hpp"
 #include "services/gateway/cameras/fleet.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/zmq/server.hpp"
@@ -22,12 +23,12 @@ constexpr Milliseconds kRecordsPeriod{10'000};  // For a hub that reports change
 
 class Shell {
  public:
-  Shell(const Options& options, std::string name, client::Client& client)
+  Shell(const Options& options, std::string name, client::Client& client, Sessions::Leader leader)
       : options_(options),
         name_(std::move(name)),
         client_(client),
         catalog_(client),
-        api_(client, catalog_, options, health_),
+        api_(client, catalog_, options, health_, std::move(leader)),
         fleet_(client, catalog_, options) {}
 
   Status run(const std::atomic<bool>& stopped) {
@@ -162,8 +163,9 @@ Status serve(const Options& options, const std::atomic<bool>& stopped) {
   link.make_bus = [&](const bus::MqttOptions& mqtt, const bus::Peer& self) {
     return service::make_client_bus(mqtt, self.id, options.broker);
   };
+  const auto leader = [tracker = link.mqtt.tracker] { return tracker->broker().host; };
   HYPS_TRY(const auto client, client::Client::start(std::move(link)));
-  return Shell(options, name, *client).run(stopped);
+  return Shell(options, name, *client, leader).run(stopped);
 }
 
 }  // namespace hyps::gateway

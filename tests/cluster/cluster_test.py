@@ -4,7 +4,9 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -25,6 +27,7 @@ VERSION = re.search(r"hyps VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text()
 ARCHITECTURE = output_of("dpkg", "--print-architecture").strip()
 PACKAGE = ROOT / f"build/hyps_{VERSION}+deb13_{ARCHITECTURE}.deb"
 INFER = "hyps infer /usr/local/share/hyps/models/images/star.jpg"
+KEYS = Path.home() / ".hyps/clusters/pi1"
 THREE = ["pi1", "pi2", "pi3"]
 FOUR = [*THREE, "pi4"]
 
@@ -58,6 +61,13 @@ def dashboard_login(pi, keys, password):
     return codes[0] if codes else -1
 
 
+def act(pi, action, login):
+    return json.loads(output_of(
+        "curl", "--silent", "--cacert", KEYS / "ca.crt", "--data", json.dumps({"name": "pi4"}),
+        "--header", f"Hyps-Login: {json.dumps(login)}",
+        f"https://{pi.address}:32168/dashboard/{action}"))
+
+
 class Cluster(unittest.TestCase):
     def setUp(self):
         self.pis = self.enterContext(Pis(Path(os.environ["HYPS_SYSTEM"]), 4))
@@ -87,9 +97,13 @@ class Cluster(unittest.TestCase):
     def assert_secured(self, report, port):
         self.assertIn("survives the loss", report)
         self.assert_printed_commands_work(report)
-        keys = Path.home() / ".hyps/clusters/pi1"
+        keys = KEYS
         password = (keys / "guest-password").read_text().strip()
+        self.assertFalse(list(self.pis[0].root.glob("*/hyps/certs/guest-password")))
+        printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
+        session = act(self.pis[1], "log-in", {"name": "operator", "password": printed})
         for pi in self.pis[:3]:
+            wait_until(lambda: "output" in act(pi, "undrain", session), "an action")
             anonymous = ["mosquitto_pub", "-h", pi.name, "-p", port, "-t", "hyps/query", "-n"]
             self.assertNotEqual(subprocess.run(anonymous, capture_output=True).returncode, 0)
             self.assertIn("<title>hyps", output_of("curl", "--silent", "--cacert", keys / "ca.crt",
@@ -241,10 +255,66 @@ class Cluster(unittest.TestCase):
                                             "-f '{{.RestartCount}} {{.State.OOMKilled}}'").split()),
                                  {"0", "false"})
 
+    def secure_three_control_nodes(self, models, *options):
+        """Starts open, collects a model, a camera and its events, and then adds --secure."""
+        first = self.pis[0]
+        report = cluster_sh("up", "--control-nodes", 3, "--open", "pi4", *options, *FOUR)
+        self.assertIn("Anyone on this network", report)
+        first.ssh(f"hyps deploy {models}/traffic.onnx --keep newest && "
+                  f"hyps camera add street {models}/traffic.mp4 --model traffic --on pi1")
+        wait_until(lambda: len(ask(first, "events")["events"]) >= 2, "events")
+        before = {event["id"] for event in ask(first, "events")["events"]}
+        authority, = first.root.glob("var/lib/hyps/hub/control/tls/ca.crt" if options else
+                                     "var/lib/docker/volumes/*/_data/control/tls/ca.crt")
+        overheard = authority.read_text()
+        report = cluster_sh("up", "--secure", "--home-assistant", "--accelerator", "coral", *FOUR)
+        print(report[report.index("PLAY RECAP"):])
+        self.assertNotEqual(authority.read_text(), overheard)
+        self.assertIn("traffic: ready", first.ssh("sudo hyps get status"))
+        stored = {event["id"] for event in ask(first, "events --since 1h")["events"]}
+        self.assertLessEqual(before, stored)
+        wait_until(lambda: {event["id"] for event in ask(first, "events")["events"]} - stored,
+                   "a new event")
+
+        entered = dict(re.findall(r"(?m)^  ([A-Z][\w ]+?)  +(\S+)$", report))
+        self.assertIn("/config", shell(
+            "mosquitto_sub -h {Broker} -p {Port} -i {Client ID} --cert {Client certificate} "
+            "--key {Private key} --cafile {Custom CA} -t 'homeassistant/device/+/config' "
+            "-F %t -C 1 -W 60".format_map(entered)))
+        with in_background(f"exec {sys.executable} -m http.server --bind {OBSERVER} 8000 "
+                           f"--directory {ROOT}/models/images 2>/dev/null") as server:
+            # This server computes nothing, but only a host with the certificate finds that out.
+            self.assertRegex(first.ssh(
+                f"sudo hyps accelerator add coral http://{OBSERVER}:8000 --model shapes "
+                f"--known {models}/images/star.jpg 2>&1 || :"), "404|501")
+            server.terminate()
+        first.ssh("sudo hyps camera remove street && sudo hyps remove traffic")
+        return report
+
+    def test_a_secured_dashboard_in_a_browser(self):
+        report = cluster_sh("up", "--secure", "--control-nodes", 3,
+                            "--set", "hub.show_pictures=true",
+                            "--set", "hub.store_event_pictures=true", *FOUR)
+        subprocess.run(
+            ["node", "--test", "--test-concurrency=1", "--test-reporter=spec", "actions_test.js",
+             "sessions_test.js"], cwd=os.environ["HYPS_PAGE"], check=True, env=os.environ | {
+                 "HYPS_ROOT": str(ROOT), "CHROMIUM": shutil.which("chromium"),
+                 "HYPS_MACHINES": " ".join(FOUR),
+                 "HYPS_DASHBOARDS": " ".join(re.findall(r"Dashboard: (\S+)", report))})
+
+    def test_the_readme(self):
+        up = re.search(r"(?m)^    (deploy/cluster.sh up .*)", (ROOT / "README.md").read_text())[1]
+        report = shell(up)
+        self.assert_printed_commands_work(report)
+        printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
+        session = act(self.pis[0], "log-in", {"name": "operator", "password": printed})
+        self.assertIn("max_model_bytes", act(self.pis[0], "check", session))
+        self.assertIn("star", self.pis[0].ssh(INFER))
+        self.assertIn("survives the loss", cluster_sh("up", "--control-nodes", 3, *THREE))
+        wait_until(lambda: "max_model_bytes" in act(self.pis[2], "check", session), "the session")
+
     def test_secured_containers(self):
-        cluster_sh("up", *FOUR)
-        cluster_sh("up", "--secure", *FOUR)
-        report = cluster_sh("up", "--control-nodes", 3, "--open", "pi4", *FOUR)
+        report = self.secure_three_control_nodes("/usr/local/share/hyps/models")
         self.assert_secured(report, "1883")
         self.assertIn("star", self.pis[1].ssh(INFER))
         self.assert_up_changes_nothing(FOUR)
@@ -254,8 +324,8 @@ class Cluster(unittest.TestCase):
         self.assertIn("certificate alice", cluster_sh("up", *FOUR, code=1))
 
     def test_the_secured_package(self):
-        report = cluster_sh("up", "--package", "--secure", "--control-nodes", 3, "--open", "pi4",
-                            "--set", "hub.show_pictures=true", *FOUR)
+        report = self.secure_three_control_nodes("/usr/share/hyps/models", "--package",
+                                                 "--set", "hub.show_pictures=true")
         self.assert_secured(report, "1884")
         self.assertIn("show_pictures: true", self.pis[2].ssh(
             "sudo hyps-hub --config /etc/hyps/hub.yaml --print-config"))

@@ -103,9 +103,42 @@ class Plan(unittest.TestCase):
         self.up(control_nodes=3)
         self.assert_refused("pi3 is one of three control nodes", "pi1 pi2 pi4 pi3")
         self.assert_refused("keep --control-nodes 3", control_nodes=1)
-        self.assert_refused("cannot be secured afterwards", secure=True)
         self.probes["pi2"]["address"] = "192.0.2.99"
         self.assert_refused("whose address was 192.0.2.2")
+
+    def test_three_control_nodes_are_secured_by_joining_again(self):
+        def having(key, machines):
+            return [host for host, machine in machines.items() if machine[key]]
+        self.up(control_nodes=3)
+        self.probes["pi1"] = fresh(1)
+        self.assert_refused("pi1 is not a control node yet", secure=True)
+        self.up()
+        machines = self.plan(secure=True)["machines"]
+        self.assertEqual(having("has_open_secrets", machines), ["pi1", "pi2", "pi3"])
+        self.assertEqual(having("joins", machines), ["pi2", "pi3"])
+        self.assertEqual(having("waits_for_redundancy", machines), ["pi3"])
+
+        # A run has failed after the first machine took the data, and another after securing it.
+        self.probes["pi1"]["record"]["securing"] = True
+        self.assert_refused("pi1 is being secured", "pi2 pi1 pi3")
+        self.assertEqual(self.plan()["machines"], machines)
+        self.probes["pi1"] |= {"record": machines["pi1"]["record"], "has_authority": True}
+        self.assertEqual(having("has_open_secrets", self.up()), ["pi2", "pi3"])
+        self.assertEqual(having("has_open_secrets", self.up()), [])
+
+    def test_only_safe_machines_get_an_accelerators_certificate(self):
+        self.up(secure=True, open=["pi6"], accelerators=["coral"])
+        machines = self.up()
+        self.assertIn("coral", machines["pi5"]["certificates"])
+        self.assertEqual(machines["pi6"]["certificates"], ["pi6"])
+        for name in "hub", "a b", "pi2-gateway":
+            self.assert_refused("cannot be called", accelerators=[name])
+        self.assert_refused("pi2 has the name of an accelerator", accelerators=["pi2"])
+
+    def test_securing_does_not_stop_a_gateway_that_serves_frigate(self):
+        self.up(settings={"gateway.zmq_port": 5555})
+        self.assert_refused("gateway.zmq_allow", secure=True)
+        self.up(secure=True, settings={"gateway.zmq_allow": "192.0.2.20"})
 
     def test_only_the_founder_does_not_join(self):
         def joining(machines):

@@ -37,4 +37,10 @@ for programs in "$root"/{../*,build/material}/released/793784c/bin; do
 done
 stop_engine
 
+# The machines have no route out, so the browser tests get their packages now.
+export HYPS_PAGE=$work/page
+mkdir "$HYPS_PAGE"
+cp "$root"/page/package*.json "$root"/tests/page/*.js "$HYPS_PAGE"
+(cd "$HYPS_PAGE" && npm ci --silent)
+
 "$root/tests/cluster/cluster_test.py" "$@"

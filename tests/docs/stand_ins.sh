@@ -100,6 +100,7 @@ hyps() {
       knows "$(command hyps init --help)" "$@"
       export HYPS_BROKER=127.0.0.1:$BROKER
       settings hub hub "data_folder: $SANDBOX/var/lib/hyps/hub"
+      [[ $* != *--home-assistant* ]] || echo 'home_assistant: homeassistant' >>"$SANDBOX/etc/hyps/hub.yaml"
       settings manager manager "cache_dir: $SANDBOX/var/lib/hyps/manager"
       settings voter voter
       settings gateway w1 "http_port: $HTTP"
@@ -121,6 +122,7 @@ hyps() {
       [[ -e $certs ]] || command hyps certs init --folder "$certs"
       command hyps "$@" --folder "$certs"
       ;;
+    login*) knows "$(command hyps login "$2" --help)" "$@" ;; # This cluster is open.
     watch* | 'logs --follow'*) until_ctrl_c hyps "$@" ;;
     'deploy yolox-nano') command hyps models | grep yolox-nano ;; # a download
     'deploy yolox-nano '*) command hyps deploy yolo11n.onnx --name "${@:2}" ;;

@@ -3,7 +3,6 @@ import json
 import os
 import signal
 import socket
-import ssl
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -149,11 +148,3 @@ class Dashboard(unittest.TestCase):
             command = self.begin_command(pool)
             self.assertNotIn("secret", Path(f"/proc/{command}/cmdline").read_text())
             os.kill(int(command), signal.SIGKILL)
-
-    def test_a_cluster_with_certificates_allows_no_action(self):
-        site = self.site
-        site.hyps("certs", "init", "--folder", "certs")
-        site.tls = ssl.create_default_context(cafile=site.home / "certs/ca.crt")
-        site.service("gateway", http_port=site.http_port,
-                     http_certificate="certs/broker/broker.crt")
-        self.expect(403, "operator's certificate", eventually(lambda: self.act("check")))

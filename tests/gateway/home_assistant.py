@@ -1,4 +1,4 @@
-"""The real Home Assistant behind the manual's bridge, and the real ntfy. See home_assistant.sh."""
+"""The real Home Assistant, directly and behind a bridge, and ntfy. See home_assistant.sh."""
 import json
 import os
 import re
@@ -12,6 +12,7 @@ from pathlib import Path
 
 from crossings import CLIP
 from installation import ROOT, Installation, eventually, free_port
+from secured import SecuredInstallation
 from sources import start_webcam
 
 PROGRAMS = Path(os.environ["HOME_PREFIX"], "bin")
@@ -26,12 +27,18 @@ def fetch(url):
 
 
 class HomeAssistant(unittest.TestCase):
-    def setUp(self):
-        self.site, self.broker_port = self.enterContext(Installation()), free_port()
-        self.http_port = free_port()
+    installation, certs = Installation, []
+
+    def connect(self):
+        """Chooses Home Assistant's broker, and returns further settings of the cluster's."""
+        self.broker_port = free_port()
         self.site.broker("home", self.broker_port)
         bridge = re.search("```conf\n(.*?)```", (ROOT / "docs/home-assistant.md").read_text(), re.S)
-        self.site.start(re.sub("address .*", f"address 127.0.0.1:{self.broker_port}", bridge[1]),
+        return re.sub("address .*", f"address 127.0.0.1:{self.broker_port}", bridge[1])
+
+    def setUp(self):
+        self.site, self.http_port = self.enterContext(self.installation()), free_port()
+        self.site.start(self.connect(),
                         {"home_assistant": "homeassistant", "home_assistant_labels": "person,car",
                          "show_pictures": "true"})
         blueprints = self.site.home / "config/blueprints/automation"
@@ -43,7 +50,8 @@ class HomeAssistant(unittest.TestCase):
         with (self.site.home / "assistant.log").open("a") as log:
             self.home = subprocess.Popen(
                 [PROGRAMS / "python", "-B", ROOT / "tests/gateway/home_assistant_host.py",
-                 self.site.home / "config", str(self.broker_port), str(self.http_port)],
+                 self.site.home / "config", str(self.broker_port), str(self.http_port),
+                 *self.certs],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         self.enterContext(self.home)
         self.addCleanup(self.home.kill)
@@ -114,6 +122,17 @@ class HomeAssistant(unittest.TestCase):
         site.hyps("camera", "remove", "street")
         eventually(lambda: not [name for name in self.ask()["registered"] if "street" in name])
         self.assertEqual(site.log("assistant"), "")
+
+
+class BridgedFromASecuredCluster(HomeAssistant):
+    installation = SecuredInstallation
+
+
+class WithItsCertificate(BridgedFromASecuredCluster):
+    def connect(self):
+        self.site.issue("home-assistant", "home-assistant")
+        self.broker_port, self.certs = self.site.users_port, [self.site.certs / "home-assistant"]
+        return ""
 
 
 class Ntfy(unittest.TestCase):

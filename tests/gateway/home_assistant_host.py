@@ -1,18 +1,40 @@
-"""Runs Home Assistant's core with MQTT and automations. Usage: FOLDER BROKER_PORT HTTP_PORT
+"""Runs Home Assistant's core with MQTT and automations. Usage: FOLDER BROKER_PORT HTTP_PORT [CERTS]
 
+CERTS is the folder of its certificate for a secured broker.
 Each line of standard input is a JSON request, and gets one line of JSON in reply.
 """
 import asyncio
 import json
 import logging
+import shutil
 import sys
+import uuid
 
 from homeassistant import auth, bootstrap, config_entries, core, loader
+from homeassistant.components.file_upload import FileUploadData
 from homeassistant.helpers import entity_registry
 from homeassistant.setup import async_setup_component
 
 
-async def start(folder, broker_port, http_port):
+async def certificate_forms(hass, address, certs):
+    """Fills in the advanced options with what `hyps init --home-assistant` prints."""
+    uploads = hass.data["file_upload"] = await FileUploadData.create(hass)
+
+    def upload(name):
+        uploads.files[file_id := uuid.uuid4().hex] = name
+        uploads.file_dir(file_id).mkdir()
+        shutil.copy(f"{certs}/{name}", uploads.file_path(file_id))
+        return file_id
+    options = address | {"client_id": "hyps-home-assistant", "set_client_cert": True,
+                         "set_ca_cert": "custom"}
+    files = {"client_cert": "home-assistant.crt", "client_key": "home-assistant.key",
+             "certificate": "ca.crt"}
+    return [address | {"advanced_options": True}, options,
+            options | {key: await hass.async_add_executor_job(upload, name)
+                       for key, name in files.items()}]
+
+
+async def start(folder, broker_port, http_port, certs=None):
     hass = core.HomeAssistant(folder)
     hass.config.skip_pip = True
     loader.async_setup(hass)
@@ -23,9 +45,11 @@ async def start(folder, broker_port, http_port):
     for name in "homeassistant", "http", "mqtt":
         assert await async_setup_component(hass, name, config), name
     if not hass.config_entries.async_entries("mqtt"):
-        flow = await hass.config_entries.flow.async_init("mqtt", context={"source": "user"})
-        flow = await hass.config_entries.flow.async_configure(
-            flow["flow_id"], {"broker": "127.0.0.1", "port": broker_port})
+        flow = await hass.config_entries.flow.async_init(
+            "mqtt", context={"source": "user", "show_advanced_options": True})
+        address = {"broker": "127.0.0.1", "port": broker_port}
+        for form in await certificate_forms(hass, address, certs) if certs else [address]:
+            flow = await hass.config_entries.flow.async_configure(flow["flow_id"], form)
         assert flow["type"] == "create_entry", flow
     await hass.async_start()
     return hass
@@ -36,7 +60,7 @@ async def main():
     # These warn of a missing compression library, and of Home Assistant's own order of starting.
     for name in "aiohttp_fast_zlib", "homeassistant.helpers.frame":
         logging.getLogger(name).setLevel(logging.ERROR)
-    hass = await start(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]))
+    hass = await start(sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), *sys.argv[4:])
     notifications = []
     for phone in "all", "cars", "never":
         hass.services.async_register(

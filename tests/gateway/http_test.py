@@ -310,7 +310,7 @@ class Http(unittest.TestCase):
         add = "camera", "add", "door", start_webcam(site).url, "--model", "det"
         site.hyps(*add)
         for name in "al", "guest", "w1":
-            for words in add, ("camera", "list"), ("key", "add", "mine"):
+            for words in add, ("export",), ("key", "add", "mine"):
                 self.assertIn("may not", site.hyps(
                     *words, code=4, HYPS_BROKER_CERTIFICATE=f"certs/{name}/{name}.crt"))
         self.assertIn(b"page.js", site.fetch("/")[1])

@@ -85,7 +85,9 @@ def secured(programs: Path) -> list[dict[str, Any]]:
         given = {item["path"] for volume in volumes if volume["name"] == "broker" for item in volume["secret"]["items"]}
         assert asked and set(asked) <= given, f"the broker is not given {set(asked) - given}"
         secret = next(manifest for manifest in manifests if manifest["kind"] == "Secret" and manifest["metadata"]["name"] == "gateway")
-        assert secret["data"].keys() == {"ca.crt", "gateway.crt", "gateway.key", "broker.crt", "broker.key"}
+        assert secret["data"].keys() == {"ca.crt", "gateway.crt", "gateway.key", "broker.crt", "broker.key",
+                                         "gateway-guest.crt", "gateway-guest.key",
+                                         "gateway-operator.crt", "gateway-operator.key"}
         return manifests
 
 

@@ -54,7 +54,7 @@ expect_https
 hyps certs issue guest
 HYPS_BROKER_CERTIFICATE=/etc/hyps/certs/guest/guest.crt eventually prints online hyps get workers
 
-# The dashboard's password, as docs/security.md sets it.
+# A password of the broker for the dashboard, as release 0.4.0 documented it.
 mosquitto_passwd -b /etc/hyps/certs/passwords guest look
 systemctl reload hyps-broker
 eventually prints '^00$' dashboard_login look
@@ -65,7 +65,7 @@ readable_by() { # UNIT USER
   nsenter --mount --target "$(systemctl show --value --property MainPID "$1")" setpriv --reuid="$2" --regid=hyps --clear-groups \
     find /etc/hyps /var/lib/hyps /run/hyps-broker -type f -readable ! -name '*.crt' -printf '%f\n' | sort | xargs
 }
-[[ $(readable_by hyps-gateway hyps-gateway) == 'broker.key gateway.key gateway.yaml' ]]
+[[ $(readable_by hyps-gateway hyps-gateway) == 'broker.key gateway-guest.key gateway-operator.key gateway.key gateway.yaml' ]]
 [[ $(readable_by hyps-broker hyps) != *gateway.key* ]]
 
 # The gateway follows the machine's role. Transient units stand in for another first machine.

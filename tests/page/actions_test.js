@@ -7,52 +7,31 @@ import {join} from 'node:path';
 import {after, before, describe, test} from 'node:test';
 import mqtt from 'mqtt';
 
-import {open, PUBLIC_NAME, shoot, showView} from './browser.js';
-import {Cluster, GuardedCluster, root, until} from './cluster.js';
+import {button, logIn, open, openPanel, PUBLIC_NAME, shoot, showView, submit} from './browser.js';
+import {Cluster, GuardedCluster, Machines, root, until} from './cluster.js';
 
 const PHONE = {viewport: {width: 390, height: 800}, colorScheme: 'dark'};
 const model = name => join(root, 'models', name);
-const button = (within, name) => within.getByRole('button', {name, exact: true});
 const hasFocus = locator => locator.evaluate(element => element === document.activeElement);
 const fitsScreen = page => page.evaluate(() => [document.documentElement, ...document.querySelectorAll('dialog')]
   .every(element => element.scrollWidth <= element.clientWidth));
-
-async function openPanel(page, name) {
-  await showView(page, /^(Deploy|Drain|Resume)/.test(name) ? 'cluster' : 'cameras');
-  await button(page, name).click();
-  return page.getByRole('dialog');
-}
-
-async function submit(panel, name, output) {
-  await button(panel, name).click();
-  await panel.getByRole('status').getByText(output).waitFor();
-  await button(panel, 'Done').click();
-  await panel.waitFor({state: 'detached'});
-}
 
 async function escape(page) {
   await page.keyboard.press('Escape');
   await page.locator('dialog').waitFor({state: 'detached'});
 }
 
-describe('A cluster with passwords and roles', () => {
-  const cluster = new GuardedCluster();
+describe('A cluster with logins and roles', () => {
+  const cluster = Machines.NAMES ? new Machines() : new GuardedCluster();
+  const [worker] = cluster.workers;
+  const clip = join(cluster.models, 'traffic.mp4');
   const cameras = () => cluster.json('camera', 'list');
-  const isDraining = async id => (await cluster.json('get', 'workers')).workers.find(worker => worker.id === id).draining;
+  const isDraining = async id => (await cluster.json('get', 'workers')).workers.find(one => one.id === id).draining;
   let page;
-
-  async function logIn(name, options) {
-    const tab = await open(cluster.gatewayUrl, options);
-    await tab.getByLabel('Name').fill(name);
-    await tab.getByLabel('Password').fill(GuardedCluster.PASSWORDS[name]);
-    await button(tab, 'Log in').click();
-    await tab.getByText('2 workers online').waitFor();
-    return tab;
-  }
 
   before(async () => {
     await cluster.up();
-    page = await logIn('alice');
+    page = await logIn(cluster, 'alice');
   });
   after(() => cluster.stop());
 
@@ -77,7 +56,7 @@ describe('A cluster with passwords and roles', () => {
     await button(panel, 'Add').click();
     await panel.getByRole('alert').getByText('the address must be').waitFor();
     await shoot(page, 'add-camera', false);
-    await panel.getByLabel('Address').fill(model('traffic.mp4'));
+    await panel.getByLabel('Address').fill(clip);
     await submit(panel, 'Add', 'road is added');
     await page.locator('.camera.online svg').getByText(/^(car|person) #\d+$/).first().waitFor();
   });
@@ -117,12 +96,12 @@ describe('A cluster with passwords and roles', () => {
     assert.deepEqual(rounded(lines.line1), [0.5, 0.05, 0.5, 0.95]);
     assert.deepEqual(rounded(masks.mask1), [0, 0, 0.2, 0, 0, 0.2]);
     assert.deepEqual(only, ['animal', 'person', 'vehicle']);
-    assert.deepEqual([url, fps], [model('traffic.mp4'), 5]);
+    assert.deepEqual([url, fps], [clip, 5]);
     for (const shape of ['.zone', '.line', '.mask']) await page.locator(`.camera ${shape}`).waitFor({state: 'attached'});
   });
 
   test('a guest sees visits with their images, opens one, and filters them', async () => {
-    const phone = await logIn('guest', PHONE);
+    const phone = await logIn(cluster, 'guest', PHONE);
     await showView(phone, 'visits');
     const visits = phone.locator('.visit');
     const ended = visits.filter({hasText: /line1 (left|right)/}).filter({hasText: /\d s/}).first();
@@ -165,7 +144,7 @@ describe('A cluster with passwords and roles', () => {
   test('an operator changes one setting, and the camera keeps the others and its one card', async () => {
     const road = async () => (await cameras()).find(({name}) => name === 'road');
     const before = await road();
-    for (const name of ['second', 'large']) await cluster.hyps('deploy', model('traffic.onnx'), '--name', name);
+    for (const name of ['second', 'large']) await cluster.hyps('deploy', join(cluster.models, 'traffic.onnx'), '--name', name);
     const panel = await openPanel(page, 'Settings of road');
     await panel.getByLabel('Model').selectOption('second');
     await panel.getByLabel('Recheck').selectOption('large');
@@ -191,7 +170,7 @@ describe('A cluster with passwords and roles', () => {
 
   test('older visits are a page away', async () => {
     const copies = ['a', 'b', 'c', 'd'];
-    for (const name of copies) await cluster.hyps('camera', 'add', name, model('traffic.mp4'), '--model', 'street', '--on', 'gateway', '--no-wait');
+    for (const name of copies) await cluster.hyps('camera', 'add', name, clip, '--model', 'street', '--on', cluster.gateway, '--no-wait');
     await showView(page, 'visits');
     const first = async () => Number(await page.locator('.visit').first().getAttribute('data-sequence'));
     const older = page.locator('button[aria-disabled=false]', {hasText: 'Older'});
@@ -213,8 +192,8 @@ describe('A cluster with passwords and roles', () => {
   });
 
   test('a guest can change nothing, and is told why', async () => {
-    const phone = await logIn('guest', PHONE);
-    for (const name of ['Add camera', 'Settings of road', 'Turn off road', 'Remove road', 'Deploy model', 'Drain w1', 'Zones and lines of road']) {
+    const phone = await logIn(cluster, 'guest', PHONE);
+    for (const name of ['Add camera', 'Settings of road', 'Turn off road', 'Remove road', 'Deploy model', `Drain ${worker}`, 'Zones and lines of road']) {
       const panel = await openPanel(phone, name);
       await panel.getByRole('note').getByText('log in as an operator').waitFor();
       assert.equal(await panel.locator('.primary').count(), 0);
@@ -266,10 +245,10 @@ describe('A cluster with passwords and roles', () => {
   });
 
   test('an operator drains a worker, and resumes it', async () => {
-    await submit(await openPanel(page, 'Drain w1'), 'Drain', 'w1 holds nothing');
-    assert.equal(await isDraining('w1'), true);
-    await submit(await openPanel(page, 'Resume w1'), 'Resume', 'w1 may hold partitions again');
-    assert.equal(await isDraining('w1'), false);
+    await submit(await openPanel(page, `Drain ${worker}`), 'Drain', `${worker} holds nothing`);
+    assert.equal(await isDraining(worker), true);
+    await submit(await openPanel(page, `Resume ${worker}`), 'Resume', `${worker} may hold partitions again`);
+    assert.equal(await isDraining(worker), false);
   });
 
   test('an operator removes cameras', async () => {
@@ -280,7 +259,7 @@ describe('A cluster with passwords and roles', () => {
   });
 });
 
-describe('An open cluster', () => {
+describe('An open cluster', {skip: Boolean(Machines.NAMES)}, () => {
   const cluster = new Cluster();
   const otherSite = createServer((_, reply) => reply.setHeader('Content-Type', 'text/html').end(`<iframe src="${cluster.gatewayUrl}" width=900 height=700>`));
   const isDraining = async () => JSON.parse((await cluster.hyps('get', 'workers', '-o', 'json')).stdout).workers[0].draining;
@@ -353,8 +332,10 @@ describe('An open cluster', () => {
     await page.close();
   });
 
-  test('needs no login for an action', async () => {
+  test('says that it is open, and needs no login for an action', async () => {
     const page = await open(cluster.gatewayUrl);
+    await page.getByText(/This cluster is open.*--secure/).waitFor();
+    await shoot(page, 'open');
     await submit(await openPanel(page, 'Drain w1'), 'Drain', 'w1 holds nothing');
     assert.equal(await isDraining(), true);
   });

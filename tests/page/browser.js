@@ -21,7 +21,7 @@ before(async () => {
 after(() => browser?.close());
 
 export async function open(url, options = {}) {
-  const page = await browser.newPage({viewport: {width: 1280, height: 900}, ...options});
+  const page = await browser.newPage({viewport: {width: 1280, height: 900}, ignoreHTTPSErrors: true, ...options});
   page.faults = [];
   page.on('pageerror', error => page.faults.push(error.message));
   await page.goto(url);
@@ -34,3 +34,27 @@ export const showView = async (page, view) => {
   await page.getByRole('navigation').getByRole('link', {name: view}).click();
   await page.locator('nav [aria-current]', {hasText: view}).waitFor();
 };
+
+export const button = (within, name) => within.getByRole('button', {name, exact: true});
+
+export async function openPanel(page, name) {
+  await showView(page, /^(Deploy|Drain|Resume)/.test(name) ? 'cluster' : 'cameras');
+  await button(page, name).click();
+  return page.getByRole('dialog');
+}
+
+export async function submit(panel, name, output) {
+  await button(panel, name).click();
+  await panel.getByRole('status').getByText(output).waitFor();
+  await button(panel, 'Done').click();
+  await panel.waitFor({state: 'detached'});
+}
+
+export async function logIn(cluster, name, {url = cluster.gatewayUrl, ...options} = {}) {
+  const page = await open(url, options);
+  await page.getByLabel('Name').fill(name);
+  await page.getByLabel('Password').fill(cluster.passwords[name]);
+  await button(page, 'Log in').click();
+  await page.getByText(`${cluster.workers.length} workers online`).waitFor();
+  return page;
+}

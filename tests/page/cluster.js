@@ -2,8 +2,9 @@
 // that goes with it.
 import {execFile, spawn} from 'node:child_process';
 import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {get} from 'node:https';
 import {createServer} from 'node:net';
-import {tmpdir} from 'node:os';
+import {homedir, tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 
@@ -108,12 +109,17 @@ const loginOf = user => ({HYPS_BROKER_USERNAME: user, HYPS_BROKER_PASSWORD: Guar
 
 // The same with a manager, two workers and a gateway. Commands run as the operator alice.
 export class GuardedCluster extends GuardedHub {
+  workers = ['w1', 'w2'];
+  gateway = 'gateway';
+  models = join(root, 'models');  // As the cluster's machines see them.
+  passwords = GuardedHub.PASSWORDS;
+
   async up() {
     await super.up();
     const httpPort = await freePort();
     this.gatewayUrl = `http://127.0.0.1:${httpPort}`;
     this.service('manager', 'hub');
-    for (const id of ['w1', 'w2']) this.service('worker', 'hub', {id, zone: 'safe', memory: '64M', threads: 1});
+    for (const id of this.workers) this.service('worker', 'hub', {id, zone: 'safe', memory: '64M', threads: 1});
     this.service('gateway', 'gateway', {http_port: httpPort, websocket_port: this.pagePort});
     await until('the gateway', () => fetch(`${this.gatewayUrl}/v2/health/ready`).then(reply => reply.ok, () => false));
   }
@@ -122,5 +128,74 @@ export class GuardedCluster extends GuardedHub {
   }
   async json(...words) {
     return JSON.parse((await this.hyps(...words, '-o', 'json')).stdout);
+  }
+}
+
+// Adds the operator alice and a guest to a cluster with certificates.
+async function addLogins(cluster) {
+  cluster.passwords = {};
+  for (const [name, role] of [['alice', 'operator'], ['guest', 'guest']]) {
+    cluster.passwords[name] = (await cluster.hyps('login', 'add', name, '--as', role)).stdout.trim();
+  }
+  const headers = {'X-API-Key': (await cluster.hyps('key', 'add', 'marker')).stdout.trim()};
+  const answers = url => new Promise(resolve => get(`${url}/v2`, {headers, ca: readFileSync(cluster.authority)}, reply => resolve(reply.resume().statusCode === 200))
+    .on('error', () => resolve(false)));
+  for (const url of cluster.nodeUrls) await until('the gateway to know the logins', () => answers(url));
+  await cluster.hyps('key', 'remove', 'marker');
+}
+
+export class SecuredCluster extends GuardedCluster {
+  async up() {
+    const ports = {1883: await freePort(), 8883: await freePort(), 8080: await freePort()};
+    const httpPort = await freePort();
+    const certs = join(this.folder, 'certs');
+    await run(program('hyps'), ['certs', 'init', '--folder', certs, '--broker-settings', join(root, 'deploy/mosquitto.conf')]);
+    for (const id of this.workers) await run(program('hyps'), ['certs', 'issue', id, '--as', 'worker', '--folder', certs]);
+    const settings = join(certs, 'mosquitto.conf');
+    writeFileSync(settings, (process.getuid() === 0 ? 'user root\n' : '') +
+      readFileSync(settings, 'utf8').replace(/^listener (\d+).*/gm, (_, port) => `listener ${ports[port]} 127.0.0.1`));
+    this.start(program('hyps-gateway'), ['--launch-broker', settings, this.folder, '/usr/sbin/mosquitto']);
+    const certificate = name => join(certs, name, `${name}.crt`);
+    const service = (kind, id, more) => this.start(program(`hyps-${kind}`),
+      Object.entries({id, broker_port: ports[1883], broker_certificate: certificate(id), ...more}).flatMap(setting => ['--set', setting.join('=')]));
+    service('hub', 'hub', {data_folder: join(this.folder, 'hub'), metrics_port: 0});
+    service('manager', 'manager');
+    for (const id of this.workers) service('worker', id, {zone: 'safe', memory: '64M', threads: 1});
+    service('gateway', 'gateway', {http_port: httpPort, http_certificate: certificate('broker'), websocket_port: ports[8080], users_port: ports[8883]});
+    Object.assign(this.environment, {HYPS_BROKER: `mqtts://127.0.0.1:${ports[8883]}`, HYPS_BROKER_CERTIFICATE: certificate('operator')});
+    this.gatewayUrl = `https://127.0.0.1:${httpPort}`;
+    Object.assign(this, {nodeUrls: [this.gatewayUrl], authority: join(certs, 'ca.crt')});
+    await until('the hub', () => this.hyps('get', 'status').catch(() => false));
+    await addLogins(this);
+  }
+  hyps(...words) {
+    return run(program('hyps'), words, {env: this.environment});
+  }
+}
+
+// The secured machines of tests/cluster, whose first three are control nodes.
+export class Machines {
+  static NAMES = process.env.HYPS_MACHINES?.split(' ');
+  workers = Machines.NAMES;
+  gateway = Machines.NAMES[0];
+  models = '/usr/local/share/hyps/models';
+  nodeUrls = process.env.HYPS_DASHBOARDS.split(' ');
+  gatewayUrl = this.nodeUrls[0];
+  authority = join(homedir(), '.hyps/clusters', this.gateway, 'ca.crt');
+  host = this.gateway;  // It runs the commands.
+
+  async up() {
+    for (const {name} of (await this.json('get', 'models')).models) await this.hyps('remove', name);
+    await addLogins(this);
+  }
+  async stop() {}
+  hyps(...words) {
+    return run('ssh', ['-n', this.host, 'hyps', ...words.map(word => `'${word}'`)]);
+  }
+  async json(...words) {
+    return JSON.parse((await this.hyps(...words, '-o', 'json')).stdout);
+  }
+  plug(name, isConnected) {
+    return run('ip', ['link', 'set', name, ...isConnected ? ['master', 'switch'] : ['nomaster']]);
   }
 }

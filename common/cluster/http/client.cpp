@@ -24,7 +24,7 @@ Error failure(const Address& server, const char* what) {
 }  // namespace
 
 Client::Client(Address server, Identity identity)
-    : server_(std::move(server)), identity_(std::move(identity)), tls_(nullptr, ::SSL_CTX_free) {}
+    : server_(std::move(server)), identity_(std::move(identity)) {}
 
 void Client::reset(std::unique_ptr<Socket> socket) {
   const std::lock_guard lock(mutex_);
@@ -39,14 +39,7 @@ void Client::cancel() {
 
 Status Client::connect(Milliseconds timeout) {
   if (!tls_ && !identity_.certificate.empty()) {
-    tls_.reset(::SSL_CTX_new(::TLS_client_method()));
-    if (!tls_ || ::SSL_CTX_load_verify_file(tls_.get(), identity_.authority.c_str()) != 1 ||
-        ::SSL_CTX_use_certificate_chain_file(tls_.get(), identity_.certificate.c_str()) != 1 ||
-        ::SSL_CTX_use_PrivateKey_file(tls_.get(), identity_.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-      tls_.reset();
-      return invalid("cannot read " + identity_.certificate + ", its key or its authority");
-    }
-    ::SSL_CTX_set_verify(tls_.get(), SSL_VERIFY_PEER, nullptr);
+    HYPS_TRY(tls_, client_context(identity_));
   }
   reset(Socket::connect(server_, std::min(timeout, kConnectTimeout)));
   if (!socket_) return failure(server_, "cannot be reached");

@@ -13,12 +13,6 @@
 
 namespace hyps::http {
 
-struct Identity {  // PEM files.
-  std::string authority;
-  std::string certificate;
-  std::string key;
-};
-
 class Client {
  public:
   // Any server with a certificate of the authority is accepted, whatever its name.
@@ -51,7 +45,7 @@ class Client {
 
   const Address server_;
   const Identity identity_;
-  std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> tls_;
+  std::shared_ptr<SSL_CTX> tls_;
   std::mutex mutex_;  // Guards changes of the next two.
   std::unique_ptr<Socket> socket_;
   bool is_cancelled_ = false;

@@ -105,13 +105,30 @@ class Listener final : public Server {
     }
   }
 
+  // A browser would remember a permanent redirect, even after the server has given up TLS.
+  [[nodiscard]] Reply redirect(const Request& request) const {
+    if (request.header("host").empty()) return options_.error(400, "this port needs HTTPS");
+    const std::string url = "https://" + request.header("host") + request.path +
+                            (request.query.empty() ? "" : "?") + request.query;
+    Reply reply = options_.error(307, "this port needs HTTPS; use " + url);
+    reply.headers["Location"] = url;
+    return reply;
+  }
+
   void run(Connection& connection, bool is_admitted) const {
-    if (tls_ != nullptr) connection.socket.accept_tls(tls_);
-    if (is_admitted) {
+    connection.socket.expire_after(options_.timeout);
+    const bool lacks_tls =
+        tls_ != nullptr && options_.authority.empty() && connection.socket.begins_with_plain_http();
+    if (tls_ != nullptr && !lacks_tls) connection.socket.accept_tls(tls_);
+    Options once = options_;
+    once.keep_alive = false;
+    if (connection.socket.has_expired()) {
+      // The client has sent nothing.
+    } else if (lacks_tls) {
+      serve(connection.socket, once, std::bind_front(&Listener::redirect, this));
+    } else if (is_admitted) {
       serve(connection.socket, options_, handler_);
     } else {
-      Options once = options_;
-      once.keep_alive = false;
       serve(connection.socket, once, [&](const Request&) {
         return once.error(503, fmt::format("all {} connections are in use", once.max_connections));
       });

@@ -18,6 +18,7 @@ struct Request {
   std::string path;                            // Without the query, and with single slashes.
   std::string query = {};                      // It is not decoded.
   std::map<std::string, std::string> headers;  // With names in lower case.
+  std::string peer = {};                       // The client's IP address.
   // A handler can refuse a request before it calls this. If it fails, the server replies with the
   // reason, whatever the handler returns. `may_hold` gets the Content-Length, or a chunked body's
   // size as it grows. If it refuses, the body is missing and the handler's reply is sent.
@@ -40,6 +41,19 @@ struct Address {
   int port = 0;
 };
 
+struct Identity {  // PEM files.
+  std::string authority;
+  std::string certificate;
+  std::string key;
+};
+
+struct Tunnel {
+  Address server;
+  Identity identity = {};  // If it is set, the connection to the server uses TLS.
+  // If it is set, a WebSocket's payload passes only while it returns true.
+  std::function<bool()> is_allowed = {};
+};
+
 struct Reply {
   int status = 200;
   std::string text;
@@ -47,7 +61,7 @@ struct Reply {
   std::map<std::string, std::string> headers = {};
   // If set, the request and its connection are relayed there, and `headers` replace the request's.
   // An empty value removes one. With status 101, only a WebSocket's payload is relayed.
-  std::optional<Address> tunnel = {};
+  std::optional<Tunnel> tunnel = {};
   std::shared_ptr<void> reservation = {};  // It is released once the reply has been sent.
 };
 
@@ -59,7 +73,7 @@ struct Options {
   // Applies separately to a request's head, its body and the reply, each as a whole.
   Milliseconds timeout{2000};
   bool keep_alive = false;
-  std::string certificate = {};  // PEM files. If set, the server speaks only TLS.
+  std::string certificate = {};  // PEM files. If set, plain HTTP is redirected to HTTPS.
   std::string key = {};
   std::string authority = {};  // If set, clients need a certificate that it has signed.
   std::function<Reply(int status, const std::string& why)> error = [](int status,

@@ -96,6 +96,7 @@ class Exchange {
     made.method = head.method() == beast::verb::head ? "GET" : std::string(head.method_string());
     const std::string target(head.target());
     const std::size_t mark = target.find('?');
+    made.peer = socket_.peer();
     made.path = "/";
     for (const char letter : target.substr(0, mark)) {
       if (letter != '/' || !made.path.ends_with('/')) made.path += letter;
@@ -141,13 +142,19 @@ class Exchange {
   }
 
   bool relay(const Reply& reply) {
-    const Address& address = *reply.tunnel;  // NOLINT(bugprone-unchecked-optional-access)
+    // NOLINTNEXTLINE(bugprone-unchecked-optional-access)
+    const auto& [address, identity, is_allowed] = *reply.tunnel;
     const auto other = Socket::connect(address, options_.timeout);
     if (!other) {
       return send(
           options_.error(502, fmt::format("cannot reach {}:{}", address.host, address.port)));
     }
-    reply.status == 101 ? relay_payload(reply, *other) : relay_request(reply, *other);
+    if (!identity.certificate.empty()) {
+      const auto tls = client_context(identity);
+      if (!tls) return send(options_.error(502, tls.error().message));
+      other->connect_tls(tls->get());
+    }
+    reply.status == 101 ? relay_payload(reply, *other, is_allowed) : relay_request(reply, *other);
     return false;
   }
 
@@ -167,18 +174,24 @@ class Exchange {
                   std::bind_front(&Socket::write, &socket_));
   }
 
-  void relay_payload(const Reply& reply, Socket& other) {
+  void relay_payload(const Reply& reply, Socket& other, const std::function<bool()>& is_allowed) {
     std::string head = "HTTP/1.1 101 Switching Protocols\r\n";
     for (const auto& [name, value] : reply.headers) head += fmt::format("{}: {}\r\n", name, value);
     FrameDecoder decoder;
+    const auto is_open = [&] { return !is_allowed || is_allowed(); };
     const auto unwrap = [&](std::string_view bytes) {
       const auto output = decoder.decode(bytes);
-      return other.write(output.payload) && socket_.write(output.reply) && !decoder.is_closed();
+      return is_open() && other.write(output.payload) && socket_.write(output.reply) &&
+             !decoder.is_closed();
     };
-    const auto wrap = [&](std::string_view bytes) { return socket_.write(binary_frame(bytes)); };
+    const auto wrap = [&](std::string_view bytes) {
+      return is_open() && socket_.write(binary_frame(bytes));
+    };
     socket_.expire_after(options_.timeout);
+    other.expire_after(options_.timeout);
     if (!socket_.write(head + "\r\n") || !unwrap(unparsed_)) return;
     socket_.relay(other, kTunnelTimeout, unwrap, wrap);
+    if (!is_open()) return;
     // A reset could discard what the client sent last, and the server's last packet.
     other.expire_after(options_.timeout);
     other.linger();

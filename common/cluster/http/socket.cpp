@@ -17,6 +17,17 @@ using Record = std::array<char, 16U << 10U>;  // Holds a whole TLS record, so no
 
 }  // namespace
 
+Result<std::shared_ptr<SSL_CTX>> client_context(const Identity& identity) {
+  const std::shared_ptr<SSL_CTX> tls(::SSL_CTX_new(::TLS_client_method()), ::SSL_CTX_free);
+  if (!tls || ::SSL_CTX_load_verify_file(tls.get(), identity.authority.c_str()) != 1 ||
+      ::SSL_CTX_use_certificate_chain_file(tls.get(), identity.certificate.c_str()) != 1 ||
+      ::SSL_CTX_use_PrivateKey_file(tls.get(), identity.key.c_str(), SSL_FILETYPE_PEM) != 1) {
+    return invalid("cannot read " + identity.certificate + ", its key or its authority");
+  }
+  ::SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER, nullptr);
+  return tls;
+}
+
 Socket::Socket(int fd) : fd_(fd) {
   const int on = 1;
   ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -68,6 +79,22 @@ bool Socket::has_input() const {
   return ::poll(&one, 1, 0) != 0;
 }
 
+bool Socket::begins_with_plain_http() const {
+  char first = 0;
+  return wait_for(POLLIN) && ::recv(fd_, &first, 1, MSG_PEEK) == 1 && first >= 'A' && first <= 'Z';
+}
+
+std::string Socket::peer() const {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  std::array<char, NI_MAXHOST> host{};
+  if (::getpeername(fd_, generic, &size) == 0) {
+    ::getnameinfo(generic, size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
+  }
+  return host.data();
+}
+
 bool Socket::wait_for(short events) const {
   const auto left = std::chrono::ceil<Milliseconds>(deadline_ - Clock::now()).count();
   pollfd one{fd_, events, 0};
@@ -81,11 +108,14 @@ bool Socket::wait_after(long result, short events) const {
          (error == SSL_ERROR_WANT_WRITE && wait_for(POLLOUT));
 }
 
+long Socket::read_once(std::span<char> into) {
+  return tls_ != nullptr ? ::SSL_read(tls_, into.data(), static_cast<int>(into.size()))
+                         : ::recv(fd_, into.data(), into.size(), 0);
+}
+
 std::size_t Socket::read(std::span<char> into) {
   while (!has_expired()) {
-    const long count = tls_ != nullptr
-                           ? ::SSL_read(tls_, into.data(), static_cast<int>(into.size()))
-                           : ::recv(fd_, into.data(), into.size(), 0);
+    const long count = read_once(into);
     if (count > 0) return static_cast<std::size_t>(count);
     if (!wait_after(count, POLLIN)) break;
   }
@@ -121,8 +151,12 @@ void Socket::relay(Socket& other, Milliseconds timeout, const Sink& on_own, cons
     expire_after(timeout);
     other.expire_after(timeout);
     Record bytes;
-    const std::size_t count = from.read(bytes);
-    return count > 0 && sink({bytes.data(), count});
+    const long count = from.read_once(bytes);
+    if (count > 0) return sink({bytes.data(), static_cast<std::size_t>(count)});
+    // A TLS record may be incomplete or have no payload. The other direction must not wait for
+    // more.
+    return from.tls_ != nullptr &&
+           ::SSL_get_error(from.tls_, static_cast<int>(count)) == SSL_ERROR_WANT_READ;
   };
   const int on = 1;
   ::setsockopt(fd_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);

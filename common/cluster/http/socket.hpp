@@ -10,6 +10,9 @@
 
 namespace hyps::http {
 
+// It accepts any server with a certificate of the identity's authority, whatever its name.
+Result<std::shared_ptr<SSL_CTX>> client_context(const Identity& identity);
+
 class Socket {
  public:
   explicit Socket(int fd);  // Takes over a non-blocking descriptor.
@@ -21,6 +24,9 @@ class Socket {
   void accept_tls(SSL_CTX* context);     // The first read performs the handshake.
   void connect_tls(SSL_CTX* context);    // The first write performs the handshake.
   [[nodiscard]] bool has_input() const;  // The end of the stream counts too.
+  // Waits for the first byte, and leaves it unread.
+  [[nodiscard]] bool begins_with_plain_http() const;
+  [[nodiscard]] std::string peer() const;  // Its IP address.
 
   void expire_after(Milliseconds timeout) { deadline_ = Clock::now() + timeout; }
   [[nodiscard]] bool has_expired() const { return Clock::now() >= deadline_; }
@@ -39,6 +45,7 @@ class Socket {
 
  private:
   using Clock = std::chrono::steady_clock;
+  long read_once(std::span<char> into);
   [[nodiscard]] bool wait_for(short events) const;
   // Called after a failed read or write. Returns true when it is worth repeating.
   [[nodiscard]] bool wait_after(long result, short events) const;

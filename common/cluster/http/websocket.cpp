@@ -53,7 +53,7 @@ bool wants_websocket(const Request& request) {
   return request.method == "GET" && lower_case(request.header("upgrade")) == "websocket";
 }
 
-Reply accept_websocket(const Request& request, std::string_view protocol, Address server) {
+Reply accept_websocket(const Request& request, std::string_view protocol, Tunnel tunnel) {
   const std::string key = request.header("sec-websocket-key");
   if (key.empty()) return {400, "the header Sec-WebSocket-Key is missing\n"};
   Reply reply{.status = 101,
@@ -61,7 +61,7 @@ Reply accept_websocket(const Request& request, std::string_view protocol, Addres
               .headers = {{"Upgrade", "websocket"},
                           {"Connection", "Upgrade"},
                           {"Sec-WebSocket-Accept", accepted_key(key)}},
-              .tunnel = std::move(server)};
+              .tunnel = std::move(tunnel)};
   std::string offered = request.header("sec-websocket-protocol");
   std::erase(offered, ' ');
   for (const std::string& name : split(offered, ',')) {

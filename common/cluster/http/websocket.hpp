@@ -8,7 +8,7 @@ namespace hyps::http {
 [[nodiscard]] bool wants_websocket(const Request& request);
 // Returns a reply that connects the WebSocket's payload to a TCP server, or status 400. It selects
 // the first subprotocol of the client that starts with `protocol`.
-Reply accept_websocket(const Request& request, std::string_view protocol, Address server);
+Reply accept_websocket(const Request& request, std::string_view protocol, Tunnel tunnel);
 
 std::string binary_frame(std::string_view payload);
 

@@ -35,6 +35,8 @@ const std::vector<Right>& table() {
       {"hyps/status", kNobody, kPeople, "cluster status"},
       {"hyps/query", {"operator", "guest"}, kNobody, "queries, including all jobs and results"},
       {kOwnAnswers, kNobody, kAnswered, "results and replies for one client"},
+      {"hyps/c/hyps-operator/#", kNobody, {"operator"}, "replies for operators' dashboards"},
+      {"hyps/c/hyps-guest/#", kNobody, {"guest"}, "replies for guests' dashboards"},
       {"hyps/c/NAME/+/out",
        {"operator", "manager", "gateway"},
        kNobody,

@@ -238,6 +238,8 @@ Status revoke_in(X509_CRL* list, const std::string& serial) {
 
 }  // namespace
 
+bool is_login_role(const std::string& role) { return std::ranges::count(kLoginRoles, role) > 0; }
+
 Result<Authority> Authority::create(const fs::path& folder) {
   if (fs::exists(folder / "ca.crt")) {
     return Error{ErrorKind::invalid, folder.string() + " has certificates already"};
@@ -327,12 +329,19 @@ Status Authority::issue(const Identity& identity, int days) {
   if (!key) return failed("make a key");
   std::vector<Certificate> made;
   for (const std::string& name : names) {
-    HYPS_TRY(made.emplace_back(), sign(signer, key.get(), name, identity, days));
+    Identity holder = identity;
+    const std::string connection = name.substr(std::min(name.size(), identity.name.size() + 1));
+    if (is_login_role(connection)) holder.kind = connection;
+    HYPS_TRY(made.emplace_back(), sign(signer, key.get(), name, holder, days));
     serials_[identity.name].push_back(serial_of(made.back().get()));
   }
   identities_[identity.name] = identity;
   HYPS_CHECK(save());  // first: none may be about that cannot be revoked
   HYPS_CHECK(write_key(folder / (identity.name + ".key"), key.get(), kAndGroup));
+  for (const std::string& role : identity.connections) {
+    if (!is_login_role(role)) continue;  // The command line expects a key beside a certificate.
+    HYPS_CHECK(write_key(folder / (identity.name + "-" + role + ".key"), key.get(), kAndGroup));
+  }
   HYPS_CHECK(write_certificate(folder / "ca.crt", signer.certificate.get()));
   for (std::size_t i = 0; i < names.size(); ++i) {
     HYPS_CHECK(write_certificate(folder / (names[i] + ".crt"), made[i].get()));
@@ -379,6 +388,15 @@ Result<std::string> name_in(const fs::path& certificate) {
                                              name.data(), static_cast<int>(name.size()));
   if (size <= 0) return Error{ErrorKind::corrupt, certificate.string() + " has no common name"};
   return std::string(name.data(), static_cast<std::size_t>(size));
+}
+
+Result<std::string> key_digest_in(const fs::path& certificate) {
+  HYPS_TRY(const Certificate read, read_certificate(certificate));
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  if (X509_pubkey_digest(read.get(), EVP_sha256(), digest.data(), nullptr) != 1) {
+    return failed("read the key in " + certificate.string());
+  }
+  return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
 Result<std::string> sign_text(const fs::path& key, std::string_view text) {

@@ -10,6 +10,7 @@
 // a Raspberry Pi has no clock that keeps time.
 #pragma once
 
+#include <array>
 #include <filesystem>
 #include <map>
 #include <string>
@@ -22,6 +23,11 @@ namespace hyps::certs {
 inline constexpr const char* kBroker = "broker";  // the kind that is a server
 // Control nodes are both servers and clients of each other. They have an authority of their own.
 inline constexpr const char* kControlNode = "control-node";
+
+// A gateway has a certificate in each of these roles, with which it acts for the people who log in
+// to its dashboard. They are connections of its identity.
+inline constexpr std::array<const char*, 2> kLoginRoles{"operator", "guest"};
+bool is_login_role(const std::string& role);
 
 struct Identity {
   std::string name;
@@ -62,6 +68,9 @@ class Authority {
 
 // Whose certificate this is. Errors: not_found; corrupt.
 Result<std::string> name_in(const std::filesystem::path& certificate);
+
+// A digest of the certificate's public key. Errors: not_found; corrupt.
+Result<std::string> key_digest_in(const std::filesystem::path& certificate);
 
 // Returns the signature as one line of text.
 Result<std::string> sign_text(const std::filesystem::path& key, std::string_view text);

@@ -3,6 +3,7 @@
 # prints a line for each change.
 #
 #   WORKERS, GATEWAYS   the names that need a certificate
+#   ACCELERATORS, HOME_ASSISTANT   further names, whose certificates stay revoked once they are
 #   OPEN                the gateways of open machines, which must not have one
 #   HOSTS               the names and addresses of the control nodes
 set -euo pipefail
@@ -14,13 +15,13 @@ is_package() { [[ -x /usr/bin/hyps && ! -e /usr/local/bin/hyps ]]; }
 # The script itself is on standard input.
 certs() { hyps certs "$@" </dev/null; }
 # A machine must not receive the key of a person who has the same name.
-provide() { # NAME ROLE
+provide() { # NAME ROLE [THE ROLE TO ASSUME IF IT IS REVOKED]
   [[ -e $certs/$1 ]] || certs issue "$1" --as "$2"
   python3 -c 'import json, sys
-path, name, role = sys.argv[1:]
-if json.load(open(path))["identities"].get(name, {}).get("kind") != role:
+path, name, role, revoked = sys.argv[1:]
+if json.load(open(path))["identities"].get(name, {}).get("kind", revoked) != role:
     sys.exit(f"The certificate {name} is revoked or is not for a {role}. Rename that machine.")
-' $certs/identities.json "$1" "$2"
+' $certs/identities.json "$1" "$2" "${3:-}"
 }
 
 if [[ ! -e $certs/ca.crt ]]; then
@@ -39,6 +40,8 @@ for host in $HOSTS; do
 done
 for name in $WORKERS; do provide "$name" worker; done
 for name in $GATEWAYS; do provide "$name" gateway; done
+for name in $ACCELERATORS; do provide "$name" worker worker; done
+for name in $HOME_ASSISTANT; do provide "$name" home-assistant home-assistant; done
 for name in $OPEN; do
   [[ -e $certs/$name ]] || continue
   ! grep -qF "\"$name\"" $certs/identities.json || certs revoke "$name"

@@ -1,8 +1,9 @@
 """Waits until a machine's worker is online.
 
-Usage: wait.py NAME [member|redundant]
+Usage: wait.py NAME [member|redundant|single]
 
 With `member`, its control node must be online too. With `redundant`, all three must be.
+With `single`, the cluster must have no control nodes any more.
 """
 import json
 import subprocess
@@ -34,6 +35,8 @@ def worker_problem(reply: Any) -> str:
 
 def control_problem(status: Any) -> str:
     control = status.get("control", {})
+    if sys.argv[2] == "single":
+        return "the cluster still has control nodes" if control else ""
     states = {node["name"]: node["state"] for node in control.get("nodes", [])}
     is_member = states.get(sys.argv[1]) not in (None, "offline")
     if control.get("survives_failure") or (sys.argv[2] == "member" and is_member):
@@ -41,6 +44,7 @@ def control_problem(status: Any) -> str:
     return control.get("problem") or "the cluster does not have three control nodes"
 
 
-wait("workers", WORKER_TIMEOUT_S, worker_problem)
+if sys.argv[2:] != ["single"]:
+    wait("workers", WORKER_TIMEOUT_S, worker_problem)
 if sys.argv[2:]:
     wait("status", COPY_TIMEOUT_S, control_problem)

@@ -37,7 +37,7 @@ def cluster_options(given: Json, records: list[Json]) -> Json:
     last: Json = next((record for record in records if record["control"]), {})
     defaults = {
         "control_nodes": max((record["control_nodes"] for record in records), default=1),
-        "secure": any(record["secure"] for record in records),
+        "secure": any(record["secure"] or "securing" in record for record in records),
         "package": last.get("package", False),
         "source": last.get("source", ""),
     }
@@ -48,6 +48,8 @@ def cluster_options(given: Json, records: list[Json]) -> Json:
     open_hosts = {*last.get("open", []), *given.get("open", [])} - {*given.get("safe", [])}
     return options | {"control_nodes": {"1": 1, "3": 3}.get(str(options["control_nodes"]), 0),
                       "open": sorted(open_hosts),
+                      "accelerators": sorted({*last.get("accelerators", []),
+                                              *given.get("accelerators", [])}),
                       "settings": last.get("settings", {}) | settings}
 
 
@@ -70,6 +72,13 @@ def option_problems(given: Json, options: Json, hosts: list[str]) -> list[str]:
         if not re.fullmatch(rf"({'|'.join(SERVICES)})\.[a-z_]+", key):
             problems.append(f"The setting '{key}' is not SERVICE.KEY. The services are "
                             f"{', '.join(SERVICES)}.")
+    for name in options["accelerators"]:
+        if not re.fullmatch(VALID_HOSTNAME, name) or worker_name(name) != name:
+            problems.append(f"An accelerator cannot be called {name!r}. Choose another name.")
+    has_zmq = options["settings"].get("gateway.zmq_port", "") not in ("", "0")
+    if options["secure"] and has_zmq and not options["settings"].get("gateway.zmq_allow"):
+        problems.append("A secured cluster admits Frigate only by its address. Add "
+                        "--set gateway.zmq_allow=ADDRESS.")
     return problems
 
 
@@ -104,6 +113,12 @@ def system_problems(machine: Json, probe: Json) -> list[str]:
     return problems
 
 
+def has_open_secrets(options: Json, record: Json) -> bool:
+    """Control nodes that have joined over an open broker must join again to be secure."""
+    return bool(options["secure"] and record.get("control") and record["control_nodes"] == 3
+                and not record["secure"])
+
+
 def change_problems(host: str, machine: Json, record: Json) -> list[str]:
     """Refuses changes that would lose data, split the cluster or remove its protection."""
     if not record:
@@ -121,9 +136,8 @@ def change_problems(host: str, machine: Json, record: Json) -> list[str]:
         (not record["control"] and machine["first"],
          f"is a worker of {record['brokers'][0]}. List that cluster's first machine first"),
         (record["secure"] and not machine["secure"], "is secured, and cannot be opened again"),
-        (was_replicated and machine["secure"] and not record["secure"],
-         "is one of three control nodes, which cannot be secured afterwards. Start again after "
-         "`deploy/cluster.sh down --delete-data` on all machines"),
+        ("securing" in record and not (machine["first"] and machine["secure"]),
+         "is being secured, and may have the only copy of the data. List it first"),
         (was_replicated and record["address"] != machine["address"],
          f"is a control node whose address was {record['address']}. Restore that address"
          + ("" if machine["secure"] and machine["first"]  # It has the only authority.
@@ -158,6 +172,7 @@ def memory_limits_mb(machine: Json, memory_mb: int) -> dict[str, int]:
 def certificates_of(machine: Json) -> list[str]:
     """The parts of the authority's folder that a machine receives."""
     names = [machine["name"]] + [machine["name"] + "-gateway"] * (machine["zone"] == "safe")
+    names += machine["accelerators"] * (machine["zone"] == "safe")
     if machine["control"]:
         names += ["broker", "hub", "manager", "voter", "operator"]
         names += ["ca.crt", "revoked.crl", "acl", "passwords"]
@@ -173,6 +188,9 @@ def describe(host: str, given: Json, options: Json, probes: dict[str, Json]) -> 
         record.get("zone") == "open" and host not in given.get("safe", []))
     # Only a new cluster's first machine starts without joining the others.
     is_replacement = not record and any(probes[other]["record"].get("control") for other in control)
+    joins = record["joins"] if record.get("control") else host != control[0] or is_replacement
+    if has_open_secrets(options, record):
+        joins = host != control[0]
     machine = options | {
         "cluster": worker_name(probes[control[0]]["hostname"]),
         "name": worker_name(probe["hostname"]),
@@ -180,8 +198,7 @@ def describe(host: str, given: Json, options: Json, probes: dict[str, Json]) -> 
         "zone": "open" if is_open else "safe",
         "first": host == control[0],
         "control": host in control,
-        "joins": host in control and (
-            record["joins"] if record.get("control") else host != control[0] or is_replacement),
+        "joins": host in control and joins,
         "brokers": [probes[other]["address"] for other in control],
         "port": 1884 if options["package"] else 1883,
     }
@@ -209,6 +226,7 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     machines = {host: describe(host, given, options, probes) for host in hosts}
     control = hosts[:options["control_nodes"]]
     serving = [host for host in control if probes[host]["record"].get("control")]
+    to_secure = [host for host in control if has_open_secrets(options, probes[host]["record"])]
     owners: dict[str, str] = {}
     for host, machine in machines.items():
         found = system_problems(machine, probes[host])
@@ -219,6 +237,11 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
         if not serving and cluster != machine["cluster"] and not machine["first"]:
             found.append(f"belongs to the cluster of {cluster}. List that machine first, or run "
                          f"`deploy/cluster.sh down --delete-data {host}` to start a new cluster")
+        if to_secure and machine["control"] and host not in serving:
+            found.append("is not a control node yet. Let it join without --secure, and then secure "
+                         "the cluster")
+        if machine["name"] in options["accelerators"]:
+            found.append("has the name of an accelerator. Choose another name for that")
         owner = owners.setdefault(machine["name"], host)
         if owner != host:
             found.append(f"has the same host name as {owner}: {probes[host]['hostname']}. "
@@ -243,9 +266,13 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
             "missing_packages": missing_packages(machine, probes[host]),
             "limits_mb": memory_limits_mb(machine, probes[host]["memory_mb"]),
             "certificates": certificates_of(machine),
+            "has_open_secrets": host in to_secure,
+            "home_assistant": bool(options["settings"].get("hub.home_assistant"))
+            and "home-assistant" not in [*owners, *options["accelerators"]],
             # The cluster cannot be redundant while a later control node has yet to join.
             "waits_for_redundancy": len(control) == 3 and machine["control"] and all(
-                later in serving for later in control[control.index(host) + 1:]),
+                later in serving and later not in to_secure
+                for later in control[control.index(host) + 1:]),
         } for host, machine in machines.items()},
     }
 

@@ -23,11 +23,21 @@
   ansible.builtin.import_tasks: wait.yaml
   vars:
     otherwise: member
-  when: machine.joins and probe.record.control | default(false)
+  when: machine.joins and probe.record.control | default(false) and not machine.has_open_secrets
 
 - name: Distribute the certificates
   ansible.builtin.include_tasks: certificates.yaml
   when: machine.secure
+
+- name: Install the accelerators' certificates
+  ansible.builtin.copy:
+    src: /opt/hyps/certs/{{ item }}/
+    remote_src: true
+    dest: /etc/hyps/certs/{{ item }}/
+    group: hyps
+    mode: u=rwX,g=rX,o=
+  loop: "{{ machine.accelerators }}"
+  when: machine.secure and machine.zone == 'safe' and not machine.first
 
 - name: Start the cluster, or join it
   vars:

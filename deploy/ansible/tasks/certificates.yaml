@@ -9,6 +9,8 @@
     WORKERS: "{{ members | map(attribute='name') | join(' ') }}"
     GATEWAYS: "{{ members | selectattr('zone', 'eq', 'safe') | map(attribute='gateway') | join(' ') }}"
     OPEN: "{{ members | selectattr('zone', 'eq', 'open') | map(attribute='gateway') | join(' ') }}"
+    ACCELERATORS: "{{ machine.accelerators | join(' ') }}"
+    HOME_ASSISTANT: "{{ 'home-assistant' if machine.home_assistant else '' }}"
     HOSTS: "{{ (machine.brokers + groups.hyps[: machine.control_nodes]) | join(' ') }}"
   register: issued
   changed_when: issued.stdout != ''

@@ -40,6 +40,10 @@ secretGenerator:
       - /etc/hyps/certs/gateway/ca.crt
       - /etc/hyps/certs/gateway/gateway.crt
       - /etc/hyps/certs/gateway/gateway.key
+      - /etc/hyps/certs/gateway/gateway-guest.crt
+      - /etc/hyps/certs/gateway/gateway-guest.key
+      - /etc/hyps/certs/gateway/gateway-operator.crt
+      - /etc/hyps/certs/gateway/gateway-operator.key
       - /etc/hyps/certs/broker/broker.crt
       - /etc/hyps/certs/broker/broker.key
   - name: health

@@ -15,7 +15,7 @@ Status put_record(Client& client, std::string_view prefix, const std::string& na
 }  // namespace
 
 Result<Accelerators> fetch_accelerators(Client& client, Milliseconds timeout) {
-  HYPS_TRY(const auto reply, client.query("records", {}, timeout));
+  HYPS_TRY(const auto reply, client.request(protocol::Query{0, "records", {}}, timeout));
   Accelerators accelerators;
   const nlohmann::json records = reply.value("records", nlohmann::json::object());
   for (const auto& [key, text] : records.items()) {

@@ -1,7 +1,10 @@
 #include "services/cli/cluster/authority.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
+#include <cstdio>
 #include <set>
 
 #include "common/base/file.hpp"
@@ -32,10 +35,24 @@ std::string kind_by_name(const std::string& name) {
   return kind == kinds.end() ? "user" : *kind;
 }
 
+std::vector<std::string> connections_for(const certs::Identity& identity) {
+  if (identity.kind != "gateway") return bus::connections_of(identity.kind);
+  // A certificate's name has at most 64 characters.
+  if (!is_valid_name(identity.name + "-operator")) return {};
+  return {certs::kLoginRoles.begin(), certs::kLoginRoles.end()};
+}
+
+void add_login_holders(const certs::Identity& identity, std::vector<bus::Holder>& holders) {
+  for (const std::string& role : identity.connections) {
+    if (certs::is_login_role(role)) holders.push_back({identity.name + "-" + role, role});
+  }
+}
+
 Status write_access_list(const Authority& authority) {
   std::vector<bus::Holder> holders;
   for (const auto& [name, one] : authority.identities()) {
     if (one.kind != kBroker) holders.push_back({name, one.kind, one.models});
+    add_login_holders(one, holders);
   }
   HYPS_CHECK(write_file(authority.folder() / "acl", bus::access_list(holders)));
   return certs::write_policy(authority.folder());
@@ -60,7 +77,7 @@ Status make_authority(const fs::path& folder, std::vector<std::string> hosts, in
   hosts = broker_hosts(authority, hosts);
   HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
   for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"}) {
-    HYPS_CHECK(authority.issue({kind, kind, bus::connections_of(kind)}, days));
+    HYPS_CHECK(authority.issue({kind, kind, connections_for({kind, kind})}, days));
   }
   // Of those who come to the page; `mosquitto_passwd` fills it.
   HYPS_CHECK(write_private_file(folder / "passwords", ""));
@@ -77,12 +94,20 @@ Status check_holder(const std::string& name) {
                                        "hyps- and the topic levels in, out, beat and status"};
 }
 
+Status check_models(const bus::Holder& holder) {
+  if (holder.models.empty() || holder.kind == "user") return {};
+  return invalid("only a user can be restricted to a model, and " + holder.name +
+                 " would have the role " + holder.kind +
+                 ", which reaches all models; issue it as a user, or leave out the model");
+}
+
 Result<std::string> issue_certificate(const fs::path& folder, certs::Identity identity, int days) {
   HYPS_CHECK(check_holder(identity.name));
   HYPS_TRY(Authority authority, Authority::open(folder));
   if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
   if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
-  identity.connections = bus::connections_of(identity.kind);
+  HYPS_CHECK(check_models({identity.name, identity.kind, identity.models}));
+  identity.connections = connections_for(identity);
   HYPS_CHECK(authority.issue(identity, days));
   HYPS_CHECK(write_access_list(authority));
   return identity.kind;
@@ -96,6 +121,35 @@ Result<bool> renew_broker_certificate(const fs::path& folder) {
   if (old != authority.identities().end() && old->second.hosts == hosts) return false;
   HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, kCertificateDays));
   return true;
+}
+
+Result<std::string> upgrade_certificates(const fs::path& folder) {
+  if (std::error_code ignored; !fs::exists(folder / "ca.key", ignored)) return std::string();
+  HYPS_TRY(Authority authority, Authority::open(folder));
+  std::vector<bus::Holder> holders;
+  for (auto identities = authority.identities(); auto& [name, identity] : identities) {
+    if (!check_models({name, identity.kind, identity.models})) {
+      fmt::print(stderr,
+                 "The {0} {1} reaches all models in spite of --model. To stop that, run `hyps "
+                 "certs revoke {1}`.\n",
+                 identity.kind, name);
+    }
+    if (identity.kind != "gateway") continue;
+    if (identity.connections.empty() && !connections_for(identity).empty()) {
+      identity.connections = connections_for(identity);
+      if (const Status issued = authority.issue(identity, kCertificateDays); !issued) {
+        fmt::print(stderr, "Nobody can log in at {}: {}\n", name, issued.error().message);
+        continue;
+      }
+    }
+    add_login_holders(identity, holders);
+  }
+  HYPS_TRY(const Blob list, read_file(folder / "acl", certs::kMaxPolicyBytes));
+  std::erase_if(holders, [&](const bus::Holder& holder) {
+    return list.text().find("\nuser " + holder.name + "\n") != std::string::npos;
+  });
+  const std::string added = bus::access_list(holders);
+  return added.substr(added.find('\n') + 1);
 }
 
 Status revoke_certificates(const fs::path& folder, const std::string& name) {

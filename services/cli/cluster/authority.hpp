@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/cluster/messaging/access.hpp"
 #include "common/cluster/security/certs.hpp"
 
 namespace hyps::cli {
@@ -18,12 +19,18 @@ Status make_authority(const std::filesystem::path& folder, std::vector<std::stri
                       int days = kCertificateDays);
 // A user called "out" could write on hyps/w/input/out, which is a worker's.
 Status check_holder(const std::string& name);
+// Fails unless the holder's models, if it has any, really restrict it.
+Status check_models(const bus::Holder& holder);
 // An empty kind: what the name begins with, else a user. Returns the kind.
 Result<std::string> issue_certificate(const std::filesystem::path& folder, certs::Identity identity,
                                       int days = kCertificateDays);
 // Reissues the broker's certificate if it lacks a name or address of this machine. Returns whether
 // it did.
 Result<bool> renew_broker_certificate(const std::filesystem::path& folder);
+// Gives the gateways of earlier releases their certificates for logins, and warns of holders whose
+// models do not restrict them. Returns the lines that the folder's access list lacks for the
+// former.
+Result<std::string> upgrade_certificates(const std::filesystem::path& folder);
 Status revoke_certificates(const std::filesystem::path& folder, const std::string& name);
 
 }  // namespace hyps::cli

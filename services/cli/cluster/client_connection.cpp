@@ -151,6 +151,13 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
   }
 }
 
+Result<std::string> trusted_authority(const Cli& cli) {
+  HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
+  if (!broker.has_tls) return std::string();
+  HYPS_TRY(const std::string certificate, own_certificate());
+  return bus::tls_of({{}, certificate, {}}).authority;
+}
+
 Result<std::string> choose_model(Client& client, const std::string& given) {
   if (!given.empty()) {
     // Who may only ask models has to know them.

@@ -15,6 +15,9 @@ using client::random_name;  // NOLINT(misc-unused-using-decls)
 Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
                                                const std::vector<std::string>& watched = {});
 
+// The file of the authority that the command trusts. It is empty if the broker has no TLS.
+Result<std::string> trusted_authority(const Cli& cli);
+
 // The given model if it exists, or else the only one that is deployed.
 Result<std::string> choose_model(Client& client, const std::string& given);
 

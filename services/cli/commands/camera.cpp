@@ -70,8 +70,8 @@ void merge_state(const nlohmann::json& reported, nlohmann::json& state) {
   }
 }
 
-// Gateways report every second.
-CameraStates listen_to(Client& client, const Cameras& cameras) {
+// Gateways report every second. If only the cameras' names are known, the reports supply the rest.
+CameraStates listen_to(Client& client, const Cameras& cameras, bool has_only_names = false) {
   CameraStates states;
   std::map<std::string, std::string> silent;  // Names by topic.
   for (const auto& [name, camera] : cameras) {
@@ -93,11 +93,28 @@ CameraStates listen_to(Client& client, const Cameras& cameras) {
     if (!message || !silent.contains(message->topic)) continue;
     nlohmann::json& state = states[silent[message->topic]];
     const auto reported = parse_json_or_discard(message->payload.text());
-    if (!reported.contains("revision") || reported["revision"] != state["revision"]) continue;
+    if (!reported.contains("revision")) continue;
+    if (has_only_names) {
+      for (const auto& [key, value] : reported.items()) {
+        if (!state.contains(key) || value.type() == state[key].type()) state[key] = value;
+      }
+    }
+    if (reported["revision"] != state["revision"]) continue;
     merge_state(reported, state);
     silent.erase(message->topic);
   }
   return states;
+}
+
+Result<Cameras> named_cameras(Client& client) {
+  HYPS_TRY(const auto reply, client.query("cameras"));
+  Cameras cameras;
+  for (const auto& listed : reply.value("cameras", nlohmann::json::array())) {
+    gateway::Camera& camera = cameras[gateway::text_in(listed, "name")];
+    camera.name = gateway::text_in(listed, "name");
+    camera.model = gateway::text_in(listed, "model");
+  }
+  return cameras;
 }
 
 void print_camera_states(const Cli& cli, const CameraStates& states) {
@@ -262,8 +279,11 @@ Result<int> remove_camera(const Cli& cli, const std::string& name) {
 
 Result<int> list_cameras(const Cli& cli) {
   HYPS_TRY(const auto client, watch_cameras(cli));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
-  print_camera_states(cli, listen_to(*client, records.cameras));
+  const auto records = gateway::fetch_records(*client);
+  if (!records && !is_refusal(records.error())) return records.error();
+  // A guest may not read the definitions, because their addresses hold passwords.
+  HYPS_TRY(const Cameras cameras, records ? records->cameras : named_cameras(*client));
+  print_camera_states(cli, listen_to(*client, cameras, !records));
   return kOk;
 }
 

@@ -122,7 +122,8 @@ Result<int> upgrade(const CertsOptions& options) {
   bool has_changed = false;
   for (const fs::path& list : lists) {
     HYPS_TRY(const Blob old, read_file(list, certs::kMaxPolicyBytes));
-    const std::string text = bus::upgraded_access_list(std::string(old.text()));
+    HYPS_TRY(const std::string added, upgrade_certificates(list.parent_path()));
+    const std::string text = bus::upgraded_access_list(std::string(old.text())) + added;
     fmt::print("{} {}\n", list.string(), text == old.text() ? "is up to date" : "is upgraded");
     if (text == old.text()) continue;
     struct stat before {};
@@ -154,6 +155,7 @@ Result<bus::Holder> holder_of(const std::string& text) {
     }
   }
   HYPS_CHECK(check_holder(holder.name));
+  HYPS_CHECK(check_models(holder));
   const auto& kinds = bus::kinds_of_clients();
   if (!holder.name.empty() && std::find(kinds.begin(), kinds.end(), holder.kind) != kinds.end()) {
     return holder;
@@ -239,7 +241,8 @@ void add_certs(Cli& cli) {
   add("apply", "Install the access list and revocation list of another control node", apply_policy)
       .option("file", &options->policy, "The file `policy` from that node's folder")
       .required();
-  add("upgrade", "Add the topics of this release to the broker's access list", upgrade);
+  add("upgrade", "Add this release's topics to the access list, and its gateways' certificates",
+      upgrade);
   add("acl", "Print the broker's access list", acl)
       .option("holders", &options->holders,
               "Generate the list for these password users: NAME=ROLE or NAME=user:MODEL,MODEL");

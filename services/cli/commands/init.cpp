@@ -31,21 +31,62 @@ std::string where_the_page_is(const std::string& host) {
 }
 
 std::string who_may_connect(bool is_secure, const std::string& host) {
+  if (!is_secure && broker_needs_password()) return "Every client needs a password.\n";
   if (!is_secure) {
-    return "Anyone on this network can use the broker. To restrict it: sudo hyps init --secure\n";
+    return "Anyone on this network can watch the cameras and control the cluster. To secure it: "
+           "sudo hyps init --secure\n";
   }
   return fmt::format(
+      "For a password for the dashboard: sudo hyps login add NAME --as operator\n"
       "Every client needs a certificate:\n"
       "  sudo hyps certs issue NAME --as worker   then carry {0}/NAME there, and\n"
       "  sudo hyps join {1} --identity NAME --safe\n",
       kCertificates, host);
 }
 
-Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
+// Issues Home Assistant's certificate if it needs one, and returns what to enter there.
+Result<std::string> admit_home_assistant(bool is_secure, const std::string& host, int port) {
+  const std::string text = fmt::format(
+      "In Home Assistant, add the integration MQTT with these settings:\n"
+      "  Broker              {}\n"
+      "  Port                {}\n",
+      host, is_secure ? kPeoplePort : port);
+  if (!is_secure) return text + (broker_needs_password() ? "  and a user name and password\n" : "");
+  const std::string folder = std::string(kCertificates) + "/home-assistant";
+  if (!std::filesystem::exists(folder)) {
+    HYPS_CHECK(issue_certificate(kCertificates, {"home-assistant", "home-assistant"}));
+    HYPS_CHECK(reload_broker());
+  }
+  return text +
+         fmt::format(
+             "  Client ID           hyps-home-assistant\n"
+             "  Client certificate  {0}/home-assistant.crt\n"
+             "  Private key         {0}/home-assistant.key\n"
+             "  Custom CA           {0}/ca.crt\n"
+             "The last four need Advanced mode in your profile, and the form's Advanced options.\n",
+             folder);
+}
+
+struct InitOptions {
+  std::string name;
+  bool secure = false;
+  bool home_assistant = false;
+  bool single = false;
+  bool force = false;
+};
+
+Result<int> init(Cli& cli, const InitOptions& options) {
   HYPS_CHECK(check_installed());
-  HYPS_TRY(const std::string worker, own_worker_name(given_name));
+  HYPS_TRY(const std::string worker, own_worker_name(options.name));
   HYPS_TRY(const int port, own_broker_port());
-  const bool is_secure = make_secure || is_broker_secured();
+  const bool is_secure = options.secure || is_broker_secured();
+  // The control nodes have exchanged their secrets over an open broker, so they must join again.
+  if (is_secure && !is_broker_secured() && is_control_node()) {
+    HYPS_CHECK(dissolve_control_nodes(false));
+    fmt::print(
+        "This machine now holds all data. On the other two control nodes, run `sudo hyps leave`, "
+        "and join them again with certificates, as docs/failover.md shows.\n");
+  }
   if (is_secure) HYPS_CHECK(secure_broker(worker));
   cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kPeoplePort)
                          : fmt::format("127.0.0.1:{}", port);
@@ -56,10 +97,16 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
     if (is_secure) add_certificate(name, more);
     return more;
   };
-  std::vector<Service> services = control_services(broker, is_secure);
+  const std::string host = advertised_host();
+  Settings hub;
+  std::string home_assistant;
+  if (options.home_assistant) {
+    hub.emplace_back("home_assistant", "homeassistant");
+    HYPS_TRY(home_assistant, admit_home_assistant(is_secure, host, port));
+  }
+  std::vector<Service> services = control_services(broker, is_secure, hub);
   services.push_back({"worker", with_certificate(worker, {{"id", worker}, {"zone", "safe"}}),
                       control_worker_defaults()});
-  const std::string host = advertised_host();
   std::string api = "The gateway needs a certificate: restore ca.key, and run this again.\n";
   if (!is_secure || std::filesystem::exists(std::string(kCertificates) + "/gateway")) {
     services.push_back(serving_gateway(with_certificate("gateway", {{"id", worker}}), is_secure));
@@ -79,7 +126,7 @@ Result<int> init(Cli& cli, const std::string& given_name, bool make_secure) {
                   "{}"
                   "{}",
                   worker, host, port, where_the_page_is(is_secure ? "127.0.0.1" : host),
-                  api + who_may_connect(is_secure, host)));
+                  api + who_may_connect(is_secure, host) + home_assistant));
 }
 
 Result<int> make_single(bool is_forced) {
@@ -100,22 +147,23 @@ Result<int> make_single(bool is_forced) {
 }  // namespace
 
 void add_init(Cli& cli) {
-  auto name = std::make_shared<std::string>();
+  auto options = std::make_shared<InitOptions>();
   const Arguments verb = cli.add_verb(
       "init", "Set up a permanent cluster on this machine (needs the package and root)", false);
-  verb.option("--name", name.get(),
+  verb.option("--name", &options->name,
               "Name of this machine's worker [host name and end of the serial number]");
-  auto secure = std::make_shared<bool>(false);
-  verb.flag("--secure", secure.get(), "Require certificates; this also converts a running cluster");
-  auto single = std::make_shared<bool>(false);
-  verb.flag("--single", single.get(), "Make this control node the only one again, with all data");
-  auto force = std::make_shared<bool>(false);
-  verb.flag("--force", force.get(),
+  verb.flag("--secure", &options->secure,
+            "Require certificates; this also converts a running cluster");
+  verb.flag("--home-assistant", &options->home_assistant,
+            "Announce the cameras to Home Assistant, and print what to enter there");
+  verb.flag("--single", &options->single,
+            "Make this control node the only one again, with all data");
+  verb.flag("--force", &options->force,
             "With --single: proceed although the other control nodes are lost. Recent jobs may be "
             "missing");
-  cli.when_given(verb, [&cli, name, secure, single, force]() -> Result<int> {
-    if (*force && !*single) return invalid("--force needs --single");
-    return *single ? make_single(*force) : init(cli, *name, *secure);
+  cli.when_given(verb, [&cli, options]() -> Result<int> {
+    if (options->force && !options->single) return invalid("--force needs --single");
+    return options->single ? make_single(options->force) : init(cli, *options);
   });
 }
 

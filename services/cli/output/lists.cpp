@@ -271,6 +271,14 @@ std::string status_text(const json& status) {
     out += fmt::format("disk     {:.1f} GB written per day\n",
                        real(status, "disk_written_bytes_per_day") / 1e9);
   }
+  if (const std::string access = text(status, "access"); access == "open") {
+    out +=
+        "access   open: anyone who can reach the cluster can watch its cameras and control it\n"
+        "         to secure it: `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with "
+        "the package\n";
+  } else if (!access.empty()) {
+    out += "access   only with " + access + "\n";
+  }
   for (const auto& line : status.value("advice", std::vector<std::string>())) {
     out += "advice   " + printable(line) + "\n";
   }

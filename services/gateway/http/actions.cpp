@@ -32,21 +32,35 @@ Result<Json> json_object(std::string_view text, const std::string& what) {
   return invalid(what + " must be a JSON object");
 }
 
-// The broker's address with the user's credentials, and never the gateway's.
-Result<runtime::BrokerConfig> login_of(const http::Request& request, runtime::BrokerConfig broker) {
-  HYPS_TRY(const Json login, json_object(request.header("hyps-login"), "the header Hyps-Login"));
+struct Operator {
+  std::string name;
+  std::vector<std::string> environment;  // It makes `hyps` connect with this person's rights.
+};
+
+// The gateway's own credentials are never used.
+Result<Operator> operator_with_password(const Json& login, runtime::BrokerConfig broker) {
+  if (!broker.authority.empty()) return not_an_operator();  // The password would travel in clear.
   broker.username = text_in(login, "name");
   broker.password = text_in(login, "password");
-  return broker;
-}
-
-Result<std::vector<std::string>> environment_for(const runtime::BrokerConfig& broker) {
   HYPS_TRY(const auto others,
            bus::parse_addresses(broker.fallbacks, static_cast<int>(broker.port)));
   std::string brokers = fmt::format("{}:{}", broker.host, broker.port);
   for (const auto& other : others) brokers += fmt::format(",{}:{}", other.host, other.port);
-  return std::vector{"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + broker.username,
-                     "HYPS_BROKER_PASSWORD=" + broker.password};
+  HYPS_CHECK(check_operator(broker));
+  return Operator{broker.username,
+                  {"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + broker.username,
+                   "HYPS_BROKER_PASSWORD=" + broker.password}};
+}
+
+Result<Operator> operator_with_session(const Json& login, Sessions& sessions,
+                                       const std::string& sealing) {
+  HYPS_TRY(const Sessions::Person person, sessions.person_with(text_in(login, "session")));
+  if (person.role != "operator") return not_an_operator();
+  HYPS_TRY(const http::Tunnel way, sessions.way_to_broker(person.role));
+  return Operator{
+      person.name,
+      {fmt::format("HYPS_BROKER=mqtts://{}:{}", way.server.host, way.server.port),
+       "HYPS_BROKER_CERTIFICATE=" + way.identity.certificate, "HYPS_BROKER_SEALING=" + sealing}};
 }
 
 // A field's value follows `--option=` or `--`, so it cannot become another option.
@@ -154,25 +168,29 @@ Status receive_files(const http::Request& request, const FileSizes& files, std::
 }  // namespace
 
 Result<Json> Actions::perform(const http::Request& request) try {
-  HYPS_CHECK(
-      check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins));
-  if (!options_.broker.certificate.empty() || !options_.broker.authority.empty()) {
-    return Error{ErrorKind::unsupported,
-                 "this cluster accepts changes only with an operator's certificate, which the "
-                 "dashboard does not have; use the command line"};
+  const std::string action = request.path.substr(kActionPath.size());
+  if (request.path == kLogInPath || !sessions_.are_required()) {
+    HYPS_CHECK(
+        check_origin(request.header("origin"), request.header("host"), options_.dashboard_origins));
   }
-  HYPS_TRY(const auto login, login_of(request, options_.broker));
-  HYPS_TRY(const auto environment, environment_for(login));
+  HYPS_TRY(const Json login, json_object(request.header("hyps-login"), "the header Hyps-Login"));
+  if (action == "log-in") {
+    return sessions_.log_in(text_in(login, "name"), text_in(login, "password"), request.peer);
+  }
+  if (action == "log-out") return sessions_.log_out(text_in(login, "session"));
   RequestBudget::Share share(budget_);
   if (!share.hold_request(0)) {
     return Error{ErrorKind::overloaded, "too many actions are in progress; try again later"};
   }
-  HYPS_CHECK(check_operator(login));
-  const std::string action = request.path.substr(kActionPath.size());
+  HYPS_TRY(const Operator user,
+           sessions_.are_required()
+               ? operator_with_session(login, sessions_, options_.broker.sealing)
+               : operator_with_password(login, options_.broker));
   if (action == "check") return Json{{"max_model_bytes", options_.max_model_bytes}};
-  HYPS_TRY(const std::string output, action == "deploy" ? deploy(request, environment)
-                                                        : run_action(action, request, environment));
-  runtime::log_info("dashboard.action", {{"action", action}, {"user", login.username}});
+  HYPS_TRY(const std::string output, action == "deploy"
+                                         ? deploy(request, user.environment)
+                                         : run_action(action, request, user.environment));
+  runtime::log_info("dashboard.action", {{"action", action}, {"user", user.name}});
   return Json{{"output", output}};
 } catch (const Json::exception&) {
   return invalid("a field is missing or has the wrong type; reload the dashboard");

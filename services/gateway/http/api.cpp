@@ -21,6 +21,10 @@ http::Reply unauthorised() {
   return error_reply(401, "send a key from `hyps key add` as 'Authorization: Bearer KEY'");
 }
 
+http::Reply reply_for(const Error& error) {
+  return error_reply(http_status_of(error), error.message);
+}
+
 }  // namespace
 
 int http_status_of(const Error& error) {
@@ -66,13 +70,17 @@ Result<std::unique_ptr<http::Server>> Api::listen() {
 }
 
 void Api::set_records(const Result<Records>& records) {
+  if (records) sessions_.set_logins(records->logins);
   const std::lock_guard lock(mutex_);
   records_ = records;
 }
 
-http::Reply Api::relay_websocket(const http::Request& request) const {
-  http::Reply reply{.text = {},
-                    .tunnel = {{options_.broker.host, static_cast<int>(options_.websocket_port)}}};
+http::Reply Api::relay_websocket(const http::Request& request) {
+  const auto tunnel = sessions_.tunnel_for(request);
+  if (!tunnel) return reply_for(tunnel.error());
+  if (*tunnel) return http::accept_websocket(request, "mqtt", **tunnel);
+  const http::Address proxy{options_.broker.host, static_cast<int>(options_.websocket_port)};
+  http::Reply reply{.text = {}, .tunnel = http::Tunnel{proxy}};
   const Status trusted = check_websocket_origin(request, options_.dashboard_origins);
   // The broker's proxy may not know this gateway's dashboard_origins.
   if (trusted) reply.headers["Origin"] = "";
@@ -80,19 +88,28 @@ http::Reply Api::relay_websocket(const http::Request& request) const {
   return trusted || options_.requires_key() ? reply : error_reply(403, trusted.error().message);
 }
 
+http::Reply Api::act(const http::Request& request) {
+  const auto done = request.method == "POST" ? actions_.perform(request) : Json::object();
+  http::Reply reply = done ? json_reply(*done) : reply_for(done.error());
+  // A session continues on another control node. Other sites' pages do not know its token.
+  if (sessions_.are_required() && request.path != kLogInPath) {
+    reply.headers["Access-Control-Allow-Origin"] = "*";
+    reply.headers["Access-Control-Allow-Headers"] = "Hyps-Login, Hyps-Upload";
+  }
+  return reply;
+}
+
 http::Reply Api::handle(const http::Request& request) {
   if (http::wants_websocket(request)) return relay_websocket(request);
   if (auto page = serve_dashboard(request)) return std::move(*page);
-  if (request.method == "POST" && request.path.starts_with(kActionPath)) {
-    const auto reply = actions_.perform(request);
-    return reply ? json_reply(*reply)
-                 : error_reply(http_status_of(reply.error()), reply.error().message);
+  if ((request.method == "POST" || request.method == "OPTIONS") &&
+      request.path.starts_with(kActionPath)) {
+    return act(request);
   }
   if (request.path == "/v2/health/live") return json_reply({{"live", true}});
   try {
     auto reply = admit(request);
-    return reply ? std::move(*reply)
-                 : error_reply(http_status_of(reply.error()), reply.error().message);
+    return reply ? std::move(*reply) : reply_for(reply.error());
   } catch (const Json::exception&) {
     return error_reply(502, "the cluster sent a malformed reply");
   }

@@ -15,8 +15,13 @@ namespace hyps::gateway {
 
 class Api {
  public:
-  Api(client::Client& client, Catalog& catalog, const Options& options, ApiHealth& health)
-      : client_(client), catalog_(catalog), options_(options), health_(health) {}
+  Api(client::Client& client, Catalog& catalog, const Options& options, ApiHealth& health,
+      Sessions::Leader leader)
+      : client_(client),
+        catalog_(catalog),
+        options_(options),
+        health_(health),
+        sessions_(client, options, std::move(leader)) {}
 
   Result<std::unique_ptr<http::Server>> listen();
   // Without current records, a key may have been revoked, so requests are refused.
@@ -32,7 +37,8 @@ class Api {
   };
   using ModelPtr = std::shared_ptr<const Model>;
 
-  [[nodiscard]] http::Reply relay_websocket(const http::Request& request) const;
+  http::Reply relay_websocket(const http::Request& request);
+  http::Reply act(const http::Request& request);
   http::Reply handle(const http::Request& request);
   Result<http::Reply> admit(const http::Request& request);
   Result<http::Reply> post(const http::Request& request, std::optional<ApiKey> key, bool has_form);
@@ -57,7 +63,8 @@ class Api {
   Catalog& catalog_;
   const Options& options_;
   ApiHealth& health_;
-  Actions actions_{options_};
+  Sessions sessions_;
+  Actions actions_{options_, sessions_};
   RequestBudget budget_{options_.max_requests, 3 * options_.max_request_bytes};
   std::mutex readiness_mutex_;  // Guards the next two.
   Status readiness_;

@@ -5,6 +5,10 @@
 
 namespace hyps::gateway {
 
+Error not_an_operator() {
+  return {ErrorKind::unsupported, "this user may not change the cluster; log in as an operator"};
+}
+
 Status check_operator(const runtime::BrokerConfig& broker) {
   constexpr Milliseconds kTimeout{10'000};  // Enough for the election of a leader.
   client::Client::Options link;
@@ -28,8 +32,7 @@ Status check_operator(const runtime::BrokerConfig& broker) {
   const auto reply = client->request(protocol::Query{0, "models", {}}, kTimeout);
   if (reply) return {};
   if (!client::is_refusal(reply.error())) return reply.error();
-  return Error{ErrorKind::unsupported,
-               "this user may not change the cluster; log in as an operator"};
+  return not_an_operator();
 }
 
 }  // namespace hyps::gateway

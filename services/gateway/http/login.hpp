@@ -6,6 +6,8 @@
 
 namespace hyps::gateway {
 
+Error not_an_operator();
+
 // Connects with the user's name and password, which `broker` holds, and sends a query on the topic
 // of commands. Errors: unsupported, if the user is no operator; disconnected.
 Status check_operator(const runtime::BrokerConfig& broker);

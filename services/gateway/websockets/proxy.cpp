@@ -77,7 +77,7 @@ http::Reply WebSocketProxy::operator()(const http::Request& request) const {
     return error_reply(403, trusted.error().message);
   }
   return is_websocket
-             ? http::accept_websocket(request, "mqtt", broker)
+             ? http::accept_websocket(request, "mqtt", {broker})
              : http::Reply{404, "the HTTP API is on the gateway's port, 32168 by default\n"};
 }
 

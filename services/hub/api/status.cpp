@@ -106,6 +106,12 @@ json gateways_json(const GatewayTable::Health& health) {
   return list;
 }
 
+// What the broker has asked of the hub, it asks of every client.
+const char* access_of(const runtime::BrokerConfig& broker) {
+  if (!broker.certificate.empty()) return "certificates";
+  return broker.username.empty() ? "open" : "passwords";
+}
+
 }  // namespace
 
 std::string problem_of(const State& s) {
@@ -127,7 +133,7 @@ std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   return problem;
 }
 
-json status_json(const Api& api) {
+json status_json(const Api& api, bool names_cameras) {
   const State& s = api.state;
   std::int64_t online = 0;
   std::int64_t offline = 0;
@@ -152,6 +158,9 @@ json status_json(const Api& api) {
   const std::string problem = problem_of(s);
   const GatewayTable::Health& health = s.gateways.health();
   std::string trouble = health.problem;  // that jobs go on with
+  if (!names_cameras && !trouble.empty()) {
+    trouble = "a camera or a gateway has a problem, which `hyps get status` describes";
+  }
   for (const auto& [name, model] : s.models) {
     for (const std::string& found : {damage_of(s, model), spot_check_problem(s, name)}) {
       if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
@@ -170,6 +179,7 @@ json status_json(const Api& api) {
   }
   json status{{"unix_ms", s.now.unix_ms},
               {"release", HYPS_VERSION},
+              {"access", access_of(s.config.broker)},
               {"capabilities", protocol::hub_capabilities().names},
               {"advice", advice},
               {"disk_written_bytes_per_day", std::llround(s.io.disk_usage().bytes_per_day())},
@@ -208,7 +218,9 @@ bool publish_status(Api& api) {
   if (!api.io.is_connected() || now < api.next_status) return false;
   api.next_status = now + kStatusPause;
   api.status_has_frames = has_frames(api.state);
-  api.io.publish(bus::kClusterStatus, dump(status_json(api)), true);
+  // Users read this topic too, and may not see the cameras.
+  const bool is_open = access_of(api.state.config.broker) == std::string_view("open");
+  api.io.publish(bus::kClusterStatus, dump(status_json(api, is_open)), true);
   return true;
 }
 

@@ -11,7 +11,7 @@ namespace hyps::hub {
 std::string problem_of(const State& s);
 // Of a model; empty: all is well.
 std::string problem_of(const State& s, const protocol::ModelRecord& model);
-nlohmann::json status_json(const Api& api);
+nlohmann::json status_json(const Api& api, bool names_cameras = true);
 // Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
 bool publish_status(Api& api);
 

@@ -39,9 +39,9 @@ Result<runtime::BrokerConfig> broker_for(const std::string& name, runtime::Broke
   broker.certificate = folder / (name + ".crt");
   broker.key = folder / (name + ".key");
   if (std::error_code ignored; std::filesystem::exists(broker.key, ignored)) return broker;
-  return invalid("it needs a certificate: run `hyps certs issue " + name +
-                 " --as worker`, and copy the folder to " + folder.string() +
-                 " on a worker in the safe zone");
+  return invalid("it needs a certificate: run `deploy/cluster.sh up --accelerator " + name +
+                 "`, or run `hyps certs issue " + name + " --as worker` and copy the folder to " +
+                 folder.string() + " on a safe worker");
 }
 
 }  // namespace

@@ -1,0 +1,160 @@
+#include "services/gateway/http/sessions.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "common/base/text.hpp"
+#include "common/cluster/runtime/log.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/cluster/security/certs.hpp"
+#include "services/gateway/api_key.hpp"
+#include "services/gateway/http/login.hpp"
+
+namespace hyps::gateway {
+namespace {
+
+// A browser can set no other header of a WebSocket, and a proxy would log a token in the URL.
+std::string token_in(const http::Request& request) {
+  constexpr std::string_view kPrefix = "session.";
+  std::string protocols = request.header("sec-websocket-protocol");
+  std::erase(protocols, ' ');
+  for (const std::string& protocol : split(protocols, ',')) {
+    if (protocol.starts_with(kPrefix)) return protocol.substr(kPrefix.size());
+  }
+  return {};
+}
+
+bus::Tls own_files(const runtime::BrokerConfig& broker) {
+  return bus::tls_of({broker.authority, broker.certificate, broker.key});
+}
+
+}  // namespace
+
+Sessions::Sessions(client::Client& client, const Options& options, Leader leader)
+    : client_(client), options_(options), leader_(std::move(leader)) {
+  const auto digest = certs::key_digest_in(own_files(options.broker).authority);
+  if (digest) authority_ = *digest;
+}
+
+void Sessions::set_logins(Logins logins) {
+  if (authority_.empty()) logins = {};
+  logins.keep_only(authority_);
+  const std::lock_guard lock(mutex_);
+  logins_ = std::make_shared<const Logins>(std::move(logins));
+  changed_.notify_all();
+}
+
+Result<std::shared_ptr<const Logins>> Sessions::logins() {
+  const std::lock_guard lock(mutex_);
+  if (logins_) return logins_;
+  return Error{ErrorKind::disconnected, "the gateway has not reached the hub yet; try again later"};
+}
+
+// A clock that has stepped back must not prolong a session without limit.
+bool Sessions::is_valid(const Logins& logins, const Session& session) const {
+  const std::int64_t now = runtime::now().unix_ms;
+  const std::int64_t lifetime = options_.session_s * 1000;
+  return logins.login_of(session) != nullptr && session.started_unix_ms > now - lifetime &&
+         session.started_unix_ms < now + lifetime;
+}
+
+Status Sessions::count_attempt(Throttle& throttle, const std::string& address) {
+  const std::lock_guard lock(mutex_);
+  const Milliseconds wait = throttle.attempt(address, runtime::now().steady);
+  if (wait == Milliseconds(0)) return {};
+  return Error{ErrorKind::overloaded,
+               fmt::format("there were too many attempts to log in; try again in {} s",
+                           std::chrono::ceil<std::chrono::seconds>(wait).count())};
+}
+
+Status Sessions::put_session(const std::string& hash, const std::string& record) {
+  HYPS_CHECK(client_.request(protocol::PutRecord{0, kSessionRecords + hash, record}));
+  std::unique_lock lock(mutex_);
+  if (changed_.wait_for(lock, Milliseconds(15'000),
+                        [&] { return logins_->sessions.contains(hash) != record.empty(); })) {
+    return {};
+  }
+  return Error{ErrorKind::disconnected, "the hub is not responding; try again"};
+}
+
+Result<Json> Sessions::log_in(const std::string& name, const std::string& password,
+                              const std::string& address) {
+  if (!are_required()) return Error{ErrorKind::not_found, "this cluster has no logins of its own"};
+  HYPS_CHECK(logins());
+  HYPS_CHECK(count_attempt(login_attempts_, address));
+  const std::lock_guard one_at_a_time(login_mutex_);
+  HYPS_TRY(const auto known, logins());
+  // An unknown name takes as long as a wrong password.
+  const Login login = known->people.contains(name) ? known->people.at(name) : Login();
+  if (!has_password(login, password)) {
+    runtime::log_warn("dashboard.login_refused", {{"from", address}});
+    return Error{ErrorKind::unsupported, "the name or the password is wrong"};
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    login_attempts_.forgive(address);
+  }
+  HYPS_CHECK(way_to_broker(login.role));
+  // The hub holds few records, so sessions that have ended make room, and then the oldest ones.
+  std::vector<std::string> own = known->sessions_of(name);
+  std::erase_if(own, [&](const auto& hash) { return !is_valid(*known, known->sessions.at(hash)); });
+  own.resize(own.size() - std::min(own.size(), kMaxSessionsPerLogin - 1));
+  for (const auto& [hash, session] : known->sessions) {
+    if (is_valid(*known, session) && std::ranges::count(own, hash) == 0) continue;
+    HYPS_CHECK(client_.request(protocol::PutRecord{0, kSessionRecords + hash, {}}));
+  }
+  const std::string token = new_secret();
+  HYPS_CHECK(
+      put_session(hash_of_secret(token), dump(Session{name, login.salt, runtime::now().unix_ms})));
+  runtime::log_info("dashboard.login", {{"user", name}, {"from", address}});
+  return Json{{"session", token}, {"role", login.role}};
+}
+
+Result<Json> Sessions::log_out(const std::string& token) {
+  HYPS_CHECK(person_with(token));
+  HYPS_CHECK(put_session(hash_of_secret(token), {}));
+  return Json::object();
+}
+
+Result<Sessions::Person> Sessions::person_with(const std::string& token) {
+  if (token.empty()) return not_an_operator();
+  HYPS_TRY(const auto known, logins());
+  const auto session = known->sessions.find(hash_of_secret(token));
+  if (session == known->sessions.end() || !is_valid(*known, session->second)) {
+    return Error{ErrorKind::unsupported, "the session has ended; log in again"};
+  }
+  return Person{session->second.login, known->login_of(session->second)->role};
+}
+
+Result<http::Tunnel> Sessions::way_to_broker(const std::string& role) const {
+  const bus::Tls own = own_files(options_.broker);
+  const bus::Tls in_role = bus::tls_of(own, role);
+  if (!certs::is_login_role(role) || in_role.certificate == own.certificate) {
+    return Error{ErrorKind::io,
+                 "this gateway has no certificate for logins; run `deploy/cluster.sh up`, or run "
+                 "`sudo hyps certs upgrade` and copy the gateway's folder to its machine again"};
+  }
+  // An action's command runs in another folder.
+  return http::Tunnel{{leader_(), static_cast<int>(options_.users_port)},
+                      {own.authority, std::filesystem::absolute(in_role.certificate), own.key}};
+}
+
+Result<std::optional<http::Tunnel>> Sessions::tunnel_for(const http::Request& request) {
+  const std::optional<http::Tunnel> none;
+  if (!are_required()) return none;
+  const std::string token = token_in(request);
+  const auto person = person_with(token);
+  if (!person && person.error().kind != ErrorKind::unsupported) return person.error();
+  if (!person) {  // The broker takes one guess per connection.
+    HYPS_CHECK(count_attempt(broker_attempts_, request.peer));
+    return none;
+  }
+  HYPS_TRY(http::Tunnel tunnel, way_to_broker(person->role));
+  tunnel.is_allowed = [this, token, host = tunnel.server.host] {
+    return host == leader_() && person_with(token).ok();
+  };
+  return std::optional(std::move(tunnel));
+}
+
+}  // namespace hyps::gateway

@@ -1,0 +1,172 @@
+"""Logins and sessions of a secured cluster, and the features that must survive securing it."""
+import http.client
+import http.server
+import json
+import queue
+import subprocess
+import unittest
+
+from everyday_test import Receiver
+from installation import BIN, ROOT, Installation, eventually, free_port, jpeg
+from secured import SecuredInstallation
+from servers import FrigateServer
+from sources import serve, start_webcam
+from zmq_test import FOUND, Frigate
+
+RESUME = {"name": "w1"}
+RELEASED = [*ROOT.glob("../*/released/f8c73f3/bin/hyps"),
+            *ROOT.glob("build/material/released/f8c73f3/bin/hyps")]
+
+
+class Secured(unittest.TestCase):
+    def setUp(self):
+        self.site = self.enterContext(SecuredInstallation())
+
+    def expect(self, status, text, reply):
+        self.assertEqual(reply[0], status, reply)
+        self.assertIn(text, json.dumps(reply[1]))
+
+    def assert_ends(self, login, end):
+        session = self.site.log_in(login)
+        browser = self.site.browser(session)
+        self.assertTrue(browser.is_connected)
+        end(session)
+        eventually(lambda: browser.synchronise() or not browser.is_connected)
+        self.expect(403, "session has ended", self.site.act("undrain", session, RESUME))
+        self.assertFalse(self.site.browser(session).is_connected)
+
+    def test_a_session_ends_in_every_way_and_outlasts_restarts(self):
+        site = self.site.start()
+        alice = site.add_login("alice", "operator")
+        self.assert_ends(alice, lambda session: self.expect(200, "", site.act("log-out", session)))
+        self.assert_ends(alice, lambda _: site.hyps("login", "revoke", "alice"))
+        self.assert_ends(alice, lambda _: [site.log_in(alice) for _ in range(8)])
+        self.assertEqual(site.json("login", "list"),
+                         [{"name": "alice", "role": "operator", "sessions": 8}])
+        self.assert_ends(alice, lambda _: site.add_login("alice", "operator"))
+        self.expect(403, "password is wrong", site.act("log-in", alice))
+        bob = site.add_login("bob", "operator")
+        session = site.log_in(bob)
+        for name in "hub", "gateway":
+            site.restart(name)
+        eventually(lambda: site.act("undrain", session, RESUME)[0] == 200)
+        self.assertRegex(site.log("gateway"), "dashboard.action.*undrain.*bob")
+        self.assert_ends(bob, lambda _: site.hyps("login", "remove", "bob"))
+        self.assertIn("no login is called", site.hyps("login", "remove", "bob", code=3))
+        for file in filter(lambda path: path.is_file(), site.home.rglob("*")):
+            for secret in bob["password"], session["session"]:
+                self.assertNotIn(secret.encode(), file.read_bytes(), file)
+
+    def test_a_session_expires(self):
+        site = self.site.start(session_s=1)
+        session = site.log_in(site.add_login("alice", "operator"))
+        browser = site.browser(session)
+        eventually(lambda: browser.synchronise() or not browser.is_connected)
+        self.expect(403, "session has ended", site.act("check", session))
+
+    def test_guessing_is_slowed_and_other_sites_cannot_guess(self):
+        site = self.site
+        subprocess.run(["mosquitto_passwd", "-b", site.certs / "passwords", "guest", "look"])
+        site.issue("guest", "guest")
+        site.start()
+        self.assertTrue(site.browser({"name": "guest", "password": "look"}).is_connected)
+        for password, code in ("short", 4), ("sésame ouvre-toi", 0):
+            self.assertEqual(subprocess.run(
+                [BIN / "hyps", "login", "add", "carol", "--password-stdin"], env=site.environment,
+                input=password.encode() + b"\r\n", capture_output=True).returncode, code)
+        alice = site.add_login("alice", "operator")
+        session = site.log_in(alice)
+        self.expect(403, "as an operator",
+                    site.act("check", site.log_in({"name": "carol", "password": password})))
+        self.expect(403, "as an operator", site.act("check", alice))
+        reply, _ = site.fetch("/dashboard/log-in", b"", {"Hyps-Login": json.dumps(alice),
+                                                         "Origin": "https://elsewhere.example"})
+        self.assertEqual(reply.status, 403)
+        self.assertIsNone(reply.getheader("Access-Control-Allow-Origin"))
+        self.expect(403, "password is wrong", site.act("log-in", {"name": "", "password": ""}))
+        eventually(lambda: site.act("log-in", alice | {"password": "guess"})[0] == 429)
+        upgrade = {"Upgrade": "websocket", "Connection": "Upgrade"}
+        eventually(lambda: site.fetch("/", None, upgrade)[0].status == 429)
+        self.assertTrue(site.browser(session).is_connected)
+
+    def test_plain_http_is_redirected(self):
+        site = self.site.start()
+        connection = http.client.HTTPConnection("127.0.0.1", site.http_port, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/index.html?a=1")
+        reply = connection.getresponse()
+        self.assertEqual((reply.status, reply.getheader("Location")),
+                         (307, f"https://127.0.0.1:{site.http_port}/index.html?a=1"))
+
+    def test_a_user_learns_no_camera_and_a_guest_lists_them(self):
+        site = self.site
+        for role in "guest", "operator":
+            self.assertIn("only a user", site.issue("bob", role, "--model", "det", code=4))
+            self.assertIn("only a user", site.hyps("certs", "acl", f"bob={role}:det", code=4))
+        site.issue("bob", "user", "--model", "other")
+        site.issue("guest", "guest")
+        site.start()
+        site.hyps("deploy", "det.onnx", "--name", "other")
+        bob = site.client("bob")
+        webcam = start_webcam(site).url.replace("//", "//admin:s3cret@")
+        for name, url in ("bedroom", f"http://127.0.0.1:{free_port()}/"), ("cellar", webcam):
+            site.hyps("camera", "add", name, url, "--model", "det", "--no-wait", "--fps", "3")
+        eventually(lambda: b"a camera or a gateway" in bob.payloads("hyps/status")[-1])
+        self.assertIn("camera bedroom", site.json("get", "status")["problem"])
+        self.assertIn("only with certificates", site.hyps("get", "status"))
+
+        def listed():
+            return json.loads(site.hyps("get", "cameras", "-ojson", **site.certificate("guest")))
+        eventually(lambda: [(one["name"], one["state"], one["fps"]) for one in listed()]
+                   == [("bedroom", "failed", 3), ("cellar", "online", 3)])
+        self.assertNotIn("s3cret", str(listed()))
+        for message in bob.messages:
+            self.assertNotRegex(message.topic + str(message.payload), "bedroom|cellar")
+
+    def test_frigate_a_webhook_and_an_accelerator(self):
+        site, port = self.site, free_port()
+        site.start(zmq_port=port, zmq_allow="127.0.0.1")
+        self.assertEqual(Frigate(site, port).detect(), FOUND)
+        receiver = serve(site, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
+        receiver.status, receiver.posts = 200, queue.Queue()
+        site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
+                  "--webhook", f"http://127.0.0.1:{receiver.server_port}/")
+        self.assertEqual(receiver.posts.get(timeout=90)[1]["Message"], "Person entered")
+        (site.home / "in.jpg").write_bytes(jpeg())
+        add = "accelerator", "add", "coral", FrigateServer(site).url, "--known", "in.jpg"
+        self.assertIn("cluster.sh up --accelerator coral", site.hyps(*add, code=5))
+        site.issue("coral", "worker")
+        site.restart("broker")
+        eventually(lambda: site.json("get", "status")["workers_online"] == 2)
+        site.hyps(*add)
+        eventually(lambda: site.json("infer", "in.jpg")[0].get("accelerators") == ["coral"])
+
+    @unittest.skipUnless(RELEASED, "release 0.4.0 is not beside the checkout")
+    def test_an_earlier_authority_gets_logins_by_an_upgrade(self):
+        site = self.site
+        (site.certs / "mosquitto.conf").rename(site.home / "kept.conf")
+        site.certs.rename(site.home / "unused")
+        for words in (["init"], *(["issue", name, "--as", "worker"] for name in ("w1", "w2")),
+                      ["issue", "neighbour", "--as", "guest", "--model", "det"]):
+            subprocess.run([RELEASED[0], "certs", *words, "--folder", site.certs], check=True,
+                           capture_output=True)
+        (site.home / "kept.conf").rename(site.certs / "mosquitto.conf")
+        site.tls = site.context_of("nobody")
+        site.start()
+        alice = site.add_login("alice", "operator")
+        self.expect(502, "hyps certs upgrade", site.act("log-in", alice))
+        upgrade = [BIN / "hyps", "certs", "upgrade", "--folder", site.certs]
+        self.assertIn(b"revoke neighbour", subprocess.run(upgrade, capture_output=True).stderr)
+        self.assertIn("up to date", site.hyps(*upgrade[1:]))
+        site.restart("broker")
+        session = site.log_in(alice)
+        self.expect(200, "may hold partitions", site.act("undrain", session, RESUME))
+        self.assertTrue(site.browser(session).payloads("hyps/hub/control"))
+
+
+class Open(unittest.TestCase):
+    def test_the_status_says_so(self):
+        site = self.enterContext(Installation()).start()
+        self.assertEqual(site.json("get", "status")["access"], "open")
+        self.assertRegex(site.hyps("get", "status"), "anyone who can reach.*\n.* --secure")
+        self.assertIn("--secure", site.hyps("login", "add", "alice", code=4))
