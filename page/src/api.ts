@@ -176,7 +176,7 @@ export interface Status {
   control?: Control;
   frames?: Frames;
   cameras?: {starting: number; online: number; failed: number; unknown: number};
-  gateways?: {name: string; online: boolean}[];
+  gateways?: {name: string; id?: string; online: boolean}[];
   unix_ms: number;
   release: string;
   workers_online: number;

@@ -72,7 +72,7 @@ function AddCamera({state}: {state: State}) {
       <label>Frames per second (optional) <input name="fps" type="number" min="0.01" max="60" step="any" /></label>
       {gateways.length > 1 && (
         <label>Gateway
-          <select name="on"><option value="">Any</option>{gateways.map(gateway => <option key={gateway.name}>{gateway.name}</option>)}</select>
+          <select name="on"><option value="">Any</option>{gateways.map(gateway => <option key={gateway.name}>{gateway.id ?? gateway.name}</option>)}</select>
         </label>
       )}
     </ActionForm>

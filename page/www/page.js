@@ -1528,7 +1528,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
             "Gateway",
             /* @__PURE__ */ a3("select", { name: "on", children: [
               /* @__PURE__ */ a3("option", { value: "", children: "Any" }),
-              gateways.map((gateway) => /* @__PURE__ */ a3("option", { children: gateway.name }, gateway.name))
+              gateways.map((gateway) => /* @__PURE__ */ a3("option", { children: gateway.id ?? gateway.name }, gateway.name))
             ] })
           ] })
         ]

@@ -286,7 +286,7 @@ class Cluster(unittest.TestCase):
             # This server computes nothing, but only a host with the certificate finds that out.
             self.assertRegex(first.ssh(
                 f"sudo hyps accelerator add coral http://{OBSERVER}:8000 --model shapes "
-                f"--known {models}/images/star.jpg 2>&1 || :"), "404|501")
+                f"--known {models}/images/star.jpg 2>&1 || :"), "it has no /v2/models/shapes")
             server.terminate()
         first.ssh("sudo hyps camera remove street && sudo hyps remove traffic")
         return report

@@ -1,6 +1,5 @@
 """Other people's servers compute a model, and the workers take over when they fail."""
 import json
-import ssl
 import subprocess
 import unittest
 
@@ -126,6 +125,14 @@ class Accelerators(unittest.TestCase):
             results = json.load(infer.stdout)
         self.assertEqual([len(result["detections"]) for result in results], [2] * 300)
 
+    def test_the_workers_help_a_saturated_accelerator(self):
+        server = FrigateServer(self.site)
+        self.add(server.url)
+        server.mode = "slow"
+        results = self.site.json("infer", *["in.jpg"] * 40)
+        self.assertEqual({"accelerators" in result for result in results}, {False, True})
+        self.assertEqual([len(result["detections"]) for result in results], [2] * 40)
+
     def test_a_camera_ends_the_trial_and_rechecks_use_it_too(self):
         site, webcam = self.site, start_webcam(self.site)
         save_slow_detector(site.home / "large.onnx", {0: "person", 1: "couch", 2: "x"}, 0)
@@ -170,25 +177,3 @@ class Accelerators(unittest.TestCase):
         site.hyps("accelerator", "remove", "coral")
         self.assertIn("add the accelerator coral", site.hyps("apply", "home.yaml"))
         self.wait_until_used()
-
-
-class Secured(unittest.TestCase):
-    def test_it_needs_a_certificate_and_an_operator(self):
-        site = self.enterContext(Installation())
-        site.hyps("certs", "init", "--folder", "certs")
-        for name, role in ("w1", "worker"), ("w2", "worker"), ("coral", "worker"), ("al", "user"):
-            site.hyps("certs", "issue", name, "--as", role, "--folder", "certs")
-        site.tls = ssl.create_default_context(cafile=site.home / "certs/ca.crt")
-        site.environment.update(HYPS_BROKER=f"mqtts://127.0.0.1:{site.port}",
-                                HYPS_BROKER_CERTIFICATE="certs/operator/operator.crt")
-        site.start("allow_anonymous false\nacl_file certs/acl\ncafile certs/ca.crt\n"
-                   "certfile certs/broker/broker.crt\nkeyfile certs/broker/broker.key\n"
-                   "require_certificate true\nuse_identity_as_username true",
-                   http_certificate="certs/broker/broker.crt")
-        (site.home / "in.jpg").write_bytes(jpeg())
-        rest = FrigateServer(site).url, "--model", "det", "--known", "in.jpg"
-        self.assertIn("may not", site.hyps("accelerator", "add", "coral", *rest, code=4,
-                                           HYPS_BROKER_CERTIFICATE="certs/al/al.crt"))
-        self.assertIn("hyps certs issue pc", site.hyps("accelerator", "add", "pc", *rest, code=5))
-        site.hyps("accelerator", "add", "coral", *rest)
-        self.assertEqual(site.json("infer", "in.jpg")[0]["accelerators"], ["coral"])

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Accelerators with the trained YOLOX-nano: real servers, and the figures of the manual.
 
-Usage: accelerators.py [servers] [speed] [faults] [int8], with HYPS_ASSETS. See README.md.
+Usage: accelerators.py [servers] [speed] [secured] [faults] [int8], with HYPS_ASSETS. See README.md.
 """
 import json
 import os
@@ -18,6 +18,7 @@ import onnx
 from onnx import helper, numpy_helper
 
 from installation import BIN, Installation, eventually, free_port
+from secured import SecuredInstallation
 from sources import start_rtsp
 
 ASSETS = Path(os.environ["HYPS_ASSETS"]).resolve()
@@ -96,6 +97,13 @@ class Site(Installation):
 
     def state(self):
         return self.json("accelerator", "list")[0]
+
+
+class SecuredSite(Site, SecuredInstallation):
+    def begin(self):
+        for name in "fast", "slow1", "slow2":
+            self.issue(name, "worker")
+        return super().begin()
 
 
 def iou(a, b):
@@ -202,6 +210,7 @@ def int8(site):
     print(f"int8: set aside {count} times in {state['done']} frames, as {state['format']}")
 
 
+PARTS = {"servers": servers, "speed": speed, "secured": speed, "faults": faults, "int8": int8}
 for part in sys.argv[1:] or ["servers"]:
-    with Site() as cluster:
-        {"servers": servers, "speed": speed, "faults": faults, "int8": int8}[part](cluster.begin())
+    with (SecuredSite if part == "secured" else Site)() as cluster:
+        PARTS[part](cluster.begin())

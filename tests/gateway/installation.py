@@ -174,9 +174,11 @@ class Installation(contextlib.ExitStack):
 
 
 class Subscriber:
-    def __init__(self, port, topic):
+    def __init__(self, port, topic, tls=None):
         self.messages, self.latest, subscribed = queue.Queue(), {}, queue.Queue()
-        self.port, self.client = port, mqtt.Client()
+        self.port, self.client = port, mqtt.Client(f"hyps-{random.getrandbits(64)}")
+        if tls:
+            self.client.tls_set_context(tls)
         self.client.on_connect = lambda client, *_: client.subscribe(topic, 1)
         self.client.on_subscribe = lambda *_: subscribed.put(True)
         self.client.on_message = self.on_message

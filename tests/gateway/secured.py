@@ -11,7 +11,7 @@ import paho.mqtt.client as mqtt
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
-from installation import BIN, ROOT, Installation, eventually, free_port
+from installation import BIN, ROOT, Installation, Subscriber, eventually, free_port
 
 
 class SecuredInstallation(Installation):
@@ -56,6 +56,10 @@ class SecuredInstallation(Installation):
     def start(self, *arguments, **gateway):
         return super().start(*arguments, users_port=self.users_port,
                              http_certificate="certs/broker/broker.crt", **gateway)
+
+    def subscribe(self, topic):
+        return self.enter_context(contextlib.closing(
+            Subscriber(self.users_port, topic, self.context_of("operator"))))
 
     def act(self, action, login, body=b"", headers=None):
         body = json.dumps(body).encode() if isinstance(body, dict) else body

@@ -89,6 +89,16 @@ class Secured(unittest.TestCase):
         eventually(lambda: site.fetch("/", None, upgrade)[0].status == 429)
         self.assertTrue(site.browser(session).is_connected)
 
+    def test_the_status_names_a_gateway_as_a_camera_needs_it(self):
+        site = self.site
+        site.issue("pi2-gateway", "gateway")
+        site.start()
+        site.spawn("pi2", BIN / "hyps-gateway", "--set", "id=pi2", "--set", "http_port=0", "--set",
+                   f"broker_port={site.port}",
+                   "--set", "broker_certificate=certs/pi2-gateway/pi2-gateway.crt")
+        eventually(lambda: {"name": "pi2-gateway", "id": "pi2", "online": True}
+                   in site.json("get", "status")["gateways"])
+
     def test_plain_http_is_redirected(self):
         site = self.site.start()
         connection = http.client.HTTPConnection("127.0.0.1", site.http_port, timeout=60)
@@ -134,7 +144,7 @@ class Secured(unittest.TestCase):
         self.assertEqual(receiver.posts.get(timeout=90)[1]["Message"], "Person entered")
         (site.home / "in.jpg").write_bytes(jpeg())
         add = "accelerator", "add", "coral", FrigateServer(site).url, "--known", "in.jpg"
-        self.assertIn("cluster.sh up --accelerator coral", site.hyps(*add, code=5))
+        self.assertRegex(site.hyps(*add, code=5), "up --accelerator coral.*certs issue coral")
         site.issue("coral", "worker")
         site.restart("broker")
         eventually(lambda: site.json("get", "status")["workers_online"] == 2)

@@ -45,6 +45,7 @@ class FrigateServer:
     def reply(self, header, tensor):
         if "model_request" in header:
             return [b'{"model_available": true, "model_loaded": true}']
+        time.sleep(0.3 * (self.mode == "slow"))
         rows = np.zeros((20, 6), np.float32)
         fits = header["dtype"] == "uint8" and header["shape"] == [1, 64, 64, 3]
         if fits and self.mode != "zeros" and np.frombuffer(tensor[0], np.uint8).mean() > 127:

@@ -57,6 +57,7 @@ describe('A cluster with logins and roles', () => {
     await panel.getByRole('alert').getByText('the address must be').waitFor();
     await shoot(page, 'add-camera', false);
     await panel.getByLabel('Address').fill(clip);
+    if (Machines.NAMES) await panel.getByLabel('Gateway').selectOption(cluster.gateway);
     await submit(panel, 'Add', 'road is added');
     await page.locator('.camera.online svg').getByText(/^(car|person) #\d+$/).first().waitFor();
   });

@@ -30,12 +30,14 @@
   when: machine.secure
 
 - name: Install the accelerators' certificates
-  ansible.builtin.copy:
-    src: /opt/hyps/certs/{{ item }}/
-    remote_src: true
-    dest: /etc/hyps/certs/{{ item }}/
-    group: hyps
-    mode: u=rwX,g=rX,o=
+  ansible.builtin.shell:
+    chdir: /opt/hyps/certs
+    cmd: |
+      set -e
+      ! diff --recursive {{ item }} /etc/hyps/certs/{{ item }} >/dev/null 2>&1 || exit 0
+      install --verbose -D --group=hyps --mode=640 --target-directory=/etc/hyps/certs/{{ item }} {{ item }}/*
+  register: installed
+  changed_when: installed.stdout != ''
   loop: "{{ machine.accelerators }}"
   when: machine.secure and machine.zone == 'safe' and not machine.first
 

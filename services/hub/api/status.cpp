@@ -96,6 +96,7 @@ json gateways_json(const GatewayTable::Health& health) {
   json list = json::array();
   for (const auto& [name, gateway] : health.gateways) {
     list.push_back({{"name", name}, {"online", gateway.is_online}});
+    if (!gateway.id.empty() && gateway.id != name) list.back()["id"] = gateway.id;
     if (const auto& zmq = gateway.zmq) {
       list.back()["zmq"] = {{"requests", zmq->requests},
                             {"late", zmq->late},

@@ -95,7 +95,9 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
   has_heard_ = true;
   gateway = {};
   try {
-    const nlohmann::json health = parse_json(payload).value("health", nlohmann::json());
+    const nlohmann::json heartbeat = parse_json(payload);
+    if (std::string id = heartbeat.value("id", ""); is_valid_name(id)) gateway.id = std::move(id);
+    const nlohmann::json health = heartbeat.value("health", nlohmann::json());
     if (health.is_null()) return;
     gateway.has_api = health.at("api");
     gateway.problem = problem_in(health);

@@ -45,6 +45,7 @@ class GatewayTable {
     bool reports_cameras = false;
     std::string problem = {};  // Of its API.
     std::optional<ZmqCounts> zmq = {};
+    std::string id = {};  // For `--on`. In a secured cluster, its name is that of its certificate.
     bool operator==(const Gateway&) const = default;
   };
   struct Health {

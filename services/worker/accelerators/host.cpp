@@ -1,5 +1,7 @@
 #include "services/worker/accelerators/host.hpp"
 
+#include <unistd.h>
+
 #include "common/base/random.hpp"
 #include "common/cluster/service/links.hpp"
 #include "common/vision/types/codec.hpp"
@@ -38,10 +40,10 @@ Result<runtime::BrokerConfig> broker_for(const std::string& name, runtime::Broke
   const auto folder = std::filesystem::path(broker.certificate).parent_path().parent_path() / name;
   broker.certificate = folder / (name + ".crt");
   broker.key = folder / (name + ".key");
-  if (std::error_code ignored; std::filesystem::exists(broker.key, ignored)) return broker;
-  return invalid("it needs a certificate: run `deploy/cluster.sh up --accelerator " + name +
-                 "`, or run `hyps certs issue " + name + " --as worker` and copy the folder to " +
-                 folder.string() + " on a safe worker");
+  if (::access(broker.key.c_str(), R_OK) == 0) return broker;
+  return invalid("it needs a readable certificate: run `deploy/cluster.sh up --accelerator " +
+                 name + "`, or run `hyps certs issue " + name +
+                 " --as worker` and copy the folder to " + folder.string() + " on a safe worker");
 }
 
 }  // namespace
