@@ -327,6 +327,10 @@ class Cluster(unittest.TestCase):
         report = self.secure_three_control_nodes("/usr/share/hyps/models", "--package",
                                                  "--set", "hub.show_pictures=true")
         self.assert_secured(report, "1884")
+
+        def stores_set_aside():
+            return [len(list(pi.root.glob("var/lib/hyps/hub.old-*"))) for pi in self.pis]
+        self.assertEqual(stores_set_aside(), [0, 1, 1, 0])
         self.assertIn("show_pictures: true", self.pis[2].ssh(
             "sudo hyps-hub --config /etc/hyps/hub.yaml --print-config"))
         self.assert_up_changes_nothing(FOUR)
@@ -343,7 +347,7 @@ class Cluster(unittest.TestCase):
         self.assertIn("kept: ready", cluster_sh("up", f"--package={rebuilt}", *FOUR))
         for pi in self.pis:
             self.assertTrue((pi.root / "usr/share/hyps/rebuilt").exists())
-            self.assertFalse(list(pi.root.glob("var/lib/hyps/hub.old-*")))
+        self.assertEqual(stores_set_aside(), [0, 1, 1, 0])
         cluster_sh("down", "--delete-data", *FOUR)
         for pi in self.pis:
             self.assertFalse(list(pi.root.glob("*/hyps")) + list(pi.root.glob("var/lib/hyps")))
