@@ -68,9 +68,11 @@ Result<Login> make_login(const std::string& role, const std::string& password,
 }
 
 bool has_password(const Login& login, const std::string& password) {
-  const auto hash = scrypt(password, login.salt);
-  return hash && hash->size() == login.hash.size() &&
-         CRYPTO_memcmp(hash->data(), login.hash.data(), hash->size()) == 0;
+  const auto hashed = scrypt(password, login.salt);
+  if (!hashed) return false;
+  const std::string& hash = *hashed;
+  return hash.size() == login.hash.size() &&
+         CRYPTO_memcmp(hash.data(), login.hash.data(), hash.size()) == 0;
 }
 
 }  // namespace hyps::gateway

@@ -45,6 +45,7 @@ void check_uploaded_files(const HypsCommand& command) {
 }  // namespace
 
 // These replace login.cpp and command.cpp, so that nothing is run.
+Error not_an_operator() { return invalid("not an operator"); }
 Status check_operator(const runtime::BrokerConfig& /*broker*/) { return {}; }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
@@ -91,7 +92,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   };
   gateway::Options options;
   options.max_model_bytes = gateway::kMaxUploadBytes;
-  if (fuzz::succeeded(gateway::Actions(options).perform(request))) {
+  gateway::Sessions sessions({}, options, {});  // The cluster is open, so it has none.
+  if (fuzz::succeeded(gateway::Actions(options, sessions).perform(request))) {
     const std::string origin = request.header("origin");
     fuzz::require(origin.empty() || origin.ends_with("//" + request.header("host")),
                   "an action of another site");

@@ -29,6 +29,14 @@ double collectable_fraction(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family
   return std::min(1.0, (static_cast<double>(count) + 0.5) / static_cast<double>(files.size()));
 }
 
+// CompactRange() returns before RocksDB's threads have deleted the obsolete files.
+rocksdb::Status compact_and_wait(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family,
+                                 const rocksdb::CompactRangeOptions& options) {
+  rocksdb::Status status = db.CompactRange(options, &family, nullptr, nullptr);
+  if (status.ok()) status = db.PauseBackgroundWork();
+  return status.ok() ? db.ContinueBackgroundWork() : status;
+}
+
 }  // namespace
 
 rocksdb::Status reclaim_space(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& family,
@@ -38,14 +46,14 @@ rocksdb::Status reclaim_space(rocksdb::DB& db, rocksdb::ColumnFamilyHandle& fami
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   // The first pass copies no blob. It counts the garbage and drops files that hold nothing else.
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kDisable;
-  rocksdb::Status status = db.CompactRange(options, &family, nullptr, nullptr);
+  rocksdb::Status status = compact_and_wait(db, family, options);
   if (!status.ok()) return status;
   const double fraction =
       collectable_fraction(db, family, static_cast<std::uint64_t>(free_bytes) / 2);
   if (fraction == 0) return status;
   options.blob_garbage_collection_policy = rocksdb::BlobGarbageCollectionPolicy::kForce;
   options.blob_garbage_collection_age_cutoff = fraction;
-  return db.CompactRange(options, &family, nullptr, nullptr);
+  return compact_and_wait(db, family, options);
 }
 
 }  // namespace hyps::store

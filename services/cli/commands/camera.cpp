@@ -282,8 +282,11 @@ Result<int> list_cameras(const Cli& cli) {
   const auto records = gateway::fetch_records(*client);
   if (!records && !is_refusal(records.error())) return records.error();
   // A guest may not read the definitions, because their addresses hold passwords.
-  HYPS_TRY(const Cameras cameras, records ? records->cameras : named_cameras(*client));
-  print_camera_states(cli, listen_to(*client, cameras, !records));
+  const auto cameras = records ? records->cameras : named_cameras(*client);
+  // A hub that does not know this query is too old, which the first error says.
+  if (!cameras)
+    return cameras.error().kind == ErrorKind::invalid ? records.error() : cameras.error();
+  print_camera_states(cli, listen_to(*client, *cameras, !records));
   return kOk;
 }
 

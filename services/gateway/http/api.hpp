@@ -21,7 +21,12 @@ class Api {
         catalog_(catalog),
         options_(options),
         health_(health),
-        sessions_(client, options, std::move(leader)) {}
+        sessions_(
+            [&client](const std::string& key, const std::string& record) -> Status {
+              HYPS_CHECK(client.request(protocol::PutRecord{0, key, record}));
+              return {};
+            },
+            options, std::move(leader)) {}
 
   Result<std::unique_ptr<http::Server>> listen();
   // Without current records, a key may have been revoked, so requests are refused.

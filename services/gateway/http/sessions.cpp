@@ -8,6 +8,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/certs.hpp"
+#include "common/cluster/transport/bus.hpp"
 #include "services/gateway/api_key.hpp"
 #include "services/gateway/http/login.hpp"
 
@@ -31,8 +32,8 @@ bus::Tls own_files(const runtime::BrokerConfig& broker) {
 
 }  // namespace
 
-Sessions::Sessions(client::Client& client, const Options& options, Leader leader)
-    : client_(client), options_(options), leader_(std::move(leader)) {
+Sessions::Sessions(PutRecord put_record, const Options& options, Leader leader)
+    : put_record_(std::move(put_record)), options_(options), leader_(std::move(leader)) {
   const auto digest = certs::key_digest_in(own_files(options.broker).authority);
   if (digest) authority_ = *digest;
 }
@@ -69,7 +70,7 @@ Status Sessions::count_attempt(Throttle& throttle, const std::string& address) {
 }
 
 Status Sessions::put_session(const std::string& hash, const std::string& record) {
-  HYPS_CHECK(client_.request(protocol::PutRecord{0, kSessionRecords + hash, record}));
+  HYPS_CHECK(put_record_(kSessionRecords + hash, record));
   std::unique_lock lock(mutex_);
   if (changed_.wait_for(lock, Milliseconds(15'000),
                         [&] { return logins_->sessions.contains(hash) != record.empty(); })) {
@@ -102,7 +103,7 @@ Result<Json> Sessions::log_in(const std::string& name, const std::string& passwo
   own.resize(own.size() - std::min(own.size(), kMaxSessionsPerLogin - 1));
   for (const auto& [hash, session] : known->sessions) {
     if (is_valid(*known, session) && std::ranges::count(own, hash) == 0) continue;
-    HYPS_CHECK(client_.request(protocol::PutRecord{0, kSessionRecords + hash, {}}));
+    HYPS_CHECK(put_record_(kSessionRecords + hash, {}));
   }
   const std::string token = new_secret();
   HYPS_CHECK(

@@ -5,7 +5,6 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "common/cluster/client/client.hpp"
 #include "common/cluster/http/server.hpp"
 #include "services/gateway/http/throttle.hpp"
 #include "services/gateway/logins.hpp"
@@ -16,12 +15,14 @@ namespace hyps::gateway {
 class Sessions {
  public:
   using Leader = std::function<std::string()>;  // The host of the leading hub's broker.
+  // Stores a record in the hub. An empty one is deleted.
+  using PutRecord = std::function<Status(const std::string& key, const std::string& record)>;
   struct Person {
     std::string name;
     std::string role;
   };
 
-  Sessions(client::Client& client, const Options& options, Leader leader);
+  Sessions(PutRecord put_record, const Options& options, Leader leader);
 
   // Without certificates, the broker checks the passwords, and there are no sessions.
   [[nodiscard]] bool are_required() const { return !options_.broker.certificate.empty(); }
@@ -46,7 +47,7 @@ class Sessions {
   // Stores or deletes a session, and waits until this gateway has learned of it.
   Status put_session(const std::string& hash, const std::string& record);
 
-  client::Client& client_;
+  const PutRecord put_record_;
   const Options& options_;
   const Leader leader_;
   std::string authority_;
