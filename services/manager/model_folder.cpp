@@ -78,6 +78,7 @@ Result<bundle::Stage> read_stage(const std::filesystem::path& folder,
   if (options.fp16) stage.graph.precision = cnn::Precision::fp16;
   bundle::Extras& extras = stage.extras;
   extras.half_weights = options.half_weights;
+  HYPS_TRY(extras.fast, bundle::read_fast(folder, stage.graph));
   std::error_code absent;
   extras.separate_weights = std::filesystem::exists(folder / "weights.bin.1", absent);
   HYPS_TRY(extras.labels, text_if_present(folder / "labels.txt"));

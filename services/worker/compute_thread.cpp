@@ -8,8 +8,11 @@
 
 #include "common/base/priority.hpp"
 #include "common/cluster/runtime/log.hpp"
+#include "common/plan/partition/plan.hpp"
+#include "common/vision/image/payload.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/process_memory.hpp"
+#include "services/worker/region_runners.hpp"
 
 namespace hyps::worker {
 
@@ -153,9 +156,11 @@ void ComputeThread::work_on(const Load& load) {
     if (!runner) return post_(LoadFailed{load.serial, runner.error().message});
     const Needs needs = needs_of(**runner);
     const bool gains = (*runner)->gains_from_batches();
-    partitions_[load.serial] = {load, std::move(*runner), {}};
+    Partition& partition = partitions_[load.serial] = {load, std::move(*runner), {}};
+    partition.load.arithmetic = partition.runner->arithmetic();
+    partition.stages = partition.runner->image_stages();
     post_(Loaded{load.serial, needs.weights + needs.activations, stopwatch.microseconds(), needs,
-                 gains});
+                 gains, partition.load.arithmetic});
   } catch (const std::bad_alloc&) {
     post_(LoadFailed{load.serial, "the system has no memory left for it"});
   }
@@ -196,35 +201,66 @@ Status ComputeThread::load_anew(Serial serial, const Error& why) {
   return {};
 }
 
-Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors) {
-  const auto found = partitions_.find(serial);
-  if (found == partitions_.end()) {
-    return Error{ErrorKind::not_found, "the partition is not loaded"};
-  }
-  const auto& [load, runner, retained, pairing] = found->second;
+Status ComputeThread::beside_network(const std::function<Status()>& work) {
+  // Otherwise the other frame's threads would wait for one that competes with this thread.
+  const auto cores = twin_.serial != 0 ? engine_->claim_cores() : nullptr;
+  const std::lock_guard image(image_mutex_);
+  return work();
+}
+
+Status ComputeThread::with_network(Serial serial, const std::function<Status(Runner&)>& work) {
+  const std::unique_ptr<Runner>& runner = partitions_.at(serial).runner;
   std::unique_lock network(network_mutex_, std::try_to_lock);
-  if (network) prefetch_after(serial);
-  if (load.partition.kind == "ingest" || load.partition.kind == "report") {
-    if (network) network.unlock();
-    // Otherwise the other frame's threads would wait for one that competes with this thread.
-    const auto cores = twin_.serial != 0 ? engine_->claim_cores() : nullptr;
-    const std::lock_guard image(image_mutex_);
-    return run_on(*runner, tensors);
-  }
   if (!network && twin_.serial == serial) {
     const std::lock_guard twin(twin_mutex_);
     if (twin_.runner) {
-      const Status status = run_on(*twin_.runner, tensors);
+      const Status status = work(*twin_.runner);
       if (!is_corrupt(status)) return status;
       twin_.runner.reset();
     }
   }
   if (!network) network.lock();
   if (runner == nullptr) HYPS_CHECK(load_anew(serial, {ErrorKind::corrupt, "it is not loaded"}));
-  const Status status = run_on(*runner, tensors);
+  const Status status = work(*runner);
   if (!is_corrupt(status)) return status;
   HYPS_CHECK(load_anew(serial, status.error()));
-  return run_on(*runner, tensors);
+  return work(*runner);
+}
+
+Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors) {
+  const auto found = partitions_.find(serial);
+  if (found == partitions_.end()) {
+    return Error{ErrorKind::not_found, "the partition is not loaded"};
+  }
+  if (const std::unique_lock network(network_mutex_, std::try_to_lock); network) {
+    prefetch_after(serial);
+  }
+  const Partition& partition = found->second;
+  const std::string& kind = partition.load.partition.kind;
+  if (kind == "ingest" || kind == "report") {
+    return beside_network([&] { return run_on(*partition.runner, tensors); });
+  }
+  return with_network(serial, [&](Runner& runner) { return run_on(runner, tensors); });
+}
+
+Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
+  const Partition& partition = partitions_.at(serial);
+  image::Prepared input;
+  std::vector<cnn::Tensor> outputs;
+  std::string result;
+  HYPS_CHECK(beside_network([&]() -> Status {
+    HYPS_TRY(input, partition.stages->decode(file, partition.load.image_bytes));
+    return {};
+  }));
+  HYPS_CHECK(with_network(serial, [&](Runner& runner) -> Status {
+    HYPS_TRY(outputs, runner.run_shaped(input.tensor));
+    return {};
+  }));
+  HYPS_CHECK(beside_network([&]() -> Status {
+    HYPS_TRY(result, partition.stages->report(outputs, input.placement, kTopLabels));
+    return {};
+  }));
+  return Blob::of(std::move(result));
 }
 
 Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compute,
@@ -232,7 +268,16 @@ Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compu
   std::vector<std::vector<NamedBlob>> tensors;
   for (const Compute::Item& item : items) tensors.push_back(item.inputs);
   const auto stages = compute.stages.empty() ? std::vector{compute.serial} : compute.stages;
-  for (const Serial stage : stages) HYPS_CHECK(run_stage(stage, tensors));
+  const auto network = partitions_.find(compute.serial);
+  const bool has_shapes = stages.size() > 1 && items.size() == 1 && items[0].inputs.size() == 1 &&
+                          network != partitions_.end() && network->second.stages != nullptr;
+  const Blob file = has_shapes ? image::without_base64(items[0].inputs[0].data) : Blob();
+  if (has_shapes && image::looks_like_image(file)) {
+    HYPS_TRY(Blob result, run_shaped(compute.serial, file));
+    tensors[0].push_back({partition::kAnswerTensor, std::move(result)});
+  } else {
+    for (const Serial stage : stages) HYPS_CHECK(run_stage(stage, tensors));
+  }
   const std::size_t count = partitions_.at(stages.back()).runner->outputs().size();
   std::vector<std::vector<Output>> outputs;
   for (const auto& known : tensors) {

@@ -56,6 +56,11 @@ class ComputeThread final : public Computer {
                                                              std::span<const Compute::Item> items);
   // Runs one partition, and adds its outputs to each item's tensors.
   [[nodiscard]] Status run_stage(Serial serial, std::vector<std::vector<NamedBlob>>& tensors);
+  // Does the work of a fused task's three partitions, at the input shape that suits the image.
+  [[nodiscard]] Result<Blob> run_shaped(Serial serial, const Blob& file);
+  // These take the locks for decoding or postprocessing, and for a network or its twin.
+  [[nodiscard]] Status beside_network(const std::function<Status()>& work);
+  [[nodiscard]] Status with_network(Serial serial, const std::function<Status(Runner&)>& work);
 
   std::unique_ptr<engine::Engine> engine_;
   BundleCache& cache_;
@@ -65,6 +70,7 @@ class ComputeThread final : public Computer {
     std::unique_ptr<Runner> runner;
     std::optional<std::uint64_t> retained;  // the last Retain's bytes
     Pairing pairing = {};
+    std::shared_ptr<ImageStages> stages = {};  // They stay valid while the runner is replaced.
   };
   // A second instance of one network.
   struct Twin {

@@ -74,6 +74,7 @@ struct Loaded {
   std::uint64_t load_us = 0;
   Needs needs{};
   bool gains_from_batches = false;
+  std::string arithmetic = {};  // What it has chosen under --fast.
 };
 struct LoadFailed {
   Serial serial = 0;
@@ -142,6 +143,7 @@ struct Load {  // answered by Loaded or LoadFailed
   Serial serial = 0;
   protocol::AssignedPartition partition;
   std::int64_t image_bytes = 0;  // of memory, to decode an image in
+  std::string arithmetic = {};   // As in Loaded, if the partition has been loaded before.
 };
 struct Unload {
   Serial serial = 0;

@@ -178,6 +178,7 @@ bool Partitions::on_loaded(const Loaded& loaded) {
   partition->resident_bytes = loaded.resident_bytes;
   partition->needs = loaded.needs;
   partition->gains_from_batches = loaded.gains_from_batches;
+  partition->arithmetic = loaded.arithmetic;
   partition->batching.expect_cold_run();
   partition->retained = Partition::kAll;
   partition->problem.clear();
@@ -252,7 +253,8 @@ Effects Partitions::load(Partition& partition,
   }
   partition.state = PartitionState::loading;
   append(effects, retain());
-  effects.emplace_back(Load{partition.serial, partition.assigned, image_bytes()});
+  effects.emplace_back(
+      Load{partition.serial, partition.assigned, image_bytes(), partition.arithmetic});
   return effects;
 }
 
@@ -340,7 +342,10 @@ Effects Partitions::retain() {
 std::vector<PartitionName> Partitions::loaded_names() const {
   std::vector<PartitionName> names;
   for (const auto& [key, partition] : partitions_) {
-    if (partition.state == PartitionState::loaded) names.emplace_back(to_string(key));
+    if (partition.state != PartitionState::loaded) continue;
+    names.emplace_back(to_string(key));
+    if (!partition.arithmetic.empty())
+      names.emplace_back(to_string(key) + "=" + partition.arithmetic);
   }
   return names;
 }

@@ -45,6 +45,7 @@ struct Partition {
   std::uint64_t resident_bytes = 0;
   Needs needs;                      // once loaded
   bool gains_from_batches = false;  // as loaded: it may
+  std::string arithmetic;           // What it has chosen under --fast.
   Batching batching;                // what it gains
   std::uint64_t retained = kAll;    // of its streamable weights, as last told
   std::uint64_t last_used = 0;
@@ -96,6 +97,7 @@ class Partitions {
   Effects retain();
   void touch(Partition& partition) { partition.last_used = ++uses_; }
 
+  // As in protocol::Heartbeat.
   [[nodiscard]] std::vector<PartitionName> loaded_names() const;
   [[nodiscard]] std::uint64_t resident_bytes() const;
   [[nodiscard]] std::uint64_t used_bytes() const;  // of the budget, by those that do not stream

@@ -33,15 +33,17 @@ Result<ImageResult> result_in(const Blob& text) {
 
 class RegionRunner final : public Runner {
  public:
-  RegionRunner(bundle::Bundle bundle, std::unique_ptr<engine::Executable> executable,
-               std::int64_t image_bytes, image::KeptImages* kept)
+  RegionRunner(bundle::Bundle bundle, Network network, std::int64_t image_bytes,
+               image::KeptImages* kept)
       : inputs_(std::move(bundle.manifest.inputs)),
         outputs_(std::move(bundle.manifest.outputs)),
         network_input_(std::get<cnn::Graph>(bundle.content).inputs.front()),
         network_outputs_(std::get<cnn::Graph>(bundle.content).outputs),
         settings_(bundle.reading.value_or(image::Preprocess())),
         reader_(std::move(bundle.reader)),
-        executable_(std::move(executable)),
+        executable_(std::move(network.executable)),
+        arithmetic_(std::move(network.arithmetic)),
+        stages_(std::move(network.stages)),
         image_bytes_(image_bytes),
         kept_(kept) {
     inputs_.push_back({partition::kNumberTensor, cnn::DType::u8, {}});
@@ -84,6 +86,7 @@ class RegionRunner final : public Runner {
   }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
   [[nodiscard]] const std::vector<cnn::Value>& inputs() const override { return inputs_; }
   [[nodiscard]] const std::vector<cnn::Value>& outputs() const override { return outputs_; }
 
@@ -95,14 +98,18 @@ class RegionRunner final : public Runner {
     std::from_chars(digits.data(), digits.data() + digits.size(), number);
     HYPS_TRY(const auto rows, regions::rows_of(given[1]));
     if (number >= rows.size()) return invalid("the list of regions lacks this task's number");
-    return image::preprocess_region(image::without_base64(given[0]), rows[number], settings_,
-                                    network_input_, image_bytes_, kept_);
+    const image::Rect& region = rows[number];
+    return image::preprocess_region(
+        image::without_base64(given[0]), region, settings_,
+        stages_ ? stages_->input_for(region.width, region.height) : network_input_, image_bytes_,
+        kept_);
   }
 
   [[nodiscard]] Result<std::vector<Blob>> outputs_of(const std::vector<cnn::Tensor>& tensors,
                                                      const image::Placement& placement) const {
     if (outputs_.size() == 1) {
-      HYPS_TRY(const auto result, region_result(network_outputs_, tensors, reader_, placement));
+      const auto values = stages_ ? stages_->outputs_like(tensors) : network_outputs_;
+      HYPS_TRY(const auto result, region_result(values, tensors, reader_, placement));
       return std::vector{Blob::of(to_json_text(result))};
     }
     std::vector<Blob> outputs;
@@ -119,6 +126,8 @@ class RegionRunner final : public Runner {
   const image::Preprocess settings_;
   const answer::Reader reader_;
   const std::unique_ptr<engine::Executable> executable_;
+  const std::string arithmetic_;
+  const std::shared_ptr<ImageStages> stages_;
   const std::int64_t image_bytes_;
   image::KeptImages* const kept_;
 };
@@ -222,12 +231,9 @@ class StepRunner final : public Runner {
 
 }  // namespace
 
-Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
-                                            const engine::Packing& packing,
-                                            std::int64_t image_bytes, image::KeptImages* kept) {
-  HYPS_TRY(auto executable, engine.compile(std::get<cnn::Graph>(bundle.content), packing));
-  return std::unique_ptr<Runner>(
-      std::make_unique<RegionRunner>(std::move(bundle), std::move(executable), image_bytes, kept));
+std::unique_ptr<Runner> open_region(bundle::Bundle bundle, Network network,
+                                    std::int64_t image_bytes, image::KeptImages* kept) {
+  return std::make_unique<RegionRunner>(std::move(bundle), std::move(network), image_bytes, kept);
 }
 
 std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step) {

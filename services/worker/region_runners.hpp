@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/plan/bundle/read.hpp"
+#include "services/worker/fast/network.hpp"
 #include "services/worker/runner.hpp"
 
 namespace hyps::worker {
@@ -14,9 +15,8 @@ Result<cnn::Tensor> tensor_of(const cnn::Value& value, const Blob& bytes);
 Error not_of_the_inputs(const Error& error);
 
 // Runs a network on the region of the image whose number it is given.
-Result<std::unique_ptr<Runner>> open_region(bundle::Bundle bundle, engine::Engine& engine,
-                                            const engine::Packing& packing,
-                                            std::int64_t image_bytes, image::KeptImages* kept);
+std::unique_ptr<Runner> open_region(bundle::Bundle bundle, Network network,
+                                    std::int64_t image_bytes, image::KeptImages* kept);
 // Selects the windows, or joins the numbered outputs of a network. It takes those as optional
 // inputs, because their number varies.
 std::unique_ptr<Runner> open_step(bundle::Manifest manifest, bundle::Step step);

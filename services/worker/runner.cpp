@@ -76,11 +76,12 @@ Reading reading_of(const bundle::Bundle& bundle, std::int64_t image_bytes) {
 // Vertical and horizontal partitions and tiles: a compiled ONNX graph.
 class GraphRunner final : public ManifestRunner {
  public:
-  GraphRunner(bundle::Manifest manifest, std::optional<Reading> reading,
-              std::unique_ptr<engine::Executable> executable)
+  GraphRunner(bundle::Manifest manifest, std::optional<Reading> reading, Network network)
       : ManifestRunner(std::move(manifest)),
         reading_(std::move(reading)),
-        executable_(std::move(executable)) {}
+        executable_(std::move(network.executable)),
+        arithmetic_(std::move(network.arithmetic)),
+        stages_(std::move(network.stages)) {}
 
   Result<std::vector<Blob>> run(const std::vector<Blob>& given) override {
     HYPS_TRY(const auto tensors, inputs_of(given));
@@ -106,6 +107,13 @@ class GraphRunner final : public ManifestRunner {
   [[nodiscard]] engine::Footprint footprint() const override { return executable_->footprint(); }
   void keep_weights(std::size_t bytes) override { executable_->keep_weights(bytes); }
   void prefetch() override { executable_->prefetch(); }
+  [[nodiscard]] std::string arithmetic() const override { return arithmetic_; }
+  [[nodiscard]] std::shared_ptr<ImageStages> image_stages() const override { return stages_; }
+  Result<std::vector<cnn::Tensor>> run_shaped(const cnn::Tensor& input) override {
+    auto results = executable_->run({input});
+    if (!results) return not_of_the_inputs(results.error());
+    return results;
+  }
 
  private:
   Result<std::vector<cnn::Tensor>> inputs_of(const std::vector<Blob>& given) const {
@@ -123,6 +131,8 @@ class GraphRunner final : public ManifestRunner {
 
   const std::optional<Reading> reading_;
   std::unique_ptr<engine::Executable> executable_;
+  const std::string arithmetic_;
+  const std::shared_ptr<ImageStages> stages_;
 };
 
 // A tile that has one graph to compute its overlaps, and one to take them as inputs.
@@ -159,15 +169,27 @@ class ReusingRunner final : public Runner {
   std::unique_ptr<Runner> reusing_;
 };
 
-Result<std::unique_ptr<Runner>> open_graphs(bundle::Bundle bundle, engine::Engine& engine,
-                                            const engine::Packing& packing,
+// The memory for decoding an image is a fixed share of the worker's, and so is that for --fast.
+Result<Network> open_network(const bundle::Bundle& bundle, engine::Engine& engine,
+                             const engine::Packing& packing, std::int64_t image_bytes,
+                             const std::string& arithmetic) {
+  const auto& graph = std::get<cnn::Graph>(bundle.content);
+  if (bundle.fast && bundle.reading && fits_fast(graph, image_bytes)) {
+    return open_fast(graph, *bundle.fast, *bundle.reading, bundle.reader, engine, image_bytes,
+                     arithmetic);
+  }
+  HYPS_TRY(auto executable, engine.compile(graph, packing));
+  return Network{std::move(executable)};
+}
+
+Result<std::unique_ptr<Runner>> open_graphs(bundle::Bundle bundle, Network network,
+                                            engine::Engine& engine, const engine::Packing& packing,
                                             std::int64_t image_bytes) {
   const auto& graph = std::get<cnn::Graph>(bundle.content);
   std::optional<Reading> reading;
-  if (bundle.reading) reading = reading_of(bundle, image_bytes);
-  HYPS_TRY(auto executable, engine.compile(graph, packing));
+  if (bundle.manifest.network_input) reading = reading_of(bundle, image_bytes);
   std::unique_ptr<Runner> plain =
-      std::make_unique<GraphRunner>(bundle.manifest, reading, std::move(executable));
+      std::make_unique<GraphRunner>(bundle.manifest, reading, std::move(network));
   if (!bundle.reusing) return plain;
   // The second graph finds its large weights in the group's file, so its own is small and not
   // reused.
@@ -176,12 +198,12 @@ Result<std::unique_ptr<Runner>> open_graphs(bundle::Bundle bundle, engine::Engin
                          .ready = {},
                          .shared = packing.shared};
   if (!packing.file.empty()) second.file = packing.file.parent_path() / second.key.hex();
-  HYPS_TRY(executable, engine.compile(*bundle.reusing, second));
+  HYPS_TRY(auto executable, engine.compile(*bundle.reusing, second));
   const auto& inputs = bundle.reusing->inputs;
   bundle.manifest.inputs.insert(bundle.manifest.inputs.end(),
                                 inputs.begin() + std::ssize(graph.inputs), inputs.end());
   auto reusing = std::make_unique<GraphRunner>(std::move(bundle.manifest), std::move(reading),
-                                               std::move(executable));
+                                               Network{std::move(executable)});
   return std::unique_ptr<Runner>(
       std::make_unique<ReusingRunner>(std::move(plain), std::move(reusing)));
 }
@@ -282,7 +304,8 @@ Result<std::vector<std::vector<Blob>>> Runner::run_many(
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing,
-                                            std::int64_t image_bytes, image::KeptImages* kept) {
+                                            std::int64_t image_bytes, image::KeptImages* kept,
+                                            const std::string& arithmetic) {
   const bool packs_to_file = packing.ready != nullptr || !packing.file.empty();
   HYPS_TRY(auto bundle, bundle::read(dir, kind, packs_to_file));
   std::unique_ptr<Runner> runner;
@@ -294,9 +317,11 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
   } else if (auto* step = std::get_if<bundle::Step>(&bundle.content)) {
     runner = open_step(std::move(bundle.manifest), std::move(*step));
   } else {
-    auto opened = kind == "region"
-                      ? open_region(std::move(bundle), engine, packing, image_bytes, kept)
-                      : open_graphs(std::move(bundle), engine, packing, image_bytes);
+    auto network = open_network(bundle, engine, packing, image_bytes, arithmetic);
+    if (!network) return network.error().about("bundle " + dir.string());
+    if (kind == "region")
+      return open_region(std::move(bundle), std::move(*network), image_bytes, kept);
+    auto opened = open_graphs(std::move(bundle), std::move(*network), engine, packing, image_bytes);
     if (!opened) return opened.error().about("bundle " + dir.string());
     runner = std::move(*opened);
   }

@@ -15,6 +15,8 @@
 
 namespace hyps::worker {
 
+class ImageStages;
+
 // Not thread-safe: one run at a time.
 class Runner {
  public:
@@ -34,14 +36,24 @@ class Runner {
   [[nodiscard]] virtual const std::vector<cnn::Value>& outputs() const = 0;
   // A run may be given these after inputs(): a tile all or none, and a join any first ones.
   [[nodiscard]] virtual std::vector<cnn::Value> optional_inputs() const { return {}; }
+
+  // What a network that was deployed with --fast has chosen. It is empty for others.
+  [[nodiscard]] virtual std::string arithmetic() const { return {}; }
+  // If it has these, a fused task uses them and run_shaped() instead of its three partitions.
+  [[nodiscard]] virtual std::shared_ptr<ImageStages> image_stages() const { return nullptr; }
+  virtual Result<std::vector<cnn::Tensor>> run_shaped(const cnn::Tensor& /*input*/) {
+    return Error{ErrorKind::io, "the partition has only one input shape"};
+  }
 };
 
 // Opens a bundle; see bundle::read. `packing`: where packed weights are kept between processes;
-// `image_bytes`: of memory, to decode an image in. `kept` outlives the runner.
+// `image_bytes`: of memory, to decode an image in. `kept` outlives the runner. `arithmetic` is
+// that of an earlier runner of this bundle, and spares measuring it again.
 Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
                                             const std::string& kind, engine::Engine& engine,
                                             const engine::Packing& packing = {},
                                             std::int64_t image_bytes = image::kNoLimit,
-                                            image::KeptImages* kept = nullptr);
+                                            image::KeptImages* kept = nullptr,
+                                            const std::string& arithmetic = {});
 
 }  // namespace hyps::worker

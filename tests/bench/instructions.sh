@@ -42,7 +42,7 @@ trace() {
   for network; do
     # The extra work of a first run is negligible in fp32, so no warm-up precedes it.
     local cold=--cold warm=''
-    [[ $network != *_qdq && $network != *:fp16* ]] || cold='' warm=warm
+    [[ $network != *_qdq && $network != *_int8* && $network != *:fp16* ]] || cold='' warm=warm
     emulate $build/bin/bench_instructions $cold --networks "$network"
     [[ -n $library ]] || continue
     printf '%s in ONNX Runtime\tall\t0\t' "$network"

@@ -9,6 +9,9 @@ namespace hyps::protocol {
 // it.
 inline constexpr const char* kRegionsFile = "regions.json";
 
+// A model that was deployed with --fast has this file (common/plan/bundle/README.md).
+inline constexpr const char* kFastFile = "fast.json";
+
 // The hub adds the files of each second model under this prefix.
 inline std::string linked_prefix(std::size_t index) {
   return "then" + std::to_string(index + 1) + ".";

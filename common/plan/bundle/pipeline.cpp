@@ -103,6 +103,7 @@ Digest pipeline_digest(const Pipeline& pipeline) {
                         static_cast<int>(graph.precision), digest_of(extras.labels).hex(),
                         digest_of(extras.preprocess).hex(), fmt::join(path_of(crops), "/"),
                         fmt::join(crops.labels, ","), crops.limit);
+    if (extras.fast) text += " fast";
   }
   return digest_of(text);
 }
@@ -193,7 +194,12 @@ Status write_pipeline(const Pipeline& pipeline, const partition::Plan& plan,
     const std::filesystem::path dir = folder / part.name.text;
     HYPS_TRY(Manifest manifest, begin_bundle(plan, part, dir));
     if (part.kind == partition::Kind::region) {
-      HYPS_CHECK(write_network(pipeline.stages[i / 2], first_settings.upright, manifest, dir));
+      const Stage& stage = pipeline.stages[i / 2];
+      HYPS_CHECK(write_network(stage, first_settings.upright, manifest, dir));
+      // Replicas of the first model compute a second one exactly, so that they can be compared.
+      if (stage.extras.fast && part.replication.replicas == 1) {
+        HYPS_CHECK(write_fast(*stage.extras.fast, dir));
+      }
     } else {
       HYPS_TRY(Step step, step_before(pipeline, i / 2, first_settings));
       if (i > 0) step.max_regions = plan.partitions[i - 1].max_regions;

@@ -117,7 +117,17 @@ Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bun
   }
   HYPS_TRY(bundle.reading, read_settings(dir));
   HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
+  HYPS_TRY(bundle.fast, read_fast(dir, graph));
   bundle.content = std::move(graph);
+  return {};
+}
+
+Status read_fast_network(const std::filesystem::path& dir, Bundle& bundle) {
+  const auto& graph = std::get<cnn::Graph>(bundle.content);
+  HYPS_TRY(bundle.fast, read_fast(dir, graph));
+  if (!bundle.fast) return {};
+  HYPS_TRY(bundle.reading, read_settings(dir));
+  HYPS_TRY(bundle.reader, read_reader(dir, graph.outputs));
   return {};
 }
 
@@ -144,6 +154,7 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
     if (bundle.manifest.network_input) {
       HYPS_TRY(bundle.reading, read_settings(dir));
     }
+    HYPS_CHECK(read_fast_network(dir, bundle));
     if (const auto file = dir / "reuse.onnx"; std::filesystem::exists(file)) {
       HYPS_TRY(bundle.reusing, read_reusing(file, std::get<cnn::Graph>(bundle.content), keep_fp16));
     }

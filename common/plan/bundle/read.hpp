@@ -8,6 +8,7 @@
 
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
+#include "common/plan/bundle/fast.hpp"
 #include "common/plan/bundle/manifest.hpp"
 #include "common/plan/bundle/step.hpp"
 #include "common/vision/answer/answer.hpp"
@@ -20,11 +21,12 @@ struct Bundle {
   // A partition with layers has a graph, ingest has the preprocessing, and report has the reader.
   // In a plan with regions, ingest, the joins and report have a step instead.
   std::variant<cnn::Graph, image::Preprocess, answer::Reader, Step> content;
-  // The preprocessing of a region, or of a tile that decodes the image itself.
+  // The preprocessing of a region, of a fast network, or of a tile that decodes the image itself.
   std::optional<image::Preprocess> reading = {};
   // If the tile can reuse overlaps, this second graph takes them as further inputs.
   std::optional<cnn::Graph> reusing = {};
-  answer::Reader reader = {};  // Only a region has this.
+  answer::Reader reader = {};  // Only a region and a fast network have this.
+  std::optional<Fast> fast = {};
 };
 
 // `kind` as in partition::to_string(Kind); a manifest that says otherwise is an error. The folder

@@ -90,6 +90,11 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
                           .half_weights = extras.half_weights,
                           .separate_weights = extras.separate_weights && part.kind != Kind::tile},
                          dir));
+  if (extras.fast && partition::is_fusable(plan) && part.replication.replicas == 1) {
+    HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
+    HYPS_CHECK(write_report(graph, extras, dir));
+    HYPS_CHECK(write_fast(*extras.fast, dir));
+  }
   if (!part.overlaps || part.overlaps->takes.empty()) {
     std::error_code absent;  // `hyps partition` may write into the folder of an earlier plan.
     for (const char* name : {"reuse.onnx", "reuse.bin"})

@@ -6,6 +6,7 @@
 
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
+#include "common/plan/bundle/fast.hpp"
 #include "common/plan/bundle/manifest.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/answer/answer.hpp"
@@ -19,6 +20,7 @@ struct Extras {
                            // usual
   bool half_weights = false;      // weights that are halves take half the room (onnx::Precision)
   bool separate_weights = false;  // The model has a file for each large weight (onnx::WeightFiles).
+  std::optional<Fast> fast = {};
 };
 
 // Errors: invalid, if the settings are wrong or do not go with the graph.

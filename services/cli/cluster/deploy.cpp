@@ -1,8 +1,11 @@
 #include "services/cli/cluster/deploy.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <malloc.h>
 
+#include <map>
+#include <set>
 #include <thread>
 
 #include "common/base/file.hpp"
@@ -12,6 +15,7 @@
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/vision/image/yaml.hpp"
+#include "services/cli/cluster/camera_frames.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
@@ -135,6 +139,46 @@ Status add_pipeline_files(const protocol::ModelOptions& options,
   return {};
 }
 
+Status add_fast_files(Client& client, const FastOptions& options, const Model& model,
+                      const std::filesystem::path& scratch, Files& files) {
+  HYPS_TRY(const auto fast, make_fast(options, model, [&](const std::string& camera) {
+             return record_camera(client, camera);
+           }));
+  if (!fast) return {};
+  const std::filesystem::path folder = scratch / "fast";
+  std::error_code error;  // Writing reports it.
+  std::filesystem::create_directory(folder, error);
+  HYPS_CHECK(bundle::write_fast(*fast, folder));
+  const std::set<std::filesystem::path> written(std::filesystem::directory_iterator(folder), {});
+  for (const auto& file : written) files.emplace_back(file, file.filename());
+  return {};
+}
+
+// An earlier manager or worker ignores the files of --fast, and so does one with too little memory.
+void print_arithmetic(Client& client, const std::string& name, const std::string& plan) {
+  const auto reply = client.query("partitions", name);
+  if (!reply) return;
+  std::map<std::string, std::set<std::string>> workers;
+  for (const auto& part : reply->value("partitions", nlohmann::json::array())) {
+    const std::string kind = part.value("kind", "");
+    if (part.value("plan", "") != plan || part.value("state", "") != "loaded" || kind == "ingest" ||
+        kind == "report" || kind == "join") {
+      continue;
+    }
+    workers[part.value("arithmetic", "")].insert(printable(part.value("worker", "")));
+  }
+  for (const auto& [arithmetic, names] : workers) {
+    if (!arithmetic.empty()) {
+      fmt::print(stderr, "{} on {}\n", printable(arithmetic), fmt::join(names, ", "));
+    } else if (workers.size() == 1) {
+      fmt::print(stderr,
+                 "--fast has no effect on {}. It needs hyps 0.5.0 on all machines, and a worker "
+                 "with eight times the weights in memory\n",
+                 fmt::join(names, ", "));
+    }
+  }
+}
+
 Status test_before_upload(const Model& model, ModelFiles files) {
   Status status;
   if (model.half_weights) {  // The original weights are mapped, and so take no memory.
@@ -196,9 +240,18 @@ void print_advice(Client& client) {
 // Checks what needs no cluster, and returns the model's name.
 Result<std::string> check_options(const DeployOptions& options, const Model& model) {
   HYPS_CHECK(check_no_payload(model));
-  if (options.files.precision != "fp32" &&
-      (options.replication.replicas > 1 || !options.known.empty())) {
-    return cannot_be_verified(options.files.precision);
+  HYPS_CHECK(check_fast(options.fast, model));
+  if (options.replication.replicas > 1 || !options.known.empty()) {
+    if (options.fast.is_on) return cannot_be_verified("--fast");
+    const std::string& precision = options.files.precision;
+    if (precision != "fp32") return cannot_be_verified("--precision " + precision);
+  }
+  const std::string& objective = options.cut.objective;
+  if (options.fast.is_on &&
+      (options.cut.given() || (!objective.empty() && objective != "throughput"))) {
+    return invalid(
+        "with --fast, each worker runs the whole network; omit the options for partitioning and "
+        "--objective");
   }
   if (options.pipeline.apply_to(model)) HYPS_CHECK(check_with_pipeline(options, model));
   const std::string name = options.name.empty() ? model.name : options.name;
@@ -312,6 +365,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   if (model.reader.detector) keep_default_detector(*client, name, second_models);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
   HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
+  HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), paths));
   if (has_regions)
     HYPS_CHECK(add_pipeline_files(model_options(options, model), scratch.path(), paths));
   if (options.keep == "newest") {
@@ -324,13 +378,15 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
     return client->upload(
         paths, [&](std::uint64_t done, std::uint64_t total) { progress.show(done, total); });
   }());
+  // A plan for throughput is uncut if the network fits a worker.
+  const char* usual_objective = options.fast.is_on && !has_regions ? "throughput" : "latency";
   const protocol::Deploy order{
       0,
       ModelName(name),
       references,
       plan_json,
       replication.replicas > 1 ? partition::to_json(replication) : std::string(),
-      options.cut.objective.empty() ? "latency" : options.cut.objective};
+      options.cut.objective.empty() ? usual_objective : options.cut.objective};
   const protocol::DeployWithOptions extended{
       order, protocol::encode_options(model_options(options, model))};
   HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
@@ -350,7 +406,11 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
              ready.value("partitions", 0), name);
   (void)std::fflush(stdout);
   print_advice(*client);
-  if (precision == "fp32" && !is_verified) suggest_fp16(*client, model);
+  if (options.fast.is_on) {
+    print_arithmetic(*client, name, ready.value("plan", ""));
+  } else if (precision == "fp32" && !is_verified) {
+    suggest_fp16(*client, model);
+  }
   return kOk;
 }
 

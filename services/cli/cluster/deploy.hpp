@@ -7,6 +7,7 @@
 #include "common/plan/partition/replication.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/deployment.hpp"
+#include "services/cli/models/fast_options.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/models/pipeline_options.hpp"
 
@@ -16,6 +17,7 @@ struct DeployOptions {
   ModelFiles files;
   PipelineOptions pipeline;
   CutOptions cut;
+  FastOptions fast;
   std::string name;
   partition::Replication replication{partition::Replication::Mode::majority, 1, 0};
   std::string replica_mode = "majority";

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 #include <set>
 
 #include "common/base/printable.hpp"
@@ -12,11 +11,11 @@
 #include "services/cli/cluster/trial.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/worker/fast/features.hpp"
 
 namespace hyps::cli {
 namespace {
 
-constexpr double kLargestError = 0.1;
 constexpr double kFp32Error = 1e-5;  // Two machines may differ by this much in fp32.
 
 bool declares_fp16(const nlohmann::json& node) {
@@ -39,25 +38,9 @@ Result<std::vector<planning::Device>> fp16_workers(Client& client) {
   return devices;
 }
 
-// The results of the convolutions that no other follows. Later values cannot be compared: a
-// detector may sort its boxes by scores that differ in the last digit.
-std::vector<cnn::Value> last_convolutions(const cnn::Graph& graph) {
-  std::vector<cnn::Value> results;
-  std::set<std::string> before_convolution;
-  for (auto node = graph.nodes.rbegin(); node != graph.nodes.rend(); ++node) {
-    const bool is_followed = std::ranges::any_of(
-        node->outputs, [&](const auto& name) { return before_convolution.contains(name); });
-    const bool convolves = node->op == "Conv" && !graph.value(node->outputs[0]).measured;
-    if (convolves && !is_followed) results.push_back(graph.value(node->outputs[0]));
-    if (convolves || is_followed)
-      before_convolution.insert(node->inputs.begin(), node->inputs.end());
-  }
-  return results;
-}
-
 // The model up to its last convolutions, which returns only tensors.
 Result<Model> model_for_comparison(Model model) {
-  model.graph.outputs = last_convolutions(model.graph);
+  model.graph.outputs = worker::last_convolutions(model.graph);
   if (model.graph.outputs.empty())
     return invalid("the model has no float convolution, so fp16 gains nothing; omit --precision");
   HYPS_CHECK(cnn::fold_constants(model.graph));
@@ -66,17 +49,6 @@ Result<Model> model_for_comparison(Model model) {
   model.preprocess.scales_jpeg = false;  // Trials do not pass this option.
   model.is_rewritten = true;
   return model;
-}
-
-// The root-mean-square difference, relative to `expected`.
-double distance(const cnn::Tensor& actual, const cnn::Tensor& expected) {
-  double differences = 0;
-  double squares = 1e-30;
-  for (std::size_t i = 0; i < expected.f32().size(); ++i) {
-    differences += std::pow(double{actual.f32()[i]} - expected.f32()[i], 2);
-    squares += std::pow(double{expected.f32()[i]}, 2);
-  }
-  return std::isfinite(differences) ? std::sqrt(differences / squares) : INFINITY;
 }
 
 Result<double> error_on(Client& client, const planning::Device& worker, const Model& original) {
@@ -92,25 +64,22 @@ Result<double> error_on(Client& client, const planning::Device& worker, const Mo
   exact.precision = cnn::Precision::fp32;
   HYPS_TRY(const auto expected,
            run_partitioned(exact, plan, input.tensors, *engine::make_onednn_engine(1)));
-  double error = 0;
-  for (std::size_t i = 0; i < expected.size(); ++i)
-    error = std::max(error, distance(actual[i], expected[i]));
-  return error;
+  return worker::feature_error(actual, expected);
 }
 
 }  // namespace
 
-Error cannot_be_verified(const std::string& precision) {
+Error cannot_be_verified(const std::string& option) {
   return invalid(fmt::format(
-      "--precision {} cannot be combined with replicas or --known: its results differ between "
+      "{} cannot be combined with replicas or --known: its results differ between "
       "processors by far more than the voting tolerance, so honest workers would be accused",
-      precision));
+      option));
 }
 
 Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
                           const std::string& precision) {
   for (const partition::Partition& part : plan.partitions) {
-    if (part.replication.replicas > 1) return cannot_be_verified(precision);
+    if (part.replication.replicas > 1) return cannot_be_verified("--precision " + precision);
     if (precision != "fp16") continue;
     if (part.kind == partition::Kind::tile || !cut.slices.empty()) {
       return invalid(
@@ -140,7 +109,7 @@ Status check_fp16_on_cluster(Client& client, const Model& model, bool compares) 
   const auto error = error_on(client, worker, model);
   if (!error)
     return error.error().about("the fp16 test on " + name + " failed (--no-test skips it)");
-  if (*error > kLargestError) {
+  if (*error > worker::kMaxFp16Error) {
     return invalid(fmt::format(
         "in fp16 on {}, the model's features differ from fp32 by {:.0f} %; use --precision fp32",
         name, 100 * *error));
@@ -155,13 +124,12 @@ Status check_fp16_on_cluster(Client& client, const Model& model, bool compares) 
 }
 
 void suggest_fp16(Client& client, const Model& model) {
-  if (last_convolutions(model.graph).empty()) return;
+  if (worker::last_convolutions(model.graph).empty()) return;
   const auto workers = fp16_workers(client);
   if (!workers || workers->empty()) return;
-  fmt::print(
-      stderr,
-      "{} of the workers {} fp16 arithmetic. `--precision fp16` is faster there, and less exact.\n",
-      workers->size(), workers->size() == 1 ? "has" : "have");
+  fmt::print(stderr,
+             "{} of the workers {} fp16 arithmetic. `--fast` is faster there, and less exact.\n",
+             workers->size(), workers->size() == 1 ? "has" : "have");
 }
 
 }  // namespace hyps::cli

@@ -6,8 +6,8 @@
 
 namespace hyps::cli {
 
-// Why fp16 is refused together with replicas and spot checks.
-Error cannot_be_verified(const std::string& precision);
+// Why this option is refused together with replicas and spot checks.
+Error cannot_be_verified(const std::string& option);
 Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
                           const std::string& precision);
 

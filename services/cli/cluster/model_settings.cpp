@@ -22,7 +22,7 @@ constexpr const char* kDeploymentRecords = "deployment/";
 
 struct ModelOption {
   const char* key;
-  std::variant<std::string*, int*, Texts*> place;
+  std::variant<std::string*, int*, Texts*, bool*> place;
   Texts choices = {};
   bool is_path = false;
 };
@@ -34,6 +34,8 @@ std::vector<ModelOption> options_in(DeployOptions& o) {
           {"input", &o.files.inputs, {}, true},
           {"weights", &o.files.weights, {"full", "half"}},
           {"precision", &o.files.precision, {"fp32", "fp16", "int8"}},
+          {"fast", &o.fast.is_on},
+          {"calibrate", &o.fast.calibrate, {}, true},
           {"keep", &o.keep, {"all", "newest"}},
           {"durability", &o.durability, {"full", "none"}},
           {"windows", &o.pipeline.windows},
@@ -61,6 +63,8 @@ Texts values_of(const ModelOption& option) {
   if (const auto* const* list = std::get_if<Texts*>(&option.place)) return **list;
   if (const auto* const* number = std::get_if<int*>(&option.place))
     return {std::to_string(**number)};
+  if (const auto* const* flag = std::get_if<bool*>(&option.place))
+    return {**flag ? "true" : "false"};
   return {*std::get<std::string*>(option.place)};
 }
 
@@ -105,6 +109,7 @@ ModelSettings partial_settings(const nlohmann::json& model) {
   options.files.model = model.at("name").get<std::string>() + ".onnx";
   options.files.weights = model.value("weights", options.files.weights);
   options.files.precision = model.value("precision", options.files.precision);
+  options.fast.is_on = model.value("fast", false);
   options.keep = model.value("keep", options.keep);
   options.durability = model.value("durability", options.durability);
   options.pipeline.windows = model.value("windows", "");
@@ -141,6 +146,11 @@ Status set_option(DeployOptions& options, const std::string& key, const Texts& v
       const int most = key == "max_crops" ? partition::kMaxRegions : 1000;
       if (error == std::errc() && *end == '\0' && **number >= 1 && **number <= most) return {};
       return invalid(fmt::format("'{}' is not a whole number from 1 to {}", printable(text), most));
+    }
+    if (auto* const* flag = std::get_if<bool*>(&option.place)) {
+      **flag = lower_case(text) == "true";
+      if (**flag || lower_case(text) == "false") return {};
+      return invalid(fmt::format("'{}' is not true or false", printable(text)));
     }
     std::string& place = *std::get<std::string*>(option.place);
     place = option.choices.empty() ? text : lower_case(text);

@@ -9,16 +9,20 @@
 #include "common/base/random.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/model/cnn/input_size.hpp"
 #include "common/model/cnn/round_weights.hpp"
 #include "common/model/engine/onednn/onednn_engine.hpp"
 #include "common/model/zoo/zoo.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/local/board_facts.hpp"
+#include "services/cli/models/fast_options.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"
 #include "services/worker/board.hpp"
+#include "services/worker/fast/arithmetic.hpp"
+#include "services/worker/fast/input_shapes.hpp"
 #include "services/worker/neighbours.hpp"
 
 namespace hyps::cli {
@@ -32,6 +36,7 @@ using Clock = std::chrono::steady_clock;
 struct BenchOptions {
   std::vector<std::string> models{"squeezenet1_1", "mobilenet_v2", "resnet18"};
   ModelFiles files;  // without the model
+  FastOptions fast;
   int runs = 10;
   int threads = 0;
   std::string engine = "auto";
@@ -69,15 +74,35 @@ cnn::Tensor random_tensor(const cnn::Value& input) {
   return cnn::Tensor::floats(input.shape, std::move(values));
 }
 
-Result<cnn::Graph> graph_of(const std::string& model, ModelFiles files) {
+// The network as a worker would compute a camera's 16:9 frames with --fast.
+Result<cnn::Graph> fast_graph(const Model& model, const FastOptions& options,
+                              engine::Engine& engine) {
+  HYPS_TRY(const auto fast, make_fast(options, model));
+  if (!fast) return model.graph;
+  HYPS_TRY(const worker::Arithmetic arithmetic,
+           worker::fastest_arithmetic(model.graph, *fast, model.preprocess, engine));
+  const cnn::Shape& largest = model.graph.inputs[0].shape;
+  const cnn::Shape shape = fast->stride > 0
+                               ? worker::InputShapes(largest, fast->stride, 1).smallest_for(16, 9)
+                               : largest;
+  fmt::print(stderr, "{}: {} at {}\n", model.name, arithmetic.name, cnn::to_string(shape));
+  if (shape == largest) return arithmetic.graph;
+  return cnn::with_input_size(arithmetic.graph, shape[2], shape[3]);
+}
+
+Result<cnn::Graph> graph_of(const std::string& model, const BenchOptions& options,
+                            engine::Engine& engine) {
+  ModelFiles files = options.files;
   const auto names = zoo::names();
   if (std::ranges::find(names, model) == names.end()) {
     files.model = model;
     HYPS_TRY(const Model loaded, load_model(files));
     warn_of_unused_windows(loaded);
     HYPS_CHECK(check_no_payload(loaded));
-    return loaded.graph;
+    return fast_graph(loaded, options.fast, engine);
   }
+  if (options.fast.is_on || !options.fast.calibrate.empty())
+    return invalid("--fast needs a model file");
   if (!files.inputs.empty())
     return invalid("--input needs a model file; " + model + " is built in and has a fixed size");
   if (files.precision == "int8") return invalid("--precision int8 needs a quantised model file");
@@ -92,7 +117,6 @@ double since(Clock::time_point begin) {
 }
 
 Result<Measured> measure(const std::string& model, const BenchOptions& options) {
-  HYPS_TRY(const cnn::Graph graph, graph_of(model, options.files));
   std::vector<StepTime> steps;
   Clock::time_point step_begin;
   engine::OneDnnOptions engine_options;
@@ -103,6 +127,7 @@ Result<Measured> measure(const std::string& model, const BenchOptions& options) 
     step_begin = Clock::now();
   };
   const auto engine = engine::make_onednn_engine(engine_options);
+  HYPS_TRY(const cnn::Graph graph, graph_of(model, options, *engine));
   warn_of_missing_fp16(graph, *engine);
   HYPS_TRY(const auto executable, engine->compile(graph));
 
@@ -211,8 +236,8 @@ Result<int> run(const Cli& cli, const BenchOptions& options) {
     const BenchOptions usual;
     const ModelFiles& files = options.files;
     if (options.models == usual.models && options.runs == usual.runs && !options.steps &&
-        files.inputs.empty() && files.weights == usual.files.weights &&
-        files.precision == usual.files.precision) {
+        !options.fast.is_on && options.fast.calibrate.empty() && files.inputs.empty() &&
+        files.weights == usual.files.weights && files.precision == usual.files.precision) {
       return report(cli, options);
     }
     return invalid(
@@ -264,6 +289,7 @@ void add_bench(Cli& cli) {
   verb.flag("--steps", &options->steps,
             "Print the time of each step; steps marked scalar use a slow reference implementation");
   options->files.add_input(verb);
+  options->fast.add_options(verb);
   verb.flag("--report", &options->report,
             "Print this board's facts and times, to share; this takes about a minute");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

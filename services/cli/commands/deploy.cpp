@@ -13,6 +13,7 @@ void add_deploy(Cli& cli) {
   verb.option("--name", &options->name, "Name of the model in the cluster [the file name]");
   options->files.add_options(verb);
   options->files.add_input(verb);
+  options->fast.add_options(verb, /*takes_cameras=*/true);
   options->pipeline.add_options(verb, "this deployed model");
   options->cut.add_options(verb, false);
   verb.option("--replicas", &options->replication.replicas,

@@ -12,9 +12,11 @@
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "common/vision/image/payload.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/drawn.hpp"
+#include "services/cli/models/fast_options.hpp"
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
@@ -22,6 +24,7 @@
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
+#include "services/worker/fast/network.hpp"
 
 namespace hyps::cli {
 
@@ -35,6 +38,7 @@ constexpr std::size_t kMaxPayloadBytes = 256U << 20U;
 struct RunOptions {
   ModelFiles files;
   PipelineOptions pipeline;
+  FastOptions fast;
   std::string output;
   int threads = 0;
   std::string engine = "auto";
@@ -74,14 +78,37 @@ Error nothing_to_run_on() {
       "or .npz"};
 }
 
+Result<FolderResult> run_fast(const Model& model, const bundle::Fast& fast, int top,
+                              engine::Engine& engine) {
+  HYPS_TRY(image::Ingested input, load_inputs(model.payload, model));
+  HYPS_TRY(const worker::Network network,
+           worker::open_fast(model.graph, fast, model.preprocess, model.reader, engine));
+  HYPS_TRY(const Blob payload, read_file(model.payload, kMaxPayloadBytes));
+  const Blob file = image::without_base64(payload);
+  if (network.stages && image::looks_like_image(file)) {
+    HYPS_TRY(const image::Prepared shaped, network.stages->decode(file, image::kNoLimit));
+    input = {{shaped.tensor}, shaped.placement};
+  }
+  fmt::print(stderr, "{} at {}\n", network.arithmetic, cnn::to_string(input.tensors[0].shape));
+  FolderResult result;
+  HYPS_TRY(result.outputs, network.executable->run(input.tensors));
+  result.output_values =
+      network.stages ? network.stages->outputs_like(result.outputs) : model.graph.outputs;
+  HYPS_TRY(result.answer, answer::report(result.output_values, result.outputs, model.reader, top,
+                                         input.placement));
+  return result;
+}
+
 Result<FolderResult> run_model(const RunOptions& options, engine::Engine& engine) {
   HYPS_TRY(const Model model, load_model(options.files));
   if (model.payload.empty()) return nothing_to_run_on();
   warn_of_missing_fp16(model.graph, engine);
+  HYPS_TRY(const auto fast, make_fast(options.fast, model));
   if (options.pipeline.apply_to(model)) {
-    if (options.output.empty()) return run_pipeline(options.pipeline, model, engine);
+    if (options.output.empty()) return run_pipeline(options.pipeline, model, fast, engine);
     return invalid("windows and crops have no common tensors; use -o json instead of --output");
   }
+  if (fast) return run_fast(model, *fast, options.top, engine);
   HYPS_TRY(const auto made, load_inputs(model.payload, model));
   FolderResult result;
   HYPS_TRY(result.outputs, run_whole(model.graph, made.tensors, engine));
@@ -108,6 +135,9 @@ Result<FolderResult> run_bundles(const RunOptions& options, engine::Engine& engi
   }
   if (!options.pipeline.windows.empty() || !options.pipeline.then.empty()) {
     return invalid("--windows and --then need an ONNX file instead of a folder of partitions");
+  }
+  if (options.fast.is_on || !options.fast.calibrate.empty()) {
+    return invalid("--fast needs an ONNX file instead of a folder of partitions");
   }
   if (inputs.payload.empty()) return nothing_to_run_on();
   HYPS_TRY(const Blob payload, read_file(inputs.payload, kMaxPayloadBytes));
@@ -224,6 +254,7 @@ void add_run(Cli& cli) {
   verb.option("--draw", &options->draw,
               "Write an annotated JPEG copy of the image into this folder");
   options->files.add_options(verb);
+  options->fast.add_options(verb);
   options->pipeline.add_options(verb, "this ONNX file");
   options->files.as_sent = true;
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

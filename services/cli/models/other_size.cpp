@@ -21,16 +21,6 @@ std::optional<answer::Family> yolo_layout(const Model& model, const cnn::Graph& 
   return is_yolo ? std::optional(family) : std::nullopt;
 }
 
-Result<cnn::Graph> resized_yolo(const Model& model, const cnn::Graph& graph,
-                                const cnn::Shape& shape) {
-  const auto layout = yolo_layout(model, graph);
-  if (!layout) return Error{ErrorKind::unsupported, "it is not a recognised YOLO detector"};
-  HYPS_TRY(cnn::Graph resized, cnn::with_input_size(graph, shape[2], shape[3]));
-  if (yolo_layout(model, resized) == layout) return resized;
-  return invalid(fmt::format("its outputs would be ambiguous; set 'detector: {}' in {}",
-                             answer::to_string(*layout), model.yaml_name));
-}
-
 std::string export_advice(const Model& model, const cnn::Shape& shape) {
   if (model.metadata.task) {
     return fmt::format("yolo export model={}.pt format=onnx imgsz={},{}", model.name, shape[2],
@@ -41,6 +31,16 @@ std::string export_advice(const Model& model, const cnn::Shape& shape) {
 }
 
 }  // namespace
+
+Result<cnn::Graph> resized_yolo(const Model& model, const cnn::Graph& graph,
+                                const cnn::Shape& shape) {
+  const auto layout = yolo_layout(model, graph);
+  if (!layout) return Error{ErrorKind::unsupported, "it is not a recognised YOLO detector"};
+  HYPS_TRY(cnn::Graph resized, cnn::with_input_size(graph, shape[2], shape[3]));
+  if (yolo_layout(model, resized) == layout) return resized;
+  return invalid(fmt::format("its outputs would be ambiguous; set 'detector: {}' in {}",
+                             answer::to_string(*layout), model.yaml_name));
+}
 
 Result<cnn::Graph> load_at_other_size(Model& model, const Error& failure) {
   const onnx::GivenInputs& given = model.given;

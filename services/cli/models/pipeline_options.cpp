@@ -63,9 +63,10 @@ Status check_pipeline_options(const PipelineOptions& options, const Model& model
 }
 
 Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& model,
-                                  engine::Engine& engine) {
+                                  std::optional<bundle::Fast> fast, engine::Engine& engine) {
   constexpr std::size_t kMaxImageBytes = 256U << 20U;
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
+  pipeline.stages.front().extras.fast = std::move(fast);
   tell_assumed(model);
   for (const std::string& then : options.then) {
     const regions::Crops crops = bundle::parse_then(then, options.max_crops);

@@ -27,6 +27,6 @@ Status check_pipeline_options(const PipelineOptions& options, const Model& model
 
 // Runs the bundles that a cluster would run. Each second model is a file.
 Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& model,
-                                  engine::Engine& engine);
+                                  std::optional<bundle::Fast> fast, engine::Engine& engine);
 
 }  // namespace hyps::cli

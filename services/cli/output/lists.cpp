@@ -135,12 +135,15 @@ Table jobs_table(const json& reply) {
 }
 
 Table partitions_table(const json& reply) {
-  Table table({"MODEL", "PARTITION", "KIND", "WORKER", "STATE", "EPOCH", "MEMORY", "RUNS"});
+  Table table(
+      {"MODEL", "PARTITION", "KIND", "WORKER", "STATE", "EPOCH", "MEMORY", "RUNS", "ARITHMETIC"});
   for (const json& p : reply.at("partitions")) {
     table.add({text(p, "model"), text(p, "partition"), text(p, "kind"), or_dash(text(p, "worker")),
                text(p, "state"), std::to_string(number(p, "epoch")),
-               format_bytes(number(p, "memory_bytes")), std::to_string(number(p, "runs"))});
+               format_bytes(number(p, "memory_bytes")), std::to_string(number(p, "runs")),
+               text(p, "arithmetic")});
   }
+  table.drop_if_empty("ARITHMETIC");
   return table;
 }
 

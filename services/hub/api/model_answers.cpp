@@ -6,6 +6,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
@@ -32,6 +33,18 @@ std::string partition_state(const State& s, const PlanState& plan, const Partiti
   const auto& loaded = worker->loaded;
   const bool is_loaded = std::find(loaded.begin(), loaded.end(), full) != loaded.end();
   return is_loaded ? "loaded" : "assigned";
+}
+
+// What the worker has chosen for a partition of a fast model, or an empty string.
+std::string arithmetic_on(const State& s, const PlanState& plan, const PartitionName& name,
+                          const WorkerId& holder) {
+  const auto* worker = s.workers.find(holder);
+  if (worker == nullptr) return {};
+  const std::string prefix = plan.id.text + "/" + name.text + "=";
+  for (const PartitionName& entry : worker->loaded) {
+    if (entry.text.starts_with(prefix)) return entry.text.substr(prefix.size());
+  }
+  return {};
 }
 
 // How many jobs each partition of the plan is being computed of.
@@ -128,6 +141,9 @@ json short_model_json(const State& s, const protocol::ModelRecord& model) {
               {"durability", model.options.durable ? "full" : "none"},
               {"available", is_available(s, model)},
               {"submit", true}};
+  if (std::ranges::count(model.files, protocol::kFastFile, &protocol::FileRef::name) > 0) {
+    out["fast"] = true;
+  }
   if (!model.options.windows.empty()) out["windows"] = model.options.windows;
   if (!model.options.then.empty()) {
     out["then"] = model.options.then;
@@ -172,6 +188,8 @@ json partitions_json(const State& s, const std::string& model) {
         copy["worker"] = route.worker.text;
         copy["epoch"] = route.epoch;
         copy["state"] = partition_state(s, plan, name, route.worker);
+        const std::string arithmetic = arithmetic_on(s, plan, name, route.worker);
+        if (!arithmetic.empty()) copy["arithmetic"] = arithmetic;
         list.push_back(std::move(copy));
       }
     }

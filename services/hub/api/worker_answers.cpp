@@ -74,7 +74,9 @@ json votes_json(const State& s) {
 
 json worker_json(const State& s, const Worker& worker) {
   json loaded = json::array();
-  for (const auto& name : worker.loaded) loaded.push_back(name.text);
+  for (const auto& name : worker.loaded) {
+    if (name.text.find('=') == std::string::npos) loaded.push_back(name.text);
+  }
   json assigned = json::array();
   if (worker.assigned) {
     for (const auto& partition : worker.assigned->partitions) {
