@@ -91,15 +91,16 @@ async function deployFiles(fields: FormData) {
     return [ending ? `${name}.${ending}` : file.name, file];
   }));
   if (files.size < chosen.length) throw new Error('Choose at most one .txt file and one .yaml file.');
-  return deploy(`${name}.onnx`, files);
+  return deploy(`${name}.onnx`, files, fields.get('mode') === 'fast');
 }
 
 const Deploy = () => (
-  <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx']} run={deployFiles}>
+  <ActionForm submit="Deploy" command={['deploy', 'MODEL.onnx', '--fast']} run={deployFiles}>
     <label>Files <input name="files" type="file" multiple required autofocus /></label>
     <p class="dim">Choose the .onnx file together with its labels (.txt), settings (.yaml) and external weights, if it has any.</p>
     <label>Name (optional) <input name="name" /></label>
     <p class="dim">The default is the file’s name. A model of the same name is replaced.</p>
+    <label>Results <select name="mode"><option value="fast">Fast, for cameras</option><option value="exact">Exactly reproducible</option></select></label>
   </ActionForm>
 );
 

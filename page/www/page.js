@@ -450,12 +450,12 @@
   var endSession = () => post("log-out");
   var checkAccess = () => post("check");
   var perform = async (action, fields) => (await post(action, JSON.stringify(fields))).output;
-  async function deploy(model, files) {
+  async function deploy(model, files, fast) {
     const sorted = [...files].sort(([a4], [b]) => a4 < b ? -1 : 1);
     const body = new Blob(sorted.map(([, file]) => file));
     const { max_model_bytes: limit } = await checkAccess();
     if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
-    const upload = { model, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
+    const upload = { model, fast, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
     return (await post("deploy", body, { "Hyps-Upload": asHeader(upload) })).output;
   }
 
@@ -1546,9 +1546,9 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       return [ending ? `${name}.${ending}` : file.name, file];
     }));
     if (files.size < chosen.length) throw new Error("Choose at most one .txt file and one .yaml file.");
-    return deploy(`${name}.onnx`, files);
+    return deploy(`${name}.onnx`, files, fields.get("mode") === "fast");
   }
-  var Deploy = () => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx"], run: deployFiles, children: [
+  var Deploy = () => /* @__PURE__ */ a3(ActionForm, { submit: "Deploy", command: ["deploy", "MODEL.onnx", "--fast"], run: deployFiles, children: [
     /* @__PURE__ */ a3("label", { children: [
       "Files ",
       /* @__PURE__ */ a3("input", { name: "files", type: "file", multiple: true, required: true, autofocus: true })
@@ -1558,7 +1558,14 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       "Name (optional) ",
       /* @__PURE__ */ a3("input", { name: "name" })
     ] }),
-    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. A model of the same name is replaced." })
+    /* @__PURE__ */ a3("p", { class: "dim", children: "The default is the file’s name. A model of the same name is replaced." }),
+    /* @__PURE__ */ a3("label", { children: [
+      "Results ",
+      /* @__PURE__ */ a3("select", { name: "mode", children: [
+        /* @__PURE__ */ a3("option", { value: "fast", children: "Fast, for cameras" }),
+        /* @__PURE__ */ a3("option", { value: "exact", children: "Exactly reproducible" })
+      ] })
+    ] })
   ] });
   function contentOf(form, state2, actions2) {
     switch (form.kind) {

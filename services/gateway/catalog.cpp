@@ -75,7 +75,8 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
   model.labels = answer::parse_labels(labels);
   HYPS_TRY(const std::string yaml, download_settings(client, files));
   model.layout = setting_in(yaml, "detector");
-  model.letterboxes = !model.has_regions && setting_in(yaml, "resize") == "letterbox" &&
+  model.letterboxes = !model.has_regions && !reply.contains("fast") &&
+                      setting_in(yaml, "resize") == "letterbox" &&
                       setting_in(yaml, "layout") == "nchw";
   model.task = setting_in(yaml, "task");
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {

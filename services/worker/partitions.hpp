@@ -97,7 +97,7 @@ class Partitions {
   Effects retain();
   void touch(Partition& partition) { partition.last_used = ++uses_; }
 
-  // As in protocol::Heartbeat.
+  // For a heartbeat, with the entries that name an arithmetic (common/cluster/protocol/FORMAT.md).
   [[nodiscard]] std::vector<PartitionName> loaded_names() const;
   [[nodiscard]] std::uint64_t resident_bytes() const;
   [[nodiscard]] std::uint64_t used_bytes() const;  // of the budget, by those that do not stream

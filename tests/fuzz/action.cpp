@@ -24,7 +24,7 @@ bool is_expected_word(const std::string& word) {
   const auto is_word = [&](const char* one) { return word == one; };
   const auto is_option = [&](const char* one) { return word.starts_with(one); };
   return std::ranges::any_of(std::array{"camera", "add", "edit", "remove", "drain", "deploy",
-                                        "--no-wait", "--undo"},
+                                        "--fast", "--no-wait", "--undo"},
                              is_word) ||
          std::ranges::any_of(std::array{"--model=", "--fps=", "--display-name=", "--on=", "--zone=",
                                         "--line=", "--mask=", "--only="},

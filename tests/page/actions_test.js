@@ -46,6 +46,7 @@ describe('A cluster with logins and roles', () => {
     await panel.getByLabel('Files').setInputFiles(readdirSync(model('')).filter(name => /^traffic\.(onnx|yaml|labels)/.test(name)).map(model));
     await panel.getByLabel('Name').fill('street');
     await submit(panel, 'Deploy', 'street is ready');
+    assert.match((await cluster.hyps('export')).stdout, /fast: true/);
   });
 
   test('an operator adds a camera, whose objects get tracks', async () => {

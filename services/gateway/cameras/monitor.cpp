@@ -42,8 +42,8 @@ std::optional<std::string> padding_advice(const ImageSize& image,
   const auto covering = [](double pixels) { return std::ceil(pixels / kStride) * kStride; };
   if (padding < 0.25 || covering(height) * covering(width) >= rows * columns) return std::nullopt;
   return fmt::format(
-      "{:.0f} % of the model's input is padding; deploying it with --input 1x{}x{:.0f}x{:.0f} is "
-      "faster",
+      "{:.0f} % of the model's input is padding; deploying it with --fast or --input "
+      "1x{}x{:.0f}x{:.0f} is faster",
       100 * padding, input[1], covering(height), covering(width));
 }
 

@@ -208,6 +208,9 @@ Result<std::string> Actions::deploy(const http::Request& request,
   if (!files.contains(model) || files.size() > kMaxFiles) {
     return invalid(fmt::format("send the model, with at most {} files in all", kMaxFiles));
   }
+  std::vector<std::string> arguments{"deploy"};
+  if (upload.value("fast", false)) arguments.emplace_back("--fast");
+  arguments.insert(arguments.end(), {"--", model});
   HYPS_TRY(const std::size_t total, check_upload(files, options_.max_model_bytes));
   if (request.header("content-length") != std::to_string(total)) {
     return invalid("Content-Length must be the total size of the files");
@@ -222,7 +225,7 @@ Result<std::string> Actions::deploy(const http::Request& request,
   std::error_code ignored;
   fs::remove_all(folder, ignored);
   const Status received = receive_files(request, files, total, folder);
-  auto output = received ? run_hyps({.arguments = {"deploy", "--", model},
+  auto output = received ? run_hyps({.arguments = std::move(arguments),
                                      .environment = std::move(environment),
                                      .folder = folder,
                                      .timeout = kDeployTimeout})

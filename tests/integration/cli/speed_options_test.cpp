@@ -1,5 +1,5 @@
-// `hyps deploy` with --precision, with --input for a detector of a fixed size, and with scaled
-// JPEGs.
+// `hyps deploy` with --fast, with --precision, with --input for a detector of a fixed size, and
+// with scaled JPEGs.
 #include <nlohmann/json.hpp>
 
 #include "common/base/file.hpp"
@@ -146,6 +146,72 @@ TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
     EXPECT_NEAR(found.at("box").at(i).get<double>(), square.at("box").at(i).get<double>(), 10);
   EXPECT_THAT(hyps({"bench", model, "--input", "1x3x300x416"}).errors,
               HasSubstr("multiples of 32"));
+}
+
+TEST_F(SpeedOptions, FastGivesEachImageItsOwnShapeAndSaysWhatTheWorkersChose) {
+  const std::string model = assets_folder() + "/detectors/yolox_nano.onnx";
+  if (!std::filesystem::exists(model)) GTEST_SKIP() << "no HYPS_ASSETS/detectors";
+  const std::string photo = assets_folder() + "/photos/darknet_dog.jpg";
+  const std::string portrait = home_.path() / "portrait.jpg";
+  const image::Image grey{90, 160, std::vector<std::uint8_t>(std::size_t{3} * 90 * 160, 100)};
+  ASSERT_TRUE(write_file(portrait, image::to_jpeg(grey).value()).ok());
+  ASSERT_NO_FATAL_FAILURE(start_with("onednn"));
+  const Outcome deployed = hyps({"deploy", model, "--fast", "--calibrate", photo});
+  ASSERT_EQ(deployed.code, 0) << deployed.errors;
+  EXPECT_THAT(deployed.errors, HasSubstr("the model stays in float"));
+  EXPECT_THAT(deployed.errors, HasSubstr("fp32 on "));
+  EXPECT_THAT(hyps({"describe", "model", "yolox_nano"}).output, HasSubstr("ARITHMETIC"));
+  EXPECT_THAT(hyps({"get", "workers", "-o", "json"}).output, Not(HasSubstr("fp32")));
+  EXPECT_THAT(hyps({"export"}).output, HasSubstr("fast: true"));
+
+  const auto result = json_of(hyps({"infer", photo, "-o", "json"}));
+  EXPECT_EQ(result.at("outputs").at(0).at("shape").at(1), 40 * 52 + 20 * 26 + 10 * 13);
+  EXPECT_EQ(json_of(hyps({"infer", portrait, "-o", "json"})).at("outputs").at(0).at("shape").at(1),
+            52 * 32 + 26 * 16 + 13 * 8);
+  const auto local = json_of(
+      run_program(command("onednn", {"run", model, "--input", photo, "--fast", "-o", "json"})));
+  EXPECT_EQ(local.at("detections"), result.at("detections"));
+
+  const auto best = [&](const std::vector<std::string>& words) {
+    return json_of(hyps(words)).at("detections").at(0);
+  };
+  ASSERT_EQ(hyps({"deploy", model, "--fast", "--windows", "2x1"}).code, 0);
+  EXPECT_THAT(hyps({"describe", "model", "yolox_nano"}).output, HasSubstr("ARITHMETIC"));
+  const auto exact = best({"run", model, "--input", photo, "--windows", "2x1", "-o", "json"});
+  const auto found = best({"infer", photo, "-o", "json"});
+  EXPECT_EQ(found.at("id"), exact.at("id"));
+  EXPECT_NE(found.at("score"), exact.at("score"));
+  for (std::size_t i = 0; i < 4; ++i)
+    EXPECT_NEAR(found.at("box").at(i).get<double>(), exact.at("box").at(i).get<double>(), 10);
+}
+
+TEST_F(SpeedOptions, FastQuantisesAModelAndRefusesWhatNeedsExactResults) {
+  ASSERT_NO_FATAL_FAILURE(start_with("auto"));
+  const auto errors_with = [&](std::vector<std::string> options) {
+    options.insert(options.begin(), {"deploy", shapes_, "--fast"});
+    return hyps(options).errors;
+  };
+  EXPECT_THAT(errors_with({"--replicas", "2"}), HasSubstr("would be accused"));
+  EXPECT_THAT(errors_with({"--strategy", "stages"}), HasSubstr("runs the whole network"));
+  EXPECT_THAT(errors_with({"--calibrate", "nothing"}),
+              HasSubstr("no such folder, video or camera"));
+  EXPECT_THAT(hyps({"deploy", shapes_, "--calibrate", star_}).errors, HasSubstr("needs --fast"));
+
+  const auto folder = home_.path() / "images";
+  std::filesystem::create_directory(folder);
+  for (int i = 0; i < 30; ++i) {
+    for (const std::string name : {"star", "heart"}) {
+      std::filesystem::copy(source("models/images/" + name + ".jpg"),
+                            folder / (std::to_string(i) + name + ".jpg"));
+    }
+  }
+  ASSERT_TRUE(write_file(folder / "broken.jpg", "\xff\xd8\xff").ok());
+  const std::string report = errors_with({"--calibrate", folder});
+  EXPECT_THAT(report, HasSubstr("broken.jpg is skipped"));
+  EXPECT_THAT(report, HasSubstr("30 objects in 30 test images agree with fp32"));
+  EXPECT_THAT(report, HasSubstr("keeps the input's shape"));
+  EXPECT_THAT(hyps({"describe", "model", "shapes", "-o", "json"}).output, HasSubstr("fast.onnx"));
+  EXPECT_EQ(json_of(hyps({"infer", star_, "-o", "json"})).at("top").at(0).at("label"), "star");
 }
 
 TEST_F(SpeedOptions, ADetectorDecodesLargeJpegsAtAReducedScaleAsHypsRunDoes) {

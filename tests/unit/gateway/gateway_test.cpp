@@ -48,9 +48,9 @@ TEST(Camera, SuggestsAnInputWithLessPadding) {
     const auto state = monitor.step(Monitor::Tick{.letterbox = std::move(input)}, Milliseconds(1));
     return parse_json(state.at(0).payload.text()).value("advice", "");
   };
-  EXPECT_EQ(
-      advice_for(1280, 720, {1, 3, 640, 640}),
-      "44 % of the model's input is padding; deploying it with --input 1x3x384x640 is faster");
+  EXPECT_EQ(advice_for(1280, 720, {1, 3, 640, 640}),
+            "44 % of the model's input is padding; deploying it with --fast or --input 1x3x384x640 "
+            "is faster");
   EXPECT_THAT(advice_for(480, 640, {1, 3, 416, 416}), testing::EndsWith("1x3x416x320 is faster"));
   EXPECT_EQ(advice_for(1280, 720, {1, 3, 384, 640}), "");
   EXPECT_EQ(advice_for(1280, 1024, {1, 3, 640, 640}), "");
