@@ -119,7 +119,7 @@ void Feed::on_permit(const protocol::FramePermit& permit) {
   const std::lock_guard lock(mutex_);
   budget_.on_permit(permit.idle_share, permit.mean_fps);
   sampler_.set_focus(monitor_.focus(captured_s_));
-  execute(sampler_.on_permit(steady_now()));
+  execute(sampler_.on_permit(steady_now(), permit.idle_share));
 }
 
 void Feed::on_history(Json events) {

@@ -10,6 +10,10 @@ namespace {
 constexpr Milliseconds kRefreshInterval{7000};
 constexpr Milliseconds kResendInterval{5000};
 constexpr Milliseconds kUrgentInterval{1000};
+// A permit that comes this soon, from a cluster with this much spare time, lasts for a while.
+constexpr Milliseconds kPromptPermit{50};
+constexpr double kAmpleIdleShare = 0.25;
+constexpr Milliseconds kPermitLifetime{1000};
 constexpr Milliseconds kPendingLifetime{30'000};
 constexpr std::ptrdiff_t kMaxPendingFrames = 8;
 constexpr std::size_t kMaxOverdueFrames = 16;
@@ -46,24 +50,31 @@ Sampler::Effects Sampler::on_frame(video::Frame frame, Hub hub, Milliseconds now
     skipped_s_ = frame_.captured_s;
     return effects;
   }
-  if (hub == Hub::without_offers && may_send_without_permit(now)) {
+  const bool is_permitted = hub == Hub::with_offers && now < permitted_until_ && pending_.empty();
+  if (is_permitted || (hub == Hub::without_offers && may_send_without_permit(now))) {
     effects.submit = submit(now);
     effects.reuse = false;
   } else if (hub == Hub::with_offers && (!offered_at_ || now - *offered_at_ >= kResendInterval)) {
     offered_at_ = now;
+    permitted_until_ = Milliseconds(0);
     effects.offer = std::min(period, kPendingLifetime);
     effects.reuse = false;
   }
   return effects;
 }
 
-Sampler::Effects Sampler::on_permit(Milliseconds now) {
-  if (!std::exchange(offered_at_, std::nullopt)) return {};
+Sampler::Effects Sampler::on_permit(Milliseconds now, double idle_share) {
+  const auto offered_at = std::exchange(offered_at_, std::nullopt);
+  if (!offered_at) return {};
+  if (now - *offered_at <= kPromptPermit && idle_share >= kAmpleIdleShare) {
+    permitted_until_ = now + kPermitLifetime;
+  }
   return {.submit = submit(now)};
 }
 
 std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_view state,
                                                  Milliseconds now) {
+  if (state != "done") permitted_until_ = Milliseconds(0);
   if (state == "superseded") {
     paused_until_ = now + kResendInterval;
   } else {
@@ -94,7 +105,7 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_v
 void Sampler::reset() {
   while (!pending_.empty()) give_up_oldest();
   offered_at_.reset();
-  paused_until_ = Milliseconds(0);
+  paused_until_ = permitted_until_ = Milliseconds(0);
 }
 
 void Sampler::give_up_oldest() {

@@ -40,7 +40,8 @@ class Sampler {
   // `is_needed` asks for the frame even if it shows no change, unless another is being computed.
   // It also makes the camera urgent.
   Effects on_frame(video::Frame frame, Hub hub, Milliseconds now, bool is_needed = false);
-  Effects on_permit(Milliseconds now);
+  // `idle_share` is the spare time of the workers, as the permit reports it.
+  Effects on_permit(Milliseconds now, double idle_share = 0);
   // Returns the job's frame. There is none for a repeated outcome, or for a job of another reader.
   std::optional<Sent> on_outcome(const JobId& job, std::string_view state, Milliseconds now);
   // The hub or the broker has restarted, so offers and jobs may be lost.
@@ -74,6 +75,7 @@ class Sampler {
   std::deque<Sent> overdue_;      // They are no longer expected, but a result may still come.
   Milliseconds refreshed_at_{0};  // When the latest frame that is not partial was sent.
   std::optional<Milliseconds> offered_at_;
+  Milliseconds permitted_until_{0};  // Until then, frames need no offer.
   Milliseconds paused_until_{0};
   Milliseconds urgent_until_{0};
 };

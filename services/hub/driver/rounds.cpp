@@ -31,8 +31,9 @@ struct Reveal {
 
 constexpr std::size_t kMostWriteBytes = std::size_t{16} << 20U;  // put off
 constexpr std::int64_t kMostShrinkBytes = 64LL << 20U;
-// An image file gains nothing from compression, so it travels in the parcel of its assignment.
-constexpr std::size_t kMaxInlineImageBytes = bus::kMaxParcelBytes - 2048;
+// An image file gains nothing from compression, so it begins in the parcel of its assignment.
+constexpr std::size_t kInlineChunkBytes = bus::kMaxParcelBytes - 2048;
+constexpr std::size_t kMaxInlineImageBytes = 2 * kInlineChunkBytes;
 
 // Reads the stored feature map and checks its bytes.
 Result<Blob> read_verified(const store::Store& store, const JobId& job,
@@ -319,8 +320,9 @@ struct Act {
     }
     bus::StreamWriter writer(hub.next_stream_++, known_to(e.to, e.task), e.epoch, e.tensor.tensor,
                              std::move(data).value());
-    hub.outgoing_.add_frame(worker_peer(e.to),
-                            protocol::encode(*writer.next(bus::kMaxParcelBytes)));
+    while (const auto chunk = writer.next(kInlineChunkBytes)) {
+      hub.outgoing_.add_frame(worker_peer(e.to), protocol::encode(*chunk));
+    }
   }
 
   void operator()(const StartRelay& e) const {

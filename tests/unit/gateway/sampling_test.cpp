@@ -88,6 +88,25 @@ TEST_F(Sampling, OffersOnceAndSendsNothingWithoutAPermit) {
   EXPECT_FALSE(show(500, Sampler::Hub::unreachable).offer);
 }
 
+TEST_F(Sampling, APromptPermitOfAnIdleClusterLastsASecondWhileResultsKeepUp) {
+  int x = 0;
+  const auto frames_after_permit = [&](Milliseconds delay, double idle_share, const char* state) {
+    EXPECT_TRUE(show(x += 20).offer);
+    int frames = 0;
+    for (auto sent = sampler_.on_permit(now_ + delay, idle_share).submit; sent; ++frames) {
+      if (state != nullptr) end(sent->job, state);
+      sent = show(x += 20).submit;
+    }
+    sampler_.reset();
+    return frames;
+  };
+  EXPECT_EQ(frames_after_permit(0ms, 0.5, "done"), 5);
+  EXPECT_EQ(frames_after_permit(100ms, 0.5, "done"), 1);
+  EXPECT_EQ(frames_after_permit(0ms, 0.1, "done"), 1);
+  EXPECT_EQ(frames_after_permit(0ms, 0.5, "superseded"), 1);
+  EXPECT_EQ(frames_after_permit(0ms, 0.5, nullptr), 1);
+}
+
 TEST_F(Sampling, ACameraThatNeedsFramesIsUrgentOncePerSecond) {
   const auto is_urgent = [&](Milliseconds now, bool is_needed) {
     return sampler_.on_frame(scene(0), Sampler::Hub::with_offers, now, is_needed).is_urgent;
