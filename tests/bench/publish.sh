@@ -12,6 +12,7 @@ out=build/bench
 declare -A commands=(
   [bench_cameras]='--parts rtsp --rounds 1'
   [bench_cameras-others]='--parts 1080p still --rounds 1'
+  [bench_cameras-fast]='--parts fast --rounds 3'
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live'

@@ -70,11 +70,18 @@ std::string scaling_of(const Source& source) {
                      factor);
 }
 
+// A file can be decoded ahead, so the decoder may skip frames itself. It must, because ffmpeg 5
+// closes a bitstream filter for good when the file starts again.
+bool skips_in_decoder(const Source& source) {
+  return source.only_key_frames && source.kind == Kind::file;
+}
+
 // FrameParser reads what `print` and `showinfo` write to the log. 32 is the log level "info".
 std::string filters_of(const Source& source) {
   std::string filters =
       fmt::format("settb=1/1000,select='if(key,print(-1,32));if({},{})',{},",
                   source.only_key_frames ? "key" : "1", is_due(source), scaling_of(source));
+  if (skips_in_decoder(source) && source.is_live) filters.insert(0, "realtime=limit=600,");
   if (source.rotation == 90) filters += "transpose=clock,";
   if (source.rotation == 180) filters += "hflip,vflip,";
   if (source.rotation == 270) filters += "transpose=cclock,";
@@ -103,7 +110,8 @@ Command command_for(const Source& source) {
     }
     add("-f v4l2 -i", source.url);
   } else if (source.kind == Kind::file) {
-    if (source.is_live) add("-re -stream_loop -1");
+    if (skips_in_decoder(source)) add("-skip_frame nokey");
+    if (source.is_live) add(skips_in_decoder(source) ? "-stream_loop -1" : "-re -stream_loop -1");
     add(fmt::format("-format_whitelist {} -i", kFileFormats), "file:" + source.url);
   } else {
     if (source.kind == Kind::snapshots) add("-re");
@@ -113,7 +121,7 @@ Command command_for(const Source& source) {
     command.input = playlist_of(source);
   }
   const char* only_video = "-map 0:v:0 -map_metadata -1 -map_chapters -1";
-  if (source.only_key_frames) {
+  if (source.only_key_frames && !skips_in_decoder(source)) {
     add(only_video);
     // The first frame of an RTSP session can lack a timestamp, which the muxer would refuse.
     add("-c copy -flush_packets 1 -bsf:v",

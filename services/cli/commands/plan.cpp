@@ -41,6 +41,7 @@ struct PlanOptions {
   bool compare = false;
   bool measure = false;
   std::string image;
+  double link_mbit = 0;  // 0: as measured, or else the planner's default.
   bool explain = false;
   std::string profile;
   std::string svg;
@@ -188,6 +189,16 @@ Result<int> run(const Cli& cli, PlanOptions options) {
     HYPS_TRY(options.cut.devices, planning_devices(*client, model.name, model.graph));
   }
   HYPS_TRY(options.cut.devices, devices_for(options.cut));
+  if (options.link_mbit != 0) {
+    if (!(options.link_mbit >= 0.01 && options.link_mbit <= 1e6) || options.cut.devices.empty()) {
+      return invalid(
+          "--link needs a speed from 0.01 to 1000000 Mbit/s, and --workers or --cluster");
+    }
+    for (Device& device : options.cut.devices) {
+      device.sending_rate = device.arriving_rate = options.link_mbit * 1e6 / 8;
+      device.hub.link_rate = 0;
+    }
+  }
   planning::take_map_parts(model.graph, options.cut.devices);
   Blob picture;
   if (!options.image.empty()) {
@@ -248,6 +259,8 @@ void add_plan(Cli& cli) {
   options->files.add_input(verb);
   options->cut.add_options(verb, false);
   verb.flag("--cluster", &options->for_cluster, "Plan for the workers that are online");
+  verb.option("--link", &options->link_mbit,
+              "Speed of every link in Mbit/s [100, or as measured with --cluster]");
   verb.option("--profile", &options->profile,
               "Predict times from this device profile (`hyps profile`)")
       .existing_path();

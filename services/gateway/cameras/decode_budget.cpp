@@ -11,6 +11,7 @@ constexpr double kNoticeableLagS = 0.5;
 constexpr double kMaxLagS = 2;
 constexpr Milliseconds kMinLagTime{2000};  // A burst after a pause in the network is shorter.
 constexpr double kMaxKeyRate = 4;          // Above it, skipping other frames saves little.
+constexpr double kMinKeyFrames = 2;        // In a window. With fewer, the camera would seem frozen.
 constexpr double kMinIdleShare = 0.25;     // Workers need this much spare time for more frames.
 constexpr Milliseconds kRecoveryTrial{60'000};
 constexpr int kMaxDoublings = 5;
@@ -21,9 +22,9 @@ constexpr double kUnfairShare = 1.25;
 // Each change affects all shares, so a camera acts only in one of this many windows. The closer the
 // shares are to their goal, the fewer cameras need to change.
 std::uint64_t windows_per_turn(double share) {
-  constexpr double kTinyShare = 0.5;
+  constexpr double kClearlySmallShare = 0.9;
   constexpr double kNearby = 0.08;
-  if (share < kTinyShare) return 1;
+  if (share < kClearlySmallShare) return 1;
   return share < kSmallShare - 2 * kNearby || share > kUnfairShare + kNearby ? 3 : 6;
 }
 
@@ -107,7 +108,7 @@ void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Millise
   const double share =
       window.mean_fps > 0 ? std::max(mean_frames, window.submitted - 2.0) : window.submitted;
   if (is_mostly_refused && share < kSmallShare * key_frames && is_our_turn(share) &&
-      key_frames <= kMaxKeyRate * stream_s) {
+      key_frames >= kMinKeyFrames && key_frames <= kMaxKeyRate * stream_s) {
     change_to(Decoding::cluster_is_busy, now);
   }
 }
@@ -117,7 +118,8 @@ bool DecodeBudget::may_recover(const Window& window, bool is_left_behind, Millis
   const Milliseconds pause = (is_busy ? kWindow : kRecoveryTrial) * (1 << failed_recoveries_);
   if (decoding_ == Decoding::all_frames || now - changed_at_ < pause) return false;
   if (is_busy && is_left_behind) return true;
-  return idle_share_ ? *idle_share_ >= kMinIdleShare : window.submitted >= window.wanted;
+  if (!idle_share_) return window.submitted >= window.wanted;
+  return std::min(*idle_share_, window.least_idle_share) >= kMinIdleShare;
 }
 
 void DecodeBudget::change_to(Decoding decoding, Milliseconds now) {

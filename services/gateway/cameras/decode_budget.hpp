@@ -1,6 +1,7 @@
 // Decides which frames a camera's decoder skips (README.md, "Decoding"). A pure core.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -35,6 +36,7 @@ class DecodeBudget {
   void on_submit() { ++window_.submitted; }
   void on_permit(double idle_share, double mean_fps) {
     idle_share_ = idle_share;
+    window_.least_idle_share = std::min(window_.least_idle_share, idle_share);
     window_.mean_fps = mean_fps;
   }
   // The model cannot run, so refused frames say nothing about the load.
@@ -59,6 +61,7 @@ class DecodeBudget {
     int wanted = 0;
     int submitted = 0;
     double mean_fps = 0;
+    double least_idle_share = 1;  // Workers are briefly idle whenever many decoders restart.
   };
   void measure_lag(double time_s, Milliseconds now);
   void close_window(const video::Frame& frame, double cpu_s, Milliseconds begin, Milliseconds now);

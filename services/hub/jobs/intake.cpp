@@ -280,7 +280,9 @@ void Intake::accept(const UserInput& input, const Digest& image, const std::stri
   record.timeline.push_back(
       {.n = record.next_event++, .unix_ms = s_.now.unix_ms, .event = "accepted", .detail = detail});
   models_.demand(input.model).add_job(s_.now.steady);
-  if (job.keeps_newest && !offers_[input.model].arrive(input.source, id, s_.now.steady)) {
+  // A camera's gateway reports all of its frames, also those that needed no permit.
+  if (job.keeps_newest && !offers_[input.model].arrive(input.source, id, s_.now.steady) &&
+      !offers_[input.model].cameras().contains(input.source)) {
     frame_load_.note_published(s_.now.steady);
   }
   if (models_.note_image(input.model, input.payload.size())) due_.snapshot = true;

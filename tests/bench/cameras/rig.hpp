@@ -43,7 +43,7 @@ class Rig {
     }
     // Under overload, the decoders need some windows of their budget to settle.
     const bool is_overloaded = cameras > 6 && std::string_view(motion) == "off";
-    std::this_thread::sleep_for(std::chrono::seconds(is_overloaded ? 55 : 10));
+    std::this_thread::sleep_for(std::chrono::seconds(is_overloaded ? 25 : 10));
     if (fault) fault();
     std::this_thread::sleep_for(std::chrono::seconds(5));
     const Watched watched = measure(cameras, seconds);

@@ -19,7 +19,7 @@ class Reference {
   }
 
   Site& site() { return site_; }
-  [[nodiscard]] const Rig& rig() const { return *rig_; }
+  Rig& rig() { return *rig_; }
 
   // Alternates the baseline with the cameras.
   SeriesOf<Watched> watch(int cameras, const char* motion, const std::function<void()>& fault = {},
@@ -77,6 +77,21 @@ void rtsp_cameras(Bench& b) {
   }
 }
 
+void fast_option(Bench& b) {
+  Reference reference(b, video_file("still-640x360.mp4"));
+  Side fast{"--fast", {}};
+  Side usual{"default", {}};
+  for (int round = 0; round < b.options.rounds; ++round) {
+    for (Side* side : {&usual, &fast}) {
+      std::vector<std::string> options{"--keep", "newest"};
+      if (side == &fast) options.emplace_back("--fast");
+      reference.site().deploy(b.model, "net", options);
+      side->samples.push_back(reference.rig().watch(6, "off", b.seconds).fps);
+    }
+  }
+  b.add("6 cameras, --fast", "frames/s", fast, usual, ratio_at_least(1.5));
+}
+
 void full_hd(Bench& b) {
   Reference reference(b, convert(b, video_file("still-640x360.mp4"),
                                  {"-s", "1920x1080", "-g", "50", "-preset", "fast"}, "1080p.mp4"));
@@ -131,6 +146,7 @@ void visitors(Bench& b) {
 std::vector<Part> rtsp_parts() {
   using enum Part::Models;
   return {{"rtsp", rtsp_cameras, last},
+          {"fast", fast_option, last},
           {"1080p", full_hd, last},
           {"still", still_scenes, last},
           {"visitors", visitors, first},

@@ -202,6 +202,19 @@ TEST_F(Files, PartitionsOnDiskGiveTheModelsAnswer) {
   }
 }
 
+TEST_F(Files, APlanIsPredictedForTheGivenLinks) {
+  const auto predicted_ms = [&](std::vector<std::string> options) {
+    options.insert(options.begin(), {"plan", shapes_, "--workers", "2"});
+    const std::string text = hyps(options).output;
+    const std::string before = "Predicted for one image: ";
+    return std::stod(text.substr(text.find(before) + before.size()));
+  };
+  EXPECT_EQ(predicted_ms({"--link", "100"}), predicted_ms({}));
+  EXPECT_LT(predicted_ms({"--link", "1000"}), predicted_ms({}));
+  EXPECT_GT(predicted_ms({"--link", "0.5"}), 10 * predicted_ms({}));
+  EXPECT_THAT(hyps({"plan", shapes_, "--link", "10"}).errors, HasSubstr("--workers or --cluster"));
+}
+
 TEST_F(Files, APlanIsPredictedAndDrawn) {
   const std::string net = at("net.onnx");
   ASSERT_EQ(hyps({"make-model", "squeezenet1_1", "-o", net}).code, 0);

@@ -165,6 +165,7 @@ class Budget : public testing::Test {
     int send_every = 1;     // The cluster takes one in this many frames.
     double idle_share = 0;  // How much spare time the workers have.
     double mean_fps = 0;    // The rate of the average camera.
+    int key_every = 10;     // Frames.
   };
   // Five frames per second, and a key frame every two seconds. Returns the seconds until the
   // decoder has to restart.
@@ -172,7 +173,7 @@ class Budget : public testing::Test {
     budget_.start();
     for (int i = 0; i < seconds * 5; ++i) {
       now_ += 200ms;
-      budget_.on_frame({{}, i * 0.2 * stream.speed, i / 10}, true, i * 0.006, now_);
+      budget_.on_frame({{}, i * 0.2 * stream.speed, i / stream.key_every}, true, i * 0.006, now_);
       if (i % stream.send_every == 0) budget_.on_submit();
       budget_.on_permit(stream.idle_share, stream.mean_fps);
       for (int probe = 0; probe < 2 && budget_.is_lagging(); ++probe) {
@@ -220,6 +221,11 @@ TEST_F(Budget, KeepsPaceWithTheOtherCamerasAndWaitsForItsTurn) {
   EXPECT_EQ(play(185, {.mean_fps = 0.6}), 185);
   EXPECT_EQ(play(100, {.mean_fps = 0.65}), 60);
   EXPECT_EQ(budget_.decoding(), Decoding::all_frames);
+}
+
+TEST_F(Budget, ChangesInTheFirstWindowIfItClearlyShouldUnlessKeyFramesAreRare) {
+  EXPECT_EQ(play(100, {.send_every = 200, .key_every = 100}), 100);
+  EXPECT_EQ(play(100, {.send_every = 13, .mean_fps = 0.38}), 10);
 }
 
 TEST_F(Budget, RecoversWhenWorkersHaveTimeAndBacksOffIfThatFails) {

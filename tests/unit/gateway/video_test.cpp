@@ -1,9 +1,11 @@
 // From a source to ffmpeg's command, and from its output to a JPEG or a diagnosis.
 #include <gmock/gmock.h>
 
+#include "common/base/file.hpp"
 #include "common/base/random.hpp"
 #include "common/base/rate_meter.hpp"
 #include "common/vision/image/image.hpp"
+#include "common/vision/video/decoder.hpp"
 #include "common/vision/video/diagnosis.hpp"
 #include "common/vision/video/frame_parser.hpp"
 
@@ -120,6 +122,21 @@ TEST(Address, VideosAreKnownByTheirContent) {
        {std::string(), std::string("RIFF....WAVE"), packets.substr(0, 200), std::string(2048, '\0'),
         std::string(2048, 'G')}) {
     EXPECT_FALSE(looks_like_video(head));
+  }
+}
+
+TEST(Decoder, AFileRepeatsWhenOnlyItsKeyFramesAreDecoded) {
+  const auto ffmpeg = find_ffmpeg();
+  if (!ffmpeg) GTEST_SKIP() << "ffmpeg is not installed";
+  const TemporaryFolder folder;
+  const std::string clip = folder.path() / "clip.mp4";
+  const std::string command =
+      *ffmpeg + " -v error -nostdin -f lavfi -i testsrc2=64x64:r=25 -t 0.4 -g 5 -bf 2 " + clip;
+  ASSERT_EQ(std::system(command.c_str()), 0);  // NOLINT(concurrency-mt-unsafe, cert-env33-c)
+  const auto decoder =
+      Decoder::start({.url = clip, .is_live = true, .only_key_frames = true}).value();
+  for (int count = 1; count <= 6; ++count) {
+    EXPECT_EQ(decoder->next(Milliseconds(30'000)).value_or(Frame()).key_frames, count);
   }
 }
 

@@ -120,6 +120,18 @@ TEST_F(Offers, TheStatusSaysWhatLimitsTheFrames) {
   EXPECT_FALSE(w.query("status").contains("frames"));
 }
 
+TEST_F(Offers, ACamerasFramesWithoutPermitsAreNotCountedTwice) {
+  for (int i = 0; i < 10; ++i) {
+    w.request(protocol::CameraReport{2});
+    offer("door");
+    for (const std::string& source : take_permits()) submit(source);
+    pass(500);
+    submit("door");
+    pass(500);
+  }
+  EXPECT_EQ(w.query("status")["frames"]["asked_fps"], 2);
+}
+
 TEST_F(Offers, ANewCameraIsNoShortageOfWorkers) {
   double asked_fps = 0.5;
   std::set<std::string> limits;
