@@ -125,6 +125,7 @@ def cameras():
                      f"{value(latency) / 1000:.1f} s"])
     still = only("cameras-others", r"\w+, 12 still cameras, motion on")
     overhead = only("cameras", r"\w+, 2 cameras, CPU of hub, broker and gateways")
+    fast = only("cameras-fast", r"\w+, 6 cameras, --fast")
     return (bars("cameras", f"{model} on six emulated devices", "cameras", "frames/s in total",
                  found, {"hyps": map(value, found.values()),
                          "baseline": (value(row, "b") for row in found.values())})
@@ -133,7 +134,9 @@ def cameras():
             + f"\nThe hub, the broker and the gateways use {number(value(overhead))} ms of CPU "
             "time per frame. "
             f"With motion gating, twelve still cameras need only {median(still)} in total.\n"
-            + sources("bench_cameras", "bench_cameras-others"))
+            f"With `--fast`, six cameras get {fast['ratio']:.2f} times as many frames, although "
+            "these devices have no fp16.\n"
+            + sources("bench_cameras", "bench_cameras-others", "bench_cameras-fast"))
 
 
 def events():
@@ -209,12 +212,20 @@ def regions():
 
 def estimates():
     pi4, pi5 = script_rows("estimates-pi4"), script_rows("estimates-pi5")
-    cases = {"yolox_nano": "YOLOX-nano", "yolo11n": "YOLO11n",
-             "yolo11n:1x3x384x640": "YOLO11n, 384 x 640", "yolo11n:fp16": "YOLO11n, fp16",
-             "yolo11n:fp16:1x3x384x640": "YOLO11n, fp16, 384 x 640", "yolo11n_qdq": "YOLO11n, int8"}
-    body = [[label, *(f"{float(pi[name][-1]):.0f} ms" if name in pi else "" for pi in (pi4, pi5))]
-            for name, label in cases.items()]
-    return table(["Model", "Pi 4", "Pi 5"], body) + sources("estimates-pi4", "estimates-pi5")
+    wide, small = "1x3x384x640", "1x3x256x416"
+    # For each Pi, the network by default, and as --fast computes it.
+    cases = {
+        "YOLO11n": ["yolo11n", f"yolo11n:{wide}", f"yolo11n:fp16:{wide}"],
+        "YOLO26n": ["yolo26n", f"yolo26n:{wide}", f"yolo26n:fp16:{wide}"],
+        "YOLO26n, square image": ["yolo26n", "yolo26n", "yolo26n:fp16"],
+        "YOLOX-nano": ["yolox_nano", f"yolox_nano:{small}", f"yolox_nano:fp16:{small}"],
+        "YOLOX-nano, calibrated": ["yolox_nano", f"yolox_nano_int8:{small}",
+                                   f"yolox_nano_int8:fp16:{small}"]}
+    body = [[label, *(f"{float(row[-1]):.0f} ms"
+                      for row in (pi4[usual], pi4[on_pi4], pi5[usual], pi5[on_pi5]))]
+            for label, (usual, on_pi4, on_pi5) in cases.items()]
+    return (table(["16:9 frames", "Pi 4", "With `--fast`", "Pi 5", "With `--fast`"], body)
+            + sources("estimates-pi4", "estimates-pi5"))
 
 
 def accuracy():
@@ -222,9 +233,11 @@ def accuracy():
         return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
 
     (fp32, fp16), (full, scaled) = scores("accuracy-fp16"), scores("accuracy-jpeg")
+    exact, fast, calibrated = scores("accuracy-fast")
     return (f"On small samples of COCO, fp16 changes YOLOX-nano's accuracy (mAP) from {fp32} to "
-            f"{fp16}, and `jpeg: scaled` from {full} to {scaled}.\n"
-            + sources("accuracy-fp16", "accuracy-jpeg"))
+            f"{fp16}, and `jpeg: scaled` from {full} to {scaled}. `--fast` in fp32 changes it "
+            f"from {exact} to {fast}, and in int8 to {calibrated}, calibrated on other photos.\n"
+            + sources("accuracy-fp16", "accuracy-jpeg", "accuracy-fast"))
 
 
 def recovery_seconds():
