@@ -44,8 +44,8 @@ struct Setup {
   bench::Devices devices;
   std::vector<int> counts{1, 2, 3, 4, 5, 6};
   std::vector<int> sources{1, 2, 3, 4, 5, 6};
-  std::vector<std::string> parts{"speedup", "growth", "memory", "devices",
-                                 "sources", "depth",  "reuse"};
+  std::vector<std::string> parts{"speedup", "growth",   "memory", "devices",
+                                 "sources", "baseline", "depth",  "reuse"};
   double wlan_mbit = 0;
   int warm_s = 40;  // several sources, until idle devices have what they may help with
 };
@@ -74,7 +74,13 @@ struct Cost {
 class Laboratory {
  public:
   explicit Laboratory(const bench::Devices& devices)
-      : devices_(devices), cluster_(devices), client_(cluster_.port()) {
+      : devices_(devices),
+        cluster_(devices,
+                 [&](test::Cluster& cluster) {
+                   for (int i = 1; i <= devices.count; ++i)
+                     cluster.set(fmt::format("w{}", i), fmt::format("sources=s{}", i));
+                 }),
+        client_(cluster_.port()) {
     const auto photo = read_file(bench::photo_file(), 1U << 24U);
     if (!photo.ok()) bench::fail(photo.error().message);
     picture_ = *photo;
@@ -147,6 +153,24 @@ class Laboratory {
     partition::Plan plan = partition::make_plan(graph, request).value();
     partition::let_tiles_read(graph, plan);
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
+    deploy_plan(name, plan);
+  }
+  // The paper's work sharing: one device decodes the image, and sends each tile of a 3x3 grid to a
+  // fixed device as a tensor. The manager adds shortcuts only to plans for latency.
+  void deploy_shared_tensors(const std::string& name) {
+    partition::Request request;
+    request.model_name = name;
+    request.tiles = {{"conv1", "conv12", 9, {}, 3, false}};
+    partition::Plan plan = partition::make_plan(onnx::load(file_).value(), request).value();
+    plan.objective = partition::Objective::bytes;
+    int turn = 0;
+    for (partition::Partition& part : plan.partitions) {
+      const bool is_tile = part.kind == partition::Kind::tile;
+      part.worker = WorkerId(fmt::format("w{}", is_tile ? turn++ % used_ + 1 : used_));
+    }
+    deploy_plan(name, plan);
+  }
+  void deploy_plan(const std::string& name, const partition::Plan& plan) {
     const auto file = folder_.path() / "plan.json";
     if (!write_file(file, partition::to_json(plan))) bench::fail("cannot write " + file.string());
     deploy(name, {"--plan", file.string()});
@@ -190,11 +214,16 @@ class Laboratory {
   }
 
   // Each source has one picture on its way, always. Pictures a second; their times in `ms`.
-  double stream(const std::string& name, int sources, double seconds, bench::Samples& ms) {
+  // With `own`, each source belongs to one device.
+  double stream(const std::string& name, int sources, double seconds, bench::Samples& ms,
+                bool own = false) {
+    const auto send = [&](const std::string& source) {
+      own ? client_.send(name, picture_, {{"source", source}}) : client_.send(name, picture_);
+    };
     const auto begin = Clock::now();
     const auto end =
         begin + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
-    for (int i = 0; i < sources; ++i) client_.send(name, picture_);
+    for (int i = 1; i <= sources; ++i) send(fmt::format("s{}", i));
     for (int on_their_way = sources; on_their_way > 0;) {
       const auto seen = client_.next(Clock::now() + std::chrono::seconds(120));
       if (!seen) bench::fail("no answer within 120 s");
@@ -202,7 +231,7 @@ class Laboratory {
       if (answer.value("state", "") != "done") bench::fail("a job failed: " + answer.dump());
       ms.push_back(answer.at("latency_ms").get<double>());
       if (Clock::now() < end) {
-        client_.send(name, picture_);
+        send(answer.value("source", ""));
       } else {
         --on_their_way;
       }
@@ -211,6 +240,12 @@ class Laboratory {
            std::chrono::duration<double>(Clock::now() - begin).count();
   }
 
+  double workers_cpu_ms() const {
+    double sum = 0;
+    for (int i = 1; i <= devices_.count; ++i)
+      sum += bench::cpu_ms(cluster_.pid(fmt::format("w{}", i)));
+    return sum;
+  }
   // Of all workers' processes the largest, since they were last asked to forget it.
   double peak_mb() const {
     double most = 0;
@@ -389,6 +424,49 @@ void sources(Laboratory& lab, const Setup& setup, bench::Report& report, json& p
   }
   plots.back()["here"] = fmt::format("The largest latency grows so many times from {} to {}: {}.",
                                      setup.sources.front(), setup.sources.back(), grown.dump());
+}
+
+// Figure 14 as the paper sets it up: every device has a source, and the baseline sends tensors.
+// The CPU time per image and the devices' busy time explain each throughput.
+void baseline(Laboratory& lab, const Setup& setup, bench::Report& report) {
+  constexpr const char* kTensors = "share-tensors";
+  constexpr double kSeconds = 10;
+  const int count = setup.devices.count;
+  lab.use(count);
+  lab.deploy_shared_tensors(kTensors);
+  for (const char* way : {kShare, kPaper, kReuse}) lab.deploy_way(way);
+  lab.deploy("uncut", {"--objective", "throughput"});
+  const std::vector<std::string> ways{kTensors, kShare, kPaper, kReuse, "uncut"};
+  struct Rounds {
+    bench::Samples rate, cpu_ms, megabytes;
+  };
+  std::map<std::string, Rounds> measured;
+  for (int round = -1; round < setup.options.rounds; ++round) {  // The first one warms up.
+    for (const std::string& way : ways) {
+      const double cpu_ms = lab.workers_cpu_ms();
+      const double megabytes = bench::hub_link_mb();
+      bench::Samples ms;
+      const double rate = lab.stream(way, count, kSeconds, ms, /*own=*/true);
+      if (round < 0) continue;
+      const auto images = static_cast<double>(ms.size());
+      measured[way].rate.push_back(rate);
+      measured[way].cpu_ms.push_back((lab.workers_cpu_ms() - cpu_ms) / images);
+      measured[way].megabytes.push_back((bench::hub_link_mb() - megabytes) / images);
+    }
+  }
+  for (const std::string& way : ways) {
+    const auto& [rate, cpu_ms, megabytes] = measured[way];
+    const double cores = median(rate) * median(cpu_ms) / 1000;
+    report.add({.name = "baseline: " + way,
+                .unit = "/s",
+                .a = {way, rate},
+                .b = bench::Side{kTensors, measured[kTensors].rate},
+                .aim = way == kPaper ? std::optional(bench::ratio_at_least(1.7)) : std::nullopt,
+                .more = {{"cpu_ms", median(cpu_ms)},
+                         {"busy", cores / count / std::stod(setup.devices.cpu)},
+                         {"moved_MB", median(megabytes)}}});
+    lab.remove(way);
+  }
 }
 
 // Figure 15.
@@ -578,6 +656,7 @@ int measure(Setup setup) {
   if (has("memory")) memory(lab, setup, report, plots);
   if (has("devices")) devices(lab, setup, report, plots);
   if (has("sources")) sources(lab, setup, report, plots);
+  if (has("baseline")) baseline(lab, setup, report);
   lab.use(setup.devices.count);
   if (has("depth")) depth(lab, setup, report, plots);
   if (has("speedup") && yolo11n != nullptr && rate == "1gbit") {
@@ -611,7 +690,7 @@ int main(int argc, char** argv) {
       .show_default();
   arguments
       .option("--parts", &setup.parts,
-              "Any of speedup, reuse, growth, memory, devices, sources and depth")
+              "Any of speedup, reuse, growth, memory, devices, sources, baseline and depth")
       .separated_by(',');
   arguments.option("--wlan", &setup.wlan_mbit,
                    "Instead of --rate: scale the links to the paper's ratio of compute to link "
