@@ -16,6 +16,7 @@
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/observed.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
@@ -109,8 +110,6 @@ void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::
   if (hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
 }
 
-constexpr double kWorthwhile = 0.8;  // of what it takes now: predictions are no better
-
 // Says why it is not.
 std::optional<std::string> is_no_better(const partition::Plan& plan, const BuildOrder& order,
                                         const std::vector<planning::Device>& devices) {
@@ -137,7 +136,7 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   if (has_copies && partition::is_fusable(plan) && !partition::is_fusable(*now)) {
     return std::nullopt;
   }
-  if (would_take < takes_now * kWorthwhile) return std::nullopt;
+  if (would_take < takes_now * planning::replacement_threshold(plan, devices)) return std::nullopt;
   return fmt::format("for {}, another plan is predicted to take {:.0f} % of this plan's time",
                      partition::to_string(plan.objective), 100 * would_take / takes_now);
 }
@@ -150,6 +149,8 @@ std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_pictu
     runtime::log_warn("profile.unreadable", {{"error", problem.message}});
   }
   planning::take_map_parts(graph, devices);
+  if (order.wanted_objective.empty() || order.wanted_objective == "latency")
+    planning::take_corrections(graph, devices);
   return devices;
 }
 

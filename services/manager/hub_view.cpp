@@ -4,6 +4,7 @@
 
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/planning/estimator.hpp"
+#include "common/plan/planning/observed.hpp"
 
 namespace hyps::manager {
 
@@ -39,6 +40,10 @@ HubView::Change HubView::take(const protocol::Message& message) {
     for (const auto& [model, bytes] : sizes->models) picture_bytes_[model] = bytes;
   } else if (const auto* shown = std::get_if<protocol::ModelPaces>(&message)) {
     for (const auto& [model, worker, gflops] : shown->paces) model_gflops_[model][worker] = gflops;
+  } else if (const auto* costs = std::get_if<protocol::ObservedCosts>(&message)) {
+    auto& known = observed_[costs->model];
+    known = std::make_shared<const protocol::ObservedCosts>(known ? planning::merged(*costs, *known)
+                                                                  : *costs);
   } else {
     return Change::foreign;
   }
@@ -81,6 +86,7 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   const auto is_removed = [&](const auto& entry) { return !names_.contains(entry.first); };
   std::erase_if(picture_bytes_, is_removed);
   std::erase_if(model_gflops_, is_removed);
+  std::erase_if(observed_, is_removed);
   return true;
 }
 
@@ -105,6 +111,10 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
   }
   const auto shown = model_gflops_.find(model);
   if (shown != model_gflops_.end()) planning::take_model_speeds(shown->second, devices);
+  // A single device leaves nothing to choose.
+  if (const auto seen = observed_.find(model); seen != observed_.end() && devices.size() > 1) {
+    for (auto& device : devices) device.observed = seen->second;
+  }
   return devices;
 }
 

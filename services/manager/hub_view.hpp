@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
@@ -47,8 +48,9 @@ class HubView {
   std::map<WorkerId, protocol::Condition> conditions_;
   std::vector<WorkerId> draining_;
   std::vector<protocol::SourceWorker> source_workers_;
-  std::map<ModelName, std::uint64_t> picture_bytes_;  // These two outlive a restart of the hub.
+  std::map<ModelName, std::uint64_t> picture_bytes_;  // These three outlive a restart of the hub.
   std::map<ModelName, std::map<WorkerId, double>> model_gflops_;
+  std::map<ModelName, std::shared_ptr<const protocol::ObservedCosts>> observed_;
   std::vector<planning::Device> devices_;  // online
   protocol::Capabilities capabilities_;
   std::optional<protocol::HubReport> report_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/cluster/protocol/manager.hpp"
 #include "common/plan/planning/estimator.hpp"
 
 namespace hyps::manager {
@@ -46,8 +47,12 @@ bool is_as_fast(const planning::Device& a, const planning::Device& b) {
          are_close(planning::gflops_of(a), planning::gflops_of(b), kSlower);
 }
 
+std::size_t observed_steps(const planning::Device& device) {
+  return device.observed ? device.observed->steps.size() : 0;
+}
+
 bool is_alike(const planning::Device& a, const planning::Device& b) {
-  return is_as_fast(a, b) && have_links_alike(a, b) &&
+  return is_as_fast(a, b) && observed_steps(a) == observed_steps(b) && have_links_alike(a, b) &&
          are_close(fetch_s(a), fetch_s(b), kSlowerLink);
 }
 

@@ -83,7 +83,8 @@ Problem vgg16_problem(std::size_t devices, double spare) {
     device.memory_bytes = std::int64_t{spare < 10 ? 450 : 1000} << 20U;  // fc6 takes 392 MB
   }
   return {fmt::format("VGG16, {} devices{}", devices, spare < 10 ? ", little memory" : ""),
-          planning::network_of(*graph, layers, std::int64_t{spare < 10 ? 450 : 1000} << 20U),
+          planning::network_of(*graph, layers, std::int64_t{spare < 10 ? 450 : 1000} << 20U,
+                               planning::map_parts_of(*graph)),
           planning::crew_of(*graph, layers, crew, {})};
 }
 

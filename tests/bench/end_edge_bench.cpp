@@ -6,6 +6,7 @@
 
 #include "common/base/file.hpp"
 #include "common/base/json.hpp"
+#include "common/plan/planning/observed.hpp"
 #include "tests/bench/support/cluster.hpp"
 #include "tests/bench/support/end_edge.hpp"
 #include "tests/bench/support/job_times.hpp"
@@ -41,7 +42,10 @@ constexpr const char* kOurs = "auto";
 const std::vector<std::string> kBaselines{"device", "edge", "neurosurgeon", "dads"};
 constexpr int kMostTries = 40;
 constexpr int kLearning = 7;  // pictures
-const std::vector<std::string> kMeasured{"auto", "end-edge",     "device",
+constexpr int kJobsPerPlan = 5;
+constexpr int kMaxJobs = 20;
+constexpr const char* kFirst = "first";  // Our plan before any job has corrected the predictions.
+const std::vector<std::string> kMeasured{kOurs,  kFirst,         "end-edge", "device",
                                          "edge", "neurosurgeon", "dads"};
 
 // A photograph where the reference files are there (HYPS_ASSETS); else a drawing, which is smaller
@@ -126,13 +130,14 @@ class Experiment {
         const Link link = link_of(air, hub);
         auto devices = devices_over(link, cluster_, picture_.size());
         devices.at(1).safe_zone = hub != Hub::guarded;
-        cases.push_back({air, hub, link, predict_all(graph, std::move(devices))});
+        cases.push_back({air, hub, link, predict_all(graph, devices), devices});
       }
     }
     const bool is_measured =
         std::ranges::find(settings_.measure, network) != settings_.measure.end();
-    if (is_measured) deploy(graph, cases);
-    for (const Case& one : cases) {
+    if (is_measured) file_ = bench::save_model(graph, folder_.path());
+    for (Case& one : cases) {
+      if (is_measured) follow_jobs(graph, one);
       json row{{"network", network}, {"air", one.air.name}, {"hub", name_of(one.hub)}};
       for (const auto& [name, predicted] : one.plans) row["predicted_ms"][name] = predicted.ms;
       if (is_measured) {
@@ -145,6 +150,7 @@ class Experiment {
     }
     for (const auto& [key, name] : model_of_) cluster_.hyps({"remove", name});
     model_of_.clear();
+    if (is_measured) std::filesystem::remove(file_);
     cluster_.hyps({"remove", kLearned});
   }
   [[nodiscard]] const json& rows() const { return rows_; }
@@ -155,6 +161,7 @@ class Experiment {
     Hub hub;
     Link link;
     ByStrategy plans;
+    std::vector<planning::Device> devices;
   };
 
   // Each device computes the network for some seconds.
@@ -171,25 +178,61 @@ class Experiment {
     std::filesystem::remove(file);
   }
 
-  // Equal plans once, for all cases. Weights travel while no link is slow.
-  void deploy(const cnn::Graph& graph, const std::vector<Case>& cases) {
-    const auto file = bench::save_model(graph, folder_.path());
-    for (const Case& one : cases) {
-      for (const std::string& strategy : kMeasured) {
-        if (!one.plans.contains(strategy)) continue;
-        const partition::Plan& plan = one.plans.at(strategy).plan;
-        const std::string name = "plan" + std::to_string(model_of_.size());
-        if (!model_of_.emplace(key_of(plan), name).second) continue;
-        plans_[name] = plan;
-        const auto plan_file = folder_.path() / "plan.json";
-        const auto written = write_file(plan_file, partition::to_json(plan));
-        if (!written.ok()) bench::fail(written.error().message);
-        cluster_.hyps({"deploy", file.string(), "--name", name, "--plan", plan_file.string(),
-                       "--timeout", "580"});
-        (void)client_.ask(name, picture_);  // has loaded it
-      }
+  // Equal plans are deployed once, for all cases. Call it while no link is slow.
+  std::string deployed(const partition::Plan& plan) {
+    const auto [known, is_new] =
+        model_of_.emplace(key_of(plan), "plan" + std::to_string(model_of_.size()));
+    const std::string& name = known->second;
+    if (!is_new) return name;
+    plans_[name] = plan;
+    const auto plan_file = folder_.path() / "plan.json";
+    const auto written = write_file(plan_file, partition::to_json(plan));
+    if (!written.ok()) bench::fail(written.error().message);
+    cluster_.hyps({"deploy", file_.string(), "--name", name, "--plan", plan_file.string(),
+                   "--timeout", "580"});
+    (void)client_.ask(name, picture_);  // has loaded it
+    return name;
+  }
+
+  protocol::ObservedCosts observed_costs(const std::string& name) {
+    const json model = parse_json(cluster_.hyps({"describe", "model", name, "-o", "json"}));
+    protocol::ObservedCosts costs{ModelName(name), plans_.at(name).model_digest.high, {}, {}};
+    for (const json& step : model.at("step_times")) {
+      costs.steps.push_back({WorkerId(step.at("worker").get<std::string>()), step.at("decodes"),
+                             step.at("first_node"), step.at("end_node"),
+                             step.at("ms").get<double>() / 1000});
     }
-    std::filesystem::remove(file);
+    for (const json& map : model.at("feature_maps")) {
+      if (!map.at("compressed").get<bool>()) continue;
+      costs.maps.push_back(
+          {map.at("tensor"), map.at("wire_bytes").get<double>() / map.at("bytes").get<double>()});
+    }
+    return costs;
+  }
+
+  // Replans as the manager does, but without its waits, and sends the weights over a fast link.
+  void follow_jobs(const cnn::Graph& graph, Case& one) {
+    bench::Predicted& ours = one.plans.at(kOurs);
+    one.plans[kFirst] = ours;
+    protocol::ObservedCosts costs;
+    for (int jobs = 0; jobs < kMaxJobs; jobs += kJobsPerPlan) {
+      const std::string name = deployed(ours.plan);
+      cluster_.testbed().set_rate(one.link.device, one.link.rate());
+      for (int i = 0; i < kJobsPerPlan; ++i) (void)ask_as_planned(name);
+      cluster_.testbed().set_rate(one.link.device, "none");
+      costs = planning::merged(observed_costs(name), costs);
+      const auto shared = std::make_shared<const protocol::ObservedCosts>(costs);
+      for (planning::Device& device : one.devices) device.observed = shared;
+      planning::take_map_parts(graph, one.devices);
+      planning::take_corrections(graph, one.devices);
+      auto running = bench::predict(graph, ours.plan, one.devices);
+      auto next = bench::predict(graph, kOurs, one.devices);
+      if (!running || !next) bench::fail("a plan does not fit");
+      const bool is_better =
+          next->ms < running->ms * planning::replacement_threshold(next->plan, one.devices);
+      ours = std::move(is_better ? *next : *running);
+      if (!is_better) return;
+    }
   }
 
   // A worker whose line is full may be taken for lost, and the other one has its partitions for a
@@ -216,7 +259,7 @@ class Experiment {
     std::set<std::string> names;
     for (const std::string& strategy : kMeasured) {
       if (!one.plans.contains(strategy)) continue;
-      const std::string& name = model_of_.at(key_of(one.plans.at(strategy).plan));
+      const std::string name = deployed(one.plans.at(strategy).plan);
       name_of_strategy[strategy] = name;
       names.insert(name);
     }
@@ -253,7 +296,8 @@ class Experiment {
                  .a = {"ours", samples.at(kOurs)},
                  .b = bench::Side{best, samples.at(best)},
                  .aim = bench::ratio_at_most(1.03),
-                 .more = {{"predicted_ms", predicted_ms}}});
+                 .more = {{"predicted_ms", predicted_ms},
+                          {"first_plan_ms", bench::summary_of(samples.at(kFirst)).median}}});
   }
 
   static void print(const json& row) {
@@ -272,6 +316,7 @@ class Experiment {
   bench::Report& report_;
   const Blob picture_;
   TemporaryFolder folder_{"hyps-end-edge"};
+  std::filesystem::path file_;  // The network that is being measured.
   bench::DeviceCluster cluster_;
   bench::Client client_;
   std::map<std::string, std::string> model_of_;   // plan → name of its deployment

@@ -208,6 +208,40 @@ struct ModelPaces {
     a(paces);
   }
 };
+// The time that a worker takes for a range of the network's nodes, without other load.
+struct StepTime {
+  WorkerId worker;
+  bool decodes = false;  // The time includes decoding the image.
+  std::uint32_t first_node = 0;
+  std::uint32_t end_node = 0;
+  double seconds = 0;
+  bool operator==(const StepTime&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(worker, decodes, first_node, end_node, seconds);
+  }
+};
+struct MapRatio {
+  std::string tensor;
+  double ratio = 1;  // The compressed size over the full size.
+  bool operator==(const MapRatio&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(tensor, ratio);
+  }
+};
+// Before each Snapshot, for each model whose present plan has finished enough jobs.
+struct ObservedCosts {
+  ModelName model;
+  std::uint64_t structure = 0;  // See partition::structure_digest_of.
+  std::vector<StepTime> steps;
+  std::vector<MapRatio> maps;
+  bool operator==(const ObservedCosts&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(model, structure, steps, maps);
+  }
+};
 // Before each Snapshot: workers that are to hold nothing, though they are there.
 struct Draining {
   std::vector<WorkerId> workers;

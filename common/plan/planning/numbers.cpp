@@ -107,14 +107,13 @@ Crew crew_of(const cnn::Graph& graph, const std::vector<Layer>& layers,
 }
 
 Network network_of(const cnn::Graph& graph, const std::vector<Layer>& layers,
-                   std::int64_t most_bytes, Maps maps) {
-  const MapParts parts = map_parts_of(graph);
+                   std::int64_t most_bytes, const MapParts& parts) {
   Network network{partition::stretches_of(graph, layers, most_bytes), {}};
   network.stretches.front().resize(1);
   network.makers.resize(layers.size());
   std::vector<std::int64_t> read_bytes(layers.size(), 0);
   for (const auto& map : partition::maps_between(graph, layers)) {
-    if (maps == Maps::on_their_way) take_as_sent(map, parts.at(map.name), network);
+    if (parts.contains(map.name)) take_as_sent(map, parts.at(map.name), network);
     for (const int reader : map.readers) {
       const auto layer = static_cast<std::size_t>(reader);
       read_bytes[layer] += map.bytes;

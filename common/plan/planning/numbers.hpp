@@ -19,11 +19,10 @@ Crew crew_of(const cnn::Graph& graph, const std::vector<partition::Layer>& layer
              const std::vector<Device>& devices, const Link& link);
 
 // `most_bytes`: of a partition. A layer that is larger and can be sliced is a run of its own that
-// takes no memory: its slices find their places later. Maps count as they come to be on their way,
-// or whole.
-enum class Maps { on_their_way, whole };
+// takes no memory: its slices find their places later. A map counts with its fraction in
+// `parts`, or else whole.
 Network network_of(const cnn::Graph& graph, const std::vector<partition::Layer>& layers,
-                   std::int64_t most_bytes, Maps maps = Maps::on_their_way);
+                   std::int64_t most_bytes, const MapParts& parts);
 
 // Whose partitions are chosen: each is a run of its own.
 Network network_of(const partition::Plan& plan, const std::vector<Device>& devices);

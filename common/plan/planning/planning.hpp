@@ -11,7 +11,16 @@
 #include "common/base/result.hpp"
 #include "common/plan/partition/partition.hpp"
 
+namespace hyps::protocol {
+struct ObservedCosts;
+}
+
 namespace hyps::planning {
+
+struct Correction {
+  double predicted_s = 0;
+  double corrected_s = 0;
+};
 
 // What a device takes for some nodes of the graph that is planned.
 struct Taken {
@@ -65,6 +74,10 @@ struct Device {
   std::shared_ptr<const MapParts> map_parts = {};
   double picture_bytes = kUsualPicture;
   Hub hub = {};  // The same for all devices of a cluster.
+  // What the model's jobs have cost, or null. It is the same for all devices.
+  std::shared_ptr<const protocol::ObservedCosts> observed = {};
+  // Running sums from zero, over decoding the image and then each node (observed.hpp).
+  std::vector<Correction> corrections = {};
 };
 
 // What jobs have shown: how fast devices were with the model, in gflops. Of a device that has not

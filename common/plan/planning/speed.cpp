@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/cluster/protocol/manager.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/wire.hpp"
@@ -28,7 +29,27 @@ std::optional<double> profiled_s(const partition::Partition& part, const Device&
                    : seconds / part.slice_count;
 }
 
+double correction_of(const partition::Partition& part, const Device& device) {
+  const bool decodes = part.kind == partition::Kind::ingest;
+  if (!decodes && !partition::has_layers(part.kind)) return 1;
+  const auto begin = static_cast<std::size_t>(decodes ? 0 : part.nodes.begin + 1);
+  const auto end = static_cast<std::size_t>(decodes ? 1 : part.nodes.end + 1);
+  if (begin >= end || end >= device.corrections.size()) return 1;
+  const Correction& before = device.corrections[begin];
+  const Correction& after = device.corrections[end];
+  const double predicted_s = after.predicted_s - before.predicted_s;
+  return predicted_s > 0 ? (after.corrected_s - before.corrected_s) / predicted_s : 1;
+}
+
 }  // namespace
+
+const protocol::ObservedCosts* observations_of(const cnn::Graph& graph,
+                                               const std::vector<Device>& devices) {
+  const auto* observed = devices.empty() ? nullptr : devices.front().observed.get();
+  const bool matches =
+      observed != nullptr && observed->structure == partition::structure_digest_of(graph);
+  return matches ? observed : nullptr;
+}
 
 ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link) {
   const ByteTimes wire = byte_times(device, link);
@@ -54,7 +75,8 @@ double work_of(const partition::Partition& part) {
 }
 
 double compute_s(const partition::Partition& part, const Device& device, double flops_per_s) {
-  return profiled_s(part, device).value_or(work_of(part) / flops_per_s);
+  return profiled_s(part, device).value_or(work_of(part) / flops_per_s) *
+         correction_of(part, device);
 }
 
 double pipeline_flops(const cnn::Cost& cost) {

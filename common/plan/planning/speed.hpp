@@ -20,7 +20,11 @@ ByteTimes effective_byte_times(const Device& device, double flops_per_s, const L
 // How long the picture, as it was sent, is on its way to the device; 0 for who does not read it.
 double fetching_s(const partition::Partition& part, const Device& device, const ByteTimes& byte);
 
-// How long a device computes it, of one image: by its profile, or at `flops_per_s`.
+// What the devices have observed with this network, or null.
+const protocol::ObservedCosts* observations_of(const cnn::Graph& graph,
+                                               const std::vector<Device>& devices);
+
+// The time of one image, by the device's profile or at `flops_per_s`, with its corrections.
 double compute_s(const partition::Partition& part, const Device& device, double flops_per_s);
 
 // How long a device of a pipeline has to do with a partition for each image: its flops, reading its

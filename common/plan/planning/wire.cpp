@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include "common/cluster/protocol/manager.hpp"
 #include "common/plan/planning/speed.hpp"
 
 namespace hyps::planning {
@@ -16,6 +17,7 @@ constexpr double kAfterRelu = 0.42;    // half of it are zeros
 constexpr double kPooledAfter = 0.62;  // the largest of several is rarely 0
 constexpr double kEightBits = 0.25;    // Palette compression sends one byte for each value.
 constexpr double kFastLink = 50e6;     // bytes a second: compressing would take longer
+constexpr std::int64_t kMinCompressedBytes = 64 << 10;
 
 constexpr std::array<std::string_view, 8> kOnlyMoves{"Reshape",   "Flatten", "Transpose", "Squeeze",
                                                      "Unsqueeze", "Slice",   "Split",     "Pad"};
@@ -51,11 +53,20 @@ MapParts map_parts_of(const cnn::Graph& graph) {
     const double part = part_made_by(graph, node, parts);
     for (const std::string& output : node.outputs) parts[output] = part;
   }
+  for (auto& [tensor, part] : parts) {
+    const auto map = graph.values.find(tensor);
+    if (map != graph.values.end() && map->second.bytes() < kMinCompressedBytes) part = 1;
+  }
   return parts;
 }
 
 void take_map_parts(const cnn::Graph& graph, std::vector<Device>& devices) {
-  const auto parts = std::make_shared<const MapParts>(map_parts_of(graph));
+  const auto parts = std::make_shared<MapParts>(map_parts_of(graph));
+  if (const protocol::ObservedCosts* observed = observations_of(graph, devices)) {
+    for (const auto& [tensor, ratio] : observed->maps) {
+      if (ratio > 0 && ratio <= 1) (*parts)[tensor] = ratio;
+    }
+  }
   for (Device& device : devices) device.map_parts = parts;
 }
 

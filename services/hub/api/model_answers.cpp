@@ -10,6 +10,7 @@
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
 
@@ -82,6 +83,19 @@ json traffic_json(const PlanState& plan) {
                     {"bytes", traffic.bytes},
                     {"wire_bytes", traffic.wire_bytes},
                     {"compressed", traffic.wire_bytes < traffic.bytes}});
+  }
+  return list;
+}
+
+json steps_json(const State& s, const PlanState& plan) {
+  json list = json::array();
+  const protocol::ObservedCosts costs = observed_costs(s.workers, plan);
+  for (const protocol::StepTime& step : costs.steps) {
+    list.push_back({{"worker", step.worker.text},
+                    {"decodes", step.decodes},
+                    {"first_node", step.first_node},
+                    {"end_node", step.end_node},
+                    {"ms", step.seconds * 1000}});
   }
   return list;
 }
@@ -167,6 +181,7 @@ json model_json(const State& s, const ModelName& name) {
   out["ingest_files"] = plan == nullptr ? json::array() : ingest_files(*plan);
   out["image_bytes"] = std::llround(s.models.usage(name).reported_image_bytes);
   out["feature_maps"] = plan == nullptr ? json::array() : traffic_json(*plan);
+  out["step_times"] = plan == nullptr ? json::array() : steps_json(s, *plan);
   return out;
 }
 

@@ -291,6 +291,7 @@ void Collector::on_stored(Task& task, const std::vector<TimelineEvent>& events) 
     workers_.note_stored(id, static_cast<std::int64_t>(compute_us));
     note_run(workers_, due_, id, job.model(), task.partition(),
              static_cast<double>(compute_us) / 1000, s_.now.steady);
+    note_step(workers_, plans_, task, *worker, static_cast<double>(compute_us) / 1e6);
   }
   // Until a verdict, the worker keeps its outputs as a replica.
   if (!s_.ballots.is_undecided(key)) {

@@ -115,15 +115,21 @@ void send_snapshots(State& s) {
   if (s.managers.online.empty()) return;
   const protocol::Snapshot snapshot = snapshot_of(s);
   // Frames cannot gain fields, so later additions precede the snapshot as messages of their own.
-  const std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
-                                                paces_of(s),
-                                                conditions_of(s.workers),
-                                                draining(s),
-                                                source_workers(s),
-                                                picture_sizes(s),
-                                                model_paces(s.workers),
-                                                report_of(s, snapshot),
-                                                snapshot};
+  std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
+                                          paces_of(s),
+                                          conditions_of(s.workers),
+                                          draining(s),
+                                          source_workers(s),
+                                          picture_sizes(s),
+                                          model_paces(s.workers)};
+  for (const auto& [name, model] : s.models) {
+    const PlanState* plan = s.plans.find(model.plan);
+    if (plan == nullptr) continue;
+    protocol::ObservedCosts costs = observed_costs(s.workers, *plan);
+    if (!costs.steps.empty()) messages.emplace_back(std::move(costs));
+  }
+  messages.emplace_back(report_of(s, snapshot));
+  messages.emplace_back(snapshot);
   for (const auto& id : s.managers.online) {
     for (const auto& message : messages) s.io.send({bus::Role::manager, id}, message);
   }

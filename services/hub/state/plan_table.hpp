@@ -10,6 +10,7 @@
 
 #include "common/cluster/protocol/manager.hpp"
 #include "common/plan/partition/plan.hpp"
+#include "common/plan/planning/observed.hpp"
 #include "services/hub/state/cost_model.hpp"
 #include "services/hub/state/table.hpp"
 
@@ -58,6 +59,7 @@ struct PlanState {
   std::map<PartitionName, std::vector<protocol::Route>> joined_routes;
   std::vector<Fanout> fanouts;  // One for each region partition.
   std::map<std::tuple<PartitionName, std::string, Way>, Traffic> traffic;
+  std::map<std::pair<std::size_t, WorkerId>, planning::StepTimer> timers;  // By partition index.
   // An old plan's: since when a partition has no worker that is there (jobs/migration.hpp).
   std::optional<Milliseconds> stands_since;
   std::optional<Milliseconds> routed_since;  // a successor's: every partition has a worker
@@ -118,6 +120,9 @@ class PlanTable : public Table<PlanId, PlanState> {
   void count_run(const PlanId& id, std::size_t index) {
     PlanState& plan = rows_.at(id);
     ++plan.runs[plan.declared_index(index)];
+  }
+  planning::StepTimer& timer(const PlanId& id, std::size_t index, const WorkerId& worker) {
+    return rows_.at(id).timers[{index, worker}];
   }
   void note_traffic(const protocol::TaskKey& task, const std::string& tensor, Way way,
                     const Traffic& traffic);

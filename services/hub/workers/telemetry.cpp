@@ -56,6 +56,16 @@ void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const Model
   if (speed.add_run(worker->device, partition, compute_ms)) due.snapshot = true;
 }
 
+void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task,
+               const Worker& worker, double compute_s) {
+  const PlanState& plan = task.plan();
+  const bool is_single = plan.plan.objective == partition::Objective::latency &&
+                         !plan.has_regions() && !task.job().is_frame();
+  if (!is_single || is_accelerator(worker) || workers.spare_cores(worker) < 0) return;
+  plans.timer(plan.id, task.index(), worker.info.id)
+      .add(worker.device, task.partition(), compute_s);
+}
+
 protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker) {
   constexpr double kClose = 0.7;
   protocol::Condition condition = worker.condition.value_or(protocol::Condition());
@@ -89,6 +99,25 @@ protocol::ModelPaces model_paces(const WorkerRegistry& workers) {
     std::ranges::move(model_paces_of(worker), std::back_inserter(all.paces));
   }
   return all;
+}
+
+protocol::ObservedCosts observed_costs(const WorkerRegistry& workers, const PlanState& plan) {
+  protocol::ObservedCosts costs{plan.model, plan.plan.model_digest.high, {}, {}};
+  for (const auto& [key, timer] : plan.timers) {
+    const Worker* worker = workers.find(key.second);
+    if (worker == nullptr) continue;
+    if (const auto step = timer.median(worker->device, plan.plan.partitions[key.first]))
+      costs.steps.push_back(*step);
+  }
+  // A transfer without compression shows only that its link was fast.
+  std::map<std::string, double> ratios;
+  for (const auto& [key, traffic] : plan.traffic) {
+    if (traffic.wire_bytes >= traffic.bytes) continue;
+    ratios[std::get<std::string>(key)] =
+        static_cast<double>(traffic.wire_bytes) / static_cast<double>(traffic.bytes);
+  }
+  for (const auto& [tensor, ratio] : ratios) costs.maps.push_back({tensor, ratio});
+  return costs;
 }
 
 }  // namespace hyps::hub

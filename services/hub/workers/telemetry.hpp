@@ -2,6 +2,7 @@
 #pragma once
 
 #include "services/hub/state/io.hpp"
+#include "services/hub/state/job.hpp"
 #include "services/hub/state/worker_registry.hpp"
 
 namespace hyps::hub {
@@ -15,11 +16,16 @@ void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms, Milliseconds now);
 
+// Times a stored task for the planner, if it belongs to a single image and had its cores alone.
+void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task,
+               const Worker& worker, double compute_s);
+
 // Omits a downlink rate that is close to another worker's uplink rate, because that uplink may have
 // limited the measurement.
 protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker);
 protocol::Conditions conditions_of(const WorkerRegistry& workers);
 std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);
 protocol::ModelPaces model_paces(const WorkerRegistry& workers);
+protocol::ObservedCosts observed_costs(const WorkerRegistry& workers, const PlanState& plan);
 
 }  // namespace hyps::hub

@@ -89,6 +89,35 @@ TEST_F(PacesOfModels, AreKnownWhereTheMachineIsNot) {
   EXPECT_DOUBLE_EQ(told(), 10);
 }
 
+TEST_F(PacesOfModels, ComeWithTheMedianTimeOfEachStep) {
+  const auto steps = [&] {
+    w.to_manager.clear();
+    w.from_manager(protocol::ManagerHello{"manager"});
+    w.advance(1000);
+    w.run_dry();
+    for (const protocol::Message& message : w.to_manager) {
+      if (const auto* costs = std::get_if<protocol::ObservedCosts>(&message)) return costs->steps;
+    }
+    return std::vector<protocol::StepTime>();
+  };
+  const auto take = [](double seconds) {
+    using testing::Field;
+    return testing::AllOf(
+        testing::Contains(Field(&protocol::StepTime::decodes, true)),
+        testing::Each(Field(&protocol::StepTime::seconds, testing::DoubleEq(seconds))));
+  };
+  compute(1, 900);
+  compute(3, 100);
+  EXPECT_THAT(steps(), testing::IsEmpty());
+  compute(1, 100);
+  EXPECT_THAT(steps(), take(0.1));
+  w.from_worker("w1", protocol::Condition{0, 0, 0, 5});
+  compute(20, 500);
+  EXPECT_THAT(steps(), take(0.1)) << "other programs do not count";
+  w.from_worker("w1", protocol::Pace{25, 1, "machine", 2});
+  EXPECT_THAT(steps(), take(0.2)) << "the device has become slower";
+}
+
 TEST_F(PacesOfModels, GoWithTheirModel) {
   compute(5, 100);
   w.request(protocol::Remove{1, kNet});

@@ -100,6 +100,36 @@ TEST_F(Bands, APlanGoesOnlyForAMuchFasterOne) {
   EXPECT_TRUE(std::holds_alternative<Built>(moved)) << std::get<BuildFailure>(moved).message;
 }
 
+TEST_F(Bands, APlanMovesForASmallGainOnceJobsHaveTimedIt) {
+  const auto plan = partition::plan_from_json(wanted_).value();
+  BuildOrder order;
+  order.model = ModelName("net");
+  order.files = folder_.path();
+  order.bundles = folder_.path() / "bundles";
+  for (const char* id : {"w1", "w2"}) {
+    order.devices.push_back(
+        {.id = WorkerId(id), .memory_bytes = 1 << 24, .safe_zone = true, .gflops = 1});
+  }
+  const std::atomic<bool> cancelled = false;
+  order.running.plan_json = std::get<Built>(build(order, cancelled)).plan_json;
+  const auto running = partition::plan_from_json(order.running.plan_json).value();
+  for (const auto& part : running.partitions) {
+    order.running.routes.push_back({part.name, WorkerId("w1"), 1});
+  }
+  const auto moves_if_w2_takes = [&](double seconds) {
+    const auto nodes = static_cast<std::uint32_t>(graph_.nodes.size());
+    const auto costs = std::make_shared<const protocol::ObservedCosts>(protocol::ObservedCosts{
+        order.model,
+        plan.model_digest.high,
+        {{WorkerId("w1"), true, 0, nodes, 0.1}, {WorkerId("w2"), true, 0, nodes, seconds}},
+        {}});
+    for (auto& device : order.devices) device.observed = costs;
+    return std::holds_alternative<Built>(build(order, cancelled));
+  };
+  EXPECT_FALSE(moves_if_w2_takes(0.098));
+  EXPECT_TRUE(moves_if_w2_takes(0.09));
+}
+
 TEST_F(Bands, OfAPlanThatIsRepairedStayAsTheyWere) {
   EXPECT_EQ(partition::to_json(built_for(4 * kPicture, true)), wanted_);
 }

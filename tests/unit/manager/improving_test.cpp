@@ -168,6 +168,25 @@ TEST_F(ManagerImproving, APlanIsLookedAtAgainWhereTheModelIsSlowerThanWasThought
   EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "as was expected of it";
 }
 
+TEST_F(ManagerImproving, APlanIsReconsideredOnceForEachNewlyTimedStep) {
+  const auto tell = [&](std::uint32_t end_node, double seconds) {
+    const protocol::StepTime step{WorkerId("w1"), false, 0, end_node, seconds};
+    world_.send(Received{protocol::ObservedCosts{ModelName("m"), 1, {step}, {}}});
+    world_.settle(world_.show());
+  };
+  tell(4, 0.1);
+  EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "one device leaves no choice";
+  join("w2");
+  ASSERT_THAT(looks(10 * kCalm), SizeIs(1));
+  world_.send(PrepareFailed{work(), Cause::running, "it is as good"});
+  tell(4, 0.11);
+  EXPECT_THAT(looks(10 * kCalm), IsEmpty());
+  tell(2, 0.05);
+  const auto orders = looks(10 * kCalm);
+  ASSERT_THAT(orders, SizeIs(1));
+  EXPECT_THAT(orders[0].devices[0].observed->steps, SizeIs(2));
+}
+
 TEST_F(ManagerImproving, APlanMadeByHandStays) {
   world_.model_named("m").wanted_plan_json = partition::to_json(first_);
   join("w2");

@@ -104,6 +104,7 @@ inline std::vector<Message> samples() {
           {{task, 7, {{"x", 16, {5, 6}}}, false, {"x"}, {"t"}}, {task, 8, {}, true, {"t"}}}},
       PutEvents{9, "door", {{"{}", Blob::copy_of("jpeg")}}, "{}"},
       CameraUrgent{model, "door"},
+      ObservedCosts{model, 9, {{WorkerId("w1"), true, 0, 4, 0.25}}, {{"x", 0.5}}},
   };
 }
 

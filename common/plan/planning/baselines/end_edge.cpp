@@ -61,13 +61,11 @@ std::vector<Run> runs_of(const Network& network, const Crew& crew, const OnEdge&
   return runs;
 }
 
-Tiers tiers_of(const cnn::Graph& graph, const std::vector<Layer>& layers, const Crew& crew,
-               std::size_t end, std::size_t edge) {
+Tiers tiers_of(const LayerSharing& sharing, const Crew& crew, std::size_t end, std::size_t edge) {
   Tiers tiers{crew.layer_s[end], crew.layer_s[edge], {}};
-  const MapParts parts = map_parts_of(graph);
   const double hop_s = (crew.hop_s[end] + crew.hop_s[edge]) / 2;
-  for (const auto& map : partition::maps_between(graph, layers)) {
-    const double bytes = static_cast<double>(map.bytes) * parts.at(map.name);
+  for (const auto& map : partition::maps_between(sharing.graph, sharing.layers)) {
+    const double bytes = static_cast<double>(map.bytes) * sharing.parts.at(map.name);
     double there_s = bytes * crew.passing_s(end, edge);
     double back_s = bytes * crew.passing_s(edge, end);
     if (map.maker == partition::LayerMap::kInput) {  // is stored first, whoever computes then
@@ -98,7 +96,7 @@ Result<Runs> cut_two_tiers(const LayerSharing& sharing, OnEdge (*choose)(const T
     }
     if (!may) return why_not(sharing);
   }
-  const Tiers tiers = tiers_of(sharing.graph, layers, able, 0, 1);
+  const Tiers tiers = tiers_of(sharing, able, 0, 1);
   const OnEdge on_edge = choose(tiers);
   const double sum_s = load_of(tiers, on_edge).sum_s();
   if (!std::isfinite(sum_s)) return why_not(sharing);

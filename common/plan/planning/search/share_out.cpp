@@ -97,7 +97,7 @@ Result<std::size_t> index_of(const std::vector<Device>& devices, const WorkerId&
 
 // Of layers that no device may have as they are; else it is all of them together.
 Error why_not(const LayerSharing& sharing) {
-  const auto& [graph, layers, network, crew] = sharing;
+  const auto& [graph, layers, network, crew, parts] = sharing;
   std::int64_t largest = 0;
   for (const std::int64_t bytes : crew.memory_bytes) largest = std::max(largest, bytes);
   for (std::size_t i = 0; i < layers.size(); ++i) {
@@ -143,9 +143,10 @@ Result<SharedOut> share_out(const Order& order, const std::vector<Device>& team,
   if (objective == Objective::bytes) count_bytes_only(crew);
   const std::int64_t most_bytes = std::min(
       options.max_bytes, *std::max_element(crew.memory_bytes.begin(), crew.memory_bytes.end()));
-  const Maps maps = objective == Objective::bytes ? Maps::whole : Maps::on_their_way;
-  const Network network = network_of(graph, layers, most_bytes, maps);
-  const LayerSharing sharing{graph, layers, network, crew};
+  const MapParts parts = team.front().map_parts ? *team.front().map_parts : map_parts_of(graph);
+  const Network network =
+      network_of(graph, layers, most_bytes, objective == Objective::bytes ? MapParts() : parts);
+  const LayerSharing sharing{graph, layers, network, crew, parts};
   HYPS_TRY(const Runs runs, options.solve ? options.solve(sharing) : solve_best(sharing));
   HYPS_TRY(Plan plan, plan_of(graph, order.model_name, layers, team, runs.runs, most_bytes));
   plan.objective = objective;

@@ -13,6 +13,7 @@ struct LayerSharing {  // The problem that a solver gets.
   const std::vector<partition::Layer>& layers;
   const Network& network;
   const Crew& crew;
+  const MapParts& parts;
 };
 // Explains why it has no solution.
 Error why_not(const LayerSharing& sharing);
