@@ -4,7 +4,6 @@
 Usage: export.py FOLDER PHOTO [NAME...]
 
 NAME_qdq is the network NAME, quantised by ONNX Runtime and calibrated on the photo.
-NAME_ncnn is the YOLO NAME, as Ultralytics exports it for ncnn.
 """
 import os
 import sys
@@ -67,11 +66,10 @@ def export(name: str, photo: str) -> None:
         return
     torch.manual_seed(1)
     if name.startswith("yolo"):
-        name, _, suffix = name.partition("_")
         model = ultralytics.YOLO(name + ".yaml")
         calibrated(model.model, photo, 640)
         model.model.pt_path = name + ".pt"
-        model.export(format=suffix or "onnx", imgsz=640, simplify=False)
+        model.export(format="onnx", imgsz=640, simplify=False)
         return
     if name in SEGMENTERS:
         network, side = torchvision.models.get_model(name, weights_backbone=None), 520

@@ -4,7 +4,7 @@
     ncnn_peer.py time HYPS NAME...    alternates with `hyps bench`, and prints a table
     ncnn_peer.py trace NAME           runs once between the marks of instructions/trace.cpp
 
-HYPS_NETWORKS names the folder in which export.py has written NAME and NAME_ncnn.
+HYPS_NETWORKS names the folder with NAME.onnx, which `pnnx NAME.onnx` has converted there.
 """
 import ctypes
 import json
@@ -29,9 +29,9 @@ def load(name):
     """Returns a function that runs the network once."""
     net = ncnn.Net()
     net.opt.num_threads = 1
-    files = path_of(f"{name}_ncnn_model/model.ncnn")
+    files = path_of(name + ".ncnn")
     if net.load_param(files + ".param") != 0 or net.load_model(files + ".bin") != 0:
-        sys.exit(f"ncnn cannot load {files}.param; run export.py with {name}_ncnn")
+        sys.exit(f"ncnn cannot load {files}.param; run `pnnx {name}.onnx` in that folder")
     image = ncnn.Mat(640, 640, 3)
     image.fill(0.5)
 
