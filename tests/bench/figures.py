@@ -228,6 +228,18 @@ def estimates():
             + sources("estimates-pi4", "estimates-pi5"))
 
 
+def ncnn():
+    traced, timed = script_rows("ncnn-pi5"), script_rows("ncnn-x86")
+    published = {"YOLO11n": 94, "YOLO26n": 67}  # On a Pi 5, by Ultralytics and by Arm.
+    body = []
+    for label, ms in published.items():
+        name = label.lower()
+        ours, theirs = traced[name][-1], traced[f"{name} in ncnn"][-1]
+        body.append([label, *(f"{float(time):.0f}" for time in (ours, theirs, ms, *timed[name]))])
+    return (table(["640 x 640, ms", "Pi 5: hyps", "ncnn", "ncnn, published", "One x86 core: hyps",
+                   "ncnn"], body) + sources("ncnn-pi5", "ncnn-x86"))
+
+
 def accuracy():
     def scores(name):
         return re.findall(r"(?m) ([\d.]+) \|$", (RESULTS / f"{name}.md").read_text())
@@ -368,6 +380,17 @@ def tiles():
           + sources(f"bench_{bench}"))
 
 
+def tile_baseline():
+    found = rows("tiles-baseline", "baseline: (.*)")
+    labels = {"share-tensors": "Sharing tensors", "ftp-share": "`ftp-share`",
+              "ftp-wst-s": "`ftp-wst-s`", "ftp-steal-reuse": "`ftp-steal-reuse`",
+              "uncut": "Uncut copies"}
+    return table(["Six sources", "Throughput", "CPU per image", "Devices busy"], (
+        [label, f"{found[way]['ratio']:.2f}", f"{number(found[way]['more']['cpu_ms'])} ms",
+         f"{found[way]['more']['busy']:.0%}"] for way, label in labels.items()
+    )) + sources("bench_tiles-baseline")
+
+
 def end_edge():
     links = ("3G", "4G", "WiFi")
     columns = [rows("end_edge", f"(.*), {link}, hub at the end") for link in links]
@@ -420,7 +443,8 @@ def profile():
 
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
-    recovery, memory, footprint, hybrid, tile_speedups, tiles, end_edge, cuts, profile)}
+    recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
+    profile, ncnn)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
