@@ -9,7 +9,6 @@
 
 namespace hyps::planning {
 
-using partition::Layer;
 using partition::Plan;
 
 namespace {
