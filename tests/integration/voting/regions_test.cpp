@@ -13,11 +13,13 @@ TEST(Windows, AReplicaThatIsWrongOnOneWindowIsIdentified) {
   Cluster cluster(workers(2, "64M"));
   Client client(cluster.port());
   cluster.start_all();
-  const auto runs = std::make_shared<std::atomic<int>>(0);
-  const Lie on_second_window = [runs](std::span<float> values) {
-    if (++*runs == 2) wrong_values(values);
+  // Every job has the same image, so the same values mean the same window.
+  const auto window = std::make_shared<std::vector<float>>();
+  const Lie on_one_window = [window](std::span<float> values) {
+    if (window->empty()) window->assign(values.begin(), values.end());
+    if (std::ranges::equal(values, *window)) wrong_values(values);
   };
-  const LyingWorker faulty(cluster, "faulty", on_second_window, /*safe_zone=*/true);
+  const LyingWorker faulty(cluster, "faulty", on_one_window, /*safe_zone=*/true);
   ASSERT_TRUE(client.wait_workers_online(3));
   const std::string model = source("models/traffic.onnx");
   const std::string frame = cluster.folder() / "frame.jpg";
@@ -35,25 +37,23 @@ TEST(Windows, AReplicaThatIsWrongOnOneWindowIsIdentified) {
   const json alone = parse_json(
       cluster.hyps({"run", model, "--windows", "2x2", "--input", frame, "-o", "json"}).output);
   EXPECT_FALSE(alone.at("detections").empty());
-  // A replica that is behind with its votes is skipped, so it may miss most of a job's windows.
-  for (int number = 0; *runs < 2; ++number) {
-    ASSERT_LT(number, 20) << "the faulty worker gets no windows";
+  // One job may not be enough. A replica that is behind with its votes is skipped, and a late vote
+  // is waived if its worker is needed for the next task.
+  std::set<std::string> disputed;
+  for (int number = 0; disputed.empty(); ++number) {
+    ASSERT_LT(number, 20) << "the faulty worker was not identified\n" << cluster.log("hub");
     const std::string job = "job" + std::to_string(number);
     client.ask("traffic", job, read_file(frame, 1U << 20U).value());
     ASSERT_TRUE(client.wait_answered(60'000)) << cluster.log("hub");
     EXPECT_EQ(client.answer_of(job).at("detections"), alone.at("detections"));
     EXPECT_GE(client.answer_of(job).at("votes"), 5);
-  }
-
-  std::set<std::string> disputed;
-  ASSERT_TRUE(client.wait_query("votes", "", [&](const json& votes) {
+    const json votes = client.query("votes");
     for (const json& verdict : votes.at("verdicts")) {
       if (verdict.at("differ").empty()) continue;
       EXPECT_EQ(verdict.at("differ"), json::array({"faulty"}));
       disputed.insert(verdict.at("partition").get<std::string>());
     }
-    return !disputed.empty();
-  }));
+  }
   EXPECT_EQ(disputed.size(), 1U);
   EXPECT_TRUE(disputed.begin()->starts_with("windows["));
   const json votes = client.query("votes");
