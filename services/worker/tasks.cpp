@@ -175,7 +175,10 @@ bool Tasks::takes(const Task& task, const bus::TensorComing& input) {
 
 bool Tasks::admit(const bus::TensorComing& input, Milliseconds now) {
   // The input was late, not lost. With the same timeout, its repetition would expire too.
-  if (std::erase(expired_, input.task) > 0) stall_ = std::min(2 * stall_, kMaxStall);
+  if (std::ranges::count(expired_, input.task) > 0) {
+    stall_ = std::min(2 * stall_, kMaxStall);
+    expired_.clear();  // The tasks that expired together met the same delay.
+  }
   Task* task = find(input.task);
   if (task != nullptr && input.epoch < task->epoch) {
     ++counters_.stale;

@@ -219,6 +219,16 @@ TEST(WorkerTask, AnInputThatWasOnlyLateLengthensTheTimeout) {
   }
 }
 
+TEST(WorkerTask, TasksThatExpireTogetherDoubleTheTimeoutOnce) {
+  World world;
+  world.ready({assigned("v1"), assigned("v2"), assigned("v3")});
+  for (const char* partition : {"v1", "v2", "v3"}) world.run(partition, {ref("a", "AA")});
+  world.pass(7000);
+  for (const char* partition : {"v1", "v2", "v3"}) world.tensor(partition, "a", "AA");
+  EXPECT_EQ(published<Heartbeat>(world.pass(9000)).back().tasks.size(), 3U);
+  EXPECT_TRUE(published<Heartbeat>(world.pass(2000)).back().tasks.empty());
+}
+
 TEST(WorkerTask, ResendsAResultAtGrowingIntervals) {
   World world;
   world.ready({assigned("v1")});
