@@ -111,13 +111,15 @@ void take_corrections(const cnn::Graph& graph, std::vector<Device>& devices) {
     device.corrections.clear();
     const std::vector<double> predicted = predict_steps(graph, device, speeds.at(device.id));
     std::vector<double> corrected = predicted;
-    for (int round = 0; round <= kRounds; ++round) {
+    // Other devices' times are the starting point, and the device's own times then refine it.
+    for (const StepTime& step : steps) {
+      if (step.worker == device.id || !benchmarks.contains(step.worker)) continue;
+      const double factor = benchmarks.at(step.worker) / benchmarks.at(device.id);
+      fit(step, step.seconds * factor * device.slowdown, corrected);
+    }
+    for (int round = 0; round < kRounds; ++round) {
       for (const StepTime& step : steps) {
-        // The other devices' times come first, and only once.
-        const auto theirs = benchmarks.find(step.worker);
-        if (theirs == benchmarks.end() || (step.worker == device.id) == (round == 0)) continue;
-        const double factor = theirs->second / benchmarks.at(device.id) * device.slowdown;
-        fit(step, step.seconds * factor, corrected);
+        if (step.worker == device.id) fit(step, step.seconds * device.slowdown, corrected);
       }
     }
     device.corrections.emplace_back();
