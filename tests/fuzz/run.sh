@@ -17,7 +17,8 @@ if [[ ${#targets[@]} == 0 ]]; then
 fi
 
 cmake --preset fuzz -DHYPS_SANITIZE="${HYPS_SANITIZE:-address,undefined}" >/dev/null
-cmake --build --preset fuzz --target fuzz_targets | tail -n 1
+cmake --build --preset fuzz --target fuzz_targets -- -k 0 >"$build/build.log" ||
+  { grep -v '^\[' "$build/build.log"; exit 1; }
 "$build/bin/fuzz_seeds" "$build/corpus"
 rm -rf "$build/findings" "$build/logs"
 mkdir -p "$build/findings" "$build/logs"
