@@ -33,7 +33,7 @@ endforeach()
 hyps_fuzz_target(zmq hyps_image fmt::fmt)
 target_sources(fuzz_zmq PRIVATE ../../services/gateway/zmq/frigate.cpp)
 hyps_fuzz_target(websocket hyps_http)
-hyps_fuzz_target(events hyps_base fmt::fmt nlohmann_json::nlohmann_json)
+hyps_fuzz_target(events hyps_types fmt::fmt nlohmann_json::nlohmann_json)
 # These few files save building the whole hub.
 foreach(file api/event_index api/parsed_question storage/keys)
   target_sources(fuzz_events PRIVATE ${PROJECT_SOURCE_DIR}/services/hub/${file}.cpp)

@@ -10,6 +10,7 @@
 #include "common/vision/answer/ctc.hpp"
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
+#include "common/vision/answer/masks.hpp"
 #include "common/vision/answer/stated_keys.hpp"
 
 namespace hyps::answer {
