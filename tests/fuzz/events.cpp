@@ -4,6 +4,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/types/image_result.hpp"
 #include "services/hub/api/event_index.hpp"
 #include "services/hub/api/parsed_question.hpp"
 #include "tests/fuzz/check.hpp"
@@ -53,7 +54,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   hub::Question question = parsed->question;
   const auto sequences = fuzz::read_pages(index, question);
-  fuzz::require(sequences.empty() || question.label.empty() || index.has_label(question.label),
+  const auto labels = names_in(question.label);
+  const auto is_known = [&](const std::string& label) { return index.has_label(label); };
+  fuzz::require(sequences.empty() || labels.empty() || std::ranges::any_of(labels, is_known),
                 "an event has a label that is unknown");
   question.most = 1;
   fuzz::require(fuzz::read_pages(index, question) == sequences, "the page size changes the events");
