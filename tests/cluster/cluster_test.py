@@ -288,8 +288,9 @@ class Cluster(unittest.TestCase):
                 f"sudo hyps accelerator add coral http://{OBSERVER}:8000 --model shapes "
                 f"--known {models}/images/star.jpg 2>&1 || :"), "it has no /v2/models/shapes")
             server.terminate()
-        # The camera's last frames may still be running.
-        first.ssh("sudo hyps camera remove street && sudo hyps remove traffic --force")
+        first.ssh("sudo hyps camera remove street")
+        wait_until(lambda: "gone" in first.ssh("sudo hyps remove traffic && echo gone || :"),
+                   "the end of the camera's last frames")
         return report
 
     def test_a_secured_dashboard_in_a_browser(self):
