@@ -234,7 +234,9 @@ class Large(Base):
         with self.hyps.cluster("--dir", self.home / "cluster"):
             self.hyps.call("deploy", "m.onnx", "--name", "net", "--memory", "48M")
             routes = self.hyps.json("get", "partitions")["partitions"]
-            self.assertEqual({route["state"] for route in routes}, {"loaded"})
+            # `deploy` does not wait for spare copies of a partition.
+            self.assertEqual({route["partition"] for route in routes if route["state"] == "loaded"},
+                             {route["partition"] for route in routes})
             result = self.hyps.json("infer", "--model", "net", "x.npy")[0]
             own = {file["digest"] for file in self.hyps.json("describe", "model", "net")["files"]}
             fetched = {file.name for file in self.home.glob("cluster/**/files/*")
