@@ -234,13 +234,12 @@ class Large(Base):
         with self.hyps.cluster("--dir", self.home / "cluster"):
             self.hyps.call("deploy", "m.onnx", "--name", "net", "--memory", "48M")
             routes = self.hyps.json("get", "partitions")["partitions"]
-            # `deploy` does not wait for spare copies of a partition.
-            self.assertEqual({route["partition"] for route in routes if route["state"] == "loaded"},
-                             {route["partition"] for route in routes})
+            self.assertEqual({route["state"] for route in routes}, {"loaded"})
             result = self.hyps.json("infer", "--model", "net", "x.npy")[0]
             own = {file["digest"] for file in self.hyps.json("describe", "model", "net")["files"]}
-            fetched = {file.name for file in self.home.glob("cluster/**/files/*")
-                       if file.stat().st_size > MB}
+        # A slow task makes another worker fetch the weights too, and that may be unfinished.
+        fetched = {file.stem for file in self.home.glob("cluster/**/files/*")
+                   if file.stat().st_size > MB}
         np.testing.assert_allclose(result["outputs"][0]["values"], self.y[0], atol=1e-3)
         self.assertEqual(len(fetched & own), self.LAYERS)
         self.assertLessEqual(fetched, own)

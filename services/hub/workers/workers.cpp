@@ -179,8 +179,14 @@ void Membership::on_heartbeat(const WorkerId& id, const protocol::Heartbeat& hea
 }
 
 void Membership::on_beat(const Beat& beat) {
-  on_heartbeat(beat.worker, beat.heartbeat);
   const Worker* const worker = workers_.find(beat.worker);
+  protocol::Heartbeat heartbeat = beat.heartbeat;
+  // The connections overtake each other, so only the main one says what is loaded.
+  if (worker != nullptr) {
+    heartbeat.loaded = worker->loaded;
+    heartbeat.resident_bytes = worker->resident_bytes;
+  }
+  on_heartbeat(beat.worker, heartbeat);
   // The time it was given up is no part of its rhythm.
   if (worker == nullptr || !worker->online) return;
   if (worker->info.incarnation != beat.heartbeat.incarnation) return;

@@ -169,6 +169,18 @@ TEST_F(HubLiveness, TheLastWordsOfAWorkerThatIsGoneDoNotMakeItOnline) {
   EXPECT_FALSE(w.state().workers.at(WorkerId("w1")).online);
 }
 
+TEST_F(HubLiveness, AnOlderHeartbeatOnTheOtherConnectionUnloadsNothing) {
+  protocol::Heartbeat older;
+  older.incarnation = w.workers.at("w1").info.incarnation;
+  protocol::Heartbeat newer = older;
+  newer.loaded = {PartitionName("plan/a")};
+  newer.resident_bytes = 100;
+  w.from_worker("w1", newer);
+  w.step(Beat{WorkerId("w1"), older, {w.now.steady}});
+  EXPECT_EQ(w.state().workers.at(WorkerId("w1")).loaded, newer.loaded);
+  EXPECT_EQ(w.state().workers.at(WorkerId("w1")).resident_bytes, 100U);
+}
+
 TEST_F(HubLiveness, HubThatWasStalledDoesNotTakeItsWorkersForSilent) {
   w.advance(30'000);
   EXPECT_TRUE(w.state().workers.at(WorkerId("w1")).online);
