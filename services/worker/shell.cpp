@@ -167,7 +167,12 @@ void Shell::step(const Event& event) {
 
 // ---- out --------------------------------------------------------------------------------------
 
-void Shell::perform(const Publish& effect) { link_.publish(effect.message); }
+void Shell::perform(const Publish& effect) {
+  protocol::Message message = effect.message;
+  if (auto* heartbeat = std::get_if<protocol::Heartbeat>(&message))
+    heartbeat->problem = board_.problem(heartbeat->problem, runtime::now().steady);
+  link_.publish(message);
+}
 
 void Shell::perform(const Pulse& effect) {
   const auto& id = options_.core.info.id;

@@ -33,6 +33,7 @@ struct ShellOptions {
   std::function<void(const protocol::PutRecord&)> on_record = {};
   std::function<void()> on_hub_lost = [] {};  // The connection has ended, or another hub has come.
   bool greets_new_hub = true;
+  engine::FileReader read_sensor = this_system().read;
 };
 
 class Shell {
@@ -88,7 +89,7 @@ class Shell {
   std::shared_ptr<Ended> ended_ = std::make_shared<Ended>();
   bus::HubLink link_;
   ConditionWatch condition_;
-  BoardWatch board_{this_system().read};
+  BoardWatch board_{options_.read_sensor};
   bus::Compressor compressor_;  // asked by the bus's thread
   std::unique_ptr<bus::Pulse> pulse_;
   const MakeComputer make_computer_;

@@ -49,6 +49,9 @@ class WorkerShell : public ::testing::Test {
     options.core.info.memory_bytes = 1U << 30U;
     options.cache_folder = folder_.path() / "cache";
     options.cache_bytes = 1U << 30U;
+    options.read_sensor = [files = sensors_](const std::string& path) {
+      return files.contains(path) ? std::optional(files.at(path)) : std::nullopt;
+    };
     shell_ = std::make_unique<Shell>(
         options, bus::make_memory_bus(broker_, "w1", bus::status_topic("worker", "w1"), "offline"),
         bus::make_memory_pulse(broker_), std::move(engine));
@@ -92,6 +95,7 @@ class WorkerShell : public ::testing::Test {
   }
 
   TemporaryFolder folder_;
+  std::map<std::string, std::string> sensors_;
   cnn::Graph graph_ = small_graph();
   partition::Plan plan_;
   std::shared_ptr<bus::MemoryBroker> broker_ = bus::make_memory_broker();
@@ -205,6 +209,18 @@ TEST_F(WorkerShell, ABundleThatIsBrokenIsSaid) {
     EXPECT_THAT(beat->problem, HasSubstr("cannot be loaded"));
     break;
   }
+}
+
+// The hub takes the problem from both connections, so a heartbeat without it would clear it.
+TEST_F(WorkerShell, ReportsUnderVoltageOnTheMainConnectionToo) {
+  stop();
+  sensors_ = {{"/sys/class/hwmon/hwmon0/name", "rpi_volt\n"},
+              {"/sys/class/hwmon/hwmon0/in0_lcrit_alarm", "1\n"}};
+  start();
+  std::string problem;
+  for (int i = 0; i < 10 && problem.empty(); ++i)
+    problem = hub_.next<protocol::Heartbeat>().value().problem;
+  EXPECT_THAT(problem, HasSubstr("voltage"));
 }
 
 TEST_F(WorkerShell, RubbishOnItsInboxDoesNoHarm) {
