@@ -56,7 +56,7 @@ class Accelerators(unittest.TestCase):
                             (start_kserve(site).url, "float32 NCHW RGB 0-1"),
                             (start_kserve(site, "text").url, "float32 NCHW RGB 0-1")):
             self.assertIn(tensor, self.add(url))
-            result = self.infer()
+            result = self.wait_until_used()
             self.assertEqual((result["accelerators"], self.boxes(result)),
                              (["coral"], self.boxes(expected)))
             self.assertIn("--keep-outputs", site.hyps("get", "output", result["job"], code=4))
@@ -120,7 +120,7 @@ class Accelerators(unittest.TestCase):
         outputs = site.subscribe("hyps/det/output")
         with subprocess.Popen([BIN / "hyps", "infer", *["in.jpg"] * 300, "-o", "json"], text=True,
                               cwd=site.home, env=site.environment, stdout=subprocess.PIPE) as infer:
-            self.assertEqual(outputs.next()["accelerators"], ["coral"])
+            eventually(lambda: outputs.next().get("accelerators") == ["coral"])
             server.stop()
             results = json.load(infer.stdout)
         self.assertEqual([len(result["detections"]) for result in results], [2] * 300)

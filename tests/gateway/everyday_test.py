@@ -137,8 +137,11 @@ class Everyday(unittest.TestCase):
 
         eventually(lambda: {event["label"] for event in crossings()} == {"car", "person"})
         site.hyps("camera", "remove", "street")
+        # The gateway notices the removal later, and would add events while they are compared.
+        site.processes["gateway"].terminate()
+        site.processes["gateway"].wait()
         site.restart("hub")
-        eventually(lambda: "1 online" in site.hyps("get", "status"))
+        eventually(lambda: "2 online" in site.hyps("get", "status"))
         stored = crossings()
         self.assertEqual(sum(row["count"] for row in site.json("get", "counts")["counts"]),
                          len(stored))
@@ -160,6 +163,7 @@ class Everyday(unittest.TestCase):
 
     def test_failures_are_remembered(self):
         site = self.site
+        eventually(lambda: "2 online" in site.hyps("get", "status"))
         site.kill("w2")
         eventually(lambda: self.query("incidents"))
         site.hyps("camera", "add", "door", self.url, "--no-wait")  # This syncs the store.

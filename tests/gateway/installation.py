@@ -135,7 +135,7 @@ class Installation(contextlib.ExitStack):
                      **gateway)
         save_detector(self.home / "det.onnx")
         self.hyps("deploy", "det.onnx")
-        eventually(lambda: "starting" not in str(self.call("/v2/health/ready")))
+        eventually(lambda: self.call("/v2/health/ready")[0] != 503)
         return self
 
     def hyps(self, *words, code=0, **environment):

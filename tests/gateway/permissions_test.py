@@ -148,7 +148,7 @@ class Permissions(unittest.TestCase):
                 each = map if command.startswith(("backup", "chaos", "profile")) else pool.map
                 yield f"hyps {command}", list(each(self.may_run, [command] * len(ROLES), ROLES))
 
-    def is_served(self, role, path, body, headers):
+    def request(self, role, path, body, headers):
         # Each role has an address of its own, so that its wrong password slows down no other.
         with contextlib.closing(http.client.HTTPSConnection(
                 "127.0.0.1", self.site.http_port, timeout=120,
@@ -156,8 +156,14 @@ class Permissions(unittest.TestCase):
                 context=self.site.context_of(f"the-{role}"))) as connection:
             connection.request("GET" if body is None else "POST", path, body, headers)
             reply = connection.getresponse()
-            self.assertIn(reply.status, (200, 401, 403), (path, role, reply.read()))
-            return reply.status == 200
+            return reply.status, reply.read()
+
+    def is_served(self, role, path, *rest):
+        # The gateway is not ready while the hub takes more than a second to reply.
+        status, text = eventually(
+            lambda: (reply := self.request(role, path, *rest))[0] != 503 and reply)
+        self.assertIn(status, (200, 401, 403), (path, role, text))
+        return status == 200
 
     def secret_of(self, role):
         return self.keys.get(role) or self.sessions.get(role, {}).get("session", "")

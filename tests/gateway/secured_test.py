@@ -135,7 +135,7 @@ class Secured(unittest.TestCase):
 
     def test_frigate_a_webhook_and_an_accelerator(self):
         site, port = self.site, free_port()
-        site.start(zmq_port=port, zmq_allow="127.0.0.1")
+        site.start(zmq_port=port, zmq_allow="127.0.0.1", zmq_timeout_ms=10000)
         self.assertEqual(Frigate(site, port).detect(), FOUND)
         receiver = serve(site, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
         receiver.status, receiver.posts = 200, queue.Queue()

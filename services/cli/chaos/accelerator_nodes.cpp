@@ -44,7 +44,7 @@ class AcceleratorNodes final : public Nodes {
 }  // namespace
 
 std::unique_ptr<Nodes> accelerator_nodes(const Cli& cli) {
-  constexpr Milliseconds kTimeout{2000};
+  constexpr Milliseconds kTimeout{5000};
   auto client = connect_client(cli, kTimeout);
   if (!client) return nullptr;
   auto accelerators = fetch_accelerators(**client, kTimeout);
