@@ -89,7 +89,14 @@ TEST_F(BadInputs, WhatCannotBecomeAJobIsRefusedWithTheReason) {
   refused("shapes", std::string(65, 'j'), good, "job-id");
   refused("shapes", "oversize", std::string((16U << 20U) + 1, 'x'), "16.0 MB");
   expect_still_answering();
-  refused("shapes", "good-0", std::string(picture("ring.jpg").bytes.text()), "used before");
+  // The client repeats unanswered questions, so the first image's result may still arrive again.
+  client_.ask("shapes", "good-0", picture("ring.jpg").bytes);
+  const auto is_refusal = [](const Answer& answer) {
+    return answer.body.value("state", "") == "refused" &&
+           answer.body.value("error", "").find("used before") != std::string::npos;
+  };
+  EXPECT_TRUE(client_.pump(
+      [&] { return std::ranges::any_of(client_.answers().at("good-0"), is_refusal); }, 30'000));
   EXPECT_EQ(client_.query("status").at("jobs_failed"), 0);
 }
 
