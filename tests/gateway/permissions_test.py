@@ -160,8 +160,9 @@ class Permissions(unittest.TestCase):
 
     def is_served(self, role, path, *rest):
         # The gateway is not ready while the hub takes more than a second to reply.
+        retried = 503 if path == "/v2/health/ready" else None
         status, text = eventually(
-            lambda: (reply := self.request(role, path, *rest))[0] != 503 and reply)
+            lambda: (reply := self.request(role, path, *rest))[0] != retried and reply)
         self.assertIn(status, (200, 401, 403), (path, role, text))
         return status == 200
 
