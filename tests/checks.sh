@@ -8,10 +8,12 @@ sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runt
 # that AddressSanitizer does not.
 sanitizers=address,bool,bounds,builtin,enum,integer-divide-by-zero,pointer-overflow,return,shift
 sanitizers+=,signed-integer-overflow,unreachable
+shards=1
 if [[ $extent == --all ]]; then
   folders=(tests/unit/*)
   sanitized=("${folders[@]/#tests\/unit\//unit_}" contract_store sim_cluster)
   sanitizers=address,undefined
+  shards=4 # The whole simulation takes longer than the timeout of one run.
 fi
 
 build_for_checks() {
@@ -46,6 +48,22 @@ check_benchmarks() {
     (cd build/release && xargs -d '\n' -P "$jobs" -I{} sh -c '{}')
 }
 
+# Each program starts once per shard, because a start takes half a second there, and there are thousands of tests.
+# The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
+run_sanitized() {
+  local program shard runs=()
+  for program in "${sanitized[@]}"; do
+    for ((shard = 0; shard < shards; shard++)); do runs+=("$program" "$shard"); done
+  done
+  rm -f build/asan/*.log
+  # shellcheck disable=SC2016 # The inner shell expands them.
+  printf '%s %s\n' "${runs[@]}" |
+    GTEST_TOTAL_SHARDS=$shards HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
+      xargs -P "$jobs" -L 1 sh -c 'GTEST_SHARD_INDEX=$1 timeout 1500 build/asan/bin/$0 >build/asan/$0-$1.log 2>&1 &&
+        echo "$0, shard $1, passed" || { grep -vF "[       OK ]" build/asan/$0-$1.log; exit 1; }'
+  cat build/asan/*.log >>"$log"
+}
+
 run_checks() {
   in_background benchmarks check_benchmarks
 
@@ -56,13 +74,7 @@ run_checks() {
   PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
 
   say "AddressSanitizer and UndefinedBehaviorSanitizer"
-  # Each program runs once, because a start takes half a second there, and there are thousands of tests.
-  # The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
-  printf '%s\n' "${sanitized[@]}" | HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
-    xargs -P "$jobs" -I{} sh -c 'timeout 1500 build/asan/bin/{} >build/asan/{}.log 2>&1 &&
-      echo "{} passed" || { grep -vF "[       OK ]" build/asan/{}.log; exit 1; }'
-  local program
-  for program in "${sanitized[@]}"; do cat "build/asan/$program.log"; done >>"$log"
+  run_sanitized
 
   say "Event loop and bus under ThreadSanitizer"
   TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
