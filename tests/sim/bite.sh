@@ -23,10 +23,17 @@ cmake --preset release -DHYPS_TESTS=ON -DHYPS_BENCH=OFF >/dev/null
 build() { cmake --build build/release --target sim_cluster >build/log 2>&1 || { tail -n 30 build/log >&2; return 1; }; }
 build
 
-# The lowest seed that fails, and what it says. Each shard ends at its first failure.
+# The lowest of so many seeds that fails, and what it says. Each shard ends at its first failure.
+lowest_failure() { # SEEDS
+  tests/sim/many "$1" 2>/dev/null | sed -n 's/^seed \([0-9]*\): \(.*\)/\1 \2/p' | sort -n | head -n 1
+}
+
+# A tenth of the seeds finds most bugs, and spares the shards that would run to their end.
 first_seed() {
-  tests/sim/many "${SEEDS:-2000}" 2>/dev/null | sed -n 's/^seed \([0-9]*\): \(.*\)/\1 \2/p' |
-    sort -n | head -n 1
+  local seeds=${SEEDS:-2000} found
+  found=$(lowest_failure $((seeds / 10)) || true)
+  [[ -n $found ]] || found=$(lowest_failure "$seeds")
+  echo "$found"
 }
 
 bugs=("$@")
