@@ -43,6 +43,8 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("certs init", "hyps certs init --folder certs");
   hyps.example("certs issue", "sudo hyps certs issue pi2 --as worker");
   hyps.example("certs revoke", "sudo hyps certs revoke pi2");
+  hyps.example("certs apply", "sudo hyps certs apply policy");
+  hyps.example("certs upgrade", "sudo hyps certs upgrade");
   hyps.example("certs acl", "hyps certs acl hyps=hub alice=user");
   hyps.example("certs topics", "hyps certs topics");
   hyps.example("certs", "sudo hyps certs issue alice");
@@ -50,12 +52,20 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("camera add",
                "hyps camera add door rtsp://192.168.1.20/stream --model yolo11n --fps 5");
   hyps.example("camera set", "hyps camera set door --fps 3 --zone steps=0,0.5,1,0.5,1,1,0,1");
+  hyps.example("camera edit", "hyps camera edit door --line gate=0.5,0,0.5,1");
   hyps.example("export", "hyps export > home.yaml");
   hyps.example("apply", "hyps apply home.yaml");
   hyps.example("camera list", "hyps camera list");
   hyps.example("camera remove", "hyps camera remove door");
   hyps.example("accelerator", "hyps accelerator list");
-  hyps.example("login", "hyps login add alice --as operator");
+  hyps.example("accelerator add", "hyps accelerator add coral zmq://192.168.1.20:5555");
+  hyps.example("accelerator list", "hyps accelerator list");
+  hyps.example("accelerator remove", "hyps accelerator remove coral");
+  hyps.example("login", "hyps login list");
+  hyps.example("login add", "hyps login add alice --as operator");
+  hyps.example("login list", "hyps login list");
+  hyps.example("login revoke", "hyps login revoke alice");
+  hyps.example("login remove", "hyps login remove alice");
   hyps.example("key", "hyps key list");
   hyps.example("key add", "hyps key add frigate --model yolo11n");
   hyps.example("key list", "hyps key list");

@@ -59,7 +59,8 @@ void declare(runtime::Schema& schema, Options& options) {
                  "Time in ms that Frigate waits for a ZeroMQ reply. A later one counts as late");
   schema.text(
       "detector", &options.detector,
-      "Model for /v1/vision/detection. The default is the detector that was deployed first");
+      "Model for /v1/vision/detection. The default is the set-up file's, or else the detector "
+      "that was deployed first");
   schema.integer("deadline_ms", &options.deadline_ms, 10, 3'600'000,
                  "Time in ms after which a request without a result is cancelled");
   schema.integer("client_timeout_ms", &options.client_timeout_ms, 100, 3'600'000,

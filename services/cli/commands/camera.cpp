@@ -337,7 +337,7 @@ void add_camera(Cli& cli) {
       .option("--sensitivity", &camera.sensitivity,
               "Of --motion, from 0 to 1. Raise it for small or distant objects")
       .show_default();
-  adding.option("--webhook", &camera.webhook, "URL that gets each event with its image");
+  adding.option("--webhook", &camera.webhook, "URL that gets each event but leave, with its image");
   adding.flag("--no-wait", &options->no_wait, "Return as soon as the hub has stored the camera");
   cli.when_given(adding, [&cli, options] { return create_camera(cli, *options); });
 

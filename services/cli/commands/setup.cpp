@@ -78,14 +78,15 @@ Result<int> apply_setup(const Cli& cli, const ApplyOptions& options) {
 
 void add_setup(Cli& cli) {
   cli.when_given(
-      cli.add_verb("export", "Print the models and cameras as YAML, without passwords", false),
+      cli.add_verb("export",
+                   "Print the models, cameras and accelerators as YAML, without passwords", false),
       [&cli] { return export_setup(cli); });
   auto options = std::make_shared<ApplyOptions>();
-  const Arguments verb =
-      cli.add_verb("apply", "Change the models and cameras to those of a YAML file", false);
+  const Arguments verb = cli.add_verb(
+      "apply", "Change the models, cameras and accelerators to match a YAML file", false);
   verb.option("file", &options->file, "As `hyps export` prints it, or - for standard input")
       .required();
-  verb.flag("--prune", &options->prune, "Remove the models and cameras that the file lacks");
+  verb.flag("--prune", &options->prune, "Remove whatever the file lacks");
   verb.flag("--dry-run", &options->dry_run, "Only check the file, and print the changes");
   cli.when_given(verb, [&cli, options] { return apply_setup(cli, *options); });
 }

@@ -90,7 +90,7 @@ const std::vector<CameraSetting>& camera_settings() {
       {"confirm", "--confirm", "Frames that must show an object before it causes an event"},
       {"motion", "--motion", "on reuses the latest result while the scene is unchanged; or off"},
       {"sensitivity", "--sensitivity", "Of --motion, from 0 to 1"},
-      {"webhook", "--webhook", "URL that gets each event with its image, or none"},
+      {"webhook", "--webhook", "URL that gets each event but leave, with its image, or none"},
       {"zones", "--zone", "NAME=X,Y,X,Y,X,Y adds or replaces a zone, and NAME= removes it", true},
       {"lines", "--line", "NAME=X,Y,X,Y adds or replaces a line, and NAME= removes it", true},
       {"masks", "--mask", "NAME=X,Y,X,Y,X,Y adds or replaces a mask, and NAME= removes it", true},

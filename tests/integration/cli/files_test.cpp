@@ -68,6 +68,15 @@ TEST_F(Files, EveryVerbHasHelp) {
   EXPECT_EQ(hyps({"--version"}).code, 0);
 }
 
+// A subcommand without an example inherits the program's footer.
+TEST_F(Files, EverySubcommandHasAnExample) {
+  const std::string manual = hyps({"manual"}).output;
+  const std::size_t notes = manual.find(".SH NOTES");
+  ASSERT_NE(notes, std::string::npos);
+  EXPECT_THAT(manual.substr(notes), HasSubstr("Exit codes:"));
+  EXPECT_THAT(manual.substr(0, notes), testing::Not(HasSubstr("Exit codes:")));
+}
+
 TEST_F(Files, WrongUsageIsTwo) {
   for (const std::vector<std::string>& words :
        std::vector<std::vector<std::string>>{{},
