@@ -316,18 +316,20 @@ Placement sooner(const partition::Plan& plan, const std::vector<Device>& devices
 
 // Moves an uncut plan onto one worker, where it runs as one task and checkpoints no feature map,
 // unless that is clearly slower. A network that is `kept` stays where its weights are.
+// `soonest` charges for those checkpoints, so even its fused placement may be on the wrong worker.
 Placement fused_if_possible(const partition::Plan& plan, const std::vector<Device>& devices,
                             const std::map<PartitionName, WorkerId>& kept,
                             const std::map<WorkerId, std::int64_t>& held, Placement placement) {
   constexpr double kTolerance = 1.1;
-  if (!partition::is_fusable(plan) || !placement.unplaced.empty() || is_fused(plan, placement)) {
-    return placement;
-  }
+  if (!partition::is_fusable(plan) || !placement.unplaced.empty()) return placement;
+  const bool was_fused = is_fused(plan, placement);
+  if (was_fused && plan.objective != partition::Objective::latency) return placement;
+  const double limit_s =
+      predict_latency_s(plan, placement, devices, {}) * (was_fused ? kSooner : kTolerance);
   const Partition fused = partition::fuse(plan);
   const Holdings others(devices, held);
   const auto network = kept.find(plan.partitions[1].name);
-  std::tuple best(predict_latency_s(plan, placement, devices, {}) * kTolerance, std::int64_t{0},
-                  WorkerId());
+  std::tuple best(limit_s, std::int64_t{0}, WorkerId());
   for (const Device& device : devices) {
     const auto is_pinned_elsewhere = [&](const Partition& part) {
       return !part.worker.empty() && placement.worker_of.at(part.name) != device.id;

@@ -43,6 +43,28 @@ TEST(Links, ItIsTheSizeOfThePictureThatCounts) {
   EXPECT_EQ(busiest(end, edge), "edge");
 }
 
+// U-Net's output is large, but a fused task does not send it.
+TEST(Links, AnUncutNetworkGoesToTheDeviceWithTheLowerLatency) {
+  const cnn::Graph& graph = network("unet");
+  for (int gflops = 60; gflops <= 100; gflops += 5) {
+    std::vector<Device> devices{computer("end", gflops / 5.0), computer("edge", gflops)};
+    devices[0].arriving_rate = devices[0].sending_rate = 125e6;
+    devices[1].arriving_rate = 137'500;  // 3G
+    devices[1].sending_rate = 575'000;
+    devices[0].picture_bytes = devices[1].picture_bytes = 164e3;
+    take_map_parts(graph, devices);
+    const auto plan =
+        plan_for(graph, "net", devices, partition::Objective::latency, Strategy::whole);
+    ASSERT_TRUE(plan.ok());
+    const double placed_s = predict_latency_s(*plan, place(*plan, devices, {}, {}), devices, {});
+    for (const Device& device : devices) {
+      Placement together;
+      for (const auto& part : plan->partitions) together.worker_of[part.name] = device.id;
+      EXPECT_LE(placed_s * 0.99, predict_latency_s(*plan, together, devices, {})) << gflops;
+    }
+  }
+}
+
 TEST(ModelSpeeds, DecideWhereAModelIsSlowerThanOthers) {
   std::vector<Device> devices{computer("end", 10), computer("edge", 12)};
   devices[1].arriving_rate = 2e6;  // the picture takes a tenth of a second
