@@ -396,17 +396,23 @@ def end_edge():
     columns = [rows("end_edge", f"(.*), {link}, hub at the end") for link in links]
 
     def cell(row):
-        return number(value(row)) + (f" ({number(value(row, 'b'))})" if row["ratio"] != 1 else "")
+        return number(value(row)) + (f" ({number(value(row, 'b'))})" if row["ratio"] > 1 else "")
 
     head = [plot_link(link, "end_edge", f"end-edge-hub-at-end-{link}-measured") for link in links]
     untrusted = [f"{case['network']} {number(ms['auto'])} ({number(ms['neurosurgeon'])})"
                  for case in result("end_edge")["notes"]["latencies"]
                  if case["air"] == "WiFi" and "untrusted" in case["hub"]
                  and (ms := case.get("measured_ms"))]
+    cases = rows("end_edge")
+    losses = [f"{name.replace('hub at the end-with-untrusted-', 'untrusted ')}, {cell(row)}"
+              for name, row in cases.items() if row["ratio"] > 1.05]
     return (table(["Network", *head],
                   ([name, *(cell(column[name]) for column in columns)] for name in columns[0]))
             + (f"\nWith an untrusted edge on WiFi, against Neurosurgeon: {', '.join(untrusted)}.\n"
-               if untrusted else "") + sources("bench_end_edge"))
+               if untrusted else "")
+            + f"\nOf {len(cases)} cases, which include a hub at the edge, these lose by over 5 %: "
+              f"{'; '.join(losses) or 'none'}.\n"
+            + sources("bench_end_edge"))
 
 
 def cuts():
