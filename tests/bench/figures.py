@@ -410,7 +410,7 @@ def end_edge():
                   ([name, *(cell(column[name]) for column in columns)] for name in columns[0]))
             + (f"\nWith an untrusted edge on WiFi, against Neurosurgeon: {', '.join(untrusted)}.\n"
                if untrusted else "")
-            + f"\nOf {len(cases)} cases, which include a hub at the edge, these lose by over 5 %: "
+            + f"\nWith the hub on either device, these of all {len(cases)} cases lose by over 5 %: "
               f"{'; '.join(losses) or 'none'}.\n"
             + sources("bench_end_edge"))
 
