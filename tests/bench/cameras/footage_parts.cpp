@@ -183,14 +183,14 @@ void live(Bench& b) {
   };
   for (int i = 0; i < 11; ++i) add_camera(i, site.camera_device(), clips[0].line);
   std::this_thread::sleep_for(std::chrono::seconds(15));
-  Score total;
-  for (std::size_t i = 0; i < clips.size(); ++i) {
+  int next_number = 11;
+  const auto play = [&](std::size_t i) {
     std::optional<RtspServer> server;
     std::async(std::launch::async, [&] {
       site.cluster().testbed().move_thread_to(site.camera_device() + 1);
       server.emplace(videos[i]);
     }).get();
-    const int number = 11 + static_cast<int>(i);
+    const int number = next_number++;
     Client client(site.cluster().port(), {fmt::format("hyps/camera/{}/+", number)});
     add_camera(number, site.camera_device() + 1, clips[i].line);
     Json events = Json::array();
@@ -204,12 +204,23 @@ void live(Bench& b) {
       if (message.contains("event")) events.push_back(std::move(message));
     }
     site.cluster().hyps({"camera", "remove", std::to_string(number)});
-    Score score;
-    score.add(clips[i], events);
-    total.add(clips[i], events);
-    b.add(clips[i].name + " live, F1", "", {"hyps", {score.f1()}}, {}, {});
+    return events;
+  };
+  std::map<std::string, Samples> by_clip;
+  Samples totals;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    Score total;
+    for (std::size_t i = 0; i < clips.size(); ++i) {
+      const Json events = play(i);
+      Score score;
+      score.add(clips[i], events);
+      total.add(clips[i], events);
+      by_clip[clips[i].name].push_back(score.f1());
+    }
+    totals.push_back(total.f1());
   }
-  b.add("clips live beside eleven still cameras, F1", "", {"hyps", {total.f1()}}, {},
+  for (const auto& [clip, f1] : by_clip) b.add(clip + " live, F1", "", {"hyps", f1}, {}, {});
+  b.add("clips live beside eleven still cameras, F1", "", {"hyps", totals}, {},
         median_at_least(0.8));
 }
 

@@ -123,8 +123,12 @@ void disk(Bench& b) {
   Load load{.capacity = 6 * site.baseline_fps(b.model, "0.2", b.seconds / 5)};
   constexpr double kFramesForCompactions = 1200;
   load.seconds = kFramesForCompactions / (1.5 * load.capacity);
-  b.add("disk writes per frame beside VGG16", "bytes",
-        {"hub", {site.measure("net", load).disk_bytes}}, b.jpeg(), ratio_at_most(2.5));
+  Series series;
+  for (int round = 0; round < b.options.rounds; ++round) {
+    series.runs.push_back(site.measure("net", load));
+  }
+  b.add("disk writes per frame beside VGG16", "bytes", series.of(&Measured::disk_bytes, "hub"),
+        b.jpeg(), ratio_at_most(2.5));
 }
 
 void slow_disk(Bench& b) {

@@ -20,6 +20,7 @@ struct Summary {
   double median = 0;
   double p99 = 0;
   double max = 0;
+  std::size_t count = 0;
 };
 
 // REQUIRES: at least one sample. A percentile is the sample that so many of a hundred do not
@@ -31,7 +32,7 @@ inline Summary summary_of(Samples samples) {
     const std::size_t rank = (samples.size() * percent + 99) / 100;  // rounded up, from 1
     return samples[std::max<std::size_t>(rank, 1) - 1];
   };
-  return {samples.front(), percentile(50), percentile(99), samples.back()};
+  return {samples.front(), percentile(50), percentile(99), samples.back(), samples.size()};
 }
 
 // Milliseconds, of the clock or of this process on any processor.

@@ -121,7 +121,8 @@ class Report {
 
  private:
   static nlohmann::json to_json(const std::string& name, const Summary& s) {
-    return {{"name", name}, {"min", s.min}, {"median", s.median}, {"p99", s.p99}, {"max", s.max}};
+    return {{"name", name}, {"min", s.min}, {"median", s.median},
+            {"p99", s.p99}, {"max", s.max}, {"samples", s.count}};
   }
   static void print(const std::string& name, const Summary& s, const std::string& unit) {
     fmt::print("    {:<26} min {:10.3f} {u}   median {:10.3f} {u}   p99 {:10.3f} {u}\n", name,
