@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Measures what the README and the manual publish, stores it in results/, and regenerates their figures.
 #
-#   tests/bench/publish.sh            all of the results below
-#   tests/bench/publish.sh NAME...    only these, such as bench_memory or recovery
+#   tests/bench/publish.sh               all of the results below, which takes hours
+#   tests/bench/publish.sh NAME...       only these, such as bench_memory or recovery
+#   tests/bench/publish.sh --outdated    lists the results that were measured on other product code
 #
 # Run it as root on a quiet machine, after building the benchmarks that it names. HYPS_ASSETS, HYPS_YOLO11N and HYPS_DETR
 # name the inputs (README.md). A run that fails keeps its earlier result, and makes the exit code 1.
@@ -10,15 +11,15 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 out=build/bench
 declare -A commands=(
-  [bench_cameras]='--parts rtsp --rounds 1'
-  [bench_cameras-others]='--parts 1080p still --rounds 1'
+  [bench_cameras]='--parts rtsp --rounds 3'
+  [bench_cameras-others]='--parts 1080p still --rounds 3'
   [bench_cameras-fast]='--parts fast --rounds 3'
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-footage]='--parts footage dark rain'
-  [bench_cameras-live]='--parts live'
+  [bench_cameras-live]='--parts live --rounds 3'
   [bench_cameras-recheck]='--parts recheck recheck-delay'
   [bench_cameras-recheck-devices]='--parts recheck-delay-devices'
-  [bench_cameras-publishers]='--parts disk'
+  [bench_cameras-publishers]='--parts disk --rounds 3'
   [bench_regions]='--rounds 6'
   [bench_memory]='--rounds 3 --limits 48,128,512,1024'
   [bench_figures]='--rounds 3 --slices 4,16,50'
@@ -29,6 +30,9 @@ declare -A commands=(
   [bench_end_edge]='--rounds 7 --predict alexnet --measure alexnet,crnn,googlenet,unet'
   [bench_cuts]=''
   [bench_profile]='--rounds 3 --probes 600'
+  [accelerators]='tests/gateway/accelerators.sh speed secured faults'
+  [accuracy-fast]='tests/bench/accuracy.py --only fast build/release/bin/hyps'
+  [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'
   [recovery]='tests/chaos/recovery.sh 20 *Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
   [failover]='tests/failover/run.py --rounds 5 kill_leader unplug_leader unplug_follower'
   [failover-memory]='tests/failover/memory.py'
@@ -49,8 +53,19 @@ measure() { # NAME
   fi
 }
 
-names=("$@")
-(($# > 0)) || mapfile -t names < <(printf '%s\n' "${!commands[@]}" | sort)
+is_current() { # NAME
+  local commit
+  # shellcheck disable=SC2016 # The backticks are Markdown.
+  commit=$(grep -shoP '("commit": "|-dev, `)\K[0-9a-f+]+' tests/bench/results/"$1".{json,md})
+  git diff --quiet "$commit" -- common services CMakeLists.txt ':!*.md' 2>/dev/null
+}
+
+mapfile -t names < <(printf '%s\n' "${!commands[@]}" | sort)
+if [[ $* == --outdated ]]; then
+  for name in "${names[@]}"; do is_current "$name" || echo "$name"; done
+  exit
+fi
+(($# == 0)) || names=("$@")
 for name in "${names[@]}"; do
   [[ -v commands[$name] ]] || { echo "publish.sh: there is no result '$name'; choose from: ${!commands[*]}" >&2; exit 2; }
 done

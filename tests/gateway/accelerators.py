@@ -24,6 +24,7 @@ from sources import start_rtsp
 ASSETS = Path(os.environ["HYPS_ASSETS"]).resolve()
 NANO, SERVER = ASSETS / "detectors/yolox_nano.onnx", Path(__file__).with_name("onnx_server.py")
 PHOTOS, CLIP = sorted((ASSETS / "coco").glob("*.jpg")), ASSETS / "video/street.mp4"
+ROUNDS = 3
 SETTINGS = "detector: yolov8\nresize: letterbox\nchannels: bgr\nscale: 1\nmean: 0\ndeviation: 1\n"
 
 
@@ -154,43 +155,44 @@ def speed(site):
     site.add_simulated("fast", 12)
     site.add_cameras(range(1))
     site.watch(8)
-    added = [(r["at"] * 1000 - r["captured_unix_ms"]) - 12 for r in site.watch(8)]
-    print(f"one camera: hyps adds {statistics.median(added):.1f} ms")
+    for _ in range(ROUNDS):
+        added = [(r["at"] * 1000 - r["captured_unix_ms"]) - 12 for r in site.watch(4)]
+        yield "added ms", statistics.median(added)
     site.add_cameras(range(1, 12))
     site.watch(15)
-    host = site.state()["host"]
-    for _ in range(3):
-        before = {name: site.cpu_ms(name) for name in ("hub", "broker", "gateway", host)}
+    names = {"hub": "hub", "broker": "broker", "gateway": "gateway", "host": site.state()["host"]}
+    for _ in range(ROUNDS):
+        before = {name: site.cpu_ms(name) for name in names.values()}
         results = site.watch(8)
-        costs = {name: round((site.cpu_ms(name) - ms) / len(results), 1)
-                 for name, ms in before.items()}
-        share = statistics.mean("accelerators" in result for result in results)
-        print(f"twelve cameras: {len(results) / 8:.1f} frames/s, {share:.0%} on the accelerator;",
-              "CPU ms per frame:", costs)
+        yield "frames/s", len(results) / 8
+        yield "share on the accelerator", statistics.mean("accelerators" in r for r in results)
+        for role, name in names.items():
+            yield f"CPU ms per frame, {role}", (site.cpu_ms(name) - before[name]) / len(results)
     site.hyps("accelerator", "remove", "fast")
-    for name in "slow1", "slow2":
-        site.add_simulated(name, 50)
+    for count in 1, 2:
+        site.add_simulated(f"slow{count}", 50)
         site.watch(6)
-        rate = sum("accelerators" in result for result in site.watch(8)) / 8
-        print(f"with {name}: {rate:.1f} frames/s on accelerators of 50 ms")
+        for _ in range(ROUNDS):
+            yield (f"frames/s on {count} of 50 ms",
+                   sum("accelerators" in result for result in site.watch(4)) / 4)
 
 
 def faults(site):
     site.add_simulated("fast", 12)
     site.add_cameras(range(2))
-    for fault in (signal.SIGSTOP, signal.SIGKILL) * 3:
+    signals = {"hangs": signal.SIGSTOP, "dies": signal.SIGKILL, "zeros": signal.SIGUSR1}
+    for fault in ["hangs", "dies"] * ROUNDS + ["zeros"] * ROUNDS:
         eventually(lambda: site.state()["state"] == "serving")
         site.watch(3)
-        site.processes["fast"].send_signal(fault)
+        site.processes["fast"].send_signal(signals[fault])
         start = time.time()
-        first = min(r["at"] for r in site.watch(3) if "accelerators" not in r)
-        print(f"{fault.name}: the first result of a CPU follows after {first - start:.2f} s")
+        if fault == "zeros":
+            eventually(lambda: "empty results" in site.json("get", "status")["problem"])
+            end = time.time()
+        else:
+            end = min(r["at"] for r in site.watch(3) if "accelerators" not in r)
+        yield f"{fault}, s", end - start
         site.restart("fast")
-    eventually(lambda: site.state()["state"] == "serving")
-    site.processes["fast"].send_signal(signal.SIGUSR1)
-    start = time.time()
-    eventually(lambda: "empty results" in site.json("get", "status")["problem"])
-    print(f"zeros: set aside after {time.time() - start:.1f} s")
 
 
 def int8(site):
@@ -211,6 +213,12 @@ def int8(site):
 
 
 PARTS = {"servers": servers, "speed": speed, "secured": speed, "faults": faults, "int8": int8}
+samples = {}  # The timed parts yield a figure's name and value in each round.
 for part in sys.argv[1:] or ["servers"]:
     with (SecuredSite if part == "secured" else Site)() as cluster:
-        PARTS[part](cluster.begin())
+        for figure, value in PARTS[part](cluster.begin()) or []:
+            samples.setdefault(f"{part}: {figure}", []).append(value)
+if samples:
+    print("| Figure | Rounds | Median | Maximum |\n|---|---|---|---|")
+for figure, values in samples.items():
+    print(f"| {figure} | {len(values)} | {statistics.median(values):.2f} | {max(values):.2f} |")
