@@ -18,11 +18,11 @@ constexpr int kMaxDoublings = 5;
 // Between these shares of the cluster, relative to a camera's key frames, its decoding stays.
 constexpr double kSmallShare = 1.15;
 constexpr double kUnfairShare = 1.25;
+constexpr double kClearlySmallShare = 0.9;
 
 // Each change affects all shares, so a camera acts only in one of this many windows. The closer the
 // shares are to their goal, the fewer cameras need to change.
 std::uint64_t windows_per_turn(double share) {
-  constexpr double kClearlySmallShare = 0.9;
   constexpr double kNearby = 0.08;
   if (share < kClearlySmallShare) return 1;
   return share < kSmallShare - 2 * kNearby || share > kUnfairShare + kNearby ? 3 : 6;
@@ -43,8 +43,11 @@ void DecodeBudget::start() {
 void DecodeBudget::on_frame(const video::Frame& frame, bool is_wanted, double cpu_s,
                             Milliseconds now) {
   measure_lag(frame.time_s, now);
-  if (window_.begin && now - *window_.begin >= kWindow)
-    close_window(frame, cpu_s, *window_.begin, now);
+  if (window_.begin) {
+    window_.length = now - *window_.begin;
+    window_.key_frames = static_cast<double>(frame.key_frames - window_.earlier_key_frames);
+  }
+  if (window_.length >= kWindow) close_window(cpu_s, now);
   if (!window_.begin) window_ = {now, cpu_s, frame.key_frames};
   ++window_.frames;
   if (is_wanted) ++window_.wanted;
@@ -70,7 +73,10 @@ void DecodeBudget::on_probe(bool is_idle, Milliseconds now) {
     lag_s_ = 0;
     lagging_since_.reset();
   } else if (lagging_since_ && lag_s_ > kMaxLagS && now - *lagging_since_ >= kMinLagTime) {
-    // The restart also drops the backlog.
+    // The restart also drops the backlog. It slows the other decoders, so avoid a second one.
+    if (!has_only_key_frames(decoding_) && window_.takes_less_than(kClearlySmallShare)) {
+      return change_to(Decoding::cluster_is_busy, now);
+    }
     change_to(
         decoding_ == Decoding::all_frames ? Decoding::reference_frames : Decoding::decoder_is_slow,
         now);
@@ -84,31 +90,37 @@ Milliseconds DecodeBudget::backlog(Milliseconds now) const {
   return Milliseconds(std::llround(1000 * lag_s_));
 }
 
-void DecodeBudget::close_window(const video::Frame& frame, double cpu_s, Milliseconds begin,
-                                Milliseconds now) {
+double DecodeBudget::Window::mean_frames() const { return mean_fps * seconds_of(length); }
+
+// The camera's own count is noisy, so it counts only where it is clearly above the mean.
+double DecodeBudget::Window::taken_frames() const {
+  return mean_fps > 0 ? std::max(mean_frames(), submitted - 2.0) : submitted;
+}
+
+bool DecodeBudget::Window::takes_less_than(double share) const {
+  const bool is_mostly_refused = 2 * (wanted - submitted) > frames;
+  return is_mostly_refused && taken_frames() < share * key_frames && key_frames >= kMinKeyFrames &&
+         key_frames <= kMaxKeyRate * seconds_of(length);
+}
+
+void DecodeBudget::close_window(double cpu_s, Milliseconds now) {
   const Window window = std::exchange(window_, {});
-  const double stream_s = seconds_of(now - begin);  // The camera's timestamps may be wrong.
-  const auto key_frames = static_cast<double>(frame.key_frames - window.key_frames);
-  const double mean_frames = window.mean_fps * stream_s;  // What the average camera got meanwhile.
   const auto is_our_turn = [&, turn = ++turn_](double frames) {
-    return turn % windows_per_turn(frames / std::max(key_frames, 1.0)) == 0;
+    return turn % windows_per_turn(frames / std::max(window.key_frames, 1.0)) == 0;
   };
-  if (may_recover(window, mean_frames > kUnfairShare * key_frames && is_our_turn(mean_frames),
-                  now)) {
+  const bool is_left_behind =
+      window.mean_frames() > kUnfairShare * window.key_frames && is_our_turn(window.mean_frames());
+  if (may_recover(window, is_left_behind, now)) {
     return change_to(
         decoding_ == Decoding::decoder_is_slow ? Decoding::reference_frames : Decoding::all_frames,
         now);
   }
   if (has_only_key_frames(decoding_)) return;
   // Small changes are not reported, so that all gateways plan with the same figure.
-  const double cost = std::clamp(1000 * (cpu_s - window.cpu_s) / stream_s, 1.0, 1e6);
+  const double cost =
+      std::clamp(1000 * (cpu_s - window.cpu_s) / seconds_of(window.length), 1.0, 1e6);
   if (std::abs(cost - cost_) > cost_ / 4.0) cost_ = static_cast<int>(cost);
-  const bool is_mostly_refused = 2 * (window.wanted - window.submitted) > window.frames;
-  // The camera's own count is noisy, so it counts only where it is clearly above the mean.
-  const double share =
-      window.mean_fps > 0 ? std::max(mean_frames, window.submitted - 2.0) : window.submitted;
-  if (is_mostly_refused && share < kSmallShare * key_frames && is_our_turn(share) &&
-      key_frames >= kMinKeyFrames && key_frames <= kMaxKeyRate * stream_s) {
+  if (window.takes_less_than(kSmallShare) && is_our_turn(window.taken_frames())) {
     change_to(Decoding::cluster_is_busy, now);
   }
 }
@@ -119,6 +131,8 @@ bool DecodeBudget::may_recover(const Window& window, bool is_left_behind, Millis
   if (decoding_ == Decoding::all_frames || now - changed_at_ < pause) return false;
   if (is_busy && is_left_behind) return true;
   if (!idle_share_) return window.submitted >= window.wanted;
+  // The hub leaves slow workers idle even while cameras wait. One offer may still be open.
+  if (has_only_key_frames(decoding_) && window.submitted + 1 < window.wanted) return false;
   return std::min(*idle_share_, window.least_idle_share) >= kMinIdleShare;
 }
 

@@ -56,15 +56,22 @@ class DecodeBudget {
   struct Window {
     std::optional<Milliseconds> begin;
     double cpu_s = 0;  // These two are the totals at its beginning.
-    std::int64_t key_frames = 0;
+    std::int64_t earlier_key_frames = 0;
+    Milliseconds length{0};  // By our clock, because the camera's timestamps may be wrong.
+    double key_frames = 0;
     int frames = 0;
     int wanted = 0;
     int submitted = 0;
     double mean_fps = 0;
     double least_idle_share = 1;  // Workers are briefly idle whenever many decoders restart.
+
+    [[nodiscard]] double mean_frames() const;  // What the average camera got meanwhile.
+    [[nodiscard]] double taken_frames() const;
+    // Whether the key frames alone are usable, and the cluster takes less than this share of them.
+    [[nodiscard]] bool takes_less_than(double share) const;
   };
   void measure_lag(double time_s, Milliseconds now);
-  void close_window(const video::Frame& frame, double cpu_s, Milliseconds begin, Milliseconds now);
+  void close_window(double cpu_s, Milliseconds now);
   [[nodiscard]] bool may_recover(const Window& window, bool is_left_behind, Milliseconds now) const;
   void change_to(Decoding decoding, Milliseconds now);
 

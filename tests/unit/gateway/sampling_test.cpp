@@ -228,6 +228,18 @@ TEST_F(Budget, ChangesInTheFirstWindowIfItClearlyShouldUnlessKeyFramesAreRare) {
   EXPECT_EQ(play(100, {.send_every = 13, .mean_fps = 0.38}), 10);
 }
 
+TEST_F(Budget, IdleWorkersAreNoReasonToRecoverWhileKeyFramesAreRefused) {
+  EXPECT_EQ(play(100, {.send_every = 25}), 10);
+  EXPECT_EQ(play(100, {.send_every = 2, .idle_share = 0.5}), 100);
+  EXPECT_EQ(play(100, {.idle_share = 0.5}), 10);
+  EXPECT_EQ(budget_.decoding(), Decoding::all_frames);
+}
+
+TEST_F(Budget, ASlowDecoderOfABusyClusterRestartsOnlyOnce) {
+  EXPECT_EQ(play(100, {.speed = 0.5, .is_idle = false, .send_every = 25, .mean_fps = 0.2}), 4);
+  EXPECT_EQ(budget_.decoding(), Decoding::cluster_is_busy);
+}
+
 TEST_F(Budget, RecoversWhenWorkersHaveTimeAndBacksOffIfThatFails) {
   EXPECT_EQ(play(100, {.send_every = 25}), 10);
   EXPECT_EQ(budget_.decoding(), Decoding::cluster_is_busy);
