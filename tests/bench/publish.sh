@@ -13,7 +13,7 @@ out=build/bench
 declare -A commands=(
   [bench_cameras]='--parts rtsp --rounds 3'
   [bench_cameras-others]='--parts 1080p still --rounds 3'
-  [bench_cameras-fast]='--parts fast --rounds 3'
+  [bench_cameras-fast]='--parts fast --rounds 5'
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live --rounds 3'
@@ -54,10 +54,11 @@ measure() { # NAME
 }
 
 is_current() { # NAME
-  local commit
+  local commit code=(common services CMakeLists.txt ':!*.md')
+  [[ $1 =~ ^(bench_cameras|accelerators|failover) ]] || code+=(':!services/gateway') # The others start none.
   # shellcheck disable=SC2016 # The backticks are Markdown.
   commit=$(grep -shoP '("commit": "|-dev, `)\K[0-9a-f+]+' tests/bench/results/"$1".{json,md})
-  git diff --quiet "$commit" -- common services CMakeLists.txt ':!*.md' 2>/dev/null
+  git diff --quiet "$commit" -- "${code[@]}" 2>/dev/null
 }
 
 mapfile -t names < <(printf '%s\n' "${!commands[@]}" | sort)
