@@ -203,6 +203,33 @@ def recheck_delay():
             + sources(*(f"bench_{bench}" for bench in plans.values())))
 
 
+def accelerators():
+    found = script_rows("accelerators")
+
+    def typical(name):
+        return float(found[name][1])
+
+    def both(*figures):
+        return "{:.1f} ms; {:.1f} if secured".format(*(
+            sum(typical(f"{part}: {figure}") for figure in figures)
+            for part in ("speed", "secured")))
+
+    one, two = (typical(f"speed: frames/s on {count} of 50 ms") for count in (1, 2))
+    dies, hangs, zeros = (f"{float(found[f'faults: {fault}, s'][2]):.1f} s"
+                          for fault in ("dies", "hangs", "zeros"))
+    return table(["", "Measured", "Target"], [
+        ["Twelve cameras", f"{typical('speed: frames/s'):.0f} frames/s, "
+         f"{typical('speed: share on the accelerator'):.0%} on the accelerator", "54"],
+        ["Median time that hyps adds, with one camera", both("added ms"), "15"],
+        ["CPU time of the hub, broker and gateway per frame",
+         both(*(f"CPU ms per frame, {role}" for role in ("hub", "broker", "gateway"))), "5"],
+        ["One accelerator of 50 ms, and two", f"{one:.1f} and {two:.1f} frames/s",
+         "A factor of 1.8"],
+        ["Longest pause when it dies, and when it hangs", f"{dies}, {hangs}", "0.5, 2"],
+        ["Time until it is set aside for zeros", zeros, "15"],
+    ]) + sources("accelerators")
+
+
 def regions():
     cases = rows("regions", "(.*(?:windows|objects))")
     return table(["One 1080p frame", "One device", "Six", "Speedup"],
@@ -450,7 +477,7 @@ def profile():
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
     recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn)}
+    profile, ncnn, accelerators)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
