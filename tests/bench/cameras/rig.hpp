@@ -101,6 +101,7 @@ class Rig {
   }
 
   Watched measure(int cameras, double seconds) {
+    constexpr double kReportedGapMs = 9000;
     Client client(site_.cluster().port(), {"hyps/camera/+/result"});
     const double cpu_before = coordination_ms();
     const double begin_ms = now_ms(false);
@@ -115,9 +116,13 @@ class Rig {
       const int camera = std::stoi(result.at("source").get<std::string>());
       const double now = now_ms(false);
       ++counts.at(static_cast<std::size_t>(camera));
-      gap_ms =
-          std::max(gap_ms, now - std::exchange(latest_ms[static_cast<std::size_t>(camera)], now));
+      const double pause_ms = now - std::exchange(latest_ms[static_cast<std::size_t>(camera)], now);
+      gap_ms = std::max(gap_ms, pause_ms);
       latencies.push_back(now - server_->sent_ms(camera, result.at("time_s"), now));
+      if (pause_ms > kReportedGapMs) {
+        fmt::print(stderr, "camera {}: gap {:.0f} ms, latency {:.0f} ms, {} ms of it in the job\n",
+                   camera, pause_ms, latencies.back(), result.value("latency_ms", 0));
+      }
     }
     if (latencies.empty()) fail("the cameras got no results");
     const auto frames = static_cast<double>(latencies.size());
