@@ -17,7 +17,7 @@ declare -A commands=(
   [bench_cameras-events]='--parts mot15 arrivals'
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live --rounds 3'
-  [bench_cameras-recheck]='--parts recheck recheck-delay'
+  [bench_cameras-recheck]='--parts recheck recheck-delay --rounds 3'
   [bench_cameras-recheck-devices]='--parts recheck-delay-devices'
   [bench_cameras-publishers]='--parts disk --rounds 3'
   [bench_regions]='--rounds 6'
@@ -35,7 +35,7 @@ declare -A commands=(
   [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'
   [recovery]='tests/chaos/recovery.sh 20 *Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
   [failover]='tests/failover/run.py --rounds 5 kill_leader unplug_leader unplug_follower'
-  [failover-memory]='tests/failover/memory.py'
+  [failover-memory]='tests/failover/memory.py --rounds 3'
 )
 
 measure() { # NAME

@@ -109,33 +109,43 @@ class Footage {
   test::Cluster cluster_{test::workers(2, "512M")};
 };
 
+Side side_of(const char* name, const std::vector<Tally>& rounds, const auto& figure) {
+  Side side{name, {}};
+  std::ranges::transform(rounds, std::back_inserter(side.samples), figure);
+  return side;
+}
+
 void recheck(Bench& b) {
   Footage footage(b.model);
-  Tally small;
-  Tally both;
-  Tally large;
-  for (const Clip& clip : read_clips(video_file(""))) {
-    footage.on_every_frame("small", clip, small);
-    footage.with_recheck(clip, both);
-    footage.on_every_frame("large", clip, large);
+  const auto rounds = static_cast<std::size_t>(b.options.rounds);
+  std::vector<Tally> small(rounds);
+  std::vector<Tally> both(rounds);
+  std::vector<Tally> large(rounds);
+  for (std::size_t round = 0; round < rounds; ++round) {
+    for (const Clip& clip : read_clips(video_file(""))) {
+      footage.on_every_frame("small", clip, small[round]);
+      footage.with_recheck(clip, both[round]);
+      footage.on_every_frame("large", clip, large[round]);
+    }
   }
   // Each figure has a row against either model on every frame.
   const auto compare = [&](const std::string& name, const auto& of, std::optional<Aim> to_small,
                            std::optional<Aim> to_large) {
-    const Side ours{"recheck", {of(both)}};
-    b.add("recheck, " + name + ", small", "", ours, Side{"small", {of(small)}}, to_small);
-    b.add("recheck, " + name + ", large", "", ours, Side{"large", {of(large)}}, to_large);
+    const Side ours = side_of("recheck", both, of);
+    b.add("recheck, " + name + ", small", "", ours, side_of("small", small, of), to_small);
+    b.add("recheck, " + name + ", large", "", ours, side_of("large", large, of), to_large);
   };
-  for (const auto& entry : small.scores) {
+  for (const auto& entry : small.front().scores) {
     const auto f1 = [&](const Tally& tally) { return tally.scores.at(entry.first).f1(); };
-    compare("F1 in " + entry.first, f1, median_at_least(f1(small)), {});
+    compare("F1 in " + entry.first, f1, median_at_least(f1(small.front())), {});
   }
   compare("F1 in all clips", [](const Tally& tally) { return tally.total.f1(); }, {}, {});
   compare("cars from above", std::mem_fn(&Tally::vehicles_from_above), {}, ratio_at_least(1));
   compare("absent objects", [](const Tally& tally) { return tally.strays / tally.enters; },
           median_at_most(0.03), {});
   compare("CPU seconds", std::mem_fn(&Tally::cpu_s), {}, ratio_at_most(0.2));
-  b.add("recheck, rejected people", "", {"recheck", {both.rejected_people}}, {}, median_at_most(0));
+  b.add("recheck, rejected people", "", side_of("recheck", both, &Tally::rejected_people), {},
+        max_at_most(0));
 }
 
 // The reference installation, whose workers cannot hold the whole model. One camera is still, and
