@@ -33,6 +33,8 @@ declare -A commands=(
   [accelerators]='tests/gateway/accelerators.sh speed secured faults'
   [accuracy-fast]='tests/bench/accuracy.py --only fast build/release/bin/hyps'
   [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'
+  [accuracy-fp16]='env QEMU_CPU=cortex-a76 tests/bench/accuracy.py --only fp16 --photos 40 tests/support/emulate_pi.sh build/package-arm64-13/bin/hyps'
+  [camera-memory]='tests/gateway/camera_memory.py'
   [recovery]='tests/chaos/recovery.sh 20 *Workers.Killed*:CutOff.*:Services.Broker*:HubRestart.*'
   [failover]='tests/failover/run.py --rounds 5 kill_leader unplug_leader unplug_follower'
   [failover-memory]='tests/failover/memory.py --rounds 3'
@@ -55,7 +57,7 @@ measure() { # NAME
 
 is_current() { # NAME
   local commit code=(common services CMakeLists.txt ':!*.md')
-  [[ $1 =~ ^(bench_cameras|accelerators|failover) ]] || code+=(':!services/gateway') # The others start none.
+  [[ $1 =~ ^(bench_cameras|accelerators|camera|failover) ]] || code+=(':!services/gateway') # The others start none.
   # shellcheck disable=SC2016 # The backticks are Markdown.
   commit=$(grep -shoP '("commit": "|-dev, `)\K[0-9a-f+]+' tests/bench/results/"$1".{json,md})
   git diff --quiet "$commit" -- "${code[@]}" 2>/dev/null
