@@ -105,7 +105,7 @@ void visits(Bench& b) {
 
 // The reference installation with twelve cameras. A visitor passes the first one repeatedly.
 void arrivals(Bench& b) {
-  constexpr int kTrials = 20;
+  const int trials = 20 * b.options.rounds;
   constexpr double kLeadS = 30;
   constexpr double kPeriodS = 10.3;  // It does not keep in step with key frames or refreshes.
   constexpr double kVisibleS = 3;
@@ -114,16 +114,17 @@ void arrivals(Bench& b) {
       b, video_file(kVisitors),
       {"-ss", "12", "-frames:v", "1", "-vf", "crop=136:400:382:6,scale=-2:200"}, "person.png");
   const std::string phase = fmt::format("mod(t-{},{})", kLeadS, kPeriodS);
-  const std::string clip = convert(
-      b, person,
-      {"-stream_loop", "-1", "-i", still, "-filter_complex",
-       fmt::format("[1][0]overlay=x='260+80*{0}':y=H-h:enable='gte(t,{1})*lt({0},{2})'", phase,
-                   kLeadS, kVisibleS),
-       "-t", std::to_string(kLeadS + kTrials * kPeriodS), "-g", "50", "-preset", "veryfast"},
-      "arrivals.mp4");
+  const std::string clip =
+      convert(b, person,
+              {"-stream_loop", "-1", "-i", still, "-filter_complex",
+               fmt::format("[1][0]overlay=x='260+80*{0}':y=H-h:enable='gte(t,{1})*lt({0},{2})'",
+                           phase, kLeadS, kVisibleS),
+               "-t", std::to_string(kLeadS + trials * kPeriodS), "-g", "50", "-preset", "veryfast"},
+              "arrivals.mp4");
   Site site(kSixDevices, convert(b, still, {"-frames:v", "1", "-q:v", "4"}, "frame.jpg"));
   // At this size, YOLOX-nano costs about as much as YOLO11n.
-  site.deploy(b.model, "net", {"--keep", "newest", "--input", "1x3x640x640"});
+  site.deploy(b.model, "net",
+              {"--keep", "newest", "--input", "1x3x640x640", "--labels", coco_labels_file()});
   site.move_hub_to_first_device();
   const Rig rig(site, still);
   std::optional<RtspServer> door;
@@ -144,11 +145,10 @@ void arrivals(Bench& b) {
   double surplus = 0;
   Side delay{"hyps", {}};
   const auto end =
-      Client::Clock::now() + Milliseconds(std::llround(1000 * (kLeadS + kTrials * kPeriodS + 2)));
+      Client::Clock::now() + Milliseconds(std::llround(1000 * (kLeadS + trials * kPeriodS + 2)));
   while (const auto seen = client.next(end)) {
     const json event = parse_json(seen->message.payload.text());
-    if (event.at("event") != "enter" || (event.at("label") != "person" && event.at("label") != "0"))
-      continue;
+    if (event.at("event") != "enter" || event.at("label") != "person") continue;
     const double time_s = event.at("time_s");
     const auto trial = static_cast<int>(std::floor((time_s - kLeadS + 0.5) / kPeriodS));
     if (trial < 0 || !noticed.insert(trial).second) {
@@ -160,9 +160,11 @@ void arrivals(Bench& b) {
     delay.samples.push_back((now_ms(false) - appeared_ms) / 1000);
   }
   fmt::print(stderr, "{}", site.cluster().hyps({"camera", "list"}));
-  b.add("a person for 3 s on one of 12 cameras, noticed", "of 20",
-        {"hyps", {static_cast<double>(noticed.size())}}, {}, median_at_least(19));
-  b.add("the same, announced twice", "of 20", {"hyps", {surplus}}, {}, {});
+  const std::string unit = fmt::format("of {}", trials);
+  b.add("a person for 3 s on one of 12 cameras, noticed", unit,
+        {"hyps", {static_cast<double>(noticed.size())}}, {},
+        median_at_least(19 * b.options.rounds));
+  b.add("the same, announced twice", unit, {"hyps", {surplus}}, {}, {});
   if (!noticed.empty()) b.add("the same, from appearing to the event", "s", delay, {}, {});
 }
 
