@@ -103,12 +103,26 @@ void visits(Bench& b) {
   }
 }
 
+constexpr double kLeadS = 30;
+constexpr double kPeriodS = 10.3;  // It does not keep in step with key frames or refreshes.
+constexpr double kVisibleS = 3;
+
+// When each complete visit began. The clip starts again whenever the gateway reconnects.
+Samples visits_ms(Samples sessions_ms, double end_ms) {
+  sessions_ms.push_back(end_ms);
+  Samples visits;
+  for (std::size_t i = 0; i + 1 < sessions_ms.size(); ++i) {
+    const double length_s = (sessions_ms[i + 1] - sessions_ms[i]) / 1000;
+    for (int visit = 0; kLeadS + visit * kPeriodS + kVisibleS <= length_s; ++visit) {
+      visits.push_back(sessions_ms[i] + 1000 * (kLeadS + visit * kPeriodS));
+    }
+  }
+  return visits;
+}
+
 // The reference installation with twelve cameras. A visitor passes the first one repeatedly.
 void arrivals(Bench& b) {
   const int trials = 20 * b.options.rounds;
-  constexpr double kLeadS = 30;
-  constexpr double kPeriodS = 10.3;  // It does not keep in step with key frames or refreshes.
-  constexpr double kVisibleS = 3;
   const std::string still = video_file("still-640x360.mp4");
   const std::string person = convert(
       b, video_file(kVisitors),
@@ -141,31 +155,31 @@ void arrivals(Bench& b) {
                      Testbed::address_of(i == 0 ? door_device : site.camera_device()), i),
          "--no-wait"});
   }
-  std::set<int> noticed;
-  double surplus = 0;
-  Side delay{"hyps", {}};
+  std::multimap<double, double> announced_ms;  // By the time at which the frame was sent.
   const auto end =
       Client::Clock::now() + Milliseconds(std::llround(1000 * (kLeadS + trials * kPeriodS + 2)));
   while (const auto seen = client.next(end)) {
     const json event = parse_json(seen->message.payload.text());
     if (event.at("event") != "enter" || event.at("label") != "person") continue;
-    const double time_s = event.at("time_s");
-    const auto trial = static_cast<int>(std::floor((time_s - kLeadS + 0.5) / kPeriodS));
-    if (trial < 0 || !noticed.insert(trial).second) {
-      ++surplus;
-      continue;
-    }
-    const double appeared_ms =
-        door->sent_ms(0, time_s, now_ms(false)) - 1000 * (time_s - kLeadS - trial * kPeriodS);
-    delay.samples.push_back((now_ms(false) - appeared_ms) / 1000);
+    announced_ms.emplace(door->sent_ms(0, event.at("time_s"), now_ms(false)), now_ms(false));
+  }
+  const Samples sessions = door->sessions_ms(0);
+  const Samples visits = visits_ms(sessions, now_ms(false));
+  Side delay{"hyps", {}};
+  for (const double appeared_ms : visits) {
+    const double from_ms = appeared_ms - 500;  // Timestamps are rounded to frames.
+    const auto first = announced_ms.lower_bound(from_ms);
+    if (first == announced_ms.end() || first->first >= from_ms + 1000 * kPeriodS) continue;
+    delay.samples.push_back((first->second - appeared_ms) / 1000);
   }
   fmt::print(stderr, "{}", site.cluster().hyps({"camera", "list"}));
-  const std::string unit = fmt::format("of {}", trials);
-  b.add("a person for 3 s on one of 12 cameras, noticed", unit,
-        {"hyps", {static_cast<double>(noticed.size())}}, {},
-        median_at_least(19 * b.options.rounds));
-  b.add("the same, announced twice", unit, {"hyps", {surplus}}, {}, {});
-  if (!noticed.empty()) b.add("the same, from appearing to the event", "s", delay, {}, {});
+  const auto count = [](std::size_t n) { return Side{"hyps", {static_cast<double>(n)}}; };
+  const std::size_t noticed = delay.samples.size();
+  b.add("a person for 3 s on one of 12 cameras, noticed", fmt::format("of {}", visits.size()),
+        count(noticed), {}, median_at_least(0.95 * static_cast<double>(visits.size())));
+  b.add("the same, surplus events", "", count(announced_ms.size() - noticed), {}, {});
+  b.add("the same, connections to the camera", "", count(sessions.size()), {}, {});
+  if (noticed > 0) b.add("the same, from appearing to the event", "s", delay, {}, {});
 }
 
 void crossings(Bench& b) {

@@ -164,6 +164,11 @@ void RtspServer::play(int socket, int camera, const std::stop_token& stop) {
   }
 }
 
+std::vector<double> RtspServer::sessions_ms(int camera) {
+  const std::lock_guard lock(mutex_);
+  return sessions_[camera];
+}
+
 double RtspServer::sent_ms(int camera, double time_s, double before_ms) {
   // ffmpeg gives a session's first frame no timestamp, and counts from the second.
   time_s += packets_.at(1).pts_s;
@@ -176,9 +181,8 @@ double RtspServer::sent_ms(int camera, double time_s, double before_ms) {
   });
   const double offset_s =
       time_s - in_loop_s + static_cast<double>(packet - packets_.begin()) * period_s_;
-  const std::lock_guard lock(mutex_);
   double sent_ms = 0;
-  for (const double begin_ms : sessions_[camera]) {
+  for (const double begin_ms : sessions_ms(camera)) {
     if (begin_ms + offset_s * 1000 <= before_ms) sent_ms = begin_ms + offset_s * 1000;
   }
   return sent_ms;

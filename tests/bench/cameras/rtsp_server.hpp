@@ -21,6 +21,8 @@ class RtspServer {
   // When the camera sent the frame with this timestamp, in its latest session that had reached the
   // timestamp by `before_ms`. Times are those of now_ms().
   [[nodiscard]] double sent_ms(int camera, double time_s, double before_ms);
+  // When each session began. A session plays the clip from its start.
+  [[nodiscard]] std::vector<double> sessions_ms(int camera);
   [[nodiscard]] double clip_s() const { return static_cast<double>(packets_.size()) * period_s_; }
 
  private:
