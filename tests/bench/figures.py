@@ -333,6 +333,13 @@ def footprint():
             + sources("bench_cameras", "failover-memory", "bench_cameras-publishers"))
 
 
+def camera_memory():
+    sizes = {size: row for size, row in script_rows("camera-memory").items() if " x " in size}
+    return (table(["H.264 stream", *sizes],
+                  [["Memory", *(f"{row[1]} MB" for row in sizes.values())]])
+            + sources("camera-memory"))
+
+
 def headline():
     model, found = camera_rates()
     (few, first), *_, (many, last) = found.items()
@@ -477,7 +484,7 @@ def profile():
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
     recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn, accelerators)}
+    profile, ncnn, accelerators, camera_memory)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
