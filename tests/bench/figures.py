@@ -195,7 +195,8 @@ def recheck():
 
 
 def recheck_delay():
-    plans = {"Default": "cameras-recheck", "`--objective devices`": "cameras-recheck-devices"}
+    plans = {"Default": "cameras-recheck-default",
+             "`--objective devices`": "cameras-recheck-devices"}
     delays = {plan: only(bench, ".*, delay of an event") for plan, bench in plans.items()}
     return (table(["DETR's plan", "Median delay of an event", "One idle inference", "Ratio"],
                   ([plan, *(f"{value(row, side) / 1000:.1f} s" for side in "ab"),
