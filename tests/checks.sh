@@ -36,8 +36,11 @@ prepare_checks() {
   else
     skip "formatting, which is checked with clang-format 14 (Debian 12)"
   fi
-  # Nothing depends on the linters, so they also yield to the builds.
-  in_background lint chrt --idle 0 tests/lint/run.sh "$extent"
+  # npm's connections time out if it gets only idle CPU time.
+  say "Linting the scripts"
+  LINT_ONLY=scripts logged tests/lint/run.sh
+  # Nothing depends on clang-tidy, so it also yields to the builds.
+  in_background lint chrt --idle 0 env LINT_ONLY=cpp tests/lint/run.sh "$extent"
   in_background builds build_for_checks
 }
 

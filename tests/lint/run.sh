@@ -4,6 +4,7 @@
 #
 #   tests/lint/run.sh           clang-tidy omits the files whose code the latest release already had
 #   tests/lint/run.sh --all     clang-tidy checks those too, which takes about an hour of CPU time
+#   LINT_ONLY=cpp|scripts …     runs only clang-tidy, or only the other linters
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 baseline=253e5d0
@@ -27,23 +28,26 @@ while read -r file; do
   esac
 done <<<"$added"
 
-echo "lint: shellcheck, ${#shell[@]} files"
-shellcheck --external-sources "${shell[@]}"
+if [[ ${LINT_ONLY:-} != cpp ]]; then
+  echo "lint: shellcheck, ${#shell[@]} files"
+  shellcheck --external-sources "${shell[@]}"
 
-echo "lint: flake8, ${#python[@]} files; mypy, ${#typed[@]}"
-flake8 --max-line-length 100 "${python[@]}"
-mypy --strict --follow-imports silent --cache-dir /dev/null "${typed[@]}"
+  echo "lint: flake8, ${#python[@]} files; mypy, ${#typed[@]}"
+  flake8 --max-line-length 100 "${python[@]}"
+  mypy --strict --follow-imports silent --cache-dir /dev/null "${typed[@]}"
 
-echo "lint: ansible-lint"
-(cd deploy/ansible && LC_ALL=C.UTF-8 PYTHONDONTWRITEBYTECODE=1 ansible-lint --offline --strict -q .)
+  echo "lint: ansible-lint"
+  (cd deploy/ansible && LC_ALL=C.UTF-8 PYTHONDONTWRITEBYTECODE=1 ansible-lint --offline --strict -q .)
 
-if command -v npm >/dev/null; then
-  echo "lint: ESLint, ${#scripts[@]} files"
-  npm ci --prefix tests/lint --loglevel error >/dev/null
-  tests/lint/node_modules/.bin/eslint --config tests/lint/eslint.config.js --max-warnings 0 "${scripts[@]}"
-else
-  echo "SKIPPED: ESLint; npm is not installed"
+  if command -v npm >/dev/null; then
+    echo "lint: ESLint, ${#scripts[@]} files"
+    npm ci --prefix tests/lint --prefer-offline --no-audit --loglevel error >/dev/null
+    tests/lint/node_modules/.bin/eslint --config tests/lint/eslint.config.js --max-warnings 0 "${scripts[@]}"
+  else
+    echo "SKIPPED: ESLint; npm is not installed"
+  fi
 fi
+[[ ${LINT_ONLY:-} != scripts ]] || exit 0
 
 if [[ ${1:-} != --all ]]; then
   release=$(awk '/^[0-9a-f]/ { commit = $1 } END { print commit }' tests/material/releases.txt)
