@@ -64,14 +64,16 @@ bool are_alike(const std::string& a, Group of_a, const std::string& b, Group of_
 bool is_alive(Group group) { return group == Group::person || group == Group::animal; }
 
 // Whether the box is the visible part of the object in `whole`, or a window's part of it. A person
-// or an animal in front of something else is not. Nor is one that follows another.
-bool is_part_of(const Observation& part, const Box& whole, Group group) {
+// or an animal in front of something else is not. Nor is one that follows another. A model with
+// numbers or its own names for labels has no groups, so any other label of it may be a person.
+bool is_part_of(const Observation& part, const Box& whole, const std::string& label, Group group) {
   constexpr double kMinInside = 0.8;
   constexpr double kMinSpan = 0.6;
   constexpr double kSameEdge = 0.1;
   const Box& box = part.box;
   if (part.is_class || intersection(box, whole).area() <= kMinInside * box.area()) return false;
-  if (!is_alive(part.group) && !is_alive(group)) {
+  const bool is_unknown = part.group == Group::none && group == Group::none && part.label != label;
+  if (!is_alive(part.group) && !is_alive(group) && !is_unknown) {
     return box.width() > kMinSpan * whole.width() || box.height() > kMinSpan * whole.height();
   }
   const auto shifts = {box.x1 - whole.x1, box.y1 - whole.y1, box.x2 - whole.x2, box.y2 - whole.y2};
@@ -86,7 +88,8 @@ std::optional<std::size_t> whole_of(const Observation& part,
                                     const std::vector<std::size_t>& candidates) {
   for (const std::size_t i : candidates) {
     const Observation& whole = detections[i];
-    if (whole.box.area() > part.box.area() && is_part_of(part, whole.box, whole.group)) return i;
+    if (whole.box.area() > part.box.area() && is_part_of(part, whole.box, whole.label, whole.group))
+      return i;
   }
   return std::nullopt;
 }
@@ -212,7 +215,8 @@ std::optional<std::size_t> Tracker::owner_of(const Observation& part) const {
   for (std::size_t i = 0; i < tracks_.size(); ++i) {
     const Track& track = tracks_[i];
     if (part.is_wanted && !track.winner().is_wanted) continue;
-    if (track.is_confirmed && is_part_of(part, track.latest.box, track.latest.group)) return i;
+    const Observation& whole = track.latest;
+    if (track.is_confirmed && is_part_of(part, whole.box, whole.label, whole.group)) return i;
   }
   return std::nullopt;
 }
@@ -311,9 +315,9 @@ void Tracker::move(Track& track, const Observation& detection, double time_s) co
   track.motion = prediction_of(track, time_s);
   Box box = completed(detection.box, track.motion.box(), track);
   // Something passes in front of a stationary object.
-  if (const auto& rest = track.rest; rest && box == detection.box &&
-                                     box.area() < 0.9 * rest->area() &&
-                                     is_part_of(detection, *rest, track.winner().group)) {
+  if (const auto& rest = track.rest;
+      rest && box == detection.box && box.area() < 0.9 * rest->area() &&
+      is_part_of(detection, *rest, track.label, track.winner().group)) {
     box = *rest;
   }
   track.motion.correct(MotionModel::Measurement(box));
