@@ -118,17 +118,35 @@ std::map<std::string_view, double> best_r2(const std::vector<Sample>& samples,
   return r2;
 }
 
-void compare_layers(const std::vector<Sample>& samples, const profile::Device& device,
+std::vector<Sample> measure_again(const std::vector<Sample>& samples,
+                                  const profile::Device& device) {
+  std::vector<Sample> again;
+  for (const Sample& sample : samples) {
+    if (!again.empty() && again.back().probe == sample.probe) continue;
+    const auto measured = profile::measure_probe(sample.probe, device);
+    if (!measured.ok()) bench::fail(measured.error().message);
+    again.insert(again.end(), measured->begin(), measured->end());
+  }
+  return again;
+}
+
+// Each round measures the probes and fits its own profile.
+void compare_layers(const std::vector<Sample>& samples, const profile::Device& device, int rounds,
                     bench::Report& report) {
-  const auto with = r2_of_unseen(samples);
-  const auto without = r2_of_unseen(without_load(samples));
+  std::map<std::string_view, bench::Samples> with;
+  std::map<std::string_view, bench::Samples> without;
+  for (int round = 0; round < rounds; ++round) {
+    const auto measured = round == 0 ? samples : measure_again(samples, device);
+    for (const auto& [kind, r2] : r2_of_unseen(measured)) with[kind].push_back(r2);
+    for (const auto& [kind, r2] : r2_of_unseen(without_load(measured))) without[kind].push_back(r2);
+  }
   const auto best = best_r2(samples, device);
   for (const Kind& kind : kKinds) {
     report.add(
         {.name = fmt::format("R² of {}, unseen shapes and loads", kind.name),
          .unit = "",
-         .a = {"with load", once(with.at(kind.name))},
-         .b = bench::Side{"without", once(without.at(kind.name))},
+         .a = {"with load", with.at(kind.name)},
+         .b = bench::Side{"without", without.at(kind.name)},
          .aim = kind.r2 > 0 ? std::optional(bench::median_at_least(kind.r2)) : std::nullopt});
     report.add({.name = fmt::format("R² of {}, by measuring again", kind.name),
                 .unit = "",
@@ -217,7 +235,7 @@ int main(int argc, char** argv) {
       if (const auto added = file->add(*samples); !added.ok()) bench::fail(added.error().message);
     }
     bench::Report report("profile", options);
-    compare_layers(file->samples(), device, report);
+    compare_layers(file->samples(), device, options.rounds, report);
     const Profile profile = fitted(profile::name_of(device), file->samples());
     fmt::print("{}", profile::to_table(profile));
     compare_networks(profile, setting, options, report);

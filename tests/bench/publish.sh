@@ -18,8 +18,8 @@ declare -A commands=(
   [bench_cameras-footage]='--parts footage dark rain'
   [bench_cameras-live]='--parts live --rounds 3'
   [bench_cameras-recheck]='--parts recheck --rounds 3'
-  [bench_cameras-recheck-default]='--parts recheck-delay'
-  [bench_cameras-recheck-devices]='--parts recheck-delay-devices'
+  [bench_cameras-recheck-default]='--parts recheck-delay --rounds 3'
+  [bench_cameras-recheck-devices]='--parts recheck-delay-devices --rounds 3'
   [bench_cameras-publishers]='--parts disk --rounds 3'
   [bench_regions]='--rounds 6'
   [bench_memory]='--rounds 3 --limits 48,128,512,1024'
@@ -58,7 +58,8 @@ measure() { # NAME
 
 is_current() { # NAME
   local commit code=(common services CMakeLists.txt ':!*.md')
-  [[ $1 =~ ^(bench_cameras|accelerators|camera|failover) ]] || code+=(':!services/gateway') # The others start none.
+  # The others start no gateway and track no objects.
+  [[ $1 =~ ^(bench_cameras|accelerators|camera|failover) ]] || code+=(':!services/gateway' ':!common/vision/tracking')
   # shellcheck disable=SC2016 # The backticks are Markdown.
   commit=$(grep -shoP '("commit": "|-dev, `)\K[0-9a-f+]+' tests/bench/results/"$1".{json,md})
   git diff --quiet "$commit" -- "${code[@]}" 2>/dev/null

@@ -290,25 +290,31 @@ json plot(int figure, const char* title, const char* x, const char* y, json poin
 void memory(Laboratory& lab, const Setup& setup, bench::Report& report, json& plots) {
   std::vector<double> held;
   std::vector<double> resident;
-  double whole_flops = 0;
+  std::map<std::string, Cost> costs;
+  std::map<std::string, bench::Samples> peaks;
   lab.use(setup.devices.count);
+  for (int round = 0; round < setup.options.rounds; ++round) {
+    for (const std::string& way : with_alone()) {
+      lab.deploy_way(way);
+      lab.forget_peak();
+      costs[way] = lab.cost_of(way);
+      peaks[way].push_back(lab.peak_mb());
+      lab.remove(way);
+    }
+  }
   for (const std::string& way : with_alone()) {
-    lab.deploy_way(way);
-    lab.forget_peak();
-    const Cost cost = lab.cost_of(way);
-    if (way == kAlone) whole_flops = cost.flops;
+    const Cost& cost = costs[way];
     held.push_back(cost.device_mb);
-    resident.push_back(lab.peak_mb());
+    resident.push_back(median(peaks[way]));
     report.add({.name = fmt::format("figure 11: {}, memory of the largest worker", way),
                 .unit = "MB",
-                .a = {"its process", {resident.back()}},
+                .a = {"its process", peaks[way]},
                 .aim = way == kReuse ? std::optional(bench::median_at_most(40)) : std::nullopt,
                 .more = {{"maps_and_weights_MB", held.back()}}});
     report.add({.name = fmt::format("{}: operations over the whole's", way),
                 .unit = "times",
-                .a = {way, {cost.flops / whole_flops}},
+                .a = {way, {cost.flops / costs[kAlone].flops}},
                 .aim = way == kReuse ? std::optional(bench::median_at_most(1.25)) : std::nullopt});
-    lab.remove(way);
   }
   plots.push_back(
       plot(11, "memory a device", "way", "MB", with_alone(),

@@ -149,7 +149,7 @@ void recheck(Bench& b) {
 }
 
 // The reference installation, whose workers cannot hold the whole model. One camera is still, and
-// the other sees six visitors.
+// the other sees six visitors per round.
 void recheck_delay(Bench& b, std::vector<std::string> options) {
   const std::string still = video_file("still-640x360.mp4");
   const std::string visitors = convert(
@@ -181,7 +181,8 @@ void recheck_delay(Bench& b, std::vector<std::string> options) {
          "--model", "net", "--only", "person,vehicle", "--recheck", "large", "--recheck-timeout",
          "120", "--no-wait"});
   }
-  const auto end = Client::Clock::now() + std::chrono::seconds(std::lround(server->clip_s()));
+  const auto end =
+      Client::Clock::now() + std::chrono::seconds(std::lround(b.options.rounds * server->clip_s()));
   Side delays{"event", {}};
   while (const auto seen = client.next(end)) {
     const Json event = parse_json(seen->message.payload.text());
