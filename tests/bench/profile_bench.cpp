@@ -48,9 +48,6 @@ struct Setting {
   bool layers = false;
 };
 
-// Of one number, however often it was looked at.
-bench::Samples once(double value) { return {value}; }
-
 Profile fitted(const std::string& device, const std::vector<Sample>& samples) {
   auto profile = profile::fit_profile(device, samples);
   if (!profile.ok()) bench::fail(profile.error().message);
@@ -91,31 +88,19 @@ std::map<std::string_view, double> r2_of_unseen(const std::vector<Sample>& sampl
 
 // What any prediction could reach, about: the same layers measured once more under the same load.
 // Two measurements differ by twice the variance that one has about what is right.
-std::map<std::string_view, double> best_r2(const std::vector<Sample>& samples,
-                                           const profile::Device& device) {
-  std::map<std::string_view, std::pair<std::vector<double>, std::vector<double>>> times;
-  std::vector<Sample> again;
-  std::size_t layer = 0;
-  for (std::size_t i = 0; i < samples.size(); ++i, ++layer) {
-    const Sample& sample = samples[i];
-    if (!is_unseen(sample)) continue;
-    if (i == 0 || samples[i - 1].probe != sample.probe) {
-      auto measured = profile::measure_probe(sample.probe, device);
-      if (!measured.ok()) bench::fail(measured.error().message);
-      again = std::move(*measured);
-      layer = 0;
+double best_r2(const Kind& kind, const std::vector<Sample>& first,
+               const std::vector<Sample>& second) {
+  const auto times = [&](const std::vector<Sample>& samples) {
+    std::vector<double> seconds;
+    for (const Sample& sample : samples) {
+      if (is_unseen(sample) && kind.covers(sample)) {
+        seconds.push_back(sample.processor_s * sample.waiting);
+      }
     }
-    for (const Kind& kind : kKinds) {
-      if (!kind.covers(sample)) continue;
-      times[kind.name].first.push_back(sample.processor_s * sample.waiting);
-      times[kind.name].second.push_back(again.at(layer).processor_s * again.at(layer).waiting);
-    }
-  }
-  std::map<std::string_view, double> r2;
-  for (const auto& [kind, both] : times) {
-    r2[kind] = (1 + profile::score_of(both.first, both.second).r2) / 2;
-  }
-  return r2;
+    return seconds;
+  };
+  const auto measured = times(first);
+  return measured.empty() ? 0 : (1 + profile::score_of(measured, times(second)).r2) / 2;
 }
 
 std::vector<Sample> measure_again(const std::vector<Sample>& samples,
@@ -130,17 +115,57 @@ std::vector<Sample> measure_again(const std::vector<Sample>& samples,
   return again;
 }
 
-// Each round measures the probes and fits its own profile.
-void compare_layers(const std::vector<Sample>& samples, const profile::Device& device, int rounds,
-                    bench::Report& report) {
+struct NetworkTime {
+  double predicted_ms = 0;
+  double measured_ms = 0;
+  nlohmann::json by_kind;
+};
+
+NetworkTime time_network(const std::string& name, const Profile& profile, const Setting& setting) {
+  const auto graph = zoo::make(name, 7);
+  if (!graph.ok()) bench::fail(graph.error().message);
+  const auto layers = profile::layers_of(*graph);
+  if (!layers.ok()) bench::fail(layers.error().message);
+  const auto samples = profile::measure(*graph, {.threads = setting.threads});
+  if (!samples.ok()) bench::fail(samples.error().message);
+  std::map<std::string, std::pair<double, double>> by_kind;
+  for (std::size_t i = 0; i < samples->size(); ++i) {
+    const Sample& sample = (*samples)[i];
+    const double expected = profile.processor_s((*layers)[i], profile.quiet);
+    by_kind[sample.kind].first += expected * 1e3;
+    by_kind[sample.kind].second += sample.processor_s * 1e3;
+    if (setting.layers) {
+      fmt::print("{:>9.1f} {:>9.1f} us {:+5.0f} %  {} {} {:g}\n", expected * 1e6,
+                 sample.processor_s * 1e6, (expected / sample.processor_s - 1) * 100, sample.kind,
+                 sample.kernel,
+                 fmt::join(sample.features.begin(), sample.features.begin() + 9, " "));
+    }
+  }
+  NetworkTime time;
+  for (const auto& [kind, ms] : by_kind) {
+    time.predicted_ms += ms.first;
+    time.measured_ms += ms.second;
+    time.by_kind[kind] = fmt::format("{:.2f} of {:.2f} ms", ms.first, ms.second);
+  }
+  return time;
+}
+
+// The networks run directly after the probes that predict them, because a shared host's speed
+// changes within minutes.
+struct Round {
+  std::vector<Sample> probes;
+  std::map<std::string, NetworkTime> networks;
+};
+
+void compare_layers(const std::vector<Round>& rounds, bench::Report& report) {
   std::map<std::string_view, bench::Samples> with;
   std::map<std::string_view, bench::Samples> without;
-  for (int round = 0; round < rounds; ++round) {
-    const auto measured = round == 0 ? samples : measure_again(samples, device);
-    for (const auto& [kind, r2] : r2_of_unseen(measured)) with[kind].push_back(r2);
-    for (const auto& [kind, r2] : r2_of_unseen(without_load(measured))) without[kind].push_back(r2);
+  for (const Round& round : rounds) {
+    for (const auto& [kind, r2] : r2_of_unseen(round.probes)) with[kind].push_back(r2);
+    for (const auto& [kind, r2] : r2_of_unseen(without_load(round.probes))) {
+      without[kind].push_back(r2);
+    }
   }
-  const auto best = best_r2(samples, device);
   for (const Kind& kind : kKinds) {
     report.add(
         {.name = fmt::format("R² of {}, unseen shapes and loads", kind.name),
@@ -148,61 +173,41 @@ void compare_layers(const std::vector<Sample>& samples, const profile::Device& d
          .a = {"with load", with.at(kind.name)},
          .b = bench::Side{"without", without.at(kind.name)},
          .aim = kind.r2 > 0 ? std::optional(bench::median_at_least(kind.r2)) : std::nullopt});
+    bench::Samples best;
+    for (std::size_t i = 0; i < rounds.size(); ++i) {
+      for (std::size_t j = 0; j < i; ++j) {
+        best.push_back(best_r2(kind, rounds[j].probes, rounds[i].probes));
+      }
+    }
+    if (best.empty()) continue;
     report.add({.name = fmt::format("R² of {}, by measuring again", kind.name),
                 .unit = "",
-                .a = {"estimate", once(best.at(kind.name))}});
+                .a = {"estimate", best}});
   }
 }
 
-void compare_networks(const Profile& profile, const Setting& setting, const bench::Options& options,
+void compare_networks(const std::vector<Round>& rounds, const std::vector<std::string>& names,
                       bench::Report& report) {
-  bench::Samples off;
-  for (const std::string& name : setting.networks) {
-    const auto graph = zoo::make(name, 7);
-    if (!graph.ok()) bench::fail(graph.error().message);
-    const auto layers = profile::layers_of(*graph);
-    if (!layers.ok()) bench::fail(layers.error().message);
-    double predicted = 0;
-    for (const auto& layer : *layers) predicted += profile.processor_s(layer, profile.quiet);
+  bench::Samples mean_error(rounds.size());
+  for (const std::string& name : names) {
+    bench::Samples predicted;
     bench::Samples measured;
-    std::map<std::string, std::pair<double, double>> by_kind;
-    for (int round = 0; round < options.rounds; ++round) {
-      const auto samples = profile::measure(*graph, {.threads = setting.threads});
-      if (!samples.ok()) bench::fail(samples.error().message);
-      double all = 0;
-      for (std::size_t i = 0; i < samples->size(); ++i) {
-        const Sample& sample = (*samples)[i];
-        all += sample.processor_s;
-        if (round > 0) continue;
-        const double expected = profile.processor_s((*layers)[i], profile.quiet);
-        by_kind[sample.kind].first += expected;
-        by_kind[sample.kind].second += sample.processor_s;
-        if (setting.layers) {
-          fmt::print("{:>9.1f} {:>9.1f} us {:+5.0f} %  {} {} {:g}\n", expected * 1e6,
-                     sample.processor_s * 1e6, (expected / sample.processor_s - 1) * 100,
-                     sample.kind, sample.kernel,
-                     fmt::join(sample.features.begin(), sample.features.begin() + 9, " "));
-        }
-      }
-      measured.push_back(all * 1e3);
-    }
-    const double middle = bench::summary_of(measured).median;
-    off.push_back(std::abs(predicted * 1e3 / middle - 1) * 100);
-    nlohmann::json kinds;
-    for (const auto& [kind, times] : by_kind) {
-      kinds[kind] = fmt::format("{:.2f} of {:.2f} ms", times.first * 1e3, times.second * 1e3);
+    for (std::size_t i = 0; i < rounds.size(); ++i) {
+      const NetworkTime& time = rounds[i].networks.at(name);
+      predicted.push_back(time.predicted_ms);
+      measured.push_back(time.measured_ms);
+      mean_error[i] += std::abs(time.predicted_ms / time.measured_ms - 1) * 100 /
+                       static_cast<double>(names.size());
     }
     report.add({.name = name,
                 .unit = "ms",
-                .a = {"predicted", once(predicted * 1e3)},
+                .a = {"predicted", predicted},
                 .b = bench::Side{"measured", measured},
-                .more = std::move(kinds)});
+                .more = rounds.at(0).networks.at(name).by_kind});
   }
-  double mean = 0;
-  for (const double percent : off) mean += percent / static_cast<double>(off.size());
-  report.add({.name = fmt::format("whole networks, mean error over {}", off.size()),
+  report.add({.name = fmt::format("whole networks, mean error over {}", names.size()),
               .unit = "%",
-              .a = {"predicted", once(mean)},
+              .a = {"predicted", mean_error},
               .aim = bench::median_at_most(10)});
 }
 
@@ -235,10 +240,18 @@ int main(int argc, char** argv) {
       if (const auto added = file->add(*samples); !added.ok()) bench::fail(added.error().message);
     }
     bench::Report report("profile", options);
-    compare_layers(file->samples(), device, options.rounds, report);
-    const Profile profile = fitted(profile::name_of(device), file->samples());
-    fmt::print("{}", profile::to_table(profile));
-    compare_networks(profile, setting, options, report);
+    std::vector<Round> rounds;
+    for (int i = 0; i < options.rounds; ++i) {
+      Round& round = rounds.emplace_back();
+      round.probes = i == 0 ? file->samples() : measure_again(file->samples(), device);
+      const Profile profile = fitted(profile::name_of(device), round.probes);
+      if (i == 0) fmt::print("{}", profile::to_table(profile));
+      for (const std::string& name : setting.networks) {
+        round.networks[name] = time_network(name, profile, setting);
+      }
+    }
+    compare_layers(rounds, report);
+    compare_networks(rounds, setting.networks, report);
     return report.finish();
   });
 }
