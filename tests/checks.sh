@@ -36,7 +36,7 @@ prepare_checks() {
   else
     skip "formatting, which is checked with clang-format 14 (Debian 12)"
   fi
-  # npm's connections time out if it gets only idle CPU time.
+  # These download their tools, and a download might time out if it got only idle CPU time.
   say "Linting the scripts"
   LINT_ONLY=scripts logged tests/lint/run.sh
   # Nothing depends on clang-tidy, so it also yields to the builds.
