@@ -132,7 +132,7 @@ class Permissions(unittest.TestCase):
             output = ""
             for line in process.stdout:
                 output += line
-                if command == "watch" and "w1" in line:
+                if command == "watch" and re.search(r"\bw1\b", line):
                     process.terminate()
                     return True
         is_refused = bool(re.search(REFUSAL, output))
