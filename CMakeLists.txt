@@ -7,6 +7,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(HYPS_SANITIZE "" CACHE STRING "Sanitizers to build with, as in -fsanitize=")
 option(HYPS_SANITIZE_TESTS "Build the tests with them too, not only what is tested" ON)
+option(HYPS_DEV "Optimise less, so that the programs compile sooner" OFF)
 option(HYPS_TESTS "Build the tests" ON)
 option(HYPS_BENCH "Build the benchmarks" ON)
 set(HYPS_PACKAGE "" CACHE STRING "Make a Debian package for this release of Debian, 12 or 13")
@@ -38,19 +39,16 @@ find_package(spdlog REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-# No more compilers at once than memory has room for: sixteen files in one take up to 900 MB.
-cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
-math(EXPR compilers "1 + ${megabytes} / 1000")
-set_property(GLOBAL PROPERTY JOB_POOLS compiling=${compilers})
-set(CMAKE_JOB_POOL_COMPILE compiling)
+include(deploy/compiler/compiler.cmake)
 
 # One folder of common/ is one library `hyps_<folder>`, built from every .cpp below it, except in folders that are
 # libraries themselves.
 #   COMPUTES  it walks through maps and pictures
+#   HOT       the dev preset optimises it too, because it runs often or its results are voted on
 #   USES      the hyps libraries its public headers need
 #   LINKS     third-party libraries; PRIVATE, so nobody else can include them
 function(hyps_component name)
-  cmake_parse_arguments(ARG "COMPUTES" "" "USES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "COMPUTES;HOT" "" "USES;LINKS" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   file(GLOB nested ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
@@ -67,6 +65,10 @@ function(hyps_component name)
     target_compile_options(hyps_${name} PRIVATE ${instrumented})
     if(ARG_COMPUTES)
       target_compile_options(hyps_${name} PRIVATE $<$<CONFIG:Release>:-O3>)
+    elseif(NOT ARG_HOT)
+      hyps_compile_quickly(hyps_${name} O0)
+    elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64) # On ARM, the compilers round differently.
+      hyps_compile_quickly(hyps_${name} O1)
     endif()
   else()
     add_library(hyps_${name} INTERFACE)
@@ -75,6 +77,8 @@ function(hyps_component name)
   endif()
 endfunction()
 
+add_custom_target(programs)
+
 # A program: main.cpp of this folder over the folder's library `hyps_<folder>`.
 function(hyps_program name)
   cmake_parse_arguments(ARG "" "" "USES;LINKS" ${ARGN})
@@ -82,6 +86,8 @@ function(hyps_program name)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
     add_executable(${name} main.cpp)
     target_link_libraries(${name} PRIVATE ${ARG_USES} ${ARG_LINKS})
+    hyps_compile_quickly(${name} O0)
+    add_dependencies(programs ${name})
     install(TARGETS ${name})
   endif()
 endfunction()

@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 
 workers=4
 memory=4M # of each worker; the model's largest layer has 6 MB, so it must be cut into H-partitions
-bin=build/release/bin
+bin=build/dev/bin
 scratch=$(mktemp -d -t hyps-demo-XXXXXX)
 cluster=
 watcher=
@@ -30,10 +30,8 @@ clean_up() {
 trap clean_up EXIT
 
 say "1. Installing dependencies and building (this takes minutes the first time)"
-deploy/install.sh build
-cmake --preset release >"$scratch/configure.log" ||
-  { cat "$scratch/configure.log"; fail "configuring failed"; }
-cmake --build --preset programs
+deploy/install.sh dev
+deploy/compiler/build.sh dev
 
 export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alone
 begin=$SECONDS

@@ -4,10 +4,11 @@
 #
 #   deploy/install.sh run     what the programs need: libraries and the Mosquitto broker
 #   deploy/install.sh build   run, and compilers and headers
-#   deploy/install.sh test    build, and what the tests need: clients, ONNX's test data, a container engine,
+#   deploy/install.sh dev     build, and clang and lld for the quicker dev preset
+#   deploy/install.sh test    dev, and what the tests need: clients, ONNX's test data, a container engine,
 #                             clang with libFuzzer, a browser, Python's MQTT and checkers, Prometheus
 #   deploy/install.sh bench   build, and what some benchmarks compare hyps with
-#   deploy/install.sh list run|build|test|bench     only prints the packages, as this machine's Debian
+#   deploy/install.sh list run|build|dev|test|bench     only prints the packages, as this machine's Debian
 #                             calls them (elsewhere: as Debian 12 does)
 #
 # Debian starts a broker of its own on 127.0.0.1:1883 when it installs Mosquitto. hyps never uses that
@@ -61,6 +62,7 @@ build=(
   prometheus-cpp-dev libboost-dev libzmq3-dev
   libgtest-dev libgmock-dev
 )
+dev=(clang lld)
 test=(
   libonnx-testdata python3-onnx python3-numpy python3-pil python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
@@ -70,7 +72,7 @@ test=(
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs python3-venv zstd
   ansible-core ansible-lint openssh-client dpkg-dev
-  clang "${test_versioned[@]}"
+  "${test_versioned[@]}"
 )
 bench=(
   libopencv-dnn-dev python3-opencv qemu-user
@@ -85,9 +87,10 @@ packages_of() {
   case $1 in
     run) printf '%s\n' "${run[@]}" ;;
     build) printf '%s\n' "${run[@]}" "${build[@]}" ;;
-    test) printf '%s\n' "${run[@]}" "${build[@]}" "${test[@]}" ;;
+    dev) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" ;;
+    test) printf '%s\n' "${run[@]}" "${build[@]}" "${dev[@]}" "${test[@]}" ;;
     bench) printf '%s\n' "${run[@]}" "${build[@]}" "${bench[@]}" ;;
-    *) fail "unknown set '$1'; there are run, build, test and bench" ;;
+    *) fail "unknown set '$1'; there are run, build, dev, test and bench" ;;
   esac
 }
 
@@ -124,7 +127,7 @@ as_root() {
   fi
 }
 
-[[ $# -ge 1 ]] || fail "usage: install.sh run|build|test|bench"
+[[ $# -ge 1 ]] || fail "usage: install.sh run|build|dev|test|bench"
 only_list=no
 if [[ $1 == list ]]; then
   only_list=yes

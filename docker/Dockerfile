@@ -38,6 +38,7 @@ COPY deploy/install.sh /src/deploy/install.sh
 RUN /src/deploy/install.sh build && rm -rf /var/lib/apt/lists/*
 COPY CMakeLists.txt CMakePresets.json /src/
 COPY deploy/spdx.sh /src/deploy/spdx.sh
+COPY deploy/compiler /src/deploy/compiler
 COPY common /src/common
 COPY services /src/services
 COPY page/www /src/page/www

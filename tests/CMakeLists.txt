@@ -8,23 +8,15 @@ add_library(hyps_test_bus STATIC support/memory_bus.cpp support/memory_pulse.cpp
 target_compile_options(hyps_test_bus PRIVATE ${instrumented})
 target_link_libraries(hyps_test_bus PUBLIC hyps_transport)
 
-# What is tested runs fast; the tests themselves should compile fast. clang takes half of g++'s time for them, where
-# it is Debian 12's: others warn of other things.
+# The tests themselves are not optimised, so that they compile quickly.
 set(compile_fast -O1)
-if(NOT DEFINED HYPS_TEST_COMPILER AND NOT CMAKE_CROSSCOMPILING AND NOT (HYPS_SANITIZE AND HYPS_SANITIZE_TESTS))
-  execute_process(COMMAND clang++ -dumpversion OUTPUT_VARIABLE version ERROR_QUIET)
-  if(version MATCHES "^14\\.")
-    set(HYPS_TEST_COMPILER clang++) # not cached: sanitizers may be asked for later
-  endif()
+if(NOT DEFINED HYPS_TEST_COMPILER AND NOT (HYPS_SANITIZE AND HYPS_SANITIZE_TESTS))
+  set(HYPS_TEST_COMPILER ${clang}) # not cached: sanitizers may be asked for later
 endif()
 if(HYPS_TEST_COMPILER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_CURRENT_SOURCE_DIR}/support/by.sh ${HYPS_TEST_COMPILER} ${CMAKE_CXX_COMPILER}
-      ${CMAKE_CXX_COMPILER_LAUNCHER})
+  hyps_launcher(CMAKE_CXX_COMPILER_LAUNCHER ${HYPS_TEST_COMPILER})
   set(compile_fast -O0)
-  # What g++ means by -Wconversion.
-  add_compile_options(-Wno-unknown-warning-option -Wno-sign-conversion -Wno-implicit-float-conversion)
-  add_compile_options("SHELL:-Xclang -fno-pch-timestamp") # else ccache's are refused in another checkout
+  add_compile_options(${clang_options})
 endif()
 
 function(hyps_test_programs kind)
@@ -40,13 +32,22 @@ function(hyps_test_programs kind)
     string(REPLACE " " ";" uses "${uses}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${kind}/${folder}/uses.txt)
     target_link_libraries(${program} PRIVATE ${uses} hyps_test_paths GTest::gmock_main fmt::fmt)
+    # The linker keeps the first copy of each template. These libraries would be slow with a test's unoptimised copies.
+    foreach(library hyps_hub hyps_planning hyps_partition)
+      if(HYPS_DEV AND library IN_LIST uses)
+        target_link_options(${program} PRIVATE LINKER:--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive)
+      endif()
+    endforeach()
     if(kind MATCHES "^(integration|chaos)$")
       target_link_libraries(${program} PRIVATE hyps_test_client)
     endif()
     target_compile_options(${program} PRIVATE ${compile_fast})
     if(kind STREQUAL sim)
       target_compile_options(${program} PRIVATE -O1) # whole clusters of simulated workers
-      set_target_properties(${program} PROPERTIES UNITY_BUILD_BATCH_SIZE 6) # clang optimises many at once slowly
+      if(HYPS_TEST_COMPILER)
+        target_compile_options(${program} PRIVATE ${clang_light_options})
+      endif()
+      set_target_properties(${program} PROPERTIES UNITY_BUILD_BATCH_SIZE 10) # clang optimises many at once slowly
     else()
       target_precompile_headers(${program} REUSE_FROM hyps_test_client)
     endif()
@@ -73,7 +74,7 @@ add_library(hyps_test_client STATIC support/client.cpp)
 target_compile_options(hyps_test_client PRIVATE ${compile_fast})
 target_link_libraries(hyps_test_client PUBLIC hyps_messaging hyps_protocol GTest::gmock fmt::fmt nlohmann_json::nlohmann_json)
 # They take longer to read than most tests to compile.
-target_precompile_headers(hyps_test_client PRIVATE <gmock/gmock.h> <nlohmann/json.hpp> <fmt/format.h>)
+target_precompile_headers(hyps_test_client PRIVATE <tests/support/precompiled.hpp>)
 
 # Preloaded into processes whose clock jumps or whose disk fails.
 add_library(hyps_faults MODULE support/faults/faults.cpp)
@@ -85,7 +86,7 @@ if(HYPS_TESTS)
     hyps_test_programs(${kind})
   endforeach()
   add_test(NAME released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(released PROPERTIES LABELS integration SKIP_RETURN_CODE 77 RUN_SERIAL ON TIMEOUT 600)
+  set_tests_properties(released PROPERTIES LABELS released SKIP_RETURN_CODE 77 COST 1000 TIMEOUT 1200)
   add_test(NAME material COMMAND /usr/bin/python3 -B -m unittest download_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/material)
   set_tests_properties(material PROPERTIES LABELS unit)
@@ -116,7 +117,8 @@ if(HYPS_TESTS)
   add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/bite.sh --check)
   add_test(NAME cluster_plan COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster/plan_test.py)
   add_test(NAME cross COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/cross_test.py)
-  set_tests_properties(architecture sim_bugs cluster_plan cross PROPERTIES LABELS unit)
+  add_test(NAME compiler COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/compiler_test.py)
+  set_tests_properties(architecture sim_bugs cluster_plan cross compiler PROPERTIES LABELS unit)
   add_test(NAME k3s COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/k3s/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME units COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/units.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME compose COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package/compose.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
@@ -137,4 +139,7 @@ if(TARGET chaos_scenarios)
 endif()
 if(HYPS_BENCH AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/bench/CMakeLists.txt)
   add_subdirectory(bench EXCLUDE_FROM_ALL) # target `benches`
+endif()
+if(HYPS_TEST_COMPILER AND NOT HYPS_FUZZ)
+  add_subdirectory(fuzz EXCLUDE_FROM_ALL) # target `fuzz_targets`
 endif()

@@ -99,12 +99,14 @@ class Sandbox:
         self.broker, self.page, self.home_broker = free_port(), free_port(), free_port()
         self.http = str(free_port())
         self.levels = {port: str(free_port()) for port in ("1901", "1902", "1903")}  # docs/clusters.md
-        for name in ("home", "tmp", "etc/hyps/mosquitto.d", "var/lib/hyps", "out", "checkout/build/release"):
+        for name in ("home", "tmp", "etc/hyps/mosquitto.d", "var/lib/hyps", "out"):
             (folder / name).mkdir(parents=True)
+        for preset in ("dev", "release"):
+            (self.checkout / "build" / preset).mkdir(parents=True)
+            (self.checkout / "build" / preset / "bin").symlink_to(programs)
         for entry in ("CMakePresets.json", "common", "docker", "docs", "models", "page", "services"):
             (self.checkout / entry).symlink_to(ROOT / entry)
         shutil.copytree(ROOT / "deploy", self.checkout / "deploy")
-        (self.checkout / "build/release/bin").symlink_to(programs)
         for script in ("deploy/package.sh", "tests/run.sh", "bin/cmake"):
             (self.checkout / script).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / "tests/docs/stand_in.sh", self.checkout / script)
@@ -125,7 +127,7 @@ class Sandbox:
                             ("192.168.1.5:1883", f"127.0.0.1:{self.home_broker}"), ("mqtts://192.168.1.10:8883", f"127.0.0.1:{self.broker}"),
                             ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"),
                             ("parent_port: 1884", f"parent_port: {self.levels['1901']}"), *self.levels.items(),
-                            ("32168", self.http), ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5")):
+                            ("32168", self.http), ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5"), ("--probes 100", "--probes 30")):
             text = text.replace(there, here)
         return text
 

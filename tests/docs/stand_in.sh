@@ -10,7 +10,7 @@ knows() { # TEXT WORD…
   done
 }
 case $0 in
-  */cmake) knows "$(cat "$ROOT/CMakePresets.json") --preset --build -DCMAKE_UNITY_BUILD=OFF -j 1" "$@" ;;
+  */cmake) knows "$(cat "$ROOT/CMakePresets.json") --preset --build build/dev --target -DCMAKE_UNITY_BUILD=OFF -j 1" "$@" ;;
   *package.sh) # ARCHITECTURE RELEASE
     knows "$(usage deploy/package.sh)" "$@"
     touch "build/hyps_0+deb$2_$1.deb"

@@ -5,10 +5,17 @@ find_package(GTest REQUIRED)
 set(CMAKE_UNITY_BUILD OFF)
 add_custom_target(fuzz_targets)
 
+# The other presets can build them without instrumentation, which CI does. g++ links them there.
+set(libfuzzer -fsanitize=fuzzer)
+if(NOT HYPS_FUZZ)
+  execute_process(COMMAND ${HYPS_TEST_COMPILER} -print-resource-dir OUTPUT_VARIABLE resources OUTPUT_STRIP_TRAILING_WHITESPACE)
+  set(libfuzzer ${resources}/lib/linux/libclang_rt.fuzzer-${CMAKE_SYSTEM_PROCESSOR}.a)
+  add_compile_options(${compile_fast})
+endif()
+
 function(hyps_fuzz_target name)
   add_executable(fuzz_${name} ${name}.cpp)
-  target_link_libraries(fuzz_${name} PRIVATE ${ARGN})
-  target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+  target_link_libraries(fuzz_${name} PRIVATE ${ARGN} ${libfuzzer})
   add_dependencies(fuzz_targets fuzz_${name})
 endfunction()
 

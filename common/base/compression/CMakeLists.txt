@@ -1,1 +1,1 @@
-hyps_component(compression USES base LINKS zstd)
+hyps_component(compression HOT USES base LINKS zstd)

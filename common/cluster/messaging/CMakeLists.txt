@@ -1,1 +1,1 @@
-hyps_component(messaging USES base compression protocol runtime security transport LINKS fmt::fmt Threads::Threads)
+hyps_component(messaging HOT USES base compression protocol runtime security transport LINKS fmt::fmt Threads::Threads)

@@ -1,1 +1,1 @@
-hyps_component(protocol USES base LINKS nlohmann_json::nlohmann_json)
+hyps_component(protocol HOT USES base LINKS nlohmann_json::nlohmann_json)

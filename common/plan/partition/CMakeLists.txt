@@ -1,1 +1,1 @@
-hyps_component(partition USES base cnn LINKS nlohmann_json::nlohmann_json fmt::fmt)
+hyps_component(partition HOT USES base cnn LINKS nlohmann_json::nlohmann_json fmt::fmt)

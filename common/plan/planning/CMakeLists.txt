@@ -1,1 +1,1 @@
-hyps_component(planning USES base cnn protocol partition LINKS fmt::fmt)
+hyps_component(planning HOT USES base cnn protocol partition LINKS fmt::fmt)

@@ -1,1 +1,1 @@
-hyps_component(tracking USES base types)
+hyps_component(tracking HOT USES base types)

@@ -1,1 +1,1 @@
-hyps_component(types USES base LINKS nlohmann_json::nlohmann_json)
+hyps_component(types HOT USES base LINKS nlohmann_json::nlohmann_json)
