@@ -44,13 +44,6 @@ prepare_checks() {
   in_background builds build_for_checks
 }
 
-# The benchmarks are not run here, so it is enough that they would compile.
-check_benchmarks() {
-  ninja -C build/release -t commands benches | grep -F ' -c ' | grep -F /tests/bench/CMakeFiles/ |
-    sed -E 's/ -MD -MT [^ ]+ -MF [^ ]+ -o [^ ]+/ -fsyntax-only/' |
-    (cd build/release && xargs -d '\n' -P "$jobs" -I{} sh -c '{}')
-}
-
 # Each program starts once per shard, because a start takes half a second there, and there are thousands of tests.
 # The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
 run_sanitized() {
@@ -68,7 +61,7 @@ run_sanitized() {
 }
 
 run_checks() {
-  in_background benchmarks check_benchmarks
+  in_background tools cmake --build "build/$preset" --target benches fuzz_targets
 
   say "Building for the sanitizers and for the Raspberry Pi"
   wait_for_background builds
@@ -83,8 +76,8 @@ run_checks() {
   TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
     run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
 
-  say "Compiling the benchmarks, and linting"
-  wait_for_background benchmarks
+  say "Compiling the benchmarks and the fuzz targets, and linting"
+  wait_for_background tools
   wait_for_background lint
   logged cat build/lint.log
 }

@@ -45,11 +45,10 @@ deploy/install.sh test
 [[ $extent != --all ]] || prepare_checks
 
 say "Building the programs"
-cmake --preset release -DHYPS_TESTS=ON -DHYPS_BENCH=ON >/dev/null
-cmake --build --preset programs
+deploy/compiler/build.sh $preset -DHYPS_TESTS=ON -DHYPS_BENCH=ON
 
 # The next tests need only the programs, and they mostly wait, so the other tests are compiled meanwhile.
-niceness=10 in_background compiling cmake --build --preset release
+niceness=10 in_background compiling cmake --build build/$preset
 if [[ $extent != --quick ]]; then
   say "The page in a browser"
   logged tests/page/run.sh
@@ -61,13 +60,20 @@ fi
 say "Building the other tests"
 wait_for_background compiling
 
-say "Unit, contract and conformance tests"
-run_tests release '^(unit|contract|conformance|sim)$'
-if [[ $extent == --quick ]]; then finish; fi
+libraries='unit|contract|conformance|sim'
+if [[ $extent == --quick ]]; then
+  say "Unit, contract and conformance tests"
+  run_tests $preset "^($libraries)$"
+  finish
+fi
 
-say "Real processes: the command line, bad input, whole clusters, kills, chaos, earlier releases"
+# The check of earlier releases mostly waits. It runs here because no other test takes the default ports meanwhile.
+say "Unit, contract and conformance tests, and earlier releases"
+jobs=$((jobs + 1)) run_tests $preset "^($libraries|released)$"
+
+say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
-jobs=$((jobs + 1)) run_tests release '^(integration|chaos)$'
+jobs=$((jobs + 3)) run_tests $preset '^(integration|chaos)$'
 
 if [[ $extent == --all ]]; then
   run_checks
@@ -91,6 +97,7 @@ if [[ $extent == --all ]]; then
   fi
 else
   skip "the linters, the sanitizers and the Raspberry Pi package; in .ci/run, and here only with --all"
+  skip "the release build, and most seeds of the simulation and the random plans; only with --all"
   skip "tritonclient, Ultralytics, Home Assistant, ntfy and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "the search for the simulation's planted bugs; only with --all"

@@ -1,7 +1,17 @@
 # shellcheck shell=bash
-# What tests/run.sh and .ci/run share. Source it in the checkout's root, with `log` set to a new file's name.
+# What tests/run.sh and .ci/run share. Source it in the checkout's root, with `log` set to a new file's name,
+# and `extent` to the option of tests/run.sh.
 jobs=$(nproc)
 export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh
+
+# Only --all tests the programs as they are packaged, and runs the long variants of the seeded tests.
+if [[ ${extent?} == --all ]]; then
+  preset=release
+else
+  preset=dev
+  export HYPS_SEEDS=${HYPS_SEEDS:-400} HYPS_PLANS=${HYPS_PLANS:-6} HYPS_SOAK_SECONDS=${HYPS_SOAK_SECONDS:-45}
+fi
+export HYPS_BIN=$PWD/build/$preset/bin
 
 for assets in ../*/assets build/material/assets; do
   if [[ -z ${HYPS_ASSETS:-} && -d $assets/models ]]; then HYPS_ASSETS=$(cd "$assets" && pwd); fi

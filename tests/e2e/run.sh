@@ -135,7 +135,7 @@ answered() { (($(count_lines '^{' "$work/answers") >= $1)); }
 
 start_engine
 make_base_image
-programs=${E2E_BIN:-$root/build/release/bin}
+programs=${E2E_BIN:-${HYPS_BIN:-$root/build/release/bin}}
 way=${E2E_IMAGE:-$([[ -x $programs/hyps-hub ]] && echo prebuilt || echo source)}
 say "building the image ($way)"
 build_image "$image" "$way" "$programs"
