@@ -22,7 +22,7 @@ show_progress() {
   echo
 }
 
-export NINJA_STATUS='[%f/%t] '
+export NINJA_STATUS='[%f/%t] ' CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
 if ! { cmake --preset "$@" && cmake --build "build/$preset" --target programs; } 2>&1 | tee "$log" | show_progress; then
   grep -v '^\[[0-9]' "$log" >&2
   echo "The build failed. Its whole output is in $log." >&2
