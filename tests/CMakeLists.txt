@@ -53,11 +53,13 @@ function(hyps_test_programs kind)
     endif()
     # The longest test begins first: none should be running alone at the end.
     set(cost 0)
+    set(processors 1)
     if(program STREQUAL chaos_soak)
       set(cost 1000)
+      set(processors 2) # It sends images at a fixed rate, however busy the machine is.
     endif()
     gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}.
-                         PROPERTIES LABELS ${kind} TIMEOUT 600 COST ${cost})
+                         PROPERTIES LABELS ${kind} TIMEOUT 600 COST ${cost} PROCESSORS ${processors})
     add_dependencies(${kind}_tests ${program})
   endforeach()
 endfunction()

@@ -73,7 +73,7 @@ jobs=$((jobs + 1)) run_tests $preset "^($libraries|released)$"
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
-jobs=$((jobs + 3)) run_tests $preset '^(integration|chaos)$'
+jobs=$((jobs + 1)) run_tests $preset '^(integration|chaos)$'
 
 if [[ $extent == --all ]]; then
   run_checks
