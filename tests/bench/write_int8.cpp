@@ -16,6 +16,7 @@ Status write_int8(const cli::ModelFiles& files, const std::string& images, const
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception should end this tool.
 int main(int argc, char** argv) {
   const Arguments arguments("Quantises a model as `hyps deploy --fast --calibrate` does");
   cli::ModelFiles files;

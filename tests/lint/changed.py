@@ -3,7 +3,7 @@
 
 Usage: changed.py COMMIT FILE...
 
-If the commit is missing, or had other checks, it prints all files.
+If the commit is missing, or lacked one of the checks, it prints all files.
 """
 import io
 import subprocess
@@ -16,8 +16,16 @@ def code_of(text: bytes) -> tuple[bytes, ...]:
     return tuple(line for line in text.splitlines() if line and not line.startswith(b"#include"))
 
 
+def requires_no_more(commit: str) -> bool:
+    """A newer clang-tidy adds checks under the wildcards, and the settings may decline those."""
+    old = subprocess.run(["git", "show", f"{commit}:.clang-tidy"], capture_output=True, text=True)
+    before, now = (set(text.replace(",", " ").split())
+                   for text in (old.stdout, Path(".clang-tidy").read_text()))
+    return before <= now and all(word.startswith("-") for word in now - before)
+
+
 def passed_code(commit: str) -> set[tuple[bytes, ...]]:
-    if subprocess.run(["git", "diff", "--quiet", commit, "--", ".clang-tidy"]).returncode != 0:
+    if not requires_no_more(commit):
         return set()
     tree = subprocess.run(["git", "archive", commit], check=True, stdout=subprocess.PIPE).stdout
     with tarfile.open(fileobj=io.BytesIO(tree)) as archive:

@@ -3,9 +3,9 @@
 
 Usage: tidy.py BUILD_FOLDER FILE...
 
-Most checks spend their time in library headers, so they run once over a batch of files. The static
-analyzer runs over each component's source files. A check that sees only the main file runs on each
-file that has the construct it examines. A run that passed is skipped until an input changes.
+Parsing the libraries' headers is slow, so the files of a component are checked as one unit. A check
+that sees only the main file also runs on each file that has the construct it examines. A run that
+passed is skipped until an input changes.
 """
 import functools
 import hashlib
@@ -22,9 +22,18 @@ from pathlib import Path
 ROOT = Path.cwd()
 BUILD = Path(sys.argv[1]).resolve()
 PASSED = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "hyps-tidy"
+TIDY = "clang-tidy-22"  # Debian 12 and 13 both have it. Unlike 14 and 19, it skips system headers.
 ANALYZER = "clang-analyzer-"
+# Otherwise the analyzer spends its budget in GoogleTest, and misses the bugs after an assertion.
+TEST_FLAGS = ["-Xclang", "-analyzer-config", "-Xclang", "c++-template-inlining=false"]
 FUNCTION_BODY = r"[)\]][^;{}]*\{"
 ENTRY_POINT = r"int (main|LLVMFuzzerTestOneInput)\("
+FALSE_FINDINGS = [
+    # Without a default member initializer, g++ warns of each designated initializer that omits it.
+    r"readability-redundant-member-init.*\n.*(\{\};|= \{\},|=\n)",
+    # The analyzer models neither std::function's destructor nor the union in a Status.
+    r"(?s)NewDeleteLeaks.*/std_function\.h:[\d:]+ note: Memory is allocated",
+    r"result\.hpp:[\d:]+ error: Value assigned to field 'kind' in implicit constructor"]
 MAIN_FILE_CHECKS = {"misc-unused-using-decls": r"\busing\s+(?!namespace\b)[^=;]*;",
                     "misc-unused-alias-decls": r"\bnamespace\s+\w+\s*=",
                     "readability-redundant-preprocessor": r"(?s)#\s*if.*#\s*if"}
@@ -34,8 +43,10 @@ def output_of(*command: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-VERSION = [line for line in output_of("clang-tidy", "--version").splitlines() if "version" in line]
-CHECKS = output_of("clang-tidy", "--list-checks").split()[2:]
+VERSION = [line for line in output_of(TIDY, "--version").splitlines() if "version" in line]
+CHECKS = output_of(TIDY, "--list-checks").split()[2:]
+# OpenMP and libFuzzer are installed only for the compiler.
+HEADERS = output_of("clang", "-print-resource-dir").strip() + "/include"
 COMMANDS = {entry["file"]: shlex.split(entry["command"])
             for entry in json.loads((BUILD / "compile_commands.json").read_text())}
 
@@ -46,7 +57,7 @@ def flags_of(file: str) -> list[str]:
     nearest = max(sorted(COMMANDS), key=lambda known: len(os.path.commonprefix([known, path])))
     words = COMMANDS[nearest]
     text = shlex.join(words[1:words.index("-o")]).replace("-isystem ", "-isystem")
-    return shlex.split(text)
+    return shlex.split(re.sub(r"-mllvm \S+", "", text))
 
 
 @functools.cache
@@ -57,7 +68,8 @@ def digest_of(path: str) -> str:
 def passes(main: str, files: list[str], checks: list[str]) -> bool:
     # The build enforces g++'s warnings; clang gives the same flags another meaning.
     flags = [*dict.fromkeys(flag for file in files for flag in flags_of(file)), "-Wno-error"]
-    flags += ["-x", "c++"]
+    flags += ["-x", "c++", "-idirafter", HEADERS]
+    flags += TEST_FLAGS if files[0].startswith("tests/") else []
     preprocessing = [flag for flag in flags if flag.startswith(("-D", "-I", "-isys", "-std", "-O"))]
     rule = output_of("c++", *preprocessing, "-w", "-x", "c++", "-M", "-MG", main)
     inputs = filter(os.path.exists, rule.split(":", 1)[1].split())  # Some headers are clang's own.
@@ -66,52 +78,50 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     if stamp.exists():
         return True
     only = json.dumps([{"name": file} for file in files])
-    run = subprocess.run(["clang-tidy", "--quiet", "--config-file=.clang-tidy",
+    run = subprocess.run([TIDY, "--quiet", "--config-file=.clang-tidy",
                           "--checks=-*," + ",".join(checks), "--line-filter=" + only, main,
                           "--", *flags], capture_output=True, text=True)
-    if run.returncode != 0:
-        print(run.stdout + run.stderr, flush=True)
+    reported = [one for one in re.split(r"(?m)^(?=(?:\S+: )?error: )", run.stdout) if one.strip()]
+    findings = [one for one in reported if not any(re.search(text, one) for text in FALSE_FINDINGS)]
+    if run.returncode != 0 and (run.returncode != 1 or not reported or findings):
+        print("".join(findings) + run.stderr, flush=True)
         return False
     stamp.touch()
     return True
 
 
-def units_of(files: list[str], prefix: str, **depths: int) -> list[tuple[str, list[str]]]:
-    """Writes one source file for each folder at these depths, or else 2. A program stays alone."""
+def components_of(files: list[str]) -> dict[str, list[str]]:
+    """Groups the files by their library or service. A program stays alone."""
     groups = defaultdict(list)
     for file in files:
         parts = Path(file).parts
-        is_program = re.search(ENTRY_POINT, Path(file).read_text())
-        groups[parts if is_program else parts[:-1][:depths.get(parts[0], 2)]].append(file)
-    units = []
-    for parts, members in groups.items():
-        unit = BUILD / f"{prefix}-{'-'.join(parts)}.cpp"
-        unit.write_text("".join(f'#include "{member}"\n' for member in members))
-        units.append((str(unit), members))
-    return units
+        if not re.search(ENTRY_POINT, Path(file).read_text()):
+            parts = parts[:-1][:3 if parts[0] == "common" else 2]
+        groups["-".join(parts)].append(file)
+    return groups
 
 
-def is_source(file: str) -> bool:
-    return file.endswith((".cpp", ".c"))
+def checks_as_main_file(file: str) -> list[str]:
+    code = re.sub(r"(?m)^\s*//.*", "", Path(file).read_text())
+    checks = [check for check, construct in MAIN_FILE_CHECKS.items()
+              if check in CHECKS and re.search(construct, code)]
+    if not file.endswith((".cpp", ".c")) and re.search(FUNCTION_BODY, code):
+        checks += [check for check in CHECKS if check.startswith(ANALYZER)]
+    return checks
 
 
 def main() -> int:
     PASSED.mkdir(parents=True, exist_ok=True)
-    files = sys.argv[2:]
-    analyzer = [check for check in CHECKS if check.startswith(ANALYZER)]
-    together = [check for check in CHECKS if check not in [*analyzer, *MAIN_FILE_CHECKS]]
-    runs = [(*unit, together) for unit in units_of(files, "batch", common=1, services=1)]
-    # The analyzer follows paths in included source files only if the main file has this name.
-    sources = [file for file in files if is_source(file)]
-    runs += [(*unit, analyzer) for unit in units_of(sources, "UnifiedSource", common=3)]
-    for file in files:
-        code = re.sub(r"(?m)^\s*//.*", "", Path(file).read_text())
-        checks = [check for check, construct in MAIN_FILE_CHECKS.items()
-                  if check in CHECKS and re.search(construct, code)]
-        if not is_source(file) and re.search(FUNCTION_BODY, code):
-            checks += analyzer
-        if checks:
-            runs.append((file, [file], checks))
+    runs = []
+    for name, files in components_of(sys.argv[2:]).items():
+        if len(files) == 1:
+            runs.append((files[0], files, CHECKS))
+            continue
+        # The analyzer follows paths in included source files only if the main file has this name.
+        unit = BUILD / f"UnifiedSource-{name}.cpp"
+        unit.write_text("".join(f'#include "{file}"\n' for file in files))
+        runs.append((str(unit), files, CHECKS))
+        runs += [(file, [file], checks) for file in files if (checks := checks_as_main_file(file))]
     runs.sort(key=lambda run: -len(run[1]))  # No long run should be left for the end.
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = list(pool.map(lambda run: passes(*run), runs))

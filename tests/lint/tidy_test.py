@@ -17,25 +17,42 @@ FAULTS = {
     "alias.cpp": ("namespace b {}\nnamespace c = b;", "misc-unused-alias-decls"),
     "twice.cpp": ("#ifndef X\n#ifndef X\n#endif\n#endif", "readability-redundant-preprocessor"),
 }
+BUGS = {"core.NullDereference": "long* none = nullptr; *none = 7;",
+        "cplusplus.NewDelete": "auto* freed = new char; delete freed; *freed = 0;",
+        "core.DivideZero": "int count = 0; EXPECT_EQ(6 / count, 2);"}
 
 
 class Tidy(unittest.TestCase):
-    def test_every_planted_fault_is_reported(self):
+    def lint(self, files):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        folder = root / "common/part"
-        folder.mkdir(parents=True)
         shutil.copy(ROOT / ".clang-tidy", root)
-        for name, (code, _) in FAULTS.items():
-            (folder / name).write_text(code + "\n")
+        for name, code in files.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(code + "\n")
         (root / "compile_commands.json").write_text(json.dumps(
-            [{"file": str(folder / "batch.cpp"), "command": f"c++ -I{root} -std=c++20 -o x"}]))
-        done = subprocess.run(
-            [ROOT / "tests/lint/tidy.py", root, *(f"common/part/{name}" for name in FAULTS)],
-            cwd=root, env={**os.environ, "XDG_CACHE_HOME": str(root)}, capture_output=True,
-            text=True)
+            [{"file": str(root / "any.cpp"), "command": f"c++ -I{root} -std=c++20 -o x"}]))
+        return subprocess.run([ROOT / "tests/lint/tidy.py", root, *files], cwd=root, text=True,
+                              env={**os.environ, "XDG_CACHE_HOME": str(root)}, capture_output=True)
+
+    def test_every_planted_fault_is_reported(self):
+        done = self.lint({f"common/part/{name}": code for name, (code, _) in FAULTS.items()})
         self.assertEqual(done.returncode, 1)
         for name, (_, check) in FAULTS.items():
             self.assertRegex(done.stdout, rf"{name}:\d+:\d+: error: .*{check}")
+
+    def test_bugs_after_assertions_are_reported(self):
+        code = "#include <gtest/gtest.h>\nstd::vector<std::string> words();\n" + "".join(
+            f'TEST(Planted, Bug{i}) {{ EXPECT_EQ(words().at(0), "a"); {bug} }}\n'
+            for i, bug in enumerate(BUGS.values()))
+        done = self.lint({"tests/unit/part/bugs.cpp": code})
+        for check in BUGS:
+            self.assertIn(check, done.stdout)
+
+    def test_an_optional_member_is_excused_but_no_other_finding(self):
+        code = "struct A { A(); };\nstruct B {\n  A a = {};\n};\n"
+        self.assertEqual(self.lint({"common/part/a.cpp": code}).returncode, 0)
+        code += "struct C {\n  C() : a() {}\n  A a;\n};\n"
+        self.assertEqual(self.lint({"common/part/a.cpp": code}).returncode, 1)
 
     def test_only_changed_code_is_linted_again(self):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -56,6 +73,8 @@ class Tidy(unittest.TestCase):
         (root / "edited.cpp").write_text("long two();\n")
         self.assertEqual(changed(), ["edited.cpp"])
         self.assertEqual(changed("0000000"), ["moved.cpp", "edited.cpp"])
+        (root / ".clang-tidy").write_text("Checks: a\n  -c\n")
+        self.assertEqual(changed(), ["edited.cpp"])
         (root / ".clang-tidy").write_text("Checks: a, b\n")
         self.assertEqual(changed(), ["moved.cpp", "edited.cpp"])
 

@@ -17,6 +17,7 @@ Box enlarged(const Box& box) { return box_around(box.centre(), 2 * box.width(), 
 std::vector<Detection*> unknown_objects(ImageResult& found) {
   constexpr double kMinOverlap = 0.3;
   std::vector<Detection*> objects;
+  objects.reserve(found.detections.size());
   for (Detection& object : found.detections) objects.push_back(&object);
   const auto matches = match(found.known.size(), objects.size(), [&](std::size_t i, std::size_t k) {
     const double overlap = iou(enlarged(found.known[i]), enlarged(objects[k]->box));

@@ -149,11 +149,11 @@ std::optional<Sampler::Sent> Sampler::submit(Milliseconds now) {
   regions::Hints hints;
   if (focus_.windows > 0) hints.areas = pixels_of(areas, frame_.image);
   hints.known = pixels_of(focus_.tracks.known, frame_.image);
-  const Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)),
-                  Blob::of(std::move(*jpeg)),
-                  {frame_.time_s, frame_.captured_unix_ms},
-                  {frame_.captured_s, skipped_s_, std::move(areas)},
-                  std::move(hints)};
+  Sent sent{JobId(job_prefix_ + std::to_string(++jobs_)),
+            Blob::of(std::move(*jpeg)),
+            {frame_.time_s, frame_.captured_unix_ms},
+            {frame_.captured_s, skipped_s_, std::move(areas)},
+            std::move(hints)};
   const bool is_refresh = !shows_change();
   pending_.push_back({sent, thumbnail_, is_refresh, now, is_partial});
   if (!is_partial) refreshed_at_ = now;

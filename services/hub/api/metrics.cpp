@@ -322,6 +322,7 @@ std::string metrics_text(const State& s, const bus::Load& load) {
   }
   add(families, kOfWorkers, "worker", workers);
   std::vector<std::pair<std::string, Accelerator>> accelerators;
+  accelerators.reserve(s.accelerators.size());
   for (const auto& [name, one] : s.accelerators) accelerators.emplace_back(name.text, one);
   add(families, kOfAccelerators, "accelerator", accelerators);
   add_gateways(families, s.gateways.health());

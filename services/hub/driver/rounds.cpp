@@ -212,6 +212,7 @@ void Rounds::step(const Event& event) {
 void Rounds::write_all() {
   if (writes_.empty()) return;
   std::vector<store::Batch> batches;
+  batches.reserve(writes_.size());
   for (Persist& write : writes_) batches.push_back(std::move(write.batch));
   const bool needs_disk = !std::ranges::all_of(batches, &store::Batch::empty);
   const Status together = needs_disk ? ports_.store->write(batches) : Status();

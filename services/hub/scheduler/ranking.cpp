@@ -163,9 +163,8 @@ double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey&
   double ms = worker.credits.backlog_ms(s.now.steady);
   for (const protocol::TaskKey& task : s.tensors.expected_tasks(worker.info.id, except)) {
     const auto* plan = s.plans.find(task.plan);
-    if (plan != nullptr) {
-      ms += plan->costs.compute_ms(*index_of(*plan, task.partition), worker.device, s.now.steady);
-    }
+    const auto index = plan == nullptr ? std::nullopt : index_of(*plan, task.partition);
+    if (index) ms += plan->costs.compute_ms(*index, worker.device, s.now.steady);
   }
   return ms;
 }

@@ -36,6 +36,7 @@ TEST_F(Trained, WindowsFindMostPeopleInACrowd) {
   const auto right_and_wrong = [&](const std::string& grid) {
     const auto progress = regions::select_windows({0, 0, 1920, 1080}, {}, {grid, 416, 416}).value();
     std::vector<ImageResult> results;
+    results.reserve(progress.regions.size());
     for (const image::Rect& region : progress.regions) {
       results.push_back(parse_result(run(frame, region).value()).value());
     }

@@ -106,7 +106,7 @@ TEST_F(Assignments, WithoutDurabilityKeepWhatTheNextStepsTakeImmediately) {
   EXPECT_EQ(w.events("job", "stored").size(), 6U);
   EXPECT_EQ(w.answers("job")[0]["recoveries"], 0);
   w.request(protocol::OutputGet{5, JobId("job"), "y"});
-  EXPECT_EQ(digest_of(w.values.at(0).data.bytes()).hex(),
+  EXPECT_EQ(nlohmann::json(digest_of(w.values.at(0).data.bytes()).hex()),
             w.answers("job")[0]["outputs"][0]["digest"]);
 }
 
