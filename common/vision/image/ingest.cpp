@@ -29,6 +29,11 @@ Result<cnn::Tensor> parse_tensor(const Blob& payload, TensorParser parse_tensor_
   if (payload.text().starts_with("\x93NUMPY")) return cnn::parse_npy(payload);
   auto tensor = parse_tensor_proto(payload);
   if (tensor.ok()) return tensor;
+  if (looks_like_json(payload)) {
+    return invalid(
+        "the input is not an image but JSON; exactly one of its strings must be an image in "
+        "base64");
+  }
   return invalid(
       fmt::format("the input of {} bytes is not an image (JPEG, PNG, WebP, HEIC, PPM; binary or "
                   "base64), a .npy or .npz file or an ONNX TensorProto ({})",

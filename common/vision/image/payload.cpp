@@ -1,7 +1,9 @@
 #include "common/vision/image/payload.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
+#include <utility>
 
 #include "common/vision/image/decoders.hpp"
 
@@ -53,19 +55,39 @@ std::size_t next_jpeg(std::string_view bytes, std::size_t start, std::size_t& im
   return kNowhere;
 }
 
-}  // namespace
+// Resolves the escapes that URLs and JSON strings use for the characters of base64.
+std::string unescaped(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    const std::size_t prefix = text.starts_with('%') ? 1 : text.starts_with("\\u00") ? 4 : 0;
+    std::size_t length = 1;
+    char c = text[0];
+    if (prefix > 0 && text.size() >= prefix + 2) {
+      length = prefix + 2;
+      std::from_chars(&text[prefix], &text[prefix] + 2, c, 16);
+    } else if (c == '\\' && text.size() > 1) {
+      length = 2;
+      c = text[1] == 'n' || text[1] == 'r' ? '\n' : text[1];
+    }
+    plain += c;
+    text.remove_prefix(length);
+  }
+  return plain;
+}
 
-Blob without_base64(const Blob& payload) {
-  if (looks_like_image(payload)) return payload;
-  std::string_view text = payload.text();
+// Returns an empty blob if the text is not an image.
+Blob image_in_base64(std::string_view text) {
+  using std::string_view_literals::operator""sv;
+  std::string plain;
+  if (text.find('%') != kNowhere || text.find('\\') != kNowhere) text = plain = unescaped(text);
   if (text.starts_with("data:")) text.remove_prefix(text.find(',') + 1);
   std::string bytes;
   unsigned pending = 0;
   unsigned bits = 0;
-  for (const char c : text.substr(0, text.find_last_not_of("= \r\n") + 1)) {
+  for (const char c : text.substr(0, text.find_last_not_of("= \r\n\0"sv) + 1)) {
     if (c == '\r' || c == '\n') continue;
     const int digit = base64_digit(c);
-    if (digit < 0) return payload;
+    if (digit < 0) return {};
     pending = pending << 6U | static_cast<unsigned>(digit);
     bits += 6;
     if (bits < 8) continue;
@@ -73,7 +95,37 @@ Blob without_base64(const Blob& payload) {
     bytes += static_cast<char>(pending >> bits);
   }
   const Blob file = Blob::of(std::move(bytes));
-  return looks_like_image(file) ? file : payload;
+  return looks_like_image(file) ? file : Blob();
+}
+
+// Of several images, none is taken, because the result would not say which.
+Blob only_image_in_json(std::string_view text) {
+  constexpr std::size_t kMinLength = 32;  // A short word can begin like an image.
+  Blob found;
+  for (std::size_t at = 0; (at = text.find('"', at)) != kNowhere; ++at) {
+    const std::size_t begin = ++at;
+    while (at < text.size() && text[at] != '"') at += text[at] == '\\' ? 2U : 1U;
+    if (at - begin < kMinLength) continue;
+    const Blob file = image_in_base64(text.substr(begin, at - begin));
+    if (!file.empty() && !std::exchange(found, file).empty()) return {};
+  }
+  return found;
+}
+
+}  // namespace
+
+bool looks_like_json(const Blob& payload) {
+  const std::size_t first = octet(payload.text(), payload.text().find_first_not_of(" \t\r\n"));
+  return first == '{' || first == '[' || first == '"';
+}
+
+Blob without_base64(const Blob& payload) {
+  // Tensors are large, and begin with a byte that is not text.
+  const std::size_t first = octet(payload.text(), 0);
+  if (looks_like_image(payload) || first < '\t' || first > '~') return payload;
+  const Blob file =
+      (looks_like_json(payload) ? only_image_in_json : image_in_base64)(payload.text());
+  return file.empty() ? payload : file;
 }
 
 std::vector<Blob> split_jpegs(const Blob& payload) {

@@ -7,8 +7,10 @@
 
 namespace hyps::image {
 
-// The image file within base64 text or a `data:` URL. Any other payload is returned unchanged.
+// The image file within base64 text or a `data:` URL, which may be percent-encoded or a string
+// anywhere in JSON. Any other payload is returned unchanged.
 Blob without_base64(const Blob& payload);
+bool looks_like_json(const Blob& payload);
 
 // Splits concatenated JPEGs. A photo's thumbnails and auxiliary images (MPF) stay with it. Any
 // other payload is returned as the only element.

@@ -35,5 +35,21 @@ TEST(Payload, LeavesTextThatIsNotAnImage) {
   }
 }
 
+TEST(Payload, FindsTheOnlyImageInItsWrapping) {
+  const std::string rest(40, 'A');
+  const std::string text = "/9j/" + rest;
+  const Blob file = without_base64(Blob::copy_of(text));
+  ASSERT_EQ(file.size(), 33U);
+  for (const std::string& wrapped :
+       {text + '\0', '"' + text + '"', "data:image/jpeg;base64,%2F9j%2f" + rest,
+        R"( {"a": "\"", "b": [{"image": "\/9j\u002F\n)" + rest + R"("}]})"}) {
+    EXPECT_EQ(without_base64(Blob::copy_of(wrapped)), file) << wrapped;
+  }
+  const std::string two = "[\"" + text + "\",\"" + text + "\"]";
+  for (const std::string& other : {two, "{\"" + rest + "\\", text + "%2", std::string("\"")}) {
+    EXPECT_EQ(without_base64(Blob::copy_of(other)).text(), other);
+  }
+}
+
 }  // namespace
 }  // namespace hyps::image
