@@ -7,13 +7,15 @@
 #include <numeric>
 #include <span>
 
+#include "common/vision/answer/portable_math.hpp"
+
 namespace hyps::answer {
 namespace {
 
 // The softmax of the largest logit, which is `best`.
 double best_probability(std::span<const float> logits, double best) {
   double sum = 0;
-  for (const float logit : logits) sum += std::exp(logit - best);
+  for (const float logit : logits) sum += portable::exp(logit - best);
   return 1 / sum;
 }
 

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "common/vision/answer/candidates.hpp"
+#include "common/vision/answer/portable_math.hpp"
 #include "common/vision/answer/rows.hpp"
 
 namespace hyps::answer {
@@ -100,7 +101,7 @@ Grids find_grids(const Detector& detector, const Outputs& outputs) {
 constexpr double kCentreVariance = 0.1;
 constexpr double kSizeVariance = 0.2;
 
-double sigmoid(double x) { return 1 / (1 + std::exp(-x)); }
+double sigmoid(double x) { return 1 / (1 + portable::exp(-x)); }
 
 // The mean of a distribution over the distances 0, 1, 2 and so on, or else the only value.
 double distance(const Slice& box, std::int64_t side) {
@@ -112,7 +113,7 @@ double distance(const Slice& box, std::int64_t side) {
   double sum = 0;
   double weighted = 0;
   for (std::int64_t i = 0; i < bins; ++i) {
-    const double weight = std::exp(logits[i] - highest);
+    const double weight = portable::exp(logits[i] - highest);
     sum += weight;
     weighted += weight * static_cast<double>(i);
   }
@@ -195,11 +196,11 @@ class Decoder {
     const bool is_softmax = layout_.activation == Activation::softmax;
     double sum = 0;
     for (std::int64_t id = 0; is_softmax && id < scores.size; ++id)
-      sum += std::exp(scores[id] - scores[best]);
+      sum += portable::exp(scores[id] - scores[best]);
     const bool takes_all = layout_.per_box == PerBox::all;
     for (std::int64_t id = takes_all ? begin : best; id < (takes_all ? end : best + 1); ++id) {
-      const double score =
-          combined(is_softmax ? std::exp(scores[id] - scores[best]) / sum : activated(scores[id]));
+      const double score = combined(is_softmax ? portable::exp(scores[id] - scores[best]) / sum
+                                               : activated(scores[id]));
       if (is_candidate(score)) add(row, static_cast<int>(id), score);
     }
   }
@@ -277,13 +278,14 @@ class Decoder {
       return box_around({(cell.x + x) * cell.across, (cell.y + y) * cell.down}, width, height);
     };
     if (layout_.box == BoxCoding::cell_offsets) {
-      return at(box[0], box[1], std::exp(box[2]) * cell.across, std::exp(box[3]) * cell.down);
+      return at(box[0], box[1], portable::exp(box[2]) * cell.across,
+                portable::exp(box[3]) * cell.down);
     }
     if (uses_priors(layout_.box)) {
       return at(0.5 + kCentreVariance * box[0] * cell.width / cell.across,
                 0.5 + kCentreVariance * box[1] * cell.height / cell.down,
-                cell.width * std::exp(kSizeVariance * box[2]),
-                cell.height * std::exp(kSizeVariance * box[3]));
+                cell.width * portable::exp(kSizeVariance * box[2]),
+                cell.height * portable::exp(kSizeVariance * box[3]));
     }
     if (layout_.box == BoxCoding::pixel_offsets)
       return at(0.5 + box[0] / cell.across, 0.5 + box[1] / cell.down, box[2], box[3]);
@@ -299,8 +301,8 @@ class Decoder {
       return at(twice(0) - 0.5, twice(1) - 0.5, twice(2) * twice(2) * cell.width,
                 twice(3) * twice(3) * cell.height);
     }
-    return at(activated(box[0]), activated(box[1]), std::exp(box[2]) * cell.width,
-              std::exp(box[3]) * cell.height);
+    return at(activated(box[0]), activated(box[1]), portable::exp(box[2]) * cell.width,
+              portable::exp(box[3]) * cell.height);
   }
 
   const Detector& detector_;

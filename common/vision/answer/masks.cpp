@@ -123,10 +123,11 @@ double value_at(const cnn::Tensor& map, std::int64_t i) {
 ClassGrid class_grid(cnn::Shape shape, const image::Placement& at) {
   if (shape.size() == 3) shape.insert(shape.begin(), 1);
   const auto distortion = [&](std::size_t axis) {
-    return std::abs(std::log(static_cast<double>(shape[axis]) * at.input_width /
-                             (static_cast<double>(shape[axis + 1]) * at.input_height)));
+    const double ratio = static_cast<double>(shape[axis]) * at.input_width /
+                         (static_cast<double>(shape[axis + 1]) * at.input_height);
+    return std::fmax(ratio, 1 / ratio);
   };
-  constexpr double kMaxDistortion = 0.1;
+  constexpr double kMaxDistortion = 1.10517;
   if (distortion(2) <= std::fmin(distortion(1), kMaxDistortion)) {
     return {shape[2], shape[3], shape[1], shape[3], 1, shape[2] * shape[3]};
   }

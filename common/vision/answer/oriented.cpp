@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "common/vision/answer/candidates.hpp"
+#include "common/vision/answer/portable_math.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -19,10 +20,10 @@ struct Gaussian {
 };
 
 Gaussian gaussian_of(const Candidate& oriented) {
-  const double along = std::pow(oriented.box.width(), 2) / 12;
-  const double across = std::pow(oriented.box.height(), 2) / 12;
-  const double cos = std::cos(oriented.extra[0]);
-  const double sin = std::sin(oriented.extra[0]);
+  const double along = oriented.box.width() * oriented.box.width() / 12;
+  const double across = oriented.box.height() * oriented.box.height() / 12;
+  const double cos = portable::cos(oriented.extra[0]);
+  const double sin = portable::sin(oriented.extra[0]);
   const auto [x, y] = oriented.box.centre();
   return {x, y, along * cos * cos + across * sin * sin, along * sin * sin + across * cos * cos,
           (along - across) * cos * sin};
@@ -34,7 +35,7 @@ double probabilistic_iou(const Gaussian& a, const Gaussian& b) {
   const double mahalanobis =
       (d.yy * d.x * d.x - 2 * d.xy * d.x * d.y + d.xx * d.y * d.y) / d.determinant();
   const double spread = std::sqrt(a.determinant() * b.determinant()) / d.determinant();
-  return 1 - std::sqrt(std::fmax(0, 1 - std::sqrt(spread) * std::exp(-mahalanobis / 8)));
+  return 1 - std::sqrt(std::fmax(0, 1 - std::sqrt(spread) * portable::exp(-mahalanobis / 8)));
 }
 
 }  // namespace
@@ -58,21 +59,21 @@ std::vector<Candidate> suppress_oriented(const std::vector<Candidate>& candidate
 }
 
 Box enclosing(const Candidate& oriented) {
-  const double cos = std::abs(std::cos(oriented.extra[0]));
-  const double sin = std::abs(std::sin(oriented.extra[0]));
+  const double cos = std::abs(portable::cos(oriented.extra[0]));
+  const double sin = std::abs(portable::sin(oriented.extra[0]));
   const double width = oriented.box.width();
   const double height = oriented.box.height();
   return box_around(oriented.box.centre(), width * cos + height * sin, width * sin + height * cos);
 }
 
 OrientedBox oriented_on_image(const Candidate& oriented, const image::Placement& at) {
-  const double cos = std::cos(oriented.extra[0]);
-  const double sin = std::sin(oriented.extra[0]);
+  const double cos = portable::cos(oriented.extra[0]);
+  const double sin = portable::sin(oriented.extra[0]);
   const auto [x, y] = oriented.box.centre();
   return {{(x - at.left) * at.across, (y - at.top) * at.down},
-          {oriented.box.width() * std::hypot(cos * at.across, sin * at.down),
-           oriented.box.height() * std::hypot(sin * at.across, cos * at.down)},
-          std::atan2(sin * at.down, cos * at.across)};
+          {oriented.box.width() * portable::hypot(cos * at.across, sin * at.down),
+           oriented.box.height() * portable::hypot(sin * at.across, cos * at.down)},
+          portable::atan2(sin * at.down, cos * at.across)};
 }
 
 }  // namespace hyps::answer
