@@ -5,6 +5,7 @@
 #   deploy/secure.sh                                 secures the cluster of deploy/compose.yaml
 #   deploy/secure.sh issue alice [--model shapes]…   issues a certificate into deploy/certs/alice (hyps certs issue --help)
 #   deploy/secure.sh revoke alice
+#   deploy/secure.sh min-tls 1.2|1.3                 sets the oldest TLS version on the users' port
 #   deploy/secure.sh reload|restart                  makes the broker read its access list, or also its certificates
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -52,6 +53,11 @@ case ${1:-} in
     authority 'hyps certs "$@" >/dev/null' "$@"
     compose restart mosquitto
     ;;
+  min-tls)
+    [[ ${2:-} == 1.[23] ]] || { echo "secure.sh: min-tls takes 1.2 or 1.3" >&2; exit 2; }
+    authority "sed -i '/^listener 8883/,\$ s/^tls_version .*/tls_version tlsv$2/' /etc/hyps/certs/mosquitto.conf"
+    compose restart mosquitto
+    ;;
   reload) reload ;;
   restart) compose restart mosquitto gateway ;;
   '')
@@ -71,8 +77,9 @@ case ${1:-} in
       'COMPOSE_FILE=compose.yaml:compose.secure.yaml' >>.env
     compose up --detach
     reload
-    # A gateway that connected under the old access list has missed the hub's retained status.
-    compose restart gateway
+    # A gateway that connected under the old access list has missed the hub's retained status, and the hub may
+    # have a new certificate.
+    compose restart hub gateway
     echo "secure.sh: the broker now requires certificates. Check it with 'docker compose ps' in deploy. To use hyps on this machine, run:"
     echo "  export HYPS_BROKER=mqtts://127.0.0.1:8883 HYPS_BROKER_CERTIFICATE=$PWD/certs/operator/operator.crt"
     ;;

@@ -20,6 +20,12 @@ gets_a_result() { # NAME: runs as the user who called secure.sh, with that certi
 say "securing the cluster"
 secure
 until_true 90 "a result for the operator" gets_a_result operator
+secure min-tls 1.2
+speaks_tls_1_2() {
+  openssl s_client -tls1_2 -connect "127.0.0.1:$PEOPLE_PORT" -cert "$deploy/certs/operator/operator.crt" \
+    -key "$deploy/certs/operator/operator.key" </dev/null >/dev/null 2>&1
+}
+until_true 30 "a connection with TLS 1.2" speaks_tls_1_2
 
 say "upgrading it as docs/upgrade.md shows"
 # An authority from 0.2.0 has no certificate for the gateway.

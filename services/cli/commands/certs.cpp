@@ -29,6 +29,7 @@ namespace fs = std::filesystem;
 struct CertsOptions {
   std::string folder = kCertificates;
   std::string settings;
+  std::string min_tls;
   std::string name;
   std::string kind;
   std::string policy;
@@ -67,12 +68,15 @@ void tell_broker(const CertsOptions& options, const char* how) {
 
 Result<int> init(const CertsOptions& options) {
   const fs::path folder = options.folder;
+  if (options.settings.empty() && !options.min_tls.empty())
+    return invalid("--min-tls needs --broker-settings");
   HYPS_CHECK(check_outputs({folder / "mosquitto.conf"}, {options.settings}));
   HYPS_CHECK(make_authority(folder, options.hosts, options.days));
   if (!options.settings.empty()) {
     HYPS_TRY(const std::string text, read_text_file(options.settings, 1U << 20U));
     HYPS_TRY(const std::string made, secured(text, folder.string(), "0.0.0.0"));
-    HYPS_CHECK(write_file(folder / "mosquitto.conf", made));
+    HYPS_CHECK(write_file(folder / "mosquitto.conf",
+                          options.min_tls == "1.2" ? with_tls_1_2(made) : made));
   }
   fmt::print(
       "{}: an authority, and certificates of broker, hub, manager, voter, gateway and operator\n",
@@ -225,6 +229,10 @@ void add_certs(Cli& cli) {
       "Create a certificate authority and the certificates of the services and the operator", init);
   making.option("--broker-settings", &options->settings,
                 "Write a copy of this mosquitto.conf that requires certificates into the folder");
+  making
+      .option("--min-tls", &options->min_tls,
+              "Oldest TLS version on the users' port in that copy [1.3]")
+      .one_of({"1.2", "1.3"});
   add_days(making);
   const Arguments issuing = add("issue", "Issue a certificate for a service or a person", issue);
   issuing.option("name", &options->name, "Name of the holder; for a worker, its ID").required();
@@ -241,7 +249,8 @@ void add_certs(Cli& cli) {
   add("apply", "Install the access list and revocation list of another control node", apply_policy)
       .option("file", &options->policy, "The file `policy` from that node's folder")
       .required();
-  add("upgrade", "Add this release's topics to the access list, and its gateways' certificates",
+  add("upgrade",
+      "Add this release's topics to the access list, and the certificates that its services lack",
       upgrade);
   add("acl", "Print the broker's access list", acl)
       .option("holders", &options->holders,

@@ -68,6 +68,7 @@ Result<std::string> admit_home_assistant(bool is_secure, const std::string& host
 }
 
 struct InitOptions {
+  std::string min_tls;
   std::string name;
   bool secure = false;
   bool home_assistant = false;
@@ -80,6 +81,7 @@ Result<int> init(Cli& cli, const InitOptions& options) {
   HYPS_TRY(const std::string worker, own_worker_name(options.name));
   HYPS_TRY(const int port, own_broker_port());
   const bool is_secure = options.secure || is_broker_secured();
+  if (!is_secure && !options.min_tls.empty()) return invalid("--min-tls needs --secure");
   // The control nodes have exchanged their secrets over an open broker, so they must join again.
   if (is_secure && !is_broker_secured() && is_control_node()) {
     HYPS_CHECK(dissolve_control_nodes(false));
@@ -87,7 +89,7 @@ Result<int> init(Cli& cli, const InitOptions& options) {
         "This machine now holds all data. On the other two control nodes, run `sudo hyps leave`, "
         "and join them again with certificates, as docs/failover.md shows.\n");
   }
-  if (is_secure) HYPS_CHECK(secure_broker(worker));
+  if (is_secure) HYPS_CHECK(secure_broker(worker, options.min_tls));
   cli.broker = is_secure ? fmt::format("mqtts://127.0.0.1:{}", kPeoplePort)
                          : fmt::format("127.0.0.1:{}", port);
   Settings broker = {{"broker_host", "127.0.0.1"}, {"broker_port", port}};
@@ -154,6 +156,9 @@ void add_init(Cli& cli) {
               "Name of this machine's worker [host name and end of the serial number]");
   verb.flag("--secure", &options->secure,
             "Require certificates; this also converts a running cluster");
+  verb.option("--min-tls", &options->min_tls,
+              "Oldest TLS version on the users' port [unchanged; at first 1.3]")
+      .one_of({"1.2", "1.3"});
   verb.flag("--home-assistant", &options->home_assistant,
             "Announce the cameras to Home Assistant, and print what to enter there");
   verb.flag("--single", &options->single,

@@ -29,7 +29,8 @@ bool has_settings(const std::string& service, const Settings& settings);
 
 // Has the broker of this machine ask for certificates, and makes those of its services and of
 // `worker`, unless they are there. From here on this process is the operator.
-Status secure_broker(const std::string& worker);
+// An empty `min_tls` keeps the present version.
+Status secure_broker(const std::string& worker, const std::string& min_tls = {});
 bool is_broker_secured();
 Status reload_broker(bool restarts = false);
 // Whether the broker's own settings refuse clients without a password.

@@ -152,4 +152,10 @@ bool is_secured(const std::string& text) {
   return text.find("\nrequire_certificate true") != std::string::npos;
 }
 
+std::string with_tls_1_2(std::string text) {
+  const std::string strict = "tls_version tlsv1.3";
+  const std::size_t at = text.rfind(strict);  // The users' listener follows the services'.
+  return at == std::string::npos ? text : text.replace(at, strict.size(), kTls12Setting);
+}
+
 }  // namespace hyps::cli

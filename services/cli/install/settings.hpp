@@ -43,5 +43,8 @@ Result<std::string> secured(const std::string& text, const std::string& folder,
 Result<std::string> secure_listeners(const std::string& text, const std::string& folder,
                                      const std::string& page_address);
 bool is_secured(const std::string& text);
+// Lets the users' port in the generated settings accept TLS 1.2 too.
+std::string with_tls_1_2(std::string text);
+inline constexpr const char* kTls12Setting = "tls_version tlsv1.2";
 
 }  // namespace hyps::cli
