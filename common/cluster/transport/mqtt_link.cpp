@@ -51,6 +51,7 @@ Message from_paho(mqtt::const_message_ptr in) {
   Message message;
   message.topic = in->get_topic();
   message.retained = in->is_retained();
+  message.is_expendable = in->get_qos() == 0;
   const mqtt::properties& properties = in->get_properties();
   message.response_topic = text_property(properties, mqtt::property::RESPONSE_TOPIC);
   message.correlation = text_property(properties, mqtt::property::CORRELATION_DATA);

@@ -1,0 +1,181 @@
+// The session over libmosquitto, which queues its acknowledgements until it is told to write.
+#include <mqtt_protocol.h>
+#include <poll.h>
+
+#include <condition_variable>
+#include <cstdlib>
+#include <mutex>
+#include <thread>
+
+#include "common/cluster/transport/mosquitto_client.hpp"
+#include "common/cluster/transport/session.hpp"
+
+namespace hyps::bus {
+namespace {
+
+// Returns a copy of a string that libmosquitto has allocated, and frees that.
+std::string take_text(char* text) {
+  std::string copy = text == nullptr ? "" : text;
+  std::free(text);
+  return copy;
+}
+
+Message from_mosquitto(const mosquitto_message& in, const mosquitto_property* properties) {
+  const std::span payload(static_cast<const std::byte*>(in.payload),
+                          static_cast<std::size_t>(in.payloadlen));
+  Message message{in.topic, Blob::copy_of(payload), in.retain};
+  char* topic = nullptr;
+  mosquitto_property_read_string(properties, MQTT_PROP_RESPONSE_TOPIC, &topic, false);
+  message.response_topic = take_text(topic);
+  void* correlation = nullptr;
+  std::uint16_t size = 0;
+  mosquitto_property_read_binary(properties, MQTT_PROP_CORRELATION_DATA, &correlation, &size,
+                                 false);
+  if (correlation != nullptr) message.correlation.assign(static_cast<char*>(correlation), size);
+  std::free(correlation);
+  while (properties != nullptr) {
+    char* key = nullptr;
+    char* value = nullptr;
+    properties =
+        mosquitto_property_read_string_pair(properties, MQTT_PROP_USER_PROPERTY, &key, &value,
+                                            /*skip_first=*/!message.properties.empty());
+    if (properties != nullptr) message.properties.emplace_back(take_text(key), take_text(value));
+  }
+  return message;
+}
+
+class MqttSession final : public Session {
+ public:
+  MqttSession(MqttOptions options, Handlers handlers, SessionLife life)
+      : options_(std::move(options)),
+        handlers_(std::move(handlers)),
+        life_(life),
+        thread_([this](const std::stop_token& stop) {
+          keep_connecting(options_, stop, [&](const Address& broker, const std::string& host) {
+            serve(host, broker.port, stop);
+            return false;  // The longer pause lets a displaced hub notice its successor.
+          });
+        }) {}
+
+  void subscribe(const std::string& filter) override { request(filter, true); }
+  void unsubscribe(const std::string& filter) override { request(filter, false); }
+  void acknowledge() override {
+    const std::lock_guard lock(mutex_);
+    is_acknowledged_ = true;
+    acknowledged_.notify_one();
+  }
+
+ private:
+  // No ping is sent while a batch waits for a slow disk.
+  static constexpr int kKeepAliveSeconds = 600;
+  static constexpr int kPollMs = 50;
+  static constexpr std::size_t kMaxBatch = 256;
+  static constexpr std::size_t kMaxBatchBytes = 4U << 20U;
+
+  void request(const std::string& filter, bool is_wanted) {
+    const std::lock_guard lock(mutex_);
+    if (is_connected_) requests_.emplace_back(filter, is_wanted);
+  }
+
+  void set_connected(bool is_connected) {
+    const std::lock_guard lock(mutex_);
+    is_connected_ = is_connected;
+    requests_.clear();
+  }
+
+  bool connect(mosquitto* client, const std::string& host, int port) const {
+    mosquitto_connect_callback_set(client, [](mosquitto*, void* self, int refusal) {
+      if (refusal != 0) return;
+      static_cast<MqttSession*>(self)->set_connected(true);
+      static_cast<MqttSession*>(self)->handlers_.connected();
+    });
+    mosquitto_message_v5_callback_set(
+        client, [](mosquitto*, void* self, const mosquitto_message* in,
+                   const mosquitto_property* properties) {
+          if (in->qos > 0) static_cast<MqttSession*>(self)->add(from_mosquitto(*in, properties));
+        });
+    mosquitto_property* properties = nullptr;
+    mosquitto_property_add_int16(&properties, MQTT_PROP_RECEIVE_MAXIMUM, kMaxBatch);
+    mosquitto_property_add_int32(&properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL,
+                                 life_ == SessionLife::unlimited ? UINT32_MAX : 0);
+    const int code = mosquitto_connect_bind_v5(client, host.c_str(), port, kKeepAliveSeconds,
+                                               nullptr, properties);
+    mosquitto_property_free_all(&properties);
+    return code == MOSQ_ERR_SUCCESS;
+  }
+
+  void serve(const std::string& host, int port, const std::stop_token& stop) {
+    const auto made = make_mosquitto_client(options_, /*starts_clean=*/false, this);
+    if (!made || !connect(made->get(), host, port)) return;
+    mosquitto* client = made->get();
+    while (write(client) && !stop.stop_requested() && read(client) && deliver(stop)) {
+    }
+    set_connected(false);
+  }
+
+  bool write(mosquitto* client) {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [filter, is_wanted] : std::exchange(requests_, {})) {
+      const int flags =
+          is_live(filter) ? MQTT_SUB_OPT_RETAIN_AS_PUBLISHED | MQTT_SUB_OPT_SEND_RETAIN_NEVER : 0;
+      is_wanted ? mosquitto_subscribe_v5(client, nullptr, filter.c_str(), 1, flags, nullptr)
+                : mosquitto_unsubscribe(client, nullptr, filter.c_str());
+    }
+    return mosquitto_loop_misc(client) == MOSQ_ERR_SUCCESS &&
+           mosquitto_loop_write(client, 1) == MOSQ_ERR_SUCCESS;
+  }
+
+  // Takes what has arrived. TLS may hold a packet that poll() does not show.
+  bool read(mosquitto* client) {
+    batch_.clear();
+    batch_bytes_ = 0;
+    pollfd socket{mosquitto_socket(client), POLLIN, 0};
+    ::poll(&socket, 1, kPollMs);
+    for (std::size_t reads = 0; reads < kMaxBatch && batch_bytes_ < kMaxBatchBytes; ++reads) {
+      const std::size_t before = batch_.size();
+      if (mosquitto_loop_read(client, 1) != MOSQ_ERR_SUCCESS) return false;
+      if (batch_.size() == before && ::poll(&socket, 1, 0) <= 0) break;
+    }
+    return true;
+  }
+
+  // Returns false if the batch remains unacknowledged.
+  bool deliver(const std::stop_token& stop) {
+    if (batch_.empty()) return true;
+    handlers_.batch(std::exchange(batch_, {}));
+    std::unique_lock lock(mutex_);
+    acknowledged_.wait(lock, stop, [this] { return is_acknowledged_; });
+    return std::exchange(is_acknowledged_, false);
+  }
+
+  [[nodiscard]] bool is_live(const std::string& topic) const {
+    return !options_.live_filter.empty() && matches(options_.live_filter, topic);
+  }
+
+  void add(Message message) {
+    if (is_live(message.topic)) message.published_retained = std::exchange(message.retained, false);
+    batch_bytes_ += message.payload.size();
+    batch_.push_back(std::move(message));
+  }
+
+  const MqttOptions options_;
+  const Handlers handlers_;
+  const SessionLife life_;
+  std::vector<Message> batch_;  // These two belong to the thread.
+  std::size_t batch_bytes_ = 0;
+  std::mutex mutex_;  // Guards the next four.
+  std::condition_variable_any acknowledged_;
+  bool is_acknowledged_ = false;
+  bool is_connected_ = false;
+  std::vector<std::pair<std::string, bool>> requests_;  // Filters, and whether each is wanted.
+  std::jthread thread_;
+};
+
+}  // namespace
+
+std::unique_ptr<Session> open_mqtt_session(MqttOptions options, Session::Handlers handlers,
+                                           SessionLife life) {
+  return std::make_unique<MqttSession>(std::move(options), std::move(handlers), life);
+}
+
+}  // namespace hyps::bus
