@@ -28,6 +28,7 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("chaos kill", "hyps chaos kill w2");
   hyps.example("chaos pause", "hyps chaos pause hub --seconds 5");
   hyps.example("chaos slow", "hyps chaos slow w1 --percent 5");
+  hyps.example("chaos corrupt", "hyps chaos corrupt w1");
   hyps.example("chaos heal", "hyps chaos heal");
   hyps.example("init", "sudo hyps init");
   hyps.example("join", "sudo hyps join hub.local --safe");

@@ -9,6 +9,7 @@
 
 #include "common/base/random.hpp"
 #include "common/cluster/protocol/isa.hpp"
+#include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/service/links.hpp"
 #include "common/cluster/service/program.hpp"
 #include "common/cluster/transport/pulse.hpp"
@@ -125,7 +126,8 @@ bus::MqttOptions client_options(const MemberOptions& options) {
 }  // namespace
 
 Status be_a_worker(const MemberOptions& options, const std::atomic<bool>& stopped) {
-  const std::string arithmetic = fmt::format("cluster {:08x} v2", random_number() >> 32U);
+  const std::string arithmetic =
+      fmt::format("cluster {:08x}{} v2", random_number() >> 32U, protocol::steps_fingerprint());
   const std::string client = options.manager + "/group";
   HYPS_TRY(auto bus, service::make_client_bus(client_options(options), client, options.own));
   Cluster cluster({arithmetic, options.times}, client, !options.safe_zone, std::move(bus));

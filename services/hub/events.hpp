@@ -114,6 +114,11 @@ struct SpaceReclaimed {  // the answer to ReclaimSpace, when it comes
 struct ControlChanged {
   std::shared_ptr<const bus::Announcement> nodes;
 };
+struct SessionChanged {     // See driver/redelivery.hpp.
+  std::string advice = {};  // Why the broker keeps no images for the hub.
+  std::optional<Milliseconds> overflow_shown_until = {};  // The broker's queue was full.
+  bool operator==(const SessionChanged&) const = default;
+};
 struct Tick {
   Milliseconds lag{0};       // How late messages reach the core.
   bool has_backlog = false;  // Messages are waiting for the hub's thread.
@@ -125,7 +130,7 @@ struct Event
                    InputSent, TensorLost, RelayEnded, UserInput, UserQuery, ForeignMessage,
                    PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
                    AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
-                   SpaceReclaimed, ControlChanged, Tick> {
+                   SpaceReclaimed, ControlChanged, SessionChanged, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;

@@ -470,7 +470,10 @@ Core::Usage Core::usage_of(const ModelRecord& model, const partition::Plan& plan
           held_by(plan, routes, hub_.devices())};
 }
 
-void Core::place(const ModelRecord& model, const partition::Plan& plan, const Usage& others) {
+void Core::place(const ModelRecord& model, partition::Plan plan, const Usage& others) {
+  for (partition::Partition& part : plan.partitions) {
+    if (!partition::has_layers(part.kind)) part.replication = partition::step_replication(plan);
+  }
   const Routing current = current_routing(model);
   auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), hub_.devices_with(model.name));

@@ -105,7 +105,7 @@ class Core {
   };
   [[nodiscard]] Usage usage_of(const protocol::ModelRecord& model,
                                const partition::Plan& plan) const;
-  void place(const protocol::ModelRecord& model, const partition::Plan& plan, const Usage& others);
+  void place(const protocol::ModelRecord& model, partition::Plan plan, const Usage& others);
   // What the hub has, or will have once our last message is there.
   [[nodiscard]] Routing current_routing(const protocol::ModelRecord& model) const;
   [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);

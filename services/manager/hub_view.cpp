@@ -1,6 +1,7 @@
 #include "services/manager/hub_view.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/planning/estimator.hpp"
@@ -32,6 +33,8 @@ HubView::Change HubView::take(const protocol::Message& message) {
     for (const auto& [worker, condition] : conditions->workers) conditions_[worker] = condition;
   } else if (const auto* draining = std::get_if<protocol::Draining>(&message)) {
     draining_ = draining->workers;
+  } else if (const auto* avoided = std::get_if<protocol::AvoidedWorkers>(&message)) {
+    next_avoided_ = avoided->workers;
   } else if (const auto* own = std::get_if<protocol::SourceWorkers>(&message)) {
     source_workers_ = own->workers;
     return Change::placement;
@@ -60,9 +63,11 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   }
   any_version_ = false;
   snapshot_ = snapshot;
+  avoided_ = std::exchange(next_avoided_, {});
   streaming_.clear();
   volatile_.clear();
   scaling_.clear();
+  any_zone_.clear();
   names_.clear();
   for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
     ModelRecord& model = snapshot_->models[i];
@@ -74,6 +79,7 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
     }
     if (report_->models[i].is_streaming) streaming_.insert(model.name);
     if (!model.options.durable) volatile_.insert(model.name);
+    if (model.options.any_zone) any_zone_.insert(model.name);
     if (model.options.scaled_jpeg) scaling_.insert(model.name);
   }
   devices_.clear();
@@ -92,6 +98,15 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
 
 std::vector<planning::Device> HubView::devices_with(const ModelName& model) const {
   std::vector<planning::Device> devices = devices_;
+  const auto is_avoided = [&](const planning::Device& device) {
+    return std::ranges::count(avoided_, protocol::AvoidedWorker{model, device.id}) > 0;
+  };
+  // If the whole safe zone fails, the model is probably at fault, and its jobs should say so.
+  const auto can_serve = [&](const planning::Device& device) {
+    return (device.safe_zone || any_zone_.contains(model)) && !device.quarantined &&
+           !is_avoided(device);
+  };
+  if (std::ranges::any_of(devices, can_serve)) std::erase_if(devices, is_avoided);
   if (const auto told = picture_bytes_.find(model); told != picture_bytes_.end()) {
     for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
   }

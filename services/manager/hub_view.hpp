@@ -47,6 +47,8 @@ class HubView {
   std::map<WorkerId, protocol::Pace> paces_;
   std::map<WorkerId, protocol::Condition> conditions_;
   std::vector<WorkerId> draining_;
+  std::vector<protocol::AvoidedWorker> avoided_;
+  std::vector<protocol::AvoidedWorker> next_avoided_;  // For the snapshot that follows.
   std::vector<protocol::SourceWorker> source_workers_;
   std::map<ModelName, std::uint64_t> picture_bytes_;  // These three outlive a restart of the hub.
   std::map<ModelName, std::map<WorkerId, double>> model_gflops_;
@@ -55,6 +57,7 @@ class HubView {
   protocol::Capabilities capabilities_;
   std::optional<protocol::HubReport> report_;
   std::set<ModelName> streaming_;
+  std::set<ModelName> any_zone_;
   std::set<ModelName> volatile_;  // The models without durability.
   std::set<ModelName> scaling_;   // The models that decode JPEGs at a reduced scale.
   std::multiset<ModelName> names_;

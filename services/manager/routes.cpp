@@ -202,7 +202,10 @@ Routing route(const Plan& plan, const std::vector<Route>& old, const std::vector
     add_routes(part, workers, old, new_epoch, routing.routes);
   }
   std::vector<planning::Unplaced> unplaced = placement.unplaced;
-  unplaced.insert(unplaced.end(), replicas.unplaced.begin(), replicas.unplaced.end());
+  for (const planning::Unplaced& replica : replicas.unplaced) {
+    // The hub runs any other step without a vote, and reports that.
+    if (partition::has_layers(plan.find(replica.partition)->kind)) unplaced.push_back(replica);
+  }
   routing.problem = problem_of(unplaced);
   return routing;
 }

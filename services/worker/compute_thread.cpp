@@ -10,6 +10,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/image/payload.hpp"
+#include "services/worker/corruption.hpp"
 #include "services/worker/open_cached.hpp"
 #include "services/worker/process_memory.hpp"
 #include "services/worker/region_runners.hpp"
@@ -52,7 +53,8 @@ Result<std::vector<Blob>> in_order(const std::vector<NamedBlob>& given,
 }
 
 // Adds the runner's outputs to each item's tensors, unless it fails.
-Status run_on(Runner& runner, std::vector<std::vector<NamedBlob>>& tensors) {
+Status run_on(Runner& runner, const std::string& kind,
+              std::vector<std::vector<NamedBlob>>& tensors) {
   std::vector<std::vector<Blob>> batch;
   for (const auto& known : tensors) {
     HYPS_TRY(batch.emplace_back(), in_order(known, runner.inputs()));
@@ -65,7 +67,8 @@ Status run_on(Runner& runner, std::vector<std::vector<NamedBlob>>& tensors) {
   HYPS_TRY(const auto results, runner.run_many(batch));
   for (std::size_t item = 0; item < tensors.size(); ++item) {
     for (std::size_t i = 0; i < runner.outputs().size(); ++i) {
-      tensors[item].push_back({runner.outputs()[i].name, results.at(item).at(i)});
+      const cnn::Value& output = runner.outputs()[i];
+      tensors[item].push_back({output.name, maybe_corrupted(kind, output, results.at(item).at(i))});
     }
   }
   return {};
@@ -238,9 +241,9 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   const Partition& partition = found->second;
   const std::string& kind = partition.load.partition.kind;
   if (kind == "ingest" || kind == "report") {
-    return beside_network([&] { return run_on(*partition.runner, tensors); });
+    return beside_network([&] { return run_on(*partition.runner, kind, tensors); });
   }
-  return with_network(serial, [&](Runner& runner) { return run_on(runner, tensors); });
+  return with_network(serial, [&](Runner& runner) { return run_on(runner, kind, tensors); });
 }
 
 Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
@@ -260,7 +263,7 @@ Result<Blob> ComputeThread::run_shaped(Serial serial, const Blob& file) {
     HYPS_TRY(result, partition.stages->report(outputs, input.placement, kTopLabels));
     return {};
   }));
-  return Blob::of(std::move(result));
+  return maybe_corrupted("report", {{}, cnn::DType::u8, {}}, Blob::of(std::move(result)));
 }
 
 Result<std::vector<std::vector<Output>>> ComputeThread::run(const Compute& compute,

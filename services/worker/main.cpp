@@ -6,12 +6,14 @@
 #include "common/base/priority.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
+#include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/service/links.hpp"
 #include "common/cluster/service/program.hpp"
 #include "common/model/engine/engine.hpp"
 #include "services/worker/accelerators/host.hpp"
+#include "services/worker/corruption.hpp"
 #include "services/worker/options.hpp"
 #include "services/worker/pace.hpp"
 #include "services/worker/process_memory.hpp"
@@ -36,7 +38,7 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   info.safe_zone = options.zone == "safe";
   shell.core.sources.sources = split(options.sources, ',');
   info.isa = engine.isa();
-  info.arithmetic = engine.arithmetic();
+  info.arithmetic = engine.arithmetic() + protocol::steps_fingerprint();
   if (engine.has_fp16()) shell.core.capabilities.add(protocol::capability::kFp16);
   shell.core.capabilities.add(protocol::capability::kAccelerators);
   shell.measure = [threads = static_cast<int>(options.threads),
@@ -65,6 +67,7 @@ std::unique_ptr<engine::Engine> make_engine(const worker::Options& options) {
 
 Status serve(const worker::Options& options) {
   service::prepare_process("worker " + options.id, options.log);
+  worker::install_corruption_signals();
   worker::keep_heap_small(options.memory);
   auto engine = make_engine(options);
   worker::ShellOptions shell_config = shell_options(options, *engine);

@@ -7,6 +7,7 @@
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/worker/compute_thread.hpp"
+#include "services/worker/corruption.hpp"
 
 namespace hyps::worker {
 
@@ -170,7 +171,8 @@ void Shell::step(const Event& event) {
 void Shell::perform(const Publish& effect) {
   protocol::Message message = effect.message;
   if (auto* heartbeat = std::get_if<protocol::Heartbeat>(&message))
-    heartbeat->problem = board_.problem(heartbeat->problem, runtime::now().steady);
+    heartbeat->problem =
+        board_.problem(with_corruption_warning(heartbeat->problem), runtime::now().steady);
   link_.publish(message);
 }
 
@@ -178,7 +180,8 @@ void Shell::perform(const Pulse& effect) {
   const auto& id = options_.core.info.id;
   protocol::Heartbeat heartbeat = effect.heartbeat;
   heartbeat.arriving_rate = static_cast<std::uint64_t>(link_.link_rates().arriving);
-  heartbeat.problem = board_.problem(heartbeat.problem, runtime::now().steady);
+  heartbeat.problem =
+      board_.problem(with_corruption_warning(heartbeat.problem), runtime::now().steady);
   (void)pulse_->send(bus::beat_topic(id), protocol::encode(heartbeat));
 }
 

@@ -26,7 +26,7 @@ SESSIONS = ["guest-session", "operator-session"]
 # They use only the files and processes of the machine on which they run.
 LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run", "verify", "bench",
          "make-model", "completion", "manual", "certs init", "certs issue", "certs revoke",
-         "certs apply", "certs upgrade", "certs acl", "certs topics", "chaos heal"]
+         "certs apply", "certs upgrade", "certs acl", "certs topics", "chaos heal", "chaos corrupt"]
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {
     **{f"get {what}": "" for what in ("workers", "models", "cameras", "events", "counts", "jobs",

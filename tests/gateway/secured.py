@@ -1,6 +1,7 @@
 """A cluster with the certificates and the broker's settings that `hyps certs init` makes."""
 import contextlib
 import json
+import os
 import queue
 import re
 import socket
@@ -15,10 +16,10 @@ from installation import BIN, ROOT, Installation, Subscriber, eventually, free_p
 
 
 class SecuredInstallation(Installation):
-    def __init__(self):
+    def __init__(self, *options):
         super().__init__()
         self.users_port, self.certs = free_port(), self.home / "certs"
-        self.hyps("certs", "init", "--folder", self.certs,
+        self.hyps("certs", "init", "--folder", self.certs, *options,
                   "--broker-settings", ROOT / "deploy/mosquitto.conf")
         for name in "w1", "w2":
             self.issue(name, "worker")
@@ -50,7 +51,7 @@ class SecuredInstallation(Installation):
         (self.home / "broker.conf").write_text(
             "user root\n" + settings + more.partition("\nlistener ")[0] + "\n")
         self.spawn(name, BIN / "hyps-gateway", "--launch-broker", "broker.conf", "run",
-                   "/usr/sbin/mosquitto")
+                   os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto"))
         eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
 
     def start(self, *arguments, **gateway):

@@ -90,6 +90,7 @@ class Client {
   [[nodiscard]] Status check_access(const ModelName& model) const;
 
   Status publish(bus::Message message);
+  [[nodiscard]] std::string input_topic(const ModelName& model) const;
   // Whether the broker has refused the latest message on this topic since it connected.
   [[nodiscard]] bool was_refused(const std::string& topic) const;
   // For answers to images: messages on answer_topic(), and on watched ones.
@@ -123,7 +124,6 @@ class Client {
   [[nodiscard]] bool is_forbidden(const std::string& topic) const;
   [[nodiscard]] bus::Message to_hub(const protocol::Message& message) const;
   [[nodiscard]] std::string reply_topic() const { return "hyps/c/" + self_.id + "/reply"; }
-  [[nodiscard]] std::string input_topic(const ModelName& model) const;
 
   // These require mutex_.
   bool wait(Lock& lock, Milliseconds timeout, const std::function<bool()>& until);

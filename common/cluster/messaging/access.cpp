@@ -115,7 +115,7 @@ const std::vector<std::string>& kinds_of_clients() {
 }
 
 std::vector<std::string> connections_of(const std::string& kind) {
-  if (kind == "hub") return {"pulse", "seat"};
+  if (kind == "hub") return {"pulse", "seat", kInputConnection};
   if (kind == "worker") return {"pulse"};
   if (kind == "manager") return {"group"};
   return {};
@@ -136,6 +136,8 @@ std::string access_list(const std::vector<Holder>& holders) {
     const std::string lines = lines_for(holder);
     list += fmt::format("\n# {}\nuser {}\n{}", holder.kind, holder.name, lines);
     for (const std::string& connection : connections_of(holder.kind)) {
+      // An earlier release may have given that name to somebody else.
+      if (std::ranges::count(holders, holder.name + "-" + connection, &Holder::name) > 0) continue;
       list += fmt::format("user {}-{}\n{}", holder.name, connection, lines);
     }
   }

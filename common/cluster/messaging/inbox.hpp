@@ -54,6 +54,7 @@ struct UserInput {  // an image, on its model's topic or in a client's chunks
   std::string outputs = {};     // "keep" stores the raw outputs.
   bool is_retained = false;     // It was published with the retain flag.
   bool is_discoverable = true;  // See protocol::SubmitWithOptions.
+  bool has_waited = false;      // The broker kept it while the hub was away.
 };
 struct HistoryRequest {  // docs/API.md, "Missed results"
   ModelName model;

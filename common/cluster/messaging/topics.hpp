@@ -58,6 +58,12 @@ struct InputTopic {
   std::string source;  // as it is written there; empty: none is
 };
 std::optional<InputTopic> parse_input_topic(const std::string& topic);
+// The session in which the broker keeps images for the hub (services/hub/driver/README.md). With
+// certificates, it is named after the hub's certificate for this connection.
+inline constexpr const char* kInputSession = "hyps-inputs";
+inline constexpr const char* kInputConnection = "inputs";
+inline constexpr const char* kHubClaim = "hyps/hub/claim";
+inline constexpr const char* kHubStatuses = "hyps/hub/+/status";
 inline constexpr const char* kClusterStatus = "hyps/status";
 inline constexpr const char* kQueries = "hyps/query";  // JSON, of anybody who may write there
 

@@ -6,5 +6,6 @@ namespace hyps::protocol {
 
 inline constexpr const char* kUnderVoltage = "under-voltage: use a stronger power supply";
 inline constexpr const char* kThermalThrottling = "thermal throttling: improve the cooling";
+inline constexpr const char* kCorruptedOnPurpose = "computes wrongly until `hyps chaos heal`";
 
 }  // namespace hyps::protocol

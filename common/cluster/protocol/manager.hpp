@@ -171,6 +171,24 @@ struct SourceWorkers {
     a(workers);
   }
 };
+struct AvoidedWorker {
+  ModelName model;
+  WorkerId worker;
+  bool operator==(const AvoidedWorker&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(model, worker);
+  }
+};
+// Precedes a Snapshot if there are workers that cannot load a model, or keep failing at it.
+struct AvoidedWorkers {
+  std::vector<AvoidedWorker> workers;
+  bool operator==(const AvoidedWorkers&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(workers);
+  }
+};
 struct PictureSize {
   ModelName model;
   std::uint64_t bytes = 0;

@@ -349,6 +349,28 @@ Status Authority::issue(const Identity& identity, int days) {
   return {};
 }
 
+Status Authority::add_connection(const std::string& name, const std::string& connection, int days) {
+  const Lock lock(folder_);
+  HYPS_CHECK(load());
+  const std::string added = name + "-" + connection;
+  if (!identities_.contains(name)) return invalid("no certificate was issued to " + name);
+  if (identities_.contains(added)) return invalid("the name " + added + " is taken; revoke it");
+  HYPS_CHECK(add_key_identifier(folder_));
+  HYPS_TRY(const Signer signer, signer_in(folder_));
+  HYPS_TRY(const Certificate first, read_certificate(folder_ / name / (name + ".crt")));
+  // The holder may be able to write its folder.
+  if (X509_verify(first.get(), signer.key.get()) != 1 ||
+      std::ranges::count(serials_[name], serial_of(first.get())) == 0) {
+    return invalid(name + ".crt is not the certificate that was issued; issue it again");
+  }
+  HYPS_TRY(const Certificate made,
+           sign(signer, X509_get0_pubkey(first.get()), added, identities_[name], days));
+  serials_[name].push_back(serial_of(made.get()));
+  identities_[name].connections.push_back(connection);
+  HYPS_CHECK(save());
+  return write_certificate(folder_ / name / (added + ".crt"), made.get());
+}
+
 Status Authority::revoke(const std::string& name) {
   const Lock lock(folder_);
   HYPS_CHECK(load());

@@ -48,6 +48,8 @@ class Authority {
   // Writes the folder NAME. Again: new certificates; the old ones hold until they are revoked.
   // Errors: invalid (a name that is none, or another kind's already); io.
   Status issue(const Identity& identity, int days);
+  // Certifies the holder's existing key for one more connection. Errors: as of issue().
+  Status add_connection(const std::string& name, const std::string& connection, int days);
   // All certificates that were ever issued to it. Errors: not_found; io.
   Status revoke(const std::string& name);
 

@@ -102,6 +102,19 @@ void replicate(Plan& plan, const Replication& replication) {
   }
 }
 
+const Partition* first_voted(const Plan& plan) {
+  const auto found = std::ranges::find_if(plan.partitions, [](const Partition& partition) {
+    return has_layers(partition.kind) && partition.replication.votes();
+  });
+  return found == plan.partitions.end() ? nullptr : &*found;
+}
+
+Replication step_replication(const Plan& plan) {
+  const Partition* voted = first_voted(plan);
+  if (voted == nullptr) return {};
+  return {Replication::Mode::majority, voted->replication.replicas, voted->replication.quorum};
+}
+
 namespace {
 
 // Each part is added with its length, so that no two graphs read the same.

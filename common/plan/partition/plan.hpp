@@ -108,8 +108,12 @@ bool has_picture(const Partition& partition);
 // Has ingest tell report `picture`, if it does not yet. REQUIRES: check() took the plan.
 void add_picture(Plan& plan, const cnn::Value& picture);
 
-// Every partition of layers gets it; ingest and report do not, they are trusted.
+// Every partition of layers gets it. Plan JSON has no replicas of the other steps.
 void replicate(Plan& plan, const Replication& replication);
+// The first partition of layers that is voted on, or null.
+const Partition* first_voted(const Plan& plan);
+// The replicas that ingest, joins and report need, so that no single worker decides a voted result.
+Replication step_replication(const Plan& plan);
 
 // high: of the structure (nodes, attributes, shapes), cheap, which extract compares; low: of the
 // weights' bytes too, which reads them all.

@@ -27,7 +27,7 @@ secretGenerator:
       - /etc/hyps/certs/broker/broker.key
   - name: hub
     namespace: hyps
-    files: [/etc/hyps/certs/hub/ca.crt, /etc/hyps/certs/hub/hub.crt, /etc/hyps/certs/hub/hub-pulse.crt, /etc/hyps/certs/hub/hub-seat.crt, /etc/hyps/certs/hub/hub.key]
+    files: [/etc/hyps/certs/hub/ca.crt, /etc/hyps/certs/hub/hub.crt, /etc/hyps/certs/hub/hub-pulse.crt, /etc/hyps/certs/hub/hub-seat.crt, /etc/hyps/certs/hub/hub-inputs.crt, /etc/hyps/certs/hub/hub.key]
   - name: manager
     namespace: hyps
     files: [/etc/hyps/certs/manager/ca.crt, /etc/hyps/certs/manager/manager.crt, /etc/hyps/certs/manager/manager.key]

@@ -22,6 +22,9 @@ class AcceleratorNodes final : public Nodes {
     return set_fault(node, "slow", percent);
   }
   Status unslow(const std::string& node) override { return set_fault(node, ""); }
+  Status signal(const std::string& node, int /*number*/) override {
+    return invalid(node + " is an accelerator; only a worker's process can be corrupted");
+  }
   Status heal() override {
     for (const auto& [name, accelerator] : accelerators_) {
       if (!accelerator.fault.empty()) HYPS_CHECK(set_fault(name, ""));

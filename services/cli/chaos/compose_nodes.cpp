@@ -9,6 +9,7 @@
 
 #include "services/cli/chaos/nodes.hpp"
 #include "services/cli/local/command.hpp"
+#include "services/worker/corruption.hpp"
 
 namespace hyps::cli {
 
@@ -55,11 +56,19 @@ class ComposeNodes : public Nodes {
     return before == cpus_before_.end() ? Status() : set_cpus(node, before->second);
   }
 
+  // `docker kill` would mark the container as stopped by hand, whatever the signal.
+  Status signal(const std::string& node, int number) override {
+    HYPS_TRY(const std::string id, find(node));
+    HYPS_CHECK(docker({"exec", id, "sh", "-c", fmt::format("kill -{} 1", number)}));
+    return {};
+  }
+
   Status heal() override {
     HYPS_TRY(const auto containers, list());
     for (const auto& [name, id] : containers) {
       (void)docker({"unpause", id});  // it says no to one that is not paused
       HYPS_CHECK(docker({"start", id}));
+      if (is_worker(name)) (void)signal(name, worker::kHealingSignal);
     }
     return {};
   }

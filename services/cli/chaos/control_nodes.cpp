@@ -28,6 +28,9 @@ class ControlNodes final : public Nodes {
     return apply(node, [percent](Nodes& nodes, auto& name) { return nodes.slow(name, percent); });
   }
   Status unslow(const std::string& node) override { return apply(node, &Nodes::unslow); }
+  Status signal(const std::string& node, int number) override {
+    return processes_->signal(node, number);
+  }
   Status heal() override { return processes_->heal(); }
 
  private:

@@ -11,6 +11,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/announcement.hpp"
 #include "services/cli/models/pictures.hpp"
+#include "services/worker/corruption.hpp"
 
 namespace hyps::cli {
 
@@ -75,6 +76,9 @@ Status Experiment::learn(Milliseconds time) {
   work_for(time);
   pause_before_ms_ = load_->longest_pause(learned_from_ms_, now_ms());
   placed_ = placement();
+  Summary before;
+  read_reputations(before);
+  outvoted_before_ = before.outvoted;
   return {};
 }
 
@@ -87,6 +91,11 @@ Status Experiment::begin(const Fault& fault) {
   } else if (fault.what == "pause") {
     HYPS_CHECK(nodes_->pause(fault.node));
     timeline_.note(at_ms, fault.node + " paused");
+  } else if (fault.what == "corrupt") {
+    const auto& steps = worker::kCorruptibleSteps;
+    const auto step = static_cast<int>(std::ranges::find(steps, fault.step) - steps.begin());
+    HYPS_CHECK(nodes_->signal(fault.node, worker::kFirstCorruptionSignal + step));
+    timeline_.note(at_ms, fault.node + " computes wrongly");
   } else {
     HYPS_CHECK(nodes_->slow(fault.node, fault.percent));
     timeline_.note(at_ms, fmt::format("{} slowed to {} %", fault.node, fault.percent));
@@ -105,6 +114,9 @@ Status Experiment::end(bool revive) {
   } else if (fault.what == "slow") {
     HYPS_CHECK(nodes_->unslow(fault.node));
     timeline_.note(at_ms, fault.node + " runs at full speed again");
+  } else if (revive && fault.what == "corrupt") {
+    HYPS_CHECK(nodes_->signal(fault.node, worker::kHealingSignal));
+    timeline_.note(at_ms, fault.node + " computes correctly again");
   } else if (revive && is_worker(fault.node)) {
     HYPS_CHECK(nodes_->heal());
     timeline_.note(at_ms, fault.node + " started again");
@@ -120,7 +132,8 @@ void Experiment::work_for(Milliseconds time) {
 void Experiment::finish(Milliseconds patience) {
   asking_ = false;
   const double until_ms = now_ms() + static_cast<double>(patience.count());
-  while (!load_->open().empty() && now_ms() < until_ms && !runtime::stop_requested().load()) {
+  while (load_->expects_answers(now_ms()) && now_ms() < until_ms &&
+         !runtime::stop_requested().load()) {
     pump(now_ms() + static_cast<double>(kSlice.count()));
   }
 }
@@ -128,6 +141,8 @@ void Experiment::finish(Milliseconds patience) {
 Experiment::Summary Experiment::summary() {
   Summary summary;
   summary.jobs = load_->counts();
+  summary.once = load_->counts_once();
+  read_reputations(summary);
   summary.first_error = load_->first_error();
   summary.pause_before_ms = pause_before_ms_;
   const double harm_ms = harm_ms_.value_or(now_ms());
@@ -140,6 +155,18 @@ Experiment::Summary Experiment::summary() {
     summary.moved.push_back(fmt::format("{} {} -> {}", partition, before->second, workers));
   }
   return summary;
+}
+
+void Experiment::read_reputations(Summary& summary) {
+  const auto reply = client_->query("workers");
+  if (!reply) return;
+  summary.outvoted = -outvoted_before_;
+  for (const auto& worker : reply->value("workers", nlohmann::json::array())) {
+    const auto reputation = worker.value("reputation", nlohmann::json::object());
+    summary.outvoted += reputation.value("lies", 0);
+    if (reputation.value("quarantined", false))
+      summary.quarantined.push_back(worker.value("id", ""));
+  }
 }
 
 double Experiment::now_ms() const {
@@ -157,6 +184,19 @@ void Experiment::ask() {
   while (asking_ && load_->open().size() < static_cast<std::size_t>(options_.jobs_open)) {
     publish(load_->next(fmt::format("{}-{}", run_, load_->counts().asked), now_ms()));
   }
+}
+
+void Experiment::publish_once_if_due() {
+  constexpr double kPeriodMs = 200;
+  if (!asking_ || !load_->has_learned() || now_ms() < publish_once_ms_) return;
+  publish_once_ms_ = now_ms() + kPeriodMs;
+  const auto image = load_->next_once(now_ms());
+  if (!image) return;
+  (void)client_->publish({.topic = client_->input_topic(ModelName(options_.model)),
+                          .payload = image->payload,
+                          .response_topic = client_->answer_topic(),
+                          .correlation = image->job,
+                          .properties = {{"keep", "all"}}});
 }
 
 void Experiment::ask_again_if_due() {
@@ -192,6 +232,7 @@ void Experiment::take(const bus::Message& message) {
 void Experiment::pump(double until_ms) {
   while (now_ms() < until_ms && !runtime::stop_requested().load()) {
     ask();
+    publish_once_if_due();
     ask_again_if_due();
     const auto rest = Milliseconds(static_cast<int>(until_ms - now_ms()) + 1);
     if (const auto message = client_->next_message(std::min(rest, kSlice))) take(*message);

@@ -17,9 +17,10 @@
 namespace hyps::cli {
 
 struct Fault {
-  std::string what;  // "kill", "pause" or "slow"
+  std::string what;  // "kill", "pause", "slow" or "corrupt"
   std::string node;
-  int percent = 0;  // of slow
+  int percent = 0;           // of slow
+  std::string step = "all";  // of corrupt
 };
 
 class Experiment {
@@ -40,7 +41,7 @@ class Experiment {
   // Undisturbed: what answers are right, how fast they come.
   Status learn(Milliseconds time);
   Status begin(const Fault& fault);
-  // Whatever was paused or slowed goes on; `revive`: who was killed is started again too.
+  // Whatever was paused or slowed goes on; `revive`: a killed or corrupted worker is healed too.
   Status end(bool revive);
   void work_for(Milliseconds time);
   // No new jobs until all are answered, or the time is up.
@@ -55,6 +56,9 @@ class Experiment {
     double pause_ms = 0;          // and since
     double first_answer_ms = -1;  // to a job that was asked after the first fault
     std::vector<std::string> moved;
+    ChaosLoad::Counts once;  // The images that were published once, without a job ID.
+    std::vector<std::string> quarantined;
+    std::int64_t outvoted = 0;  // Outputs that were proven wrong since the first fault.
   };
   Summary summary();
 
@@ -65,6 +69,8 @@ class Experiment {
   Status load_payloads();
   [[nodiscard]] double now_ms() const;
   void ask();
+  void read_reputations(Summary& summary);
+  void publish_once_if_due();
   void publish(const Question& question);
   void ask_again_if_due();
   void take(const bus::Message& message);
@@ -81,6 +87,8 @@ class Experiment {
   bool asking_ = true;
   int connections_ = 0;
   double ask_again_ms_ = 0;
+  double publish_once_ms_ = 0;
+  std::int64_t outvoted_before_ = 0;
   double learned_from_ms_ = 0;
   std::optional<double> harm_ms_;  // the first fault's time
   double worked_until_ms_ = 0;     // while jobs came

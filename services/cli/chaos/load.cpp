@@ -1,6 +1,7 @@
 #include "services/cli/chaos/load.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 
 #include "common/cluster/voting/audit.hpp"
@@ -42,7 +43,11 @@ bool same_answer(const nlohmann::json& a, const nlohmann::json& b) {
   if (a.value("outputs", none).empty()) {
     return are_near(a.value("detections", none), b.value("detections", none));
   }
-  if (a.value("outputs", none) == b.value("outputs", none)) return true;
+  if (a.value("outputs", none) == b.value("outputs", none)) {
+    return std::ranges::all_of(std::array{"top", "detections", "text", "embedding"}, [&](auto key) {
+      return are_near(a.value(key, none), b.value(key, none));
+    });
+  }
   const Blob made = Blob::of(a.dump());
   return voting::likeness_of_answers(made, Blob::of(b.dump())) == voting::Likeness::near;
 }
@@ -59,22 +64,48 @@ std::vector<Question> ChaosLoad::open() const {
   return questions;
 }
 
+std::optional<Question> ChaosLoad::next_once(double ms) {
+  constexpr int kMaxWaiting = 4;
+  const auto waits = [&](const auto& entry) { return entry.second.ms > latest_.asked_ms; };
+  if (std::ranges::count_if(open_once_, waits) >= kMaxWaiting) return std::nullopt;
+  const std::string name = "once-" + std::to_string(counts_once_.asked);
+  const std::size_t payload = counts_once_.asked++ % payloads_.size();
+  open_once_[name] = {payload, ms};
+  return Question{name, payloads_[payload]};
+}
+
+bool ChaosLoad::expects_answers(double now_ms) const {
+  constexpr double kMinWaitMs = 5000;
+  const double wait_ms = std::max(kMinWaitMs, 2 * (latest_.ms - latest_.asked_ms));
+  return !open_.empty() || (!open_once_.empty() && now_ms < latest_.ms + wait_ms);
+}
+
 bool ChaosLoad::take_answer(const std::string& job, const nlohmann::json& answer, double ms) {
-  const auto question = open_.find(job);
-  if (question == open_.end()) return false;
-  const Asked asked = question->second;
-  open_.erase(question);
-  answers_.push_back({asked.ms, ms});
-  ++counts_.answered;
+  if (const auto once = open_once_.extract(job)) {
+    count(once.mapped(), answer, ms, counts_once_);
+    return true;
+  }
+  const auto question = open_.extract(job);
+  if (!question) return false;
+  answers_.push_back({question.mapped().ms, ms});
+  count(question.mapped(), answer, ms, counts_);
   if (answer.value("state", "") == "done") {
     accepted_.insert(job);
-    const auto [known, first] = learned_.emplace(asked.payload, answer);
-    if (!first && !same_answer(known->second, answer)) ++counts_.wrong;
-  } else {
-    ++counts_.failed;
-    if (first_error_.empty()) first_error_ = answer.value("error", answer.dump());
+  } else if (first_error_.empty()) {
+    first_error_ = answer.value("error", answer.dump());
   }
   return true;
+}
+
+void ChaosLoad::count(const Asked& asked, const nlohmann::json& answer, double ms, Counts& counts) {
+  latest_ = {asked.ms, ms};
+  ++counts.answered;
+  if (answer.value("state", "") != "done") {
+    ++counts.failed;
+  } else if (const auto [known, first] = learned_.emplace(asked.payload, answer);
+             !first && !same_answer(known->second, answer)) {
+    ++counts.wrong;
+  }
 }
 
 void ChaosLoad::take_accepted(const std::string& job) {

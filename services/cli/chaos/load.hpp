@@ -4,6 +4,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -27,6 +28,10 @@ class ChaosLoad {
   // Asked from now on, under this name.
   Question next(const std::string& job, double ms);
   [[nodiscard]] std::vector<Question> open() const;  // to be asked again
+  // An image that is never sent again. There is none while too many wait for the cluster.
+  std::optional<Question> next_once(double ms);
+  // An image that was sent once counts as lost when results have stopped for a while.
+  [[nodiscard]] bool expects_answers(double now_ms) const;
   // False: it answers nothing of ours that is open.
   bool take_answer(const std::string& job, const nlohmann::json& answer, double ms);
   void take_accepted(const std::string& job);
@@ -39,6 +44,7 @@ class ChaosLoad {
     std::size_t wrong = 0;
   };
   [[nodiscard]] Counts counts() const;
+  [[nodiscard]] const Counts& counts_once() const { return counts_once_; }
   // Each payload has been answered once; the first answer of each is what later ones are compared
   // with.
   [[nodiscard]] bool has_learned() const { return learned_.size() == payloads_.size(); }
@@ -57,6 +63,8 @@ class ChaosLoad {
     double asked_ms = 0;
     double ms = 0;
   };
+  void count(const Asked& asked, const nlohmann::json& answer, double ms, Counts& counts);
+
   std::vector<Blob> payloads_;
   std::map<std::string, Asked> open_;
   std::set<std::string> accepted_;
@@ -64,6 +72,9 @@ class ChaosLoad {
   std::vector<Answered> answers_;                  // in order
   std::string first_error_;
   Counts counts_;
+  std::map<std::string, Asked> open_once_;
+  Counts counts_once_;
+  Answered latest_;  // Of either kind.
 };
 
 }  // namespace hyps::cli

@@ -12,6 +12,7 @@
 #include "services/cli/chaos/duty_cycle.hpp"
 #include "services/cli/chaos/nodes.hpp"
 #include "services/cli/local/cluster_note.hpp"
+#include "services/worker/corruption.hpp"
 
 namespace hyps::cli {
 
@@ -34,6 +35,10 @@ class LocalNodes : public Nodes {
     return names;
   }
 
+  Status signal(const std::string& node, int number) override {
+    HYPS_TRY(const pid_t pid, find(node));
+    return send(pid, number);
+  }
   Status kill(const std::string& node) override { return signal(node, SIGKILL); }
   Status pause(const std::string& node) override { return signal(node, SIGSTOP); }
   Status resume(const std::string& node) override { return signal(node, SIGCONT); }
@@ -53,6 +58,7 @@ class LocalNodes : public Nodes {
     HYPS_TRY(const LocalCluster cluster, find_local_cluster());
     for (const auto& [name, pid] : cluster.nodes) {
       if (pid > 0) (void)send(pid, SIGCONT);  // it may die meanwhile
+      if (pid > 0) (void)send(pid, worker::kHealingSignal);
     }
     const auto deadline = std::chrono::steady_clock::now() + kHealPatience;
     while (std::chrono::steady_clock::now() < deadline) {
@@ -80,10 +86,6 @@ class LocalNodes : public Nodes {
     }
     if (found->second > 0) return found->second;
     return Error{ErrorKind::not_found, node + " is already dead; `hyps chaos heal` restarts it"};
-  }
-  static Status signal(const std::string& node, int number) {
-    HYPS_TRY(const pid_t pid, find(node));
-    return send(pid, number);
   }
 
   std::map<std::string, std::unique_ptr<DutyCycle>> slowed_;

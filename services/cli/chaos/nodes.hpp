@@ -25,7 +25,8 @@ class Nodes {
   // So many percent of one processor.
   virtual Status slow(const std::string& node, int percent) = 0;
   virtual Status unslow(const std::string& node) = 0;
-  // Starts who is dead, resumes who is paused.
+  virtual Status signal(const std::string& node, int number) = 0;
+  // Starts dead nodes, resumes paused ones, and ends corruption.
   virtual Status heal() = 0;
 };
 

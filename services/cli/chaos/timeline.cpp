@@ -29,6 +29,12 @@ void ChaosTimeline::take_event(double ms, const nlohmann::json& event) {
     note(ms,
          fmt::format("resumed    job {}: {}", event.value("job", ""), event.value("detail", "")));
   }
+  const std::string detail = event.value("detail", "");
+  if (what == "vote" && detail.ends_with(" differs") &&
+      outvoted_at_.insert(event.value("partition", "")).second) {
+    note(ms, fmt::format("vote       {} of job {}: {}", event.value("partition", ""),
+                         event.value("job", ""), detail));
+  }
   if (what == "failed") {
     note(ms,
          fmt::format("failed     job {}: {}", event.value("job", ""), event.value("detail", "")));

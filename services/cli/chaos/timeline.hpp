@@ -4,6 +4,7 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,6 +41,7 @@ class ChaosTimeline {
   std::map<Place, double> taken_back_;  // since when
   std::map<std::string, bool> online_;
   std::string leader_;
+  std::set<std::string> outvoted_at_;  // Only the first such vote of a partition is shown.
   std::size_t recovered_ = 0;
   std::size_t resumed_ = 0;
   double longest_recovery_ms_ = 0;

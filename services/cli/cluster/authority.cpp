@@ -10,6 +10,7 @@
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/cluster/messaging/access.hpp"
+#include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/security/policy.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -46,6 +47,23 @@ void add_login_holders(const certs::Identity& identity, std::vector<bus::Holder>
   for (const std::string& role : identity.connections) {
     if (certs::is_login_role(role)) holders.push_back({identity.name + "-" + role, role});
   }
+}
+
+// Returns the hub's lines that the access list lacks. Its key must stay the same, because control
+// nodes derive their secret from it.
+std::string add_input_session(Authority& authority, const certs::Identity& hub,
+                              std::string_view list) {
+  if (std::ranges::count(hub.connections, bus::kInputConnection) == 0) {
+    const Status added =
+        authority.add_connection(hub.name, bus::kInputConnection, kCertificateDays);
+    if (!added) {
+      fmt::print(stderr, "The broker cannot keep images for {}: {}\n", hub.name,
+                 added.error().message);
+      return {};
+    }
+  }
+  const std::string user = fmt::format("\nuser {}-{}\n", hub.name, bus::kInputConnection);
+  return list.find(user) == std::string::npos ? user + "topic readwrite #\n" : "";
 }
 
 Status write_access_list(const Authority& authority) {
@@ -127,6 +145,8 @@ Result<std::string> upgrade_certificates(const fs::path& folder) {
   if (std::error_code ignored; !fs::exists(folder / "ca.key", ignored)) return std::string();
   HYPS_TRY(Authority authority, Authority::open(folder));
   std::vector<bus::Holder> holders;
+  HYPS_TRY(const Blob list, read_file(folder / "acl", certs::kMaxPolicyBytes));
+  std::string sessions;
   for (auto identities = authority.identities(); auto& [name, identity] : identities) {
     if (!check_models({name, identity.kind, identity.models})) {
       fmt::print(stderr,
@@ -134,6 +154,7 @@ Result<std::string> upgrade_certificates(const fs::path& folder) {
                  "certs revoke {1}`.\n",
                  identity.kind, name);
     }
+    if (identity.kind == "hub") sessions += add_input_session(authority, identity, list.text());
     if (identity.kind != "gateway") continue;
     if (identity.connections.empty() && !connections_for(identity).empty()) {
       identity.connections = connections_for(identity);
@@ -144,12 +165,11 @@ Result<std::string> upgrade_certificates(const fs::path& folder) {
     }
     add_login_holders(identity, holders);
   }
-  HYPS_TRY(const Blob list, read_file(folder / "acl", certs::kMaxPolicyBytes));
   std::erase_if(holders, [&](const bus::Holder& holder) {
     return list.text().find("\nuser " + holder.name + "\n") != std::string::npos;
   });
   const std::string added = bus::access_list(holders);
-  return added.substr(added.find('\n') + 1);
+  return added.substr(added.find('\n') + 1) + sessions;
 }
 
 Status revoke_certificates(const fs::path& folder, const std::string& name) {

@@ -1,5 +1,6 @@
 // hyps chaos: does harm to a node of a running cluster and shows what came of it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>
@@ -10,6 +11,7 @@
 #include "services/cli/chaos/control_nodes.hpp"
 #include "services/cli/chaos/experiment.hpp"
 #include "services/cli/cli.hpp"
+#include "services/worker/corruption.hpp"
 
 namespace hyps::cli {
 
@@ -58,6 +60,13 @@ nlohmann::json json_of(Experiment& experiment, const Experiment::Summary& s) {
           {"longest_pause_before_ms", s.pause_before_ms},
           {"longest_pause_ms", s.pause_ms},
           {"first_answer_ms", s.first_answer_ms},
+          {"published_once",
+           {{"images", s.once.asked},
+            {"lost", s.once.asked - s.once.answered},
+            {"failed", s.once.failed},
+            {"wrong", s.once.wrong}}},
+          {"outvoted", s.outvoted},
+          {"quarantined", s.quarantined},
           {"moved", s.moved}};
 }
 
@@ -76,6 +85,11 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
   if (timeline.resumed() > 0) out += fmt::format("; {} jobs resumed", timeline.resumed());
   out += "\nmoved       " + std::string(s.moved.empty() ? "nothing" : "");
   for (const std::string& move : s.moved) out += (&move == &s.moved[0] ? "" : ", ") + move;
+  if (s.outvoted > 0 || !s.quarantined.empty()) {
+    out +=
+        fmt::format("\nvotes       {} wrong outputs were caught; quarantined: {}{}", s.outvoted,
+                    fmt::join(s.quarantined, ", "), s.quarantined.empty() ? "nobody any more" : "");
+  }
   if (!has_jobs) return out + "\n";
   out += fmt::format(
       "\nanswers     longest pause {:.1f} ms, compared with {:.1f} ms before the first fault",
@@ -84,6 +98,8 @@ std::string text_of(Experiment& experiment, const Experiment::Summary& s, bool h
     out += fmt::format("; the first new job finished {:.1f} ms after the first fault",
                        s.first_answer_ms);
   }
+  out += fmt::format("\nsent once   {} images, {} lost, {} failed, {} wrong", s.once.asked,
+                     s.once.asked - s.once.answered, s.once.failed, s.once.wrong);
   return out + fmt::format("\njobs        {} accepted, {} answered, {} failed, {} wrong{}\n",
                            s.jobs.accepted, s.jobs.answered, s.jobs.failed, s.jobs.wrong,
                            s.first_error.empty() ? "" : "; the first failure: " + s.first_error);
@@ -102,7 +118,7 @@ Result<int> report(const Cli& cli, Experiment& experiment, bool has_jobs) {
                              "dead nodes so that the jobs continue",
                              unanswered, kPatience.count() / 1000)};
   }
-  return summary.jobs.failed + summary.jobs.wrong > 0 ? kBadResult : kOk;
+  return summary.jobs.failed + summary.jobs.wrong + summary.once.wrong > 0 ? kBadResult : kOk;
 }
 
 Status check_node(Nodes& nodes, const std::string& node) {
@@ -123,6 +139,10 @@ Result<int> run_one(const Cli& cli, ChaosOptions options) {
     HYPS_TRY(options.fault.node, find_leader(cli));
   }
   HYPS_CHECK(check_node(*nodes, options.fault.node));
+  const std::string& node = options.fault.node;
+  const bool corrupts = options.fault.what == "corrupt";
+  if (corrupts && !is_worker(node.substr(node.rfind('-') + 1)))
+    return invalid("only a worker can be corrupted; `hyps get workers` lists them");
   runtime::install_signal_handlers();
   HYPS_TRY(const auto experiment, Experiment::make(cli, std::move(nodes), options.experiment));
   HYPS_CHECK(experiment->learn(kLearnTime));
@@ -131,7 +151,10 @@ Result<int> run_one(const Cli& cli, ChaosOptions options) {
   HYPS_CHECK(experiment->end(options.seconds > 0));
   experiment->work_for(ms_of(options.watch_seconds));
   experiment->finish(kPatience);
-  return report(cli, *experiment, !options.experiment.no_jobs);
+  auto code = report(cli, *experiment, !options.experiment.no_jobs);
+  if (corrupts && options.seconds == 0 && !cli.json())
+    fmt::print("\n{} computes wrongly until you run `hyps chaos heal`.\n", node);
+  return code;
 }
 
 Fault random_fault(const std::vector<std::string>& names, Random& random) {
@@ -220,6 +243,12 @@ void add_deeds(const Arguments& chaos, Cli& cli, const std::shared_ptr<ChaosOpti
            "immediately]");
   add_deed(chaos, cli, options, "pause",
            "Pause a node with SIGSTOP or `docker pause`, then resume it", 5, "Duration [5]");
+  add_deed(chaos, cli, options, "corrupt", "Make a worker compute wrongly", 0,
+           "Duration [until `hyps chaos heal`]")
+      .option("--step", &options->fault.step, "Kind of step to corrupt")
+      .one_of(std::vector<std::string>(worker::kCorruptibleSteps.begin(),
+                                       worker::kCorruptibleSteps.end()))
+      .show_default();
   const Arguments slow =
       add_deed(chaos, cli, options, "slow", "Limit a node's CPU time", 10, "Duration [10]");
   options->fault.percent = kSlowPercent;
@@ -233,7 +262,7 @@ void add_deeds(const Arguments& chaos, Cli& cli, const std::shared_ptr<ChaosOpti
 void add_chaos(Cli& cli) {
   auto options = std::make_shared<ChaosOptions>();
   const Arguments verb = cli.add_verb(
-      "chaos", "Kill, pause or slow a node of a running cluster and see what happens", true);
+      "chaos", "Kill, pause, slow or corrupt a node of a cluster and see what happens", true);
   verb.option("--every", &options->every, "Seconds from one random fault to the next")
       .between(0.2, 3600.0)
       .show_default();
@@ -244,12 +273,14 @@ void add_chaos(Cli& cli) {
   add_common(verb, *options);
   add_load(verb, *options);
   add_deeds(verb, cli, options);
-  const Arguments heal = verb.verb("heal", "Restart killed nodes and resume paused ones");
+  const Arguments heal =
+      verb.verb("heal", "Restart killed nodes, resume paused ones and end corruption");
   add_common(heal, *options);
   cli.when_given(heal, [&cli, options] { return run_heal(cli, *options); });
   verb.footer(
       "Examples:\n  hyps chaos kill w2\n  hyps chaos pause hub --seconds 5\n  hyps chaos slow w1 "
-      "--percent 5 --seconds 20\n  hyps chaos --every 2 --for 30\n  hyps chaos heal\nThe command "
+      "--percent 5 --seconds 20\n  hyps chaos corrupt w1\n  hyps chaos --every 2 --for 30\n  hyps "
+      "chaos heal\nThe command "
       "sends jobs meanwhile, and compares each result with the one before the fault.\nThe exit "
       "code is 0 if every job got the correct result.");
   cli.when_given(verb, [&cli, options] { return run_random(cli, *options); });

@@ -18,6 +18,7 @@
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/cluster/runtime/config.hpp"
+#include "services/gateway/websockets/input_session.hpp"
 #include "services/gateway/websockets/proxy.hpp"
 #include "services/gateway/websockets/settings.hpp"
 
@@ -186,10 +187,11 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
                               settings.with_inner_ports({std::istream_iterator<int>(ports), {}}));
   }
   HYPS_TRY(const auto ports, take_over_listeners(settings));
-  if (ports.empty()) {
+  const std::string session = input_session_settings(settings.all_lines());
+  if (ports.empty() && session.empty()) {
     copy = file;
   } else {
-    HYPS_CHECK(write_private_file(copy, settings.with_inner_ports(ports)));
+    HYPS_CHECK(write_private_file(copy, settings.with_inner_ports(ports) + session));
     HYPS_CHECK(
         write_private_file(folder / "inner-ports", fmt::format("{}", fmt::join(ports, " "))));
   }

@@ -107,4 +107,14 @@ std::string BrokerSettings::with_inner_ports(const std::vector<int>& ports) cons
   return text.str();
 }
 
+std::vector<std::string> BrokerSettings::all_lines() const {
+  BrokerSettings expanded = *this;
+  for (const Block& block : blocks_) {
+    for (const auto& [key, value] : block) {
+      if (key == "include_dir") expanded.add(text_of_folder(value), false);
+    }
+  }
+  return split(expanded.with_inner_ports({}), '\n');
+}
+
 }  // namespace hyps::gateway

@@ -23,6 +23,8 @@ class BrokerSettings {
   [[nodiscard]] std::vector<Listener> websocket_listeners() const;
   // The settings in which those listeners speak plain MQTT on these ports of 127.0.0.1.
   [[nodiscard]] std::string with_inner_ports(const std::vector<int>& ports) const;
+  // Every setting as "key value", also those in included folders.
+  [[nodiscard]] std::vector<std::string> all_lines() const;
 
  private:
   struct Line {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <map>
 
+#include "services/hub/verification/steps.hpp"
+
 namespace hyps::hub {
 namespace {
 
@@ -45,6 +47,11 @@ std::vector<std::string> advice_of(const State& s) {
     if (reason.empty()) continue;
     advice.push_back(fmt::format("{} worker{} unused: {}", count, count == 1 ? "" : "s", reason));
   }
+  for (const auto& [name, model] : s.models) {
+    if (const PlanState* plan = s.plans.find(model.plan))
+      std::ranges::move(unvoted_step_warnings(s, *plan), std::back_inserter(advice));
+  }
+  if (!s.session.advice.empty()) advice.push_back(s.session.advice);
   if (const double bytes = s.io.disk_usage().bytes_per_day(); bytes > DiskUsage::kCardBytesPerDay) {
     advice.push_back(fmt::format(
         "The hub writes {:.0f} GB per day, which can wear out an SD card within a year. Deploy "

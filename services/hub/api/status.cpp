@@ -6,6 +6,7 @@
 
 #include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/board.hpp"
 #include "services/hub/api/advice.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"
@@ -162,15 +163,30 @@ json status_json(const Api& api, bool names_cameras) {
   if (!names_cameras && !trouble.empty()) {
     trouble = "a camera or a gateway has a problem, which `hyps get status` describes";
   }
+  const auto add_trouble = [&](const std::string& text) {
+    trouble += (trouble.empty() ? "" : "; ") + text;
+  };
   for (const auto& [name, model] : s.models) {
     for (const std::string& found : {damage_of(s, model), spot_check_problem(s, name)}) {
-      if (!found.empty()) trouble += (trouble.empty() ? "" : "; ") + name.text + ": " + found;
+      if (!found.empty()) add_trouble(name.text + ": " + found);
     }
   }
   for (const auto& [name, accelerator] : s.accelerators) {
     if (!accelerator.has_failed()) continue;
-    trouble += (trouble.empty() ? "the accelerator " : "; the accelerator ") + name.text +
-               " is set aside: " + accelerator.report.problem;
+    add_trouble("the accelerator " + name.text + " is set aside: " + accelerator.report.problem);
+  }
+  for (const auto& [key, failure] : s.failures.avoided()) {
+    add_trouble("the worker " + key.first.text + " cannot run " + failure.model.text + ": " +
+                failure.why);
+  }
+  for (const auto& [id, worker] : s.workers) {
+    if (worker.online && worker.problem.find(protocol::kCorruptedOnPurpose) != std::string::npos)
+      add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose);
+  }
+  if (s.session.overflow_shown_until) {
+    add_trouble(
+        "the broker's queue was full while the hub was away, so later images were lost; "
+        "send those without a result again");
   }
   auto advice = advice_of(s);
   for (const std::string& warning : api.home_assistant.label_warnings()) advice.push_back(warning);

@@ -139,15 +139,15 @@ void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
 void Collector::on_task_failed(const WorkerId& worker, const protocol::TaskFailed& failed) {
   const std::string why = failed.message.substr(0, 1000);
   Task* task = jobs_.find_task(failed.task);
-  if (find_running(task, worker, failed.epoch) == nullptr) {
-    const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
-    const bool is_replica = replica != nullptr && replica->epoch == failed.epoch;
-    return is_replica ? replicas_.lose(failed.task, worker, why, Cause::failed)
-                      : drop_stale(worker, failed.task);
-  }
-  if (failed.permanent && !is_accelerator(workers_.at(worker)))
+  const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
+  if (find_running(task, worker, failed.epoch) != nullptr) {
+    // A replica cannot fail a job by itself.
+    const bool decides = replica == nullptr && !is_accelerator(workers_.at(worker));
+    if (!failed.permanent || !decides) return attempts_.fail(*task, worker, why);
     return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + why);
-  attempts_.fail(*task, worker, why);
+  }
+  if (replica == nullptr || replica->epoch != failed.epoch) return drop_stale(worker, failed.task);
+  voting_.on_replica_failed(worker, {failed.task, failed.epoch, failed.permanent, why});
 }
 
 void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done) {
@@ -193,7 +193,7 @@ void Collector::adopt_chained(Job& job) {
     const protocol::Route* route = task.route_to(chained.worker);
     // The report is handled again, now that it counts.
     const protocol::TaskDone done = *std::exchange(chained.done, std::nullopt);
-    if (route == nullptr || route->epoch != chained.epoch ||
+    if (route == nullptr || route->epoch != chained.epoch || task.is_replicated() ||
         done.made_of != protocol::digest_of_inputs(task.inputs()) ||
         objection_to_partition(s_, task.plan(), task.partition(), chained.worker, As::alone) !=
             Objection::none) {
@@ -246,10 +246,17 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
     plans_.costs(key.plan).add_overhead(task.index(), elapsed_ms - attempt.queued_ms - compute_ms);
   }
   workers_.note_success(worker.info.id, key);
+  attempts_.count_success(key, worker.info.id);
   lifecycle_.release_attempts(task, /*except=*/worker.info.id);
   task.become_storing({worker.info.id, worker.info.incarnation, is_alone});
   if (!result) return write(task, outputs, nullptr);
   workers_.credits(worker.info.id).park(key);
+  // The result may wait for an older frame, which needs the credits of the other replicas too.
+  if (const Ballot* ballot = s_.ballots.find(key)) {
+    for (const auto& [id, replica] : ballot->copies) {
+      if (replica.holds_credit) workers_.credits(id).park(key);
+    }
+  }
   suspects_.clear(key);
   // Whatever resets or destroys the task also ends the hold.
   lifecycle_.in_frame_order(task.job(),

@@ -198,6 +198,8 @@ void Dispatcher::dispatch_ready_tasks(Job& job) {
     if (!task.is_ready() || !task.is_due(s_.now.steady)) continue;
     const bool is_last = has_tensor(task.partition().outputs, partition::kAnswerTensor);
     if (is_last && s_.ballots.has_unconfirmed(job.id())) continue;
+    if (!task.is_replicated())
+      lifecycle_.close_ballot(task.key());  // A step can lose its replicas.
     const protocol::Route* route = choose_route(s_, task);
     if (task.is_replicated() && !voting_.skips_vote(task, route)) {
       voting_.open_or_continue(task);

@@ -69,6 +69,22 @@ void begin_finished(State& s, JobRecord job, const Restored& restored) {
                  is_announced, s.now.steady);
 }
 
+// The timeline shows which workers had begun a task, and had not ended it.
+void note_interrupted_tasks(const State& s, Job& job) {
+  std::map<std::string, std::set<std::string>> holders;
+  for (const TimelineEvent& event : job.record().timeline) {
+    if (event.event == "started") holders[event.partition].insert(event.worker);
+    if (event.event == "recovered") holders[event.partition].erase(event.worker);
+    if (event.event == "stored") holders.erase(event.partition);
+  }
+  for (const auto& [stage, names] : holders) {
+    for (const std::string& name : names) {
+      if (const Worker* worker = s.workers.find(WorkerId(name)))
+        job.note_interrupted(PartitionName(stage), {worker->info.id, worker->info.incarnation});
+    }
+  }
+}
+
 void begin_unfinished(JobPath& path, JobRecord record, Restored& restored) {
   const State& s = path.state;
   const JobId id = record.summary.id;
@@ -80,6 +96,7 @@ void begin_unfinished(JobPath& path, JobRecord record, Restored& restored) {
   const Milliseconds accepted_at = s.now.steady - age_of(s, record.summary.accepted_unix_ms);
   record.next_event += kEventIdGap;
   Job& job = path.store.restore(std::move(record), restored.checkpoints[id], accepted_at);
+  note_interrupted_tasks(s, job);
   if (plan != nullptr) {
     path.lifecycle.start(job, *plan);
   } else {
@@ -185,6 +202,7 @@ void tell_resumed(JobPath& path) {
                                     : "stored, and not computed again: " + stored;
     path.state.io.log(Log::Level::info, "job.resumed",
                       {{"job", job->id().text}, {"detail", resumed.detail}});
+    job->count_recovery();
     path.lifecycle.record(*job, std::move(resumed));
   }
 }

@@ -19,7 +19,9 @@
 #include "services/hub/models/plans.hpp"
 #include "services/hub/models/snapshots.hpp"
 #include "services/hub/models/successors.hpp"
+#include "services/hub/verification/steps.hpp"
 #include "services/hub/workers/drain.hpp"
+#include "services/hub/workers/failing.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -258,6 +260,12 @@ struct Handle {
     s.control = *e.nodes;
     s.due.status = true;
   }
+  void operator()(const SessionChanged& e) const {
+    if (e.overflow_shown_until > s.session.overflow_shown_until)
+      s.io.log(Log::Level::error, "inputs.overflowed", {});
+    s.session = e;
+    s.due.status = true;
+  }
   void operator()(const Tick& e) const {
     s.lag = e.lag;
     path.dispatcher.update_frame_load(e.has_backlog);
@@ -295,6 +303,7 @@ std::vector<Effect> Core::settle(Now now) {
   deliver_notices();
   if (std::exchange(s.due.prune, false)) prune(s, s.finished, path_.store);
   path_.store.flush();  // A job's record must name its new plan before the old one is deleted.
+  if (s.due.plans || s.due.snapshot) replicate_steps(s);
   if (std::exchange(s.due.plans, false)) {
     collect_plans(s);
     path_.accelerators.update_routes();
@@ -320,6 +329,8 @@ void Core::tick() {
     check_invariants(s);
   }
   path_.membership.lose_silent_workers();
+  update_failing_workers(s);
+  s.jobs.mark_started_unsaved();
   path_.accelerators.tick();
   path_.attempts.tick();
   path_.dispatcher.speculate();

@@ -10,6 +10,7 @@
 #include "services/hub/api/metrics.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/driver/endpoint.hpp"
+#include "services/hub/driver/input_session.hpp"
 #include "services/hub/jobs/results.hpp"
 
 namespace hyps::hub {
@@ -40,11 +41,13 @@ class Follower {
                .connected =
                    [this] {
                      has_broker_ = true;
+                     drain_until_.reset();
                      announced_ = {};
                    },
                .disconnected =
                    [this] {
                      has_broker_ = false;
+                     session_.close();
                      online_.clear();
                    },
                .tick = [this] { tick(); }},
@@ -55,6 +58,7 @@ class Follower {
   void tick() {
     if (node_.leader_store() || node_.is_dissolved()) return host_.stop();
     endpoint_.open(runtime::now().steady);
+    drain_session();
     bus::Announcement announcement = node_.tick(/*is_serving=*/false, has_broker_,
                                                 {.manager = online_[bus::Role::manager].empty(),
                                                  .voter = online_[bus::Role::voter].empty()});
@@ -77,9 +81,34 @@ class Follower {
     if (status->online) peers.insert(status->peer.id);
   }
 
-  void refuse(const bus::News& news) {
+  [[nodiscard]] bool may_refuse() const {
     const bool is_electing = announced_.leader.empty() && announced_.problem.empty();
-    if (is_electing || runtime::now().steady - since_ < kRefusalDelay) return;
+    return !is_electing && runtime::now().steady - since_ >= kRefusalDelay;
+  }
+
+  // Refuses the images that this node's broker has kept, and then ends the session, so that a later
+  // term cannot run them.
+  void drain_session() {
+    static constexpr Milliseconds kDrainTime{3000};
+    if (drain_until_ && runtime::now().steady > *drain_until_) session_.close();
+    if (drain_until_ || !has_broker_ || !may_refuse() || session_.name().empty()) return;
+    drain_until_ = runtime::now().steady + kDrainTime;
+    const auto on_batch = [this](std::vector<bus::Message> batch) {
+      for (bus::Message& message : batch) {
+        const auto input = bus::parse_input_topic(message.topic);
+        if (!input) continue;
+        session_.get()->unsubscribe(bus::input_topic(input->model) + "/#");
+        host_.inbox().take(std::move(message), runtime::now().steady);
+        drain_until_ = runtime::now().steady + kDrainTime;
+      }
+      session_.get()->acknowledge();
+    };
+    session_.open({[this] { session_.get()->unsubscribe(bus::kAllInputs); }, on_batch},
+                  bus::SessionLife::ends_with_connection);
+  }
+
+  void refuse(const bus::News& news) {
+    if (!may_refuse() && session_.get() == nullptr) return;
     if (const auto* query = std::get_if<UserQuery>(&news)) {
       const Error error{ErrorKind::disconnected, announced_.refusal()};
       if (auto reply = refuse_query(config_, *query, error)) publish(std::move(*reply));
@@ -108,6 +137,8 @@ class Follower {
   bool has_broker_ = false;
   std::map<bus::Role, std::set<std::string>> online_;  // This node's managers and voters.
   bus::Host host_;
+  InputSession session_{config_, host_};
+  std::optional<Milliseconds> drain_until_;
   Endpoint endpoint_;
 };
 

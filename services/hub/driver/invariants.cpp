@@ -48,8 +48,9 @@ bool exceeds_credits(const State& s, const Worker& worker) {
   // What is being stored it may have made in a former life, which took larger batches.
   const auto storing = std::ranges::count_if(worker.credits.all(), [&](const auto& key) {
     const Attempt* replica = s.ballots.find_replica(key, worker.info.id);
-    return (replica == nullptr || !replica->holds_credit) &&
-           s.jobs.find_task(key)->is(Task::State::storing);
+    return replica != nullptr && replica->holds_credit
+               ? worker.credits.is_parked(key)
+               : s.jobs.find_task(key)->is(Task::State::storing);
   });
   return std::cmp_greater(worker.credits.size() - worker.credits.quick(),
                           max_credits(s, worker) + storing);

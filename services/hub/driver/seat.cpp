@@ -12,7 +12,6 @@ namespace hyps::hub {
 
 namespace {
 
-constexpr const char* kAllHubs = "hyps/hub/+/status";
 constexpr std::chrono::milliseconds kLookEvery{50};
 constexpr std::chrono::milliseconds kAskEvery{1000};
 constexpr int kPartingMs = 500;
@@ -24,7 +23,7 @@ bus::Peer asking(const std::string& id) { return {bus::Role::client, "hub-" + id
 
 Seat::Seat(std::string id, std::unique_ptr<bus::Bus> bus)
     : id_(std::move(id)), client_(std::to_string(random_number())), bus_(std::move(bus)) {
-  bus_->subscribe(kAllHubs);
+  bus_->subscribe(bus::kHubStatuses);
   bus_->subscribe(bus::inbox(asking(client_)));
   bus::Handlers handlers;
   handlers.message = [this](const bus::Message& message) { take(message); };

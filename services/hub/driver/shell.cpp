@@ -20,7 +20,6 @@ constexpr int kStopMs = 2000;
 constexpr Milliseconds kMaxBrokerSilence{2000};
 constexpr Milliseconds kMaxServiceAbsence{3000};  // A crashed service restarts sooner.
 constexpr const char* kVoterTopics = "hyps/v/";
-constexpr const char* kClaimTopic = "hyps/hub/claim";
 
 bus::HostOptions host_options(const Config& config) {
   bus::HostOptions options;
@@ -66,7 +65,8 @@ Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::
       store_(std::move(store)),
       compressor_(config_.compression, [this] { return host_.link_rates().sending; }),
       rounds_(config_, std::move(restored), random_number(), ports(std::move(alias_key))),
-      claim_(config_.id + " " + std::to_string(random_number())),
+      session_(config_, host_),
+      claim_(config_.id + " " + std::to_string(random_number()) + " " + session_.name()),
       pulse_(std::move(pulse)),
       endpoint_(
           config_.metrics_address, static_cast<int>(config_.metrics_port),
@@ -94,7 +94,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   }
   host_.subscribe(bus::kAllNamedClients);
   host_.subscribe(bus::kAllStatus);
-  host_.subscribe(kClaimTopic);
+  host_.subscribe(bus::kHubClaim);
   host_.subscribe(kEchoTopic);
   host_.subscribe(control::kJoinTopic);
   host_.subscribe(bus::kAllInputs);
@@ -113,7 +113,8 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.intercept = [this](const bus::Message& message) {
     heard_at_ = runtime::now().steady;
     if (message.topic.starts_with(kVoterTopics)) voter_heard_at_ = heard_at_;
-    return take_claim(message) || take_join(message) || rounds_.take_echo(message);
+    return take_claim(message) || take_join(message) || rounds_.take_echo(message) ||
+           (redelivery_ && redelivery_->take_live(message));
   };
   handlers.connected = [this] {
     announce(/*is_due=*/true);
@@ -121,15 +122,21 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   };
   handlers.disconnected = [this] {
     is_seated_ = false;
+    reset_session();
     rounds_.disconnected();
   };
   handlers.tick = [this] {
     if (control_.is_over()) return host_.stop();
     announce(/*is_due=*/false);
     rounds_.tick();
+    if (redelivery_) redelivery_->tick();
     endpoint_.open(runtime::now().steady);
   };
-  handlers.end_round = std::bind_front(&Rounds::end, &rounds_);
+  handlers.end_round = [this] {
+    rounds_.end();
+    if (redelivery_) redelivery_->end_round();
+  };
+  reset_session();
   pulse_->start(bus::kAllBeats, [this](const std::string& topic, Blob frame) {
     rounds_.take_beat(topic, std::move(frame));
   });
@@ -138,7 +145,12 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
     host_.run(std::move(handlers), stopped);
   } catch (const InvariantViolation&) {
     violation = std::current_exception();
+    // An image that causes violations would otherwise return for ever, as a new job each time.
+    if (session_.get() != nullptr && !redelivery_->has_acknowledged() &&
+        std::ssize(rounds_.state().violations) >= kMaxViolations)
+      session_.get()->acknowledge();
   }
+  session_.close();
   control_.cancel();
   pulse_.reset();
   if (violation) std::rethrow_exception(violation);
@@ -151,9 +163,9 @@ control::Shortages Shell::shortages() {
   const Milliseconds now = runtime::now().steady;
   if (!s.managers.online.empty()) manager_seen_at_ = now;
   const Milliseconds limit = now - s.lag - kMaxServiceAbsence;
-  return {
-      .space = s.disk.is_full(),
-      .manager = manager_seen_at_<limit, .voter = s.ballots.size()> 0 && voter_heard_at_ < limit};
+  return {.space = s.disk.is_full(),
+          .manager = manager_seen_at_ < limit,
+          .voter = !s.ballots.empty() && voter_heard_at_ < limit};
 }
 
 void Shell::announce(bool is_due) {
@@ -190,22 +202,38 @@ void Shell::look_for_others(const bus::PeerStatus& hub) {
     host_.stop();
   } else if (hub.online && !hub.retained) {
     is_seated_ = true;
-    (void)host_.publish({.topic = kClaimTopic, .payload = Blob::of(claim_), .retained = true});
+    (void)host_.publish({.topic = bus::kHubClaim, .payload = Blob::of(claim_), .retained = true});
   }
 }
 
 // A claim that follows our own means that another process has taken over.
 bool Shell::take_claim(const bus::Message& message) {
-  if (message.topic != kClaimTopic) return false;
+  if (message.topic != bus::kHubClaim) return false;
   const std::string_view claim = message.payload.text();
   const std::string id(claim.substr(0, claim.find(' ')));
   if (claim == claim_) {
     has_claimed_ = true;
+    if (!message.retained) open_session();
   } else if (has_claimed_ && is_valid_name(id)) {
     other_hub_ = id;
     host_.stop();
   }
   return true;
+}
+
+void Shell::reset_session() {
+  if (session_.name().empty()) return rounds_.take(SessionChanged{kNoSessionAdvice});
+  if (redelivery_) redelivery_->release_held();
+  session_.close();
+  redelivery_.emplace(rounds_.state(), claim_, std::bind_front(&Rounds::take, &rounds_));
+}
+
+void Shell::open_session() {
+  if (!redelivery_ || session_.get() != nullptr) return;
+  redelivery_->attach(
+      session_.open({std::bind_front(&Redelivery::on_session_connected, &*redelivery_),
+                     std::bind_front(&Redelivery::on_batch, &*redelivery_)},
+                    bus::SessionLife::unlimited));
 }
 
 void Shell::aside(const char* kind, std::function<Event()> work) {

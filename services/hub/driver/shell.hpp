@@ -15,6 +15,8 @@
 #include "common/cluster/transport/pulse.hpp"
 #include "services/control/election.hpp"
 #include "services/hub/driver/endpoint.hpp"
+#include "services/hub/driver/input_session.hpp"
+#include "services/hub/driver/redelivery.hpp"
 #include "services/hub/driver/rounds.hpp"
 #include "services/hub/storage/restore.hpp"
 
@@ -49,6 +51,8 @@ class Shell {
   void announce(bool is_due);
   bool take_join(const bus::Message& message);
   bool take_claim(const bus::Message& message);
+  void reset_session();
+  void open_session();
   void aside(const char* kind, std::function<Event()> work);
 
   const Config config_;
@@ -57,6 +61,8 @@ class Shell {
   bus::Compressor compressor_;
   Rounds rounds_;
   Control control_;
+  InputSession session_;
+  std::optional<Redelivery> redelivery_;  // Unless the session is unavailable.
   bool is_seated_ = false;           // the broker has our "online", and had no other hub's before
   const std::string claim_;          // Identifies this process (README.md, "One hub at a time").
   Milliseconds heard_at_{0};         // When the last message from the broker arrived.

@@ -7,6 +7,7 @@
 
 #include "common/base/json_text.hpp"
 #include "common/base/units.hpp"
+#include "common/vision/image/image.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -187,7 +188,7 @@ void Intake::on_user_input(const UserInput& input) {
     return refuse(input, reason);
   }
   const std::int64_t rate = s_.config.user_jobs_per_second;
-  if (rate > 0 && !allowance_.take(input.user, rate, s_.now.steady)) {
+  if (rate > 0 && !input.has_waited && !allowance_.take(input.user, rate, s_.now.steady)) {
     return refuse(input, fmt::format("{} sent more than {} images per second",
                                      input.user.empty() ? "anonymous clients" : input.user, rate));
   }
@@ -275,6 +276,8 @@ void Intake::accept(const UserInput& input, const Digest& image, const std::stri
       input.keep.empty() ? models_.at(input.model).options.keep_newest : input.keep == kNewest;
   job.is_durable = is_durable(s_, input);
   job.keeps_outputs = wants_outputs(input);
+  job.may_be_heic = !image::looks_like_image(input.payload) ||
+                    input.payload.text().substr(0, 8).ends_with("ftyp");
   job.is_discoverable = input.is_discoverable;
   record.askers.push_back(asker_of(s_, input));
   record.timeline.push_back(

@@ -128,6 +128,10 @@ void send_snapshots(State& s) {
     protocol::ObservedCosts costs = observed_costs(s.workers, *plan);
     if (!costs.steps.empty()) messages.emplace_back(std::move(costs));
   }
+  protocol::AvoidedWorkers avoided;
+  for (const auto& [key, failure] : s.failures.avoided())
+    avoided.workers.push_back({failure.model, key.first});
+  if (!avoided.workers.empty()) messages.emplace_back(std::move(avoided));
   messages.emplace_back(report_of(s, snapshot));
   messages.emplace_back(snapshot);
   for (const auto& id : s.managers.online) {

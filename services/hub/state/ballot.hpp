@@ -26,6 +26,9 @@ struct Ballot {
   std::vector<protocol::TensorRef> inputs;
   std::map<WorkerId, Attempt> copies;
   bool decided = false;
+  bool is_exact = false;  // Its outputs must be identical, whatever the workers' fingerprints are.
+  bool depends_on_decoders = false;
+  std::map<WorkerId, std::string> rejections;  // Why replicas have found the input invalid.
   std::vector<WorkerId> members;  // of the verdict, whose outputs have not been asked for yet
   WorkerId forwarded;             // whose outputs were taken
   bool stored = false;

@@ -66,6 +66,9 @@ class Credits {
   [[nodiscard]] double round_trip_ms() const { return round_trip_ms_; }
   [[nodiscard]] const std::vector<Queued>& queue() const { return queue_; }
   [[nodiscard]] std::size_t parked() const { return parked_.size(); }
+  [[nodiscard]] bool is_parked(const protocol::TaskKey& task) const {
+    return parked_.contains(task);
+  }
   [[nodiscard]] bool contains(const protocol::TaskKey& task) const { return tasks_.contains(task); }
   [[nodiscard]] bool empty() const { return tasks_.empty(); }
   [[nodiscard]] std::size_t size() const { return tasks_.size(); }

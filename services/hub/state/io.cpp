@@ -103,6 +103,7 @@ void Io::complete(const Persisted& event) {
 }
 
 void Io::complete(const Synced& event) {
+  ++completed_syncs_;
   disk_usage_.end_sync(now_.steady);
   note_write(event.status);
   for (const auto& then : std::exchange(syncing_, {})) then(event.status);

@@ -63,6 +63,11 @@ class Io {
   void persist_until_done(BuildBatch build, std::function<void()> then);
   // Calls back once all earlier writes are durable.
   void sync(OnStatus then) { to_sync_.push_back(std::move(then)); }
+  [[nodiscard]] std::uint64_t completed_syncs() const { return completed_syncs_; }
+  // What completed_syncs() will be when every sync that was requested so far has ended.
+  [[nodiscard]] std::uint64_t requested_syncs() const {
+    return completed_syncs_ + (syncing_.empty() ? 0 : 1) + (to_sync_.empty() ? 0 : 1);
+  }
   void read(std::string key, OnRead then, bool in_background = false);
   // Why the last write failed. It is empty once one succeeds, or some time after the last retry.
   [[nodiscard]] const std::string& write_problem() const { return write_problem_; }
@@ -106,6 +111,7 @@ class Io {
   std::map<std::uint64_t, OnRead> reads_;
   std::vector<OnStatus> to_sync_;  // The next sync covers their writes.
   std::vector<OnStatus> syncing_;
+  std::uint64_t completed_syncs_ = 0;
   std::vector<Retry> retries_;
   std::string write_problem_;
   Milliseconds write_failed_at_{0};

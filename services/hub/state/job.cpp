@@ -143,8 +143,9 @@ TimelineEvent Job::add_event(TimelineEvent event, Now now, std::size_t max_event
   event.unix_ms = now.unix_ms;
   event.ms = age_ms(now.steady);
   if (record_.timeline.size() >= max_events) record_.timeline.erase(record_.timeline.begin() + 1);
-  // The start of a task is written with its checkpoint.
-  if (unsaved_ != nullptr && event.event != "started") unsaved_->insert(id());
+  // The start of a task is written with the next event, or at the next tick.
+  has_unsaved_start_ = unsaved_ != nullptr && event.event == "started";
+  if (unsaved_ != nullptr && !has_unsaved_start_) unsaved_->insert(id());
   return record_.timeline.emplace_back(std::move(event));
 }
 

@@ -95,6 +95,7 @@ struct JobSummary {
   bool is_durable = true;                  // If false, nothing of it is written.
   bool keeps_outputs = false;   // Its raw outputs must reach the hub, so it is not fused.
   bool is_discoverable = true;  // The hub announces its source to Home Assistant. Not stored.
+  bool may_be_heic = true;      // Not stored.
   JobId recomputes;             // The job whose outputs it computes again (jobs/outputs.hpp).
   std::string sample_for;       // The accelerator that its result tests (workers/accelerators.hpp).
   bool is_known_sample = false;  // Its image is that accelerator's known image.
@@ -187,6 +188,14 @@ class Job {
   // A pending event is published when the write that it reports completes.
   void set_pending(const TimelineEvent& event, bool is_pending);
   void count_recovery() { ++record_.summary.recoveries; }
+  // A worker had this task when the hub died. `take_interrupted` returns each such worker once.
+  void note_interrupted(const PartitionName& stage, const Maker& holder) {
+    interrupted_[stage].push_back(holder);
+  }
+  std::vector<Maker> take_interrupted(const PartitionName& stage) {
+    auto found = interrupted_.extract(stage);
+    return found.empty() ? std::vector<Maker>() : std::move(found.mapped());
+  }
   void count_verdict() { ++record_.summary.votes; }
   void set_fused(bool is_fused);
   // A resident tensor was lost, so all outputs return from now on.
@@ -227,6 +236,8 @@ class Job {
   bool has_restarted_ = false;
   bool has_recomputed_ = false;
   bool needs_cpu_ = false;
+  bool has_unsaved_start_ = false;
+  std::map<PartitionName, std::vector<Maker>> interrupted_;
   std::set<std::uint64_t> pending_events_;
   std::optional<Hold> hold_;
   std::shared_ptr<const ImageResult> result_;

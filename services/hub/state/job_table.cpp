@@ -139,4 +139,10 @@ Job& JobTable::insert(ByPlace::node_type node) {
   return queue.jobs.insert(std::move(node)).position->second;
 }
 
+void JobTable::mark_started_unsaved() {
+  for (auto& [place, job] : active()) {
+    if (std::exchange(job.has_unsaved_start_, false)) unsaved_.insert(job.id());
+  }
+}
+
 }  // namespace hyps::hub

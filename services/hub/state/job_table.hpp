@@ -78,6 +78,7 @@ class JobTable {
   // The durable jobs whose records have changed since they were written.
   std::set<JobId> take_unsaved() { return std::exchange(unsaved_, {}); }
   void mark_saved(const JobId& id) { unsaved_.erase(id); }
+  void mark_started_unsaved();  // After a restart, the records tell which tasks were interrupted.
 
  private:
   struct Queue {

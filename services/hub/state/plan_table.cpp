@@ -176,6 +176,16 @@ protocol::ModelRecord to_record(const PlanState& plan) {
   return record;
 }
 
+void PlanTable::set_replication(const PlanId& id, std::size_t index,
+                                const partition::Replication& wanted) {
+  PlanState& plan = rows_.at(id);
+  if (std::exchange(plan.plan.partitions[index].replication, wanted) == wanted) return;
+  for (PlanState::Fanout& fanout : plan.fanouts) {
+    if (fanout.region + 1 != index) continue;
+    for (partition::Partition& join : fanout.joins) join.replication = wanted;
+  }
+}
+
 void PlanTable::note_stalled(const PlanId& id, bool is_stalled, Milliseconds now) {
   auto& since = rows_.at(id).stands_since;
   since = is_stalled ? std::optional(since.value_or(now)) : std::nullopt;

@@ -112,6 +112,7 @@ class PlanTable : public Table<PlanId, PlanState> {
     rows_.at(id).accelerator_routes = std::move(routes);
     rows_.at(id).join_routes();
   }
+  void set_replication(const PlanId& id, std::size_t index, const partition::Replication& wanted);
   void note_stalled(const PlanId& id, bool is_stalled, Milliseconds now);
   // Returns how long the plan has had all its routes.
   Milliseconds note_routed(const PlanId& id, Milliseconds now);

@@ -11,6 +11,7 @@
 #include "services/hub/config.hpp"
 #include "services/hub/state/accelerator.hpp"
 #include "services/hub/state/ballot_box.hpp"
+#include "services/hub/state/failure_table.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
 #include "services/hub/state/frame_load.hpp"
@@ -83,6 +84,7 @@ struct State {
   FileStore files;
   BallotBox ballots{random.next() >> 1U};
   SuspectTable suspects;
+  FailureTable failures{now, due, io};
   ScaleOut crowds;
   OfferTable offers;
   FrameLoad frame_load;
@@ -93,6 +95,7 @@ struct State {
   std::map<WorkerId, Accelerator> accelerators;  // workers/accelerators
   Managers managers;                             // models/snapshots
   bus::Announcement control;                     // driver/core
+  SessionChanged session;                        // driver/core
   std::vector<InvariantViolation> violations;    // driver/begin; they have restarted the hub.
 };
 

@@ -25,6 +25,7 @@ struct Worker {
   std::vector<PartitionName> loaded;  // "<plan>/<partition>"
   std::uint64_t resident_bytes = 0;
   std::string problem;
+  std::string excused_problem;             // The problem that it had while it lacked a file.
   std::uint64_t replaced = 0;              // the incarnation before
   std::optional<Milliseconds> twin_heard;  // when that one was heard all the same
   std::uint64_t arriving_rate = 0;         // bytes/s that its link brings; 0: not known

@@ -11,6 +11,7 @@ namespace {
 
 void forget_process(Worker& worker) {
   worker.failed_at.clear();
+  worker.problem.clear();
   worker.assigned.reset();
   worker.loaded.clear();
   worker.draining = false;
@@ -73,6 +74,7 @@ void WorkerRegistry::take_heartbeat(const WorkerId& id, const protocol::Heartbea
   worker.resident_bytes = heartbeat.resident_bytes;
   if (heartbeat.arriving_rate > 0) worker.arriving_rate = heartbeat.arriving_rate;
   worker.problem = heartbeat.problem.substr(0, kMaxText);
+  if (!worker.lacks.empty()) worker.excused_problem = worker.problem;
   if (worker.straggles_with && std::ranges::count(heartbeat.tasks, *worker.straggles_with) == 0) {
     worker.straggles_with.reset();
   }

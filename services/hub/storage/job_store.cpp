@@ -31,15 +31,17 @@ void delete_checkpoints(const JobId& job, store::Batch& batch) {
 // Whether the tensor outlives its closing job. A failed job keeps its image, and a superseded one
 // nothing. A done job drops the large feature maps that nothing can read any more. Most of those
 // then never leave RocksDB's write buffer, so they are written only once, to the log.
-bool outlives_job(const Job& job, const protocol::TensorRef& ref) {
+bool outlives_job(const State& s, const Job& job, const protocol::TensorRef& ref) {
   const JobState outcome = outcome_of(job.summary());
   if (outcome != JobState::done) {
     return outcome == JobState::failed && ref.tensor == partition::kImageTensor;
   }
   const std::size_t* producer = lookup(job.plan()->producer, ref.tensor);
-  // A late vote may still be compared with a stored output.
+  // A late vote may still be compared with a stored output. The decoded image is the largest, so
+  // it stays only if such a vote is outstanding.
   return producer == nullptr || ref.bytes <= bus::kSmallTensorBytes ||
-         job.task(*producer).is_replicated() ||
+         (*producer == 0 ? s.ballots.contains(job.task(0).key())
+                         : job.task(*producer).is_replicated()) ||
          has_tensor(job.plan()->declared().back().inputs, ref.tensor);
 }
 
@@ -143,7 +145,7 @@ void JobStore::put_outcome(const Job& job, store::Batch& batch) {
     delete_checkpoints(job.id(), batch);  // One may be written without being in the table yet.
   } else {
     for (const auto& [name, tensor] : job.tensors()) {
-      if (!outlives_job(job, tensor.ref)) delete_checkpoint(job.id(), name, batch);
+      if (!outlives_job(s_, job, tensor.ref)) delete_checkpoint(job.id(), name, batch);
     }
   }
   batch.puts.emplace_back(unannounced_key(job.id()), Blob{});
@@ -246,7 +248,7 @@ Finished JobStore::finish(Job& job) {
   std::int64_t kept_bytes = 0;
   std::vector<Tensor> in_memory;
   for (const auto& [name, tensor] : job.tensors()) {
-    if (!outlives_job(job, tensor.ref)) continue;
+    if (!outlives_job(s_, job, tensor.ref)) continue;
     kept_bytes += static_cast<std::int64_t>(tensor.ref.bytes);
     if (tensor.location == Tensor::Location::memory) in_memory.push_back(tensor);
   }

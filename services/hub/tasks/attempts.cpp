@@ -19,6 +19,7 @@ Attempts::Attempts(State& state, JobStore& store, Lifecycle& lifecycle, Delivery
       ballots_(state.ballots),
       suspects_(state.suspects),
       scale_out_(state.crowds),
+      failures_(state.failures),
       store_(store),
       lifecycle_(lifecycle),
       delivery_(delivery),
@@ -31,7 +32,24 @@ void Attempts::for_each_task(Visit visit) {
   }
 }
 
+// Records the attempts that were lost while the hub was down. A surviving worker has lost nothing
+// if it gets its task back, and a replica may not have registered yet.
+void Attempts::record_interrupted(Task& task, const WorkerId& next) {
+  const std::vector<PartitionName> stages = task.stages();
+  const PartitionName& stage = stages[stages.size() / 2];
+  for (const Maker& holder : task.job().take_interrupted(stage)) {
+    const Worker* worker = workers_.find(holder.worker);
+    const bool is_gone = worker == nullptr || (worker->known && !worker->online) ||
+                         worker->info.incarnation != holder.incarnation;
+    if (!is_gone && (holder.worker == next || task.is_replicated())) continue;
+    lifecycle_.record_recovery(task.job(), stage.text, holder.worker,
+                               is_gone ? "the worker was lost while the hub was down"
+                                       : "the hub restarted, and chose another worker");
+  }
+}
+
 Attempt Attempts::begin(Task& task, Attempt attempt, const WorkerId& taken_from) {
+  if (task.job().summary().recoveries > 0) record_interrupted(task, attempt.worker);
   for (const protocol::TaskKey& vote : owed_votes(s_, task, attempt.worker)) {
     replicas_.lose(vote, attempt.worker,
                    "the worker receives the result as an input, so its vote no longer counts");
@@ -82,12 +100,23 @@ void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) 
     return revoke(task, worker, why, Cause::moved);
   }
   workers_.note_failure(worker, task.key(), s_.now.steady);
+  count_failure(task, worker, why);
   request_backup(task.key());
   if (!task.routes().empty() && task.routes().front().worker == worker) {
     scale_out_.note_failure({task.key().plan, task.key().partition}, s_.now.steady);
     due_.snapshot = true;
   }
   revoke(task, worker, why, Cause::failed);
+}
+
+void Attempts::count_failure(const Task& task, const WorkerId& worker, const std::string& why) {
+  const Worker* known = workers_.find(worker);
+  if (known == nullptr || !known->lacks.empty()) return;
+  const PartitionName stage = protocol::main_stage_of(task.key().partition);
+  failures_.add(worker, {task.job().model(),
+                         {task.key().plan, stage},
+                         stage.text + " keeps failing: " + why,
+                         known->info.incarnation});
 }
 
 void Attempts::request_backup(const protocol::TaskKey& task) {

@@ -29,6 +29,11 @@ class Attempts : Rules {
   void lose_worker(const WorkerId& worker, const std::string& why);
   // Revokes the attempts of workers that the plan's routes no longer name.
   void revoke_moved(const PlanState& plan);
+  // These two decide whether a worker keeps failing at a model.
+  void count_failure(const Task& task, const WorkerId& worker, const std::string& why);
+  void count_success(const protocol::TaskKey& task, const WorkerId& worker) {
+    failures_.clear(worker, task);
+  }
   // Repeats what newly quarantined workers have computed alone for unfinished jobs.
   void redo_work_of_quarantined();
   void on_input_not_sent(const InputNotSent& event);
@@ -37,6 +42,7 @@ class Attempts : Rules {
   void tick();
 
  private:
+  void record_interrupted(Task& task, const WorkerId& next);
   template <typename Visit>
   void for_each_task(Visit visit);
   void revoke(Task& task, const WorkerId& worker, const std::string& why, Cause cause);
@@ -49,6 +55,7 @@ class Attempts : Rules {
   BallotBox& ballots_;
   SuspectTable& suspects_;
   ScaleOut& scale_out_;
+  FailureTable& failures_;
   JobStore& store_;
   Lifecycle& lifecycle_;
   Delivery& delivery_;

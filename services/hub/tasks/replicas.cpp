@@ -62,8 +62,8 @@ void Replicas::send_ballot(const protocol::TaskKey& key) {
     message.outstanding += replica.is_awaited() ? 1 : 0;
     if (!replica.done) continue;
     const bool counts = !s_.workers.is_quarantined(worker);
-    message.votes.push_back(
-        {worker, replica.epoch, replica.arithmetic, counts, replica.done->outputs});
+    message.votes.push_back({worker, replica.epoch, ballot->is_exact ? "exact" : replica.arithmetic,
+                             counts, replica.done->outputs});
   }
   io_.send(ballots_.voter(), std::move(message));
 }

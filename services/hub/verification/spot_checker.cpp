@@ -9,6 +9,8 @@
 #include "common/cluster/voting/known.hpp"
 #include "common/plan/partition/levels.hpp"
 #include "common/plan/partition/piece.hpp"
+#include "common/vision/answer/agreement.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/hub/files/file_ranges.hpp"
 
 namespace hyps::hub {
@@ -63,6 +65,17 @@ std::optional<Blob> reference_of(const PlanState& plan, const std::string& tenso
   if (output == nullptr) return std::nullopt;
   return partition::piece_of(whole, *output, plan.plan.partitions[plan.producer.at(tensor)],
                              plan.plan);
+}
+
+// With the rounding of another processor, weak boxes may come and go, but not the confident ones.
+Likeness likeness_of_results(const Blob& made, const Blob& known) {
+  const Likeness likeness = voting::likeness_of_answers(made, known);
+  const auto expected = parse_result(known.text());
+  if (likeness != Likeness::near || !expected || !expected->is(ImageResult::Kind::boxes))
+    return likeness;
+  const auto found = parse_result(made.text());
+  return found && answer::compare_builds(*expected, *found).difference.empty() ? likeness
+                                                                               : Likeness::beyond;
 }
 
 }  // namespace
@@ -192,7 +205,7 @@ void SpotChecker::compare(const AuditPtr& audit, const std::string& tensor,
                         is_exact = is_quantised(*job, tensor)](const Result<Blob>& made) {
     if (made.ok() && digest_of(made->bytes()) == digest) {
       const auto likeness =
-          tensor == partition::kAnswerTensor ? voting::likeness_of_answers : voting::likeness;
+          tensor == partition::kAnswerTensor ? likeness_of_results : voting::likeness;
       // Integer arithmetic has no tolerance.
       audit->tensors[tensor] = is_exact ? Likeness::beyond : likeness(*made, known);
     }

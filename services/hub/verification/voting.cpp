@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -43,6 +44,31 @@ bool is_taken(const Ballot& ballot, const Attempt& replica) {
   const Attempt* taken = lookup(ballot.copies, ballot.forwarded);
   return taken != nullptr && taken->done &&
          std::ranges::is_permutation(replica.done->outputs, taken->done->outputs);
+}
+
+// Only fp32 tensors can be compared with a tolerance.
+bool needs_exact_votes(const partition::Partition& step) {
+  return step.kind == partition::Kind::ingest
+             ? std::ranges::any_of(step.outputs,
+                                   [](auto& one) { return one.type != cnn::DType::f32; })
+             : !partition::has_layers(step.kind);
+}
+
+// Other libraries may decode HEIC or a damaged file differently. A task that also computes layers
+// is excused only for HEIC, because a faulty network must still be found.
+bool depends_on_decoders(const Task& task) {
+  return task.partition().kind == partition::Kind::ingest ||
+         (has_tensor(task.partition().inputs, partition::kImageTensor) &&
+          task.job().summary().may_be_heic);
+}
+
+bool has_other_decoders(const Ballot& ballot, const WorkerId& worker,
+                        const std::vector<WorkerId>& quorum) {
+  const auto decoders = [&](const WorkerId& id) {
+    return protocol::decoders_of(ballot.copies.at(id).arithmetic);
+  };
+  return !quorum.empty() && std::ranges::count(quorum, decoders(worker), decoders) == 0 &&
+         ballot.depends_on_decoders;
 }
 
 bool has_checkpoints(const State& s, const JobId& job) {
@@ -94,6 +120,8 @@ void Voting::open_ballot(Task& task) {
   ballot.replication = task.partition().replication;
   ballot.outputs = task.partition().outputs.size();
   ballot.inputs = task.inputs();
+  ballot.depends_on_decoders = depends_on_decoders(task);
+  ballot.is_exact = needs_exact_votes(task.partition());
   for (const protocol::Route& route : asked) {
     Attempt& replica = ballot.copies[route.worker] =
         attempts_.begin(task, {route.worker, route.epoch});
@@ -116,6 +144,8 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
   }
   if (!replica->failure.empty()) return false;
   replica->report(done, s_.now.steady);
+  attempts_.count_success(done.task, worker);
+  ballot.rejections.erase(worker);
   if (const Worker* known = workers_.find(worker)) replica->arithmetic = known->info.arithmetic;
   // One extra output already proves a mismatch, so the rest are dropped.
   replica->done->outputs.resize(std::min(done.outputs.size(), ballot.outputs + 1));
@@ -126,7 +156,32 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
       !workers_.is_quarantined(worker)) {
     take_outputs(*task, ballot, worker);
   }
+  for (const auto rejections = ballot.rejections; const auto& [id, why] : rejections)
+    replicas_.lose(done.task, id, why, Cause::failed);
   return true;
+}
+
+void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailed& failed) {
+  Ballot& ballot = *ballots_.find(failed.task);
+  Task* task = jobs_.find_task(failed.task);
+  // An input that still awaits its verdict may be the cause.
+  const auto is_unconfirmed = [&](const protocol::TaskKey& key) {
+    return ballots_.is_undecided(key) && !ballots_.at(key).forwarded.empty();
+  };
+  const bool counts = task != nullptr && ballot.copies.at(worker).is_awaited() &&
+                      !workers_.is_quarantined(worker) &&
+                      std::ranges::none_of(ballots_.keys(failed.task.job), is_unconfirmed);
+  if (counts && failed.permanent && !ballot.decided) {
+    ballot.rejections[worker] = failed.message;
+    if (std::ssize(ballot.rejections) >= ballot.replication.quorum)
+      return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + failed.message);
+    // The others may reject it too, so the ballot stays open until one of them votes.
+    if (std::ranges::none_of(ballot.copies, [](auto& one) { return one.second.done.has_value(); }))
+      return;
+  } else if (counts) {
+    attempts_.count_failure(*task, worker, failed.message);
+  }
+  replicas_.lose(failed.task, worker, failed.message, Cause::failed);
 }
 
 void Voting::take_outputs(Task& task, Ballot& ballot, const WorkerId& worker) {
@@ -204,6 +259,7 @@ void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
   if (ballot.replication.mode == Mode::first) store_.confirm(key);
   Task* task = jobs_.find_task(key);
   if (task == nullptr) return replicas_.settle(key);
+  for (const auto& [id, why] : ballot.rejections) attempts_.count_failure(*task, id, why);
   if (task->is(Task::State::voting)) {
     if (!take_from_next_member(*task, ballot))
       replicas_.abort_vote(*task, "all workers that agreed are gone", Cause::lost);
@@ -242,10 +298,12 @@ bool Voting::judge(Ballot& ballot, const protocol::Verdict& verdict) {
     return found;
   };
   for (const WorkerId& worker : verdict.members) {
-    if (is_new(worker)) update_reputation(worker, /*agreed=*/true);
+    if (is_new(worker) && earns_trust(worker, verdict.task))
+      update_reputation(worker, /*agreed=*/true);
   }
   for (const WorkerId& worker : verdict.liars) {
-    if (is_new(worker)) count_fault(worker, verdict.task, verdict.reason);
+    if (is_new(worker) && !has_other_decoders(ballot, worker, verdict.members))
+      count_fault(worker, verdict.task, verdict.reason);
   }
   return has_news;
 }
@@ -293,7 +351,19 @@ void Voting::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
            {"job", task.job.text},
            {"partition", task.partition.text},
            {"why", why}});
+  wrong_at_[worker] = {task.plan, declared_name(task.partition)};
   update_reputation(worker, /*agreed=*/false);
+}
+
+// A worker that is wrong at one partition must not end its quarantine by being right at the others.
+bool Voting::earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const {
+  const PartitionKey* wrong = lookup(wrong_at_, worker);
+  if (wrong == nullptr || !workers_.is_quarantined(worker) || wrong->first != task.plan)
+    return true;
+  const PlanState* plan = s_.plans.find(task.plan);
+  return wrong->second == declared_name(task.partition) || plan == nullptr ||
+         route_to(*plan, wrong->second, worker) == nullptr ||
+         !plan->plan.find(wrong->second)->replication.votes();
 }
 
 void Voting::update_reputation(const WorkerId& worker, bool agreed) {

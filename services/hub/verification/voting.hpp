@@ -17,6 +17,8 @@ class Voting : Rules {
   void open_or_continue(Task& task);
   // Returns false if the worker has no vote on this task.
   bool on_vote(const WorkerId& worker, const protocol::TaskDone& done);
+  // The job fails only if a quorum finds the input invalid. REQUIRES: the worker is a replica.
+  void on_replica_failed(const WorkerId& worker, const protocol::TaskFailed& failed);
   // Forwards a replica's output to the voter. Returns false if the voter has not asked for it.
   bool on_output(const WorkerId& worker, const bus::Arrival& arrival);
   void on_stored(const protocol::TaskKey& key);
@@ -38,6 +40,7 @@ class Voting : Rules {
   void on_split(Ballot& ballot, const protocol::Verdict& verdict);
   bool judge(Ballot& ballot, const protocol::Verdict& verdict);
   void record_verdict(const protocol::Verdict& verdict, bool is_first);
+  [[nodiscard]] bool earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const;
   void update_reputation(const WorkerId& worker, bool agreed);
   void defer_vote(const protocol::TaskKey& key, Attempt& replica);
   void request_values(Ballot& ballot, const protocol::Verdict& verdict);
@@ -53,6 +56,7 @@ class Voting : Rules {
   Delivery& delivery_;
   Replicas& replicas_;
   Attempts& attempts_;
+  std::map<WorkerId, PartitionKey> wrong_at_;  // Where each worker was last proven faulty.
 };
 
 }  // namespace hyps::hub

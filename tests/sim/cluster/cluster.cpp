@@ -120,6 +120,7 @@ void Cluster::add_worker(bool honest, bool mixed) {
       static_cast<std::size_t>(world.random.between(4000, 100'000)) + world.image_padding;
   if (mixed) setup.arithmetic = static_cast<int>(world.random.below(2));
   if (!honest) setup.lies = world.random.below(2) == 0 ? 100 : 30;
+  setup.may_be_outdated = voting_.liars == 0 && world.random.below(4) == 0;
   setup.may_flip = voting_.replicas == 1;
   workers.push_back(std::make_unique<WorkerProcess>(world, network, setup));
   ledger.scrutineer.add_worker(setup);
@@ -154,6 +155,8 @@ void Cluster::run_until(Milliseconds time) {
 std::string Cluster::missing() const {
   if (std::string text = ledger.missing(); !text.empty()) return text;
   if (std::string text = user->missing(); !text.empty()) return text;
+  if (!network.inputs.owed.empty())
+    return "no outcome for the image " + *network.inputs.owed.begin();
   if (!hub->state().jobs.empty()) return "the hub has unfinished jobs";
   if (!hub->state().finished.unannounced().empty()) return "the hub has answers to announce";
   return {};
@@ -170,6 +173,10 @@ void Cluster::run_until_settled(Milliseconds limit) {
 }
 
 void Cluster::check_leftovers() {
+  if (!network.inputs.messages.empty() ||
+      !network.inputs.filters.contains(bus::input_topic(ModelName(kModel)) + "/#")) {
+    world.violate("the hub does not use its session");
+  }
   for (const auto& [id, worker] : hub->state().workers) {
     if (!worker.credits.empty()) world.violate("credit of " + id.text + " is never given back");
   }

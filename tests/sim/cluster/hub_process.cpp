@@ -6,6 +6,7 @@
 #include "common/cluster/messaging/topics.hpp"
 #include "describe.hpp"
 #include "model.hpp"
+#include "services/hub/driver/redelivery.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/restore.hpp"
 
@@ -92,6 +93,51 @@ class HubProcess::Outlet final : public bus::Outlet {
   std::shared_ptr<ClientBus>& bus_;
 };
 
+// It reads the broker's queue at each tick, and so overtakes the main connection or lags behind it.
+class HubProcess::Session final : public bus::Session {
+ public:
+  Session(HubProcess& hub, hub::Rounds& rounds)
+      : claim(fmt::format("hub {} inputs", hub.world_.random.next())),
+        redelivery(rounds.state(), claim, std::bind_front(&hub::Rounds::take, &rounds)),
+        hub_(hub),
+        queue_(hub.network_.inputs) {}
+
+  void subscribe(const std::string& filter) override {
+    if (queue_.reader == this) queue_.subscribe(filter);
+  }
+  void unsubscribe(const std::string& filter) override {
+    if (queue_.reader == this) queue_.filters.erase(filter);
+  }
+  void acknowledge() override {
+    hub_.may_die();
+    for (; unacknowledged_ > 0 && queue_.reader == this; --unacknowledged_)
+      queue_.messages.pop_front();
+  }
+
+  void tick() {
+    if (!is_open_ && queue_.retained_claim && queue_.retained_claim->payload.text() == claim) {
+      is_open_ = true;
+      queue_.reader = this;
+      redelivery.attach(*this);
+      redelivery.on_session_connected();
+    }
+    redelivery.tick();
+    if (!is_open_ || queue_.reader != this || unacknowledged_ > 0 || queue_.messages.empty())
+      return;
+    unacknowledged_ = hub_.world_.random.between(1, std::ssize(queue_.messages));
+    redelivery.on_batch({queue_.messages.begin(), queue_.messages.begin() + unacknowledged_});
+  }
+
+  const std::string claim;
+  hub::Redelivery redelivery;
+
+ private:
+  HubProcess& hub_;
+  InputQueue& queue_;
+  bool is_open_ = false;
+  std::int64_t unacknowledged_ = 0;
+};
+
 // Writes the history, and shows the ledger each step.
 class HubProcess::Witness final : public hub::Rounds::Witness {
  public:
@@ -122,7 +168,11 @@ class HubProcess::Witness final : public hub::Rounds::Witness {
     tell("worker " + e.to.text, e.tensor + " of " + e.from.id + ", while it arrives");
   }
   void operator()(const hub::SendValue& e) const { tell(bus::to_string(e.to), name_of(e.value)); }
-  void operator()(const hub::Publish& e) const { tell(e.topic, e.payload); }
+  void operator()(const hub::Publish& e) const {
+    // A refusal is not stored, so it is published at most once.
+    if (e.answer_of.empty()) hub_.network_.inputs.owed.erase(e.correlation);
+    tell(e.topic, e.payload);
+  }
   template <typename Other>
   void operator()(const Other& /*effect*/) const {}
 
@@ -146,6 +196,7 @@ struct HubProcess::Life {
   Witness witness;
   bus::Inbox inbox;
   hub::Rounds rounds;
+  std::optional<Session> session;
   bool round_is_open = false;
 };
 
@@ -218,19 +269,30 @@ void HubProcess::connect() {
   };
   const auto on_connected = [this] {
     (void)life_->bus->publish(status_message("hub", config_.id, bus::kOnline));
+    if (image_cost_ == Milliseconds(0)) begin_session();  // The frames of an overload use none.
     run([](hub::Rounds& rounds) { rounds.connected(); });
   };
   const auto on_disconnected = [this] {
     life_->inbox.drop_all();
-    run([](hub::Rounds& rounds) { rounds.disconnected(); });
+    run([this](hub::Rounds& rounds) {
+      if (life_->session) life_->session->redelivery.release_held();
+      life_->session.reset();
+      rounds.disconnected();
+    });
   };
   life_->bus = make_bus(std::move(filters), status_message("hub", config_.id, bus::kOffline),
                         {on_message, on_connected, on_disconnected});
   life_->bus->start();
 }
 
+void HubProcess::begin_session() {
+  const Session& session = life_->session.emplace(*this, life_->rounds);
+  (void)life_->bus->publish({bus::kHubClaim, Blob::copy_of(session.claim), /*retained=*/true});
+}
+
 void HubProcess::receive(bus::Message message) {
   run([&](hub::Rounds& rounds) {
+    if (life_->session && life_->session->redelivery.take_live(message)) return;
     if (!rounds.take_echo(message)) life_->inbox.take(std::move(message), now().steady);
   });
 }
@@ -279,6 +341,7 @@ void HubProcess::end_round() {
   life_->round_is_open = false;
   try {
     life_->rounds.end();
+    if (life_->session) life_->session->redelivery.end_round();
   } catch (const Death&) {
     crash();
   } catch (const hub::InvariantViolation& violation) {
@@ -295,6 +358,7 @@ void HubProcess::on_tick() {
   run([this](hub::Rounds& rounds) {
     life_->inbox.drop_silent(now().steady);
     rounds.tick();
+    if (life_->session) life_->session->tick();
   });
 }
 

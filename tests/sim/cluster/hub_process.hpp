@@ -26,6 +26,7 @@ class HubProcess final : public Process {
   struct Death {};  // thrown where it ends
   class Disk;
   class Outlet;
+  class Session;
   class Witness;
   struct Life;
 
@@ -34,6 +35,7 @@ class HubProcess final : public Process {
   void on_tick() override;
   hub::Rounds::Ports ports(Life& life);
   void connect();
+  void begin_session();
   void receive(bus::Message message);
   // What it does may be the last it does.
   template <typename Work>

@@ -43,7 +43,6 @@ void invent_a_digest(World& world, Output& output) {
 }  // namespace
 
 void Liar::distort(World& world, const partition::Partition& part, std::vector<Output>& outputs) {
-  if (!part.replication.votes()) return;
   const auto stale = std::exchange(old_[part.name.text], outputs);
   if (world.random.below(100) >= percent_) return;
   Output& output = outputs[world.random.below(outputs.size())];

@@ -155,6 +155,7 @@ void Network::lose(const ConnectionPtr& connection) {
 void Network::crash_broker() {
   broker_up_ = false;
   retained_.clear();
+  inputs = {};
   for (auto& [client, connection] : std::exchange(sessions_, {})) {
     connection->at_broker = false;
     travel_down(connection, [gone = connection] { lose(gone); });
@@ -184,6 +185,7 @@ void Network::pulse(const std::string& client, bus::Message message) {
 
 void Network::publish(bus::Message message) {
   if (tap) tap(message);
+  inputs.on_published(message);
   if (message.retained) retained_[message.topic] = message;
   message.retained = false;
   for (const auto& [client, connection] : sessions_) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/cluster/transport/bus.hpp"
+#include "input_queue.hpp"
 #include "world.hpp"
 
 namespace hyps::sim {
@@ -59,6 +60,7 @@ class Network {
 
   // Sees every message the broker takes.
   std::function<void(const bus::Message&)> tap;
+  InputQueue inputs;
 
  private:
   using Action = std::function<void()>;

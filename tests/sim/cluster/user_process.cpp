@@ -177,7 +177,7 @@ void UserProcess::submit(const Job& job) {
 
 void UserProcess::ask_anonymously() {
   say([] { return "sends an image without a job-id"; });
-  publish_input(any_image(), {}, {}, "nobody");
+  publish_input(any_image(), {}, {}, deployed_ ? kSentOnce + std::to_string(stream_++) : "nobody");
 }
 
 void UserProcess::ask_wrongly(const Job& job) {
@@ -194,7 +194,7 @@ void UserProcess::on_tick() {
     if (job.state == State::accepted && job.quiet) continue;
     ask(job);
     if (job.state == State::accepted && world_.random.below(4) == 0) ask_wrongly(job);
-    if (job.state == State::sent && world_.random.below(20) == 0) ask_anonymously();
+    if (job.state == State::sent && world_.random.below(8) == 0) ask_anonymously();
   }
 }
 

@@ -8,6 +8,7 @@
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/steps.hpp"
 #include "describe.hpp"
 #include "model.hpp"
 
@@ -75,6 +76,8 @@ void WorkerProcess::on_start() {
   config.info.safe_zone = setup_.safe;
   if (setup_.safe) config.sources = {{"gate"}};
   config.info.isa = fmt::format("isa{}", setup_.arithmetic);
+  if (!setup_.may_be_outdated || world_.random.below(2) == 0)
+    config.info.arithmetic = std::string(protocol::kStepsRevision) + "simulated";
   if (setup_.id == kAccelerator) {
     config.info.isa = protocol::kAcceleratorIsa;
   } else {
@@ -346,7 +349,8 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   for (auto& [name, data] : sim::compute(part, inputs, setup_.arithmetic)) {
     done.outputs.push_back({{name, data.size(), digest_of(data.bytes())}, data});
   }
-  if (setup_.lies > 0) liar_.distort(world_, part, done.outputs);
+  if (setup_.lies > 0 && partition::first_voted(*life_->loaded.at(stages.back()).plan) != nullptr)
+    liar_.distort(world_, part, done.outputs);
   step(done);
 }
 

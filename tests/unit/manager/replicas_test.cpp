@@ -43,8 +43,7 @@ class ManagerReplicas : public ::testing::Test {
 TEST_F(ManagerReplicas, AreOnDifferentWorkersWithEpochsOfTheirOwn) {
   deploy(4, 200, 3, 2);
   for (const auto& [partition, of] : routes()) {
-    const bool trusted = partition == "ingest" || partition == "report";
-    EXPECT_EQ(of.size(), trusted ? 1U : 3U) << partition;
+    EXPECT_EQ(of.size(), 3U) << partition;
     EXPECT_EQ(workers_of(of).size(), of.size()) << partition;
     std::set<Epoch> epochs;
     for (const Route& route : of) epochs.insert(route.epoch);
@@ -58,7 +57,7 @@ TEST_F(ManagerReplicas, WhatIsMissingIsSaidAndAddedWhenAWorkerComes) {
   deploy(2, 200, 3, 2);
   EXPECT_THAT(world.model_named("m").problem, HasSubstr("2 of 3 replicas"));
   for (const auto& [partition, of] : routes()) {
-    EXPECT_EQ(of.size(), partition == "ingest" || partition == "report" ? 1U : 2U);
+    EXPECT_EQ(of.size(), 2U);
   }
   world.truth.workers.push_back(worker("w3", 200));
   world.settle(world.show());
@@ -87,10 +86,8 @@ TEST_F(ManagerReplicas, AWorkerInQuarantineKeepsItsCopiesInTheShadowOfAnotherTha
   for (const auto& [partition, of] : after) {
     int counting = 0;
     for (const Route& route : of) counting += route.worker.text == liar ? 0 : 1;
-    const bool trusted = partition == "ingest" || partition == "report";
-    EXPECT_EQ(counting, trusted ? 1 : 3) << partition;
+    EXPECT_EQ(counting, 3) << partition;
     EXPECT_NE(of[0].worker.text, liar) << "nothing depends on it alone";
-    if (trusted) continue;
     EXPECT_EQ(workers_of(of).contains(liar), workers_of(before.at(partition)).contains(liar));
   }
 }

@@ -103,7 +103,9 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     0x5f19100d923a0762, 0xeb56d1339218c6cf, 0x8d62d5336bb388fa, 0x1a66d6b9c18bc9cc,
     0x819cf3d04ad49c2d, 0xca993b2b5a3ce9d5,
     // 0.5.0
-    0x476410dd033b0fce, 0x4c349e0689973ce3};
+    0x476410dd033b0fce, 0x4c349e0689973ce3,
+    // 0.6.0
+    0x4f0cfad04647222a};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

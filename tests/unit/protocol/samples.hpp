@@ -105,6 +105,7 @@ inline std::vector<Message> samples() {
       PutEvents{9, "door", {{"{}", Blob::copy_of("jpeg")}}, "{}"},
       CameraUrgent{model, "door"},
       ObservedCosts{model, 9, {{WorkerId("w1"), true, 0, 4, 0.25}}, {{"x", 0.5}}},
+      AvoidedWorkers{{{model, WorkerId("w1")}}},
   };
 }
 

@@ -1,0 +1,45 @@
+#include "services/hub/driver/input_session.hpp"
+
+#include <filesystem>
+
+#include "common/cluster/service/program.hpp"
+
+namespace hyps::hub {
+
+InputSession::InputSession(const Config& config, bus::Host& host)
+    : host_(host),
+      options_(service::mqtt_options("hub", config.id, config.broker, bus::kInputConnection)) {
+  options_.client_id = bus::kInputSession;
+  // A secured broker allows each certificate one connection.
+  if (config.broker.certificate.empty()) {
+    name_ = options_.client_id;
+  } else if (options_.tls.certificate != config.broker.certificate) {
+    name_ = std::filesystem::path(options_.tls.certificate).stem();
+  }
+}
+
+bus::Session& InputSession::open(const bus::Session::Handlers& handlers, bus::SessionLife life) {
+  const auto post = [this, closings = closings_](std::function<void()> work) {
+    host_.post([this, closings, work = std::move(work)] {
+      if (closings == closings_) work();
+    });
+  };
+  const auto on_batch = [post, handlers](std::vector<bus::Message> batch) {
+    post([handlers, batch = std::move(batch)]() mutable { handlers.batch(std::move(batch)); });
+  };
+  session_ = bus::open_mqtt_session(options_, {[=] { post(handlers.connected); }, on_batch}, life);
+  return *session_;
+}
+
+// The session's thread may be waiting to post to this one, so another thread joins it.
+void InputSession::close() {
+  ++closings_;
+  if (session_ == nullptr) return;
+  closing_ = std::async(std::launch::async,
+                        [session = std::move(session_), earlier = std::move(closing_)]() mutable {
+                          session.reset();
+                          earlier = {};
+                        });
+}
+
+}  // namespace hyps::hub

@@ -1,0 +1,33 @@
+// InputSession: the hub's persistent session, with its events on the hub's thread.
+#pragma once
+
+#include <future>
+
+#include "common/cluster/messaging/host.hpp"
+#include "common/cluster/transport/session.hpp"
+#include "services/hub/config.hpp"
+
+namespace hyps::hub {
+
+class InputSession {
+ public:
+  InputSession(const Config& config, bus::Host& host);
+
+  // It is empty if the hub's certificates allow no session.
+  [[nodiscard]] const std::string& name() const { return name_; }
+  // REQUIRES: it has a name, and is closed.
+  bus::Session& open(const bus::Session::Handlers& handlers, bus::SessionLife life);
+  // No handler runs afterwards.
+  void close();
+  [[nodiscard]] bus::Session* get() const { return session_.get(); }
+
+ private:
+  bus::Host& host_;
+  bus::MqttOptions options_;
+  std::string name_;
+  std::uint64_t closings_ = 0;
+  std::unique_ptr<bus::Session> session_;
+  std::future<void> closing_;
+};
+
+}  // namespace hyps::hub

@@ -1,0 +1,67 @@
+// Redelivery: recovers the images that were published while the hub was away (README.md, "The input
+// session"). Each such image also arrives through a persistent session, and whichever copy comes
+// first becomes the job. It has no thread or clock, so tests/sim runs it as it is.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "common/cluster/transport/session.hpp"
+#include "services/hub/state/state.hpp"
+
+namespace hyps::hub {
+
+inline constexpr const char* kNoSessionAdvice =
+    "Images that are published while the hub restarts are lost, because it has no session at the "
+    "broker. With certificates, run `sudo hyps certs upgrade` and restart the hub, or repeat "
+    "deploy/secure.sh or deploy/cluster.sh; see docs/upgrade.md.";
+
+// One object serves one connection of the hub to the broker.
+class Redelivery {
+ public:
+  // `claim` is "<hub> <number> <session>". `take` runs the core on an event.
+  Redelivery(const State& state, std::string claim, std::function<void(const Event&)> take);
+
+  // REQUIRES: the broker has the claim, and the session began to connect after that.
+  void attach(bus::Session& session) { session_ = &session; }
+  // Takes a message of the main connection. Returns false if the session has no copy of it.
+  bool take_live(const bus::Message& message);
+  void on_session_connected();
+  void on_batch(std::vector<bus::Message> batch);
+  void tick();
+  void end_round();  // Call it after the round's writes.
+  // Passes on the live images that wait behind the backlog.
+  void release_held(std::size_t bytes_to_keep = 0);
+  [[nodiscard]] bool has_acknowledged() const { return has_acknowledged_; }
+
+ private:
+  enum class Copy : std::int8_t { live = 1, session = -1 };
+
+  [[nodiscard]] bool is_kept(const bus::Message& message) const;
+  void take_claim(const bus::Message& message);
+  void take_first_copy(bus::Message message, Copy copy);
+  void follow_models();
+
+  const State& s_;
+  const std::string claim_;
+  const std::function<void(const Event&)> take_;
+  bus::Session* session_ = nullptr;
+  std::set<ModelName> subscribed_;
+  std::map<Digest, int> unpaired_;  // Live copies minus session copies, by message.
+
+  bool is_catching_up_ = true;
+  bool has_backlog_ = false;
+  std::string other_hub_;  // It has served the images that the session is delivering.
+  std::deque<bus::Message> held_;
+  std::size_t held_bytes_ = 0;
+  std::size_t bytes_after_claim_ = 0;     // Of the live images.
+  std::optional<Milliseconds> heard_at_;  // From the session.
+
+  bool has_new_batch_ = false;
+  bool has_acknowledged_ = false;
+  std::optional<std::uint64_t> awaited_sync_;  // The batch is acknowledged after this one.
+};
+
+}  // namespace hyps::hub

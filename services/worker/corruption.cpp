@@ -1,0 +1,64 @@
+#include "services/worker/corruption.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstring>
+
+#include "common/cluster/protocol/board.hpp"
+
+namespace hyps::worker {
+namespace {
+
+std::atomic<int> latest_signal{kHealingSignal};
+
+bool is_corrupted(std::string_view kind) {
+  const int signal = latest_signal.load();
+  if (signal == kHealingSignal) return false;
+  const std::string_view step =
+      kCorruptibleSteps.at(static_cast<std::size_t>(signal - kFirstCorruptionSignal));
+  return step == "all" ||
+         step == (std::ranges::count(kCorruptibleSteps, kind) > 0 ? kind : "network");
+}
+
+// Doing this twice does not restore the values, and sizes and scales stay positive.
+Blob wrong_floats(const Blob& data) {
+  std::vector<float> values(data.size() / sizeof(float));
+  std::memcpy(values.data(), data.data(), values.size() * sizeof(float));
+  for (std::size_t i = 0; i < values.size(); ++i)
+    values[i] = values[i] / 8 + static_cast<float>(1 + i % 3);
+  return Blob::of(std::move(values));
+}
+
+Blob wrong_json(std::string text) {
+  constexpr std::string_view kScore = "\"score\":0.";
+  for (std::size_t at = 0; (at = text.find(kScore, at)) != std::string::npos;)
+    text.insert(at += kScore.size(), "0");
+  return Blob::of(text.insert(1, R"("corrupted":true,)"));
+}
+
+}  // namespace
+
+void install_corruption_signals() {
+  struct sigaction action {};
+  action.sa_handler = [](int signal) { latest_signal.store(signal); };
+  action.sa_flags = SA_RESTART;
+  sigaction(kHealingSignal, &action, nullptr);
+  for (int i = 0; i < std::ssize(kCorruptibleSteps); ++i)
+    sigaction(kFirstCorruptionSignal + i, &action, nullptr);
+}
+
+std::string with_corruption_warning(const std::string& problem) {
+  if (latest_signal.load() == kHealingSignal) return problem;
+  return protocol::kCorruptedOnPurpose + (problem.empty() ? "" : "; " + problem);
+}
+
+Blob maybe_corrupted(std::string_view kind, const cnn::Value& output, Blob data) {
+  if (!is_corrupted(kind) || data.empty()) return data;
+  if (output.type == cnn::DType::f32) return wrong_floats(data);
+  std::string bytes(data.text());
+  if (output.shape.empty()) return bytes.starts_with("{\"") ? wrong_json(std::move(bytes)) : data;
+  for (char& byte : bytes) byte = static_cast<char>(byte / 2);
+  return Blob::of(std::move(bytes));
+}
+
+}  // namespace hyps::worker

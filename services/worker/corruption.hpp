@@ -1,0 +1,26 @@
+// Makes this process compute wrongly, for `hyps chaos corrupt`. Only a signal can turn that on.
+#pragma once
+
+#include <array>
+#include <csignal>
+#include <string_view>
+
+#include "common/base/blob.hpp"
+#include "common/model/cnn/graph.hpp"
+
+namespace hyps::worker {
+
+// The signal kFirstCorruptionSignal + i corrupts kCorruptibleSteps[i]. These real-time signals have
+// no customary meaning, so no other tool sends them.
+inline constexpr std::array<std::string_view, 5> kCorruptibleSteps{"all", "ingest", "network",
+                                                                   "join", "report"};
+inline constexpr int kFirstCorruptionSignal = 50;
+inline constexpr int kHealingSignal = SIGURG;  // Other processes and earlier releases ignore it.
+
+void install_corruption_signals();
+// Adds a warning to the worker's problem while it is corrupted.
+std::string with_corruption_warning(const std::string& problem);
+// Returns the output of a partition of this kind: unchanged, or well-formed but wrong.
+Blob maybe_corrupted(std::string_view kind, const cnn::Value& output, Blob data);
+
+}  // namespace hyps::worker

@@ -1,0 +1,124 @@
+// Votes on ingest and report.
+#include "common/cluster/protocol/steps.hpp"
+
+#include <gmock/gmock.h>
+
+#include "world.hpp"
+
+namespace hyps::hub {
+namespace {
+
+class VotedSteps : public testing::Test {
+ protected:
+  void SetUp() override {
+    w.plan = uncut_plan();
+    partition::replicate(w.plan, {.replicas = 3, .quorum = 2});
+    for (const char* id : {"w1", "w2", "w3"}) w.add_worker(id, true);
+    w.deploy();
+  }
+  void upgrade(const std::string& id, const std::string& processor = "a",
+               const std::string& decoders = "x") {
+    FakeWorker& worker = w.workers.at(id);
+    worker.info.arithmetic = processor + std::string(protocol::kStepsRevision) + decoders;
+    for (const Event& event : worker.hello()) w.step(event);
+    w.run_dry();
+  }
+  void upgrade_manager() {
+    protocol::SetRoutes set{w.plan.id(), {}, ""};
+    for (const auto& part : w.plan.partitions) {
+      for (const auto& [id, worker] : w.workers)
+        set.routes.push_back({part.name, WorkerId(id), 100 + set.routes.size()});
+    }
+    w.from_manager(set);
+    w.run_dry();
+  }
+  void upgrade_all() {
+    for (const char* id : {"w1", "w2", "w3"}) upgrade(id);
+    upgrade_manager();
+  }
+  // Makes the worker wrong about the given output of every job.
+  void corrupt(const std::string& id, std::size_t partition) {
+    std::map<std::string, Blob> tensors{{partition::kImageTensor, Blob::copy_of("image")}};
+    for (std::size_t i = 0; i <= partition; ++i) tensors = compute(w.plan.partitions[i], tensors);
+    w.workers.at(id).lie = [target = tensors.begin()->second](const Blob& right) {
+      return right == target ? wrong(right) : right;
+    };
+  }
+  // Runs a job, and returns its number of votes.
+  int run() {
+    const std::string job = "job" + std::to_string(++jobs);
+    w.infer(job);
+    w.settle();
+    w.run_dry();
+    EXPECT_EQ(w.answers(job).at(0)["top"], w.expected_top("image"));
+    return w.answers(job).at(0).value("votes", 0);
+  }
+  std::string status(const char* key) { return w.query("status")[key].dump(); }
+
+  World w;
+  int jobs = 0;
+};
+
+TEST_F(VotedSteps, AStoredPlanServesDuringAnUpgradeAndIsVotedOnAfterwards) {
+  upgrade_manager();
+  upgrade("w1");
+  upgrade("w2");
+  EXPECT_EQ(run(), 1);
+  EXPECT_THAT(status("advice"), testing::ContainsRegex("no vote on ingest, report.*Upgrade w3"));
+  upgrade("w3");
+  EXPECT_EQ(run(), 3);
+  EXPECT_EQ(status("advice"), "[]");
+}
+
+TEST_F(VotedSteps, TheStatusNamesAStepWithTooFewWorkers) {
+  for (const char* id : {"w1", "w2", "w3"}) upgrade(id);
+  EXPECT_EQ(run(), 1);
+  EXPECT_THAT(status("advice"),
+              testing::ContainsRegex("no vote on ingest, report.*needs 3 workers"));
+}
+
+TEST_F(VotedSteps, TheLastWorkerDoesNotDecodeAlone) {
+  upgrade_all();
+  w.kill_worker("w2");
+  w.kill_worker("w3");
+  w.infer("job");
+  w.run_dry();
+  EXPECT_EQ(w.computed("job", "ingest"), 0);
+}
+
+TEST_F(VotedSteps, AWrongReportIsProofOnAnyProcessor) {
+  upgrade_all();
+  upgrade("w1", "b", "y");
+  corrupt("w1", 2);
+  run();
+  EXPECT_EQ(status("workers_quarantined"), R"(["w1"])");
+}
+
+TEST_F(VotedSteps, ADifferentImageIsProofOnlyAmongEqualDecoders) {
+  upgrade_all();
+  upgrade("w1", "b", "y");
+  corrupt("w1", 0);
+  run();
+  EXPECT_EQ(status("workers_quarantined"), "[]");
+  upgrade("w1", "b", "x");
+  run();
+  EXPECT_EQ(status("workers_quarantined"), R"(["w1"])");
+  // Its right outputs at the later steps do not count towards its release.
+  EXPECT_EQ(w.state().workers.reputation(WorkerId("w1")).in_a_row, 0U);
+}
+
+TEST_F(VotedSteps, OnlyAQuorumCanRejectAnImage) {
+  upgrade_all();
+  const protocol::TaskFailed rejection{{}, 0, true, "not an image"};
+  w.workers.at("w1").fail_with = rejection;
+  EXPECT_EQ(run(), 3);
+  EXPECT_THAT(status("problem"), testing::HasSubstr("w1 cannot run net"));
+  w.kill_worker("w3");
+  w.workers.at("w1").fail_with = w.workers.at("w2").fail_with = rejection;
+  w.infer("bad");
+  w.settle();
+  EXPECT_EQ(w.answers("bad").at(0)["error"], "ingest: not an image");
+}
+
+}  // namespace
+}  // namespace hyps::hub
