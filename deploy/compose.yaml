@@ -161,12 +161,12 @@ services:
 
   worker3:
     <<: *worker
-    environment: {<<: *worker-environment, HYPS_ID: worker3, HYPS_ZONE: open}
+    environment: {<<: *worker-environment, HYPS_ID: worker3, HYPS_ZONE: "${WORKER_ZONE:-open}"}
     healthcheck: *worker-health
 
   worker4:
     <<: *worker
-    environment: {<<: *worker-environment, HYPS_ID: worker4, HYPS_ZONE: open}
+    environment: {<<: *worker-environment, HYPS_ID: worker4, HYPS_ZONE: "${WORKER_ZONE:-open}"}
     healthcheck: *worker-health
 
   # Prometheus and Grafana start only with `--profile metrics` (deploy/grafana/README.md).

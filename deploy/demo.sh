@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Shows on one machine what hyps does: builds it, starts a cluster of real processes, classifies the
-# shipped pictures, then kills a worker and the hub in the middle of a job and shows that the job went
-# on from its checkpoint. Leaves nothing running. Exit code 0 only if every answer was right and no
-# stored partition was computed again.
+# Builds hyps, starts a cluster on this machine, and publishes images to it with mosquitto_pub. It then kills a worker and
+# the hub during a job, and finally lets replicas catch a worker that computes wrongly. It leaves nothing running.
+# The exit code is 0 only if every image got the right result, and no stored partition was computed again.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -11,7 +10,7 @@ memory=4M # of each worker; the model's largest layer has 6 MB, so it must be cu
 bin=build/dev/bin
 scratch=$(mktemp -d -t hyps-demo-XXXXXX)
 cluster=
-watcher=
+watchers=()
 
 say() { printf '\n\033[1m== %s\033[0m\n' "$*"; }
 fail() {
@@ -19,9 +18,9 @@ fail() {
   exit 1
 }
 clean_up() {
-  [[ -z $watcher ]] || kill "$watcher" 2>/dev/null || true
+  kill "${watchers[@]}" 2>/dev/null || true
   if [[ -n $cluster ]]; then
-    kill -CONT "${frozen:-$cluster}" 2>/dev/null || true
+    kill -CONT "$cluster" "${frozen:-$cluster}" 2>/dev/null || true
     kill -INT "$cluster" 2>/dev/null || true
     wait "$cluster" 2>/dev/null || true
   fi
@@ -54,21 +53,37 @@ say "3. Deploying the model: the manager splits it and places the partitions"
 "$bin/hyps" get partitions
 
 exec {events}< <(exec "$bin/hyps" logs --follow)
-watcher=$!
+watchers+=($!)
+port=$(cut -d: -f2 "$HOME/.hyps/broker")
+# The retained status arrives once the subscription is in force.
+exec {results}< <(exec mosquitto_sub -p "$port" -q 1 -t hyps/shapes/output -t hyps/hub/hub/status)
+watchers+=($!)
+read -r -t 60 -u "$results" _ || fail "mosquitto_sub did not connect"
 
-say "4. Classifying the sample images"
-mapfile -t pictures < <(cut -f1 models/images/expected.tsv | grep -v '^#' | sed 's|^|models/images/|')
-"$bin/hyps" infer "${pictures[@]}" | tee "$scratch/answers"
-wrong=0
+declare -A awaited=()
+publish() { # FILE LABEL. The topic's last level returns as the result's source.
+  awaited[$1]=$2
+  mosquitto_pub -p "$port" -q 1 -t "hyps/shapes/input/$1" -f "models/images/$1"
+}
+check_results() {
+  local result file label
+  while ((${#awaited[@]} > 0)); do
+    read -r -t 120 -u "$results" result || fail "no result for ${!awaited[*]}"
+    [[ $result =~ \"source\":\"([^\"]+) && -v awaited[${BASH_REMATCH[1]}] ]] || continue
+    file=${BASH_REMATCH[1]} label=${result#*\"label\":\"}
+    [[ ${label%%\"*} == "${awaited[$file]}" ]] || fail "$file is a ${awaited[$file]}, but its result is $result"
+    printf '%-24s %s\n' "$file" "${label%%\"*}"
+    unset "awaited[$file]"
+  done
+}
+
+say "4. Publishing the sample images: mosquitto_pub -q 1 -t hyps/shapes/input/NAME -f FILE"
 while IFS=$'\t' read -r file label _; do
-  [[ $file == \#* ]] && continue
-  grep -qE "images/$file +$label " "$scratch/answers" || {
-    echo "WRONG: $file should be $label"
-    wrong=$((wrong + 1))
-  }
+  [[ $file == \#* ]] || publish "$file" "$label"
 done <models/images/expected.tsv
-[[ $wrong == 0 ]] || fail "$wrong results are wrong"
-echo "all ${#pictures[@]} results are correct"
+count=${#awaited[@]}
+check_results
+echo "all $count results are correct"
 
 # A worker is frozen first, so that the next job is certain to be in its middle when worker and hub are
 # killed: the worker whose first partition comes last.
@@ -80,21 +95,24 @@ hub_pid=$(pid_of hub)
 say "5. Freezing $victim (it runs $first), sending an image, then killing $victim and the hub with SIGKILL"
 while read -r -t 0.5 -u "$events" _; do :; done # the events of the earlier jobs
 kill -STOP "$victim_pid"
-"$bin/hyps" infer models/images/star.jpg -o json >"$scratch/answer.json" &
-question=$!
+publish star.jpg star
 stored=0
 # Until the kill, nothing here starts a process or writes a file: on a busy machine, either can take so long that the job finishes.
 while ((stored < before)) && read -r -t 10 -u "$events" job _ _ event _; do
   [[ $event != stored ]] || stored=$((stored + 1))
 done
+read -r -t 0.2 -u "$results" _ || true # Meanwhile, the frozen worker gets its task.
+kill -STOP "$cluster"                   # Otherwise, `hyps up` restarts the hub immediately.
 kill -9 "$victim_pid" "$hub_pid"
 unset frozen
 echo "killed with $stored partitions of job ${job:-?} stored"
-wait "$question" || fail "the interrupted job returned no result"
+publish heart.jpg heart
+echo "published heart.jpg while the hub is dead; restarting the hub"
+kill -CONT "$cluster"
+check_results
 
 say "6. What happened to that job (ms since it was accepted)"
 "$bin/hyps" logs "$job" | tee "$scratch/timeline"
-grep -q '"label": "star"' "$scratch/answer.json" || fail "the interrupted job's result is wrong"
 grep -q ' resumed ' "$scratch/timeline" || fail "the hub was not killed in the middle of the job"
 again=$(awk '$3 == "stored" { done[$4] = 1 } $3 == "started" && done[$4] { print $4 }' "$scratch/timeline")
 [[ -z $again ]] || fail "stored partitions were recomputed: $again"
@@ -104,5 +122,14 @@ cat <<END
 
 The result is correct. Restored from checkpoints, not recomputed: $kept
 Computed after the kills, as partition(worker): $moved
-The demo took $((SECONDS - begin)) s, excluding the build.
 END
+
+say "7. Deploying the model with three replicas, and making one worker compute wrongly"
+"$bin/hyps" chaos heal
+"$bin/hyps" deploy models/shapes.onnx --name voted --replicas 3
+faulty=$("$bin/hyps" get partitions | awk '$1 == "voted" && !seen++ { print $4 }')
+"$bin/hyps" chaos corrupt "$faulty" --model voted --image models/images/star.jpg --jobs 1 | tee "$scratch/report" ||
+  fail "a result was wrong"
+grep -q "quarantined: $faulty$" "$scratch/report" || fail "$faulty was not caught"
+"$bin/hyps" chaos heal
+printf '\nThe demo took %d s, excluding the build.\n' $((SECONDS - begin))

@@ -208,6 +208,21 @@ docker unpause "${others[@]}" >/dev/null
 until_true 120 "the answers of all jobs" answers_right
 say "$(cat "$work/verdict"); $(count_lines '"event":"resumed"' "$work/events") jobs resumed"
 
+say "publishing 80 images once with MQTT 3.1.1, and killing the hub and a worker meanwhile"
+kill "${listeners[0]}"
+"$root/tests/recovery/publisher.py" "$port" 80 >"$work/plain" 2>&1 &
+publisher=$!
+for victim in "$(container hub)" "${others[1]}"; do
+  docker kill "$victim" >/dev/null
+  sleep 1
+  docker start "$victim" >/dev/null
+done
+wait $publisher || fail "the plain publisher: $(cat "$work/plain")"
+say "$(cat "$work/plain")"
+rm "$work/jobs"
+listen hyps/shapes/output "$work/later"
+answers_from=$work/later
+
 say "starting worker2 again, and a second machine's workers"
 compose start worker2 >/dev/null 2>&1
 second_machine up --no-build --detach >"$work/up.log" 2>&1 ||
@@ -225,6 +240,25 @@ if [[ -x $programs/hyps ]]; then
       fail "hyps chaos $deed: $(cat "$work/chaos")"
     say "$(tail -n 1 "$work/chaos")"
   done
+
+  say "corrupting each kind of step on one of three replicas"
+  WORKER_ZONE=safe compose up --no-build --no-deps --detach worker3 >/dev/null 2>&1
+  cli deploy /usr/local/share/hyps/models/shapes.onnx --name voted --replicas 3
+  on_host() { "$programs/hyps" --broker "127.0.0.1:$port" "$@"; }
+  faulty=$(on_host get partitions | awk '$1 == "voted" && $2 ~ /^(ingest|v01|report)$/ && ++steps[$4] == 3 && !seen++ { print $4 }')
+  is_caught() { # STEP
+    on_host chaos corrupt "$faulty" --step "$1" --model voted --jobs 1 --watch 1 --project hyps-e2e >"$work/chaos" 2>&1 ||
+      fail "hyps chaos corrupt: $(cat "$work/chaos")"
+    grep -E "^votes +[1-9].*quarantined: $faulty$" "$work/chaos"
+  }
+  for step in ingest network report; do until_true 90 "a vote against the $step of $faulty" is_caught $step; done
+  on_host chaos heal --project hyps-e2e
+  is_released() {
+    on_host infer --model voted "$root"/models/images/*.jpg >/dev/null
+    [[ $(count_of workers "x['reputation']['quarantined']") == 0 ]]
+  }
+  until_true 120 "the end of the quarantine" is_released
+  cli remove voted --force
 fi
 
 say "three levels: a cluster that is a worker of this one, and one that is a worker of that"

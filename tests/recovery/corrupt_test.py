@@ -1,0 +1,78 @@
+"""No single worker changes a voted result, whichever kind of step it computes wrongly."""
+import itertools
+import json
+import os
+import unittest
+
+from sites import BIN, ROOT, SHAPES, STAR, Installation, eventually, save_street, status
+
+TRAFFIC, STREET = ROOT / "models/traffic.onnx", "street.jpg"
+WORKERS = "w1", "w2", "w3"
+STEPS = ["ingest", "network", "report"]
+MODELS = {
+    "classifier": ([SHAPES, "--cut-after", "/pool1/MaxPool"], STAR, STEPS),
+    "crops": ([TRAFFIC, "--windows", "2x1", "--then", "classifier:car"], STREET, STEPS + ["join"]),
+}
+IS_LONG = bool(os.environ.get("HYPS_LONG"))
+if IS_LONG:
+    MODELS |= {"detector": ([TRAFFIC], STREET, STEPS),
+               "slices": ([SHAPES, "--memory", "4M"], STAR, STEPS),
+               "tiles": ([SHAPES, "--tiles", "/conv1/Conv../pool1/MaxPool=2"], STAR, STEPS)}
+
+
+class Corruption(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        site = cls.site = cls.enterClassContext(Installation())
+        up = site.spawn("up", BIN / "hyps", "up", "--workers", "3", "--dir", "cluster",
+                        "--port", str(site.port))
+        site.callback(up.wait)
+        site.callback(up.terminate)
+        eventually(lambda: "The cluster is up" in site.log("up"))
+        save_street(site.home / STREET)
+
+    def heal(self, model, image):
+        self.site.hyps("chaos", "heal")
+        eventually(lambda: self.site.hyps("infer", "--model", model, *[image] * 4)
+                   and not status(self.site)["workers_quarantined"], 120)
+
+    def corrupt(self, worker, step, model, image, code=0):
+        return json.loads(self.site.hyps(
+            "chaos", "corrupt", worker, "--step", step, "--model", model, "--image", image,
+            "--jobs", "1", "--watch", "1", "-o", "json", code=code))
+
+    def test_each_kind_of_step_is_outvoted(self):
+        site, turns = self.site, itertools.cycle(WORKERS)
+        for model, (options, image, steps) in MODELS.items():
+            site.hyps("deploy", *options, "--name", model, "--replicas", "3")
+            self.assertNotIn("no vote", site.hyps("get", "status"))
+            [right] = site.json("infer", "--model", model, image)
+            self.assertTrue(right.get("top") or right["detections"])
+
+            def caught():
+                [result] = site.json("infer", "--model", model, image)
+                for key in "top", "detections", "corrupted":
+                    self.assertEqual(result.get(key), right.get(key))
+                return status(site)["workers_quarantined"]
+            for step in steps:
+                for worker in WORKERS if IS_LONG else [next(turns)]:
+                    report = self.corrupt(worker, step, model, image)
+                    self.assertEqual(eventually(caught), [worker])
+                    print(model, step, worker, {key: report[key] for key in (
+                        "answered", "wrong", "outvoted", "quarantined", "published_once")})
+                    self.heal(model, image)
+
+    def test_a_bad_image_fails_its_job_and_accuses_nobody(self):
+        self.site.hyps("deploy", SHAPES, "--name", "voted", "--replicas", "3")
+        error = self.site.hyps("infer", "--model", "voted", ROOT / "README.md", code=1)
+        self.assertIn("ingest: the input", error)
+        self.assertEqual(status(self.site)["workers_quarantined"], [])
+
+    def test_without_replicas_the_damage_shows(self):
+        self.site.hyps("deploy", SHAPES, "--name", "alone", "--objective", "devices")
+        rows = self.site.json("get", "partitions")["partitions"]
+        worker = next(row["worker"] for row in rows if row["model"] == "alone")
+        for step in STEPS:
+            self.assertGreater(self.corrupt(worker, step, "alone", STAR, code=1)["wrong"], 0)
+            eventually(lambda: f"{worker} computes wrongly" in status(self.site)["problem"])
+            self.heal("alone", STAR)
