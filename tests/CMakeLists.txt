@@ -102,7 +102,13 @@ if(HYPS_TESTS)
   foreach(part accelerator http camera dashboard events everyday overload path permissions pipeline recheck secured sensor setup status windows zmq)
     add_test(NAME gateway_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/gateway)
-    set_tests_properties(gateway_${part} PROPERTIES LABELS integration COST 400 TIMEOUT 900
+    set_tests_properties(gateway_${part} PROPERTIES LABELS gateway COST 400 TIMEOUT 900
+                         ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  endforeach()
+  foreach(part publish corrupt)
+    add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
+    set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
   add_test(NAME failover_history COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/run.py
@@ -111,7 +117,7 @@ if(HYPS_TESTS)
   foreach(part operation install)
     add_test(NAME failover_${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/${part}_test.py)
   endforeach()
-  set_tests_properties(failover_history failover_operation failover_install PROPERTIES LABELS chaos COST 600
+  set_tests_properties(failover_history failover_operation failover_install PROPERTIES LABELS failover COST 600
                        TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)

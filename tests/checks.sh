@@ -66,8 +66,7 @@ run_checks() {
   say "Building for the sanitizers and for the Raspberry Pi"
   wait_for_background builds
 
-  say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
-  PACKAGE_CONTROL=${extent:+1} logged tests/package/run.sh arm64 13
+  niceness=0 in_background package env PACKAGE_CONTROL="${extent:+1}" tests/package/run.sh arm64 13
 
   say "AddressSanitizer and UndefinedBehaviorSanitizer"
   run_sanitized
@@ -75,6 +74,10 @@ run_checks() {
   say "Event loop and bus under ThreadSanitizer"
   TSAN_OPTIONS=suppressions=$PWD/tests/tsan.supp \
     run_tests tsan '^(unit|contract)$' --tests-regex '^(unit_runtime|unit_bus|contract_bus)\.'
+
+  say "The Raspberry Pi package (arm64, Debian 13) on an emulated Cortex-A72"
+  wait_for_background package
+  logged cat build/package.log
 
   say "Compiling the benchmarks and the fuzz targets, and linting"
   wait_for_background tools

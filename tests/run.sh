@@ -47,8 +47,13 @@ deploy/install.sh test
 say "Building the programs"
 deploy/compiler/build.sh $preset -DHYPS_TESTS=ON -DHYPS_BENCH=ON
 
-# The next tests need only the programs, and they mostly wait, so the other tests are compiled meanwhile.
-niceness=10 in_background compiling cmake --build build/$preset
+test_libraries() {
+  cmake --build build/$preset >build/compiling.log || { tail -n 100 build/compiling.log; return 1; }
+  run_tests $preset '^(unit|conformance|sim)$'
+}
+
+# The next tests need only the programs, and they mostly wait, so the libraries are tested meanwhile.
+niceness=10 in_background libraries test_libraries
 if [[ $extent != --quick ]]; then
   say "The page in a browser"
   logged tests/page/run.sh
@@ -57,19 +62,18 @@ if [[ $extent != --quick ]]; then
   ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
 fi
 
-say "Building the other tests"
-wait_for_background compiling
+say "Unit, conformance and simulation tests"
+show_background libraries
 
-libraries='unit|contract|conformance|sim'
 if [[ $extent == --quick ]]; then
-  say "Unit, contract and conformance tests"
-  run_tests $preset "^($libraries)$"
+  say "Contract tests"
+  run_tests $preset '^contract$'
   finish
 fi
 
-# The check of earlier releases mostly waits. It runs here because no other test takes the default ports meanwhile.
-say "Unit, contract and conformance tests, and earlier releases"
-jobs=$((jobs + 1)) run_tests $preset "^($libraries|released)$"
+# The check of earlier releases needs the default ports, which these others leave free.
+say "Contract tests, earlier releases, control nodes and the gateway"
+jobs=$((jobs + 3)) run_tests $preset '^(contract|released|failover|gateway)$'
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
@@ -97,7 +101,7 @@ if [[ $extent == --all ]]; then
   fi
 else
   skip "the linters, the sanitizers and the Raspberry Pi package; in .ci/run, and here only with --all"
-  skip "the release build, and most seeds of the simulation and the random plans; only with --all"
+  skip "the release build, and the long variants in tests/README.md; only with --all"
   skip "tritonclient, Ultralytics, Home Assistant, ntfy and the camera soak test; only with --all"
   skip "the long history of the control nodes, and that without fencing; only with --all"
   skip "the search for the simulation's planted bugs; only with --all"

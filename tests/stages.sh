@@ -7,8 +7,10 @@ export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh
 # Only --all tests the programs as they are packaged, and runs the long variants of the seeded tests.
 if [[ ${extent?} == --all ]]; then
   preset=release
+  export HYPS_LONG=1
 else
   preset=dev
+  long_tests=$(grep '^[^#]' tests/long.txt | paste -sd'|')
   export HYPS_SEEDS=${HYPS_SEEDS:-400} HYPS_PLANS=${HYPS_PLANS:-6} HYPS_SOAK_SECONDS=${HYPS_SOAK_SECONDS:-45}
 fi
 export HYPS_BIN=$PWD/build/$preset/bin
@@ -32,7 +34,7 @@ report_skips() {
 
 run_tests() { # PRESET LABELS [more arguments of ctest]
   ctest --test-dir "build/$1" --label-regex "$2" "${@:3}" --parallel "$jobs" --output-on-failure --no-tests=error \
-    --timeout 900 | grep -vE '^ *(Start +[0-9]+:|[0-9]+/[0-9]+ Test +#.* Passed )'
+    --exclude-regex "${long_tests:-^$}" --timeout 900 | grep -vE '^ *(Start +[0-9]+:|[0-9]+/[0-9]+ Test +#.* Passed )'
   cat "build/$1/Testing/Temporary/LastTest.log" >>"$log"
 }
 

@@ -286,7 +286,7 @@ class Operation(unittest.TestCase):
     def test_released_stores_convert_and_old_workers_use_the_floating_address(self):
         if not releases():
             self.skipTest(NO_RELEASES)
-        for release in releases():
+        for release in releases() if os.environ.get("HYPS_LONG") else releases()[:1]:
             with self.subTest(str(release)), Site(("hub", "manager", "voter")) as site:
                 first = site.machines[0]
                 run("tar", "-C", first.disk, "-xf", release.folder / "hub.tar.zst")
