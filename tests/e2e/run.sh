@@ -105,7 +105,7 @@ off_workers() { [[ $(count_of partitions "x['worker'] == '$1'") == 0 && $(count_
 listen() {
   stdbuf -oL mosquitto_sub -V 5 -p "$port" -t "$1" -q 1 -d >"$2" 2>&1 &
   listeners+=($!)
-  until_true 20 "a subscription to $1" grep -q '^Subscribed' "$2"
+  until_true 20 "a subscription to $1" grep -qs '^Subscribed' "$2"
 }
 
 publish() {

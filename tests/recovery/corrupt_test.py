@@ -17,7 +17,7 @@ IS_LONG = bool(os.environ.get("HYPS_LONG"))
 if IS_LONG:
     MODELS |= {"detector": ([TRAFFIC], STREET, STEPS),
                "slices": ([SHAPES, "--memory", "4M"], STAR, STEPS),
-               "tiles": ([SHAPES, "--tiles", "/conv1/Conv../pool1/MaxPool=2"], STAR, STEPS)}
+               "tiles": ([SHAPES, "--tiles", "/conv1_1/Conv../pool1/MaxPool=2"], STAR, STEPS)}
 
 
 class Corruption(unittest.TestCase):

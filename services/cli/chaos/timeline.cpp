@@ -44,9 +44,9 @@ void ChaosTimeline::take_event(double ms, const nlohmann::json& event) {
 void ChaosTimeline::take_recovered(double ms, const nlohmann::json& event) {
   ++recovered_;
   taken_back_.emplace(Place(event.value("job", ""), event.value("partition", "")), ms);
-  note(ms,
-       fmt::format("recovered  {} of job {} from {}: {}", event.value("partition", ""),
-                   event.value("job", ""), event.value("worker", ""), event.value("detail", "")));
+  note(ms, fmt::format("recovered  {} of job {} from {}: {}", event.value("partition", ""),
+                       event.value("job", ""), event.value("worker", "its replicas"),
+                       event.value("detail", "")));
 }
 
 void ChaosTimeline::take_stored(double ms, const nlohmann::json& event) {
