@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "services/hub/api/status.hpp"
 #include "services/hub/verification/steps.hpp"
 
 namespace hyps::hub {
@@ -17,6 +18,8 @@ std::string why_unused(const State& s, const Worker& worker) {
   if (s.workers.is_quarantined(worker.info.id)) {
     return "quarantined for wrong results. See `hyps get votes`.";
   }
+  if (!failure_of(s, worker.info.id).empty())
+    return "failing. `hyps get workers` says why. Repair and restart them.";
   if (!worker.info.safe_zone) {
     return "outside the safe zone. If you trust a device with images, run `sudo hyps join HUB "
            "--safe` on it, or set `zone: safe`. With compose, set WORKER_ZONE=safe, or use "

@@ -135,6 +135,17 @@ std::string problem_of(const State& s, const protocol::ModelRecord& model) {
   return problem;
 }
 
+std::string failure_of(const State& s, const WorkerId& worker) {
+  std::string models;
+  std::string why;
+  for (const auto& [key, failure] : s.failures.avoided()) {
+    if (key.first != worker) continue;
+    models += (models.empty() ? "" : ", ") + failure.model.text;
+    if (failure.why.size() > why.size()) why = failure.why;  // A heartbeat may have cut it short.
+  }
+  return models.empty() ? "" : "cannot run " + models + ": " + why;
+}
+
 json status_json(const Api& api, bool names_cameras) {
   const State& s = api.state;
   std::int64_t online = 0;
@@ -175,11 +186,9 @@ json status_json(const Api& api, bool names_cameras) {
     if (!accelerator.has_failed()) continue;
     add_trouble("the accelerator " + name.text + " is set aside: " + accelerator.report.problem);
   }
-  for (const auto& [key, failure] : s.failures.avoided()) {
-    add_trouble("the worker " + key.first.text + " cannot run " + failure.model.text + ": " +
-                failure.why);
-  }
   for (const auto& [id, worker] : s.workers) {
+    if (const std::string failure = failure_of(s, id); !failure.empty())
+      add_trouble("the worker " + id.text + " " + failure);
     if (worker.online && worker.problem.find(protocol::kCorruptedOnPurpose) != std::string::npos)
       add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose);
   }

@@ -11,6 +11,8 @@ namespace hyps::hub {
 std::string problem_of(const State& s);
 // Of a model; empty: all is well.
 std::string problem_of(const State& s, const protocol::ModelRecord& model);
+// Names the models for which the worker is avoided, and one reason. It is empty if there are none.
+std::string failure_of(const State& s, const WorkerId& worker);
 nlohmann::json status_json(const Api& api, bool names_cameras = true);
 // Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
 bool publish_status(Api& api);

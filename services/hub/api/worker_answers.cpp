@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "services/hub/api/status.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -22,7 +23,8 @@ json reputation_json(const State& s, const WorkerId& worker) {
 // What it says itself, and what only the hub can see.
 std::string problem_of(const State& s, const Worker& worker) {
   constexpr Milliseconds kTold{60'000};
-  if (!worker.twin_heard || s.now.steady - *worker.twin_heard > kTold) return worker.problem;
+  if (!worker.twin_heard || s.now.steady - *worker.twin_heard > kTold)
+    return worker.problem.empty() ? failure_of(s, worker.info.id) : worker.problem;
   return "two processes have this name and keep disconnecting each other: give each a unique id" +
          (worker.problem.empty() ? "" : "; " + worker.problem);
 }
