@@ -73,7 +73,7 @@ fi
 
 # The check of earlier releases needs the default ports, which these others leave free.
 say "Contract tests, earlier releases, control nodes and the gateway"
-jobs=$((jobs + 3)) run_tests $preset '^(contract|released|failover|gateway)$'
+jobs=$((jobs + 1)) run_tests $preset '^(contract|released|failover|gateway)$'
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
