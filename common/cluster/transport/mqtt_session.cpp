@@ -1,7 +1,10 @@
 // The session over libmosquitto, which queues its acknowledgements until it is told to write.
 #include <mqtt_protocol.h>
 #include <poll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
+#include <array>
 #include <condition_variable>
 #include <cstdlib>
 #include <mutex>
@@ -57,6 +60,13 @@ class MqttSession final : public Session {
           });
         }) {}
 
+  ~MqttSession() override {
+    thread_.request_stop();
+    ::eventfd_write(wakeup_, 1);
+    thread_.join();
+    ::close(wakeup_);
+  }
+
   void subscribe(const std::string& filter) override { request(filter, true); }
   void unsubscribe(const std::string& filter) override { request(filter, false); }
   void acknowledge() override {
@@ -68,13 +78,14 @@ class MqttSession final : public Session {
  private:
   // No ping is sent while a batch waits for a slow disk.
   static constexpr int kKeepAliveSeconds = 600;
-  static constexpr int kPollMs = 50;
+  static constexpr int kIdleMs = 1000;
   static constexpr std::size_t kMaxBatch = 256;
   static constexpr std::size_t kMaxBatchBytes = 4U << 20U;
 
   void request(const std::string& filter, bool is_wanted) {
     const std::lock_guard lock(mutex_);
     if (is_connected_) requests_.emplace_back(filter, is_wanted);
+    ::eventfd_write(wakeup_, 1);
   }
 
   void set_connected(bool is_connected) {
@@ -127,14 +138,16 @@ class MqttSession final : public Session {
 
   // Takes what has arrived. TLS may hold a packet that poll() does not show.
   bool read(mosquitto* client) {
+    std::array<pollfd, 2> files{{{mosquitto_socket(client), POLLIN, 0}, {wakeup_, POLLIN, 0}}};
+    const bool may_have_more = std::exchange(batch_bytes_, 0) > 0;
+    ::poll(files.data(), files.size(), may_have_more ? 0 : kIdleMs);
+    eventfd_t ignored = 0;
+    if (files[1].revents != 0) ::eventfd_read(wakeup_, &ignored);
     batch_.clear();
-    batch_bytes_ = 0;
-    pollfd socket{mosquitto_socket(client), POLLIN, 0};
-    ::poll(&socket, 1, kPollMs);
     for (std::size_t reads = 0; reads < kMaxBatch && batch_bytes_ < kMaxBatchBytes; ++reads) {
       const std::size_t before = batch_.size();
       if (mosquitto_loop_read(client, 1) != MOSQ_ERR_SUCCESS) return false;
-      if (batch_.size() == before && ::poll(&socket, 1, 0) <= 0) break;
+      if (batch_.size() == before && ::poll(files.data(), 1, 0) <= 0) break;
     }
     return true;
   }
@@ -161,6 +174,7 @@ class MqttSession final : public Session {
   const MqttOptions options_;
   const Handlers handlers_;
   const SessionLife life_;
+  const int wakeup_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::vector<Message> batch_;  // These two belong to the thread.
   std::size_t batch_bytes_ = 0;
   std::mutex mutex_;  // Guards the next four.
