@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "common/cluster/messaging/topics.hpp"
+#include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/transport/pulse.hpp"
 #include "common/model/engine/engine.hpp"
 #include "services/worker/shell.hpp"
@@ -90,7 +91,7 @@ class LyingWorker {
     options.core.info.memory_bytes = 8U << 20U;
     auto engine = std::make_unique<LyingEngine>(std::move(lie));
     options.core.info.isa = engine->isa();
-    options.core.info.arithmetic = engine->arithmetic();
+    options.core.info.arithmetic = engine->arithmetic() + protocol::steps_fingerprint();
     options.cache_folder = cluster.folder() / id;
     options.cache_bytes = 1U << 30U;
     bus::MqttOptions mqtt;
