@@ -52,7 +52,7 @@ class SecuredInstallation(Installation):
             "user root\n" + settings + more.partition("\nlistener ")[0] + "\n")
         self.spawn(name, BIN / "hyps-gateway", "--launch-broker", "broker.conf", "run",
                    os.environ.get("MOSQUITTO", "/usr/sbin/mosquitto"))
-        eventually(lambda: socket.create_connection(("127.0.0.1", port)).close() is None)
+        eventually(lambda: socket.create_connection(("127.0.0.1", self.users_port)).close() is None)
 
     def start(self, *arguments, **gateway):
         return super().start(*arguments, users_port=self.users_port,

@@ -102,7 +102,7 @@ class Open(Case):
             self.assertIn(" star ", site.hyps("infer", "--model", objective, STAR))
             eventually(lambda: {row["worker"] for row in
                                 site.json("get", "partitions")["partitions"]} == {"w3"})
-        self.assertRegex(status(site)["problem"], "the worker w[12] cannot run")
+        eventually(lambda: re.search("the worker w[12] cannot run", status(site)["problem"]))
 
 
 class Secured(Case):
