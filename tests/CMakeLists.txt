@@ -56,7 +56,7 @@ function(hyps_test_programs kind)
     set(processors 1)
     if(program STREQUAL chaos_soak)
       set(cost 1000)
-      set(processors 2) # It sends images at a fixed rate, however busy the machine is.
+      set(processors 3) # It sends images at a fixed rate, however busy the machine is.
     endif()
     gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}.
                          PROPERTIES LABELS ${kind} TIMEOUT 600 COST ${cost} PROCESSORS ${processors})
@@ -121,6 +121,8 @@ if(HYPS_TESTS)
                        TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)
+  # Most tests of real processes mainly wait. These keep a processor busy, so fewer others run beside them.
+  set_tests_properties(gateway_permissions gateway_recheck failover_history PROPERTIES PROCESSORS 2)
   add_test(NAME architecture COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/architecture.py)
   add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/bite.sh --check)
   add_test(NAME cluster_plan COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster/plan_test.py)

@@ -73,11 +73,11 @@ fi
 
 # The check of earlier releases needs the default ports, which these others leave free.
 say "Contract tests, earlier releases, control nodes and the gateway"
-jobs=$((jobs + 1)) run_tests $preset '^(contract|released|failover|gateway)$'
+jobs=$((jobs + 2)) run_tests $preset '^(contract|released|failover|gateway)$'
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
-jobs=$((jobs + 1)) run_tests $preset '^(integration|chaos)$'
+jobs=$((jobs + 2)) run_tests $preset '^(integration|chaos)$'
 
 if [[ $extent == --all ]]; then
   run_checks

@@ -11,7 +11,8 @@ if [[ ${extent?} == --all ]]; then
 else
   preset=dev
   long_tests=$(grep '^[^#]' tests/long.txt | paste -sd'|')
-  export HYPS_SEEDS=${HYPS_SEEDS:-400} HYPS_PLANS=${HYPS_PLANS:-6} HYPS_SOAK_SECONDS=${HYPS_SOAK_SECONDS:-45}
+  export HYPS_SEEDS=${HYPS_SEEDS:-400} HYPS_PLANS=${HYPS_PLANS:-6} HYPS_GRAPHS=${HYPS_GRAPHS:-100}
+  export HYPS_SOAK_SECONDS=${HYPS_SOAK_SECONDS:-45}
 fi
 export HYPS_BIN=$PWD/build/$preset/bin
 

@@ -1,6 +1,7 @@
 // Seeded random nets, run by the oneDNN engine and by the scalar reference.
 #pragma once
 
+#include <cstdlib>
 #include <string>
 
 #include "graphs.hpp"
@@ -11,7 +12,9 @@ namespace hyps::engine::test {
 #if defined(__SANITIZE_ADDRESS__)
 inline constexpr int kRounds = 50;
 #else
-inline constexpr int kRounds = 500;
+// NOLINTNEXTLINE(concurrency-mt-unsafe)
+inline const char* const kRoundsText = std::getenv("HYPS_GRAPHS");
+inline const int kRounds = kRoundsText != nullptr ? std::stoi(kRoundsText) : 500;
 #endif
 
 // Builds nets with make(net, random) until kRounds of them had fitting shapes.
