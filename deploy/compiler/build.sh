@@ -22,6 +22,8 @@ show_progress() {
   echo
 }
 
+# The tests have this launcher too. With another, they would compile the demo's programs again.
+export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh
 export NINJA_STATUS='[%f/%t] ' CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
 if ! { cmake --preset "$@" && cmake --build "build/$preset" --target programs; } 2>&1 | tee "$log" | show_progress; then
   grep -v '^\[[0-9]' "$log" >&2

@@ -37,7 +37,6 @@ class Compiler(unittest.TestCase):
         return subprocess.run(
             ["deploy/compiler/build.sh", "dev", f"-DMEGABYTES={megabytes}"], cwd=root, text=True,
             capture_output=True, env=os.environ | {
-                "CMAKE_CXX_COMPILER_LAUNCHER": root / "deploy/ccache.sh",
                 "CCACHE_DIR": self.folder / "cache", "CCACHE_STATSLOG": root / "statistics"})
 
     def test_the_compilers_output_is_shown_only_after_a_failure(self):
