@@ -104,7 +104,7 @@ Net net_of_equal_maps(std::uint64_t seed) {
 
 TEST_F(Fp16, RandomGraphsAreNearTheReferenceWithAnyThreads) {
   const auto threaded = make_onednn_engine(3, Kernels::xnnpack);
-  for (std::uint64_t seed = 0; seed < kRounds && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 0; std::cmp_less(seed, kRounds) && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Net net = net_of_equal_maps(seed);
     const cnn::Graph graph = graph_of(net);
