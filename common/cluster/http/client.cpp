@@ -51,7 +51,6 @@ Result<Reply> Client::read_reply(std::uint64_t max_bytes, const OnBody& on_body)
   namespace beast = boost::beast::http;
   beast::response_parser<beast::string_body> parser;
   parser.body_limit(max_bytes);
-  parser.eager(true);
   std::string unparsed;
   std::array<char, 16U << 10U> bytes{};
   while (!parser.is_done()) {
@@ -59,9 +58,14 @@ Result<Reply> Client::read_reply(std::uint64_t max_bytes, const OnBody& on_body)
     if (count == 0) return failure(server_, "did not reply");
     unparsed.append(bytes.data(), count);
     boost::system::error_code error;
-    unparsed.erase(0,
-                   parser.put(boost::asio::const_buffer(unparsed.data(), unparsed.size()), error));
-    if (error == beast::error::body_limit) return failure(server_, "sent an oversized reply");
+    while (!error && !unparsed.empty() && !parser.is_done()) {
+      // Boost 1.74 forgets the body's limit if one call parses both the header and the body.
+      parser.eager(parser.is_header_done());
+      unparsed.erase(
+          0, parser.put(boost::asio::const_buffer(unparsed.data(), unparsed.size()), error));
+    }
+    if (error == beast::error::body_limit || unparsed.size() > bytes.size())
+      return failure(server_, "sent an oversized reply");
     if (error && error != beast::error::need_more) return failure(server_, "does not speak HTTP");
     if (on_body && parser.is_header_done() && !on_body(parser.get().body())) break;
   }

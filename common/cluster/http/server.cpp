@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <filesystem>
 #include <list>
 #include <system_error>
 #include <thread>
@@ -29,15 +30,13 @@ class Listener final : public Server {
     acceptor_ = {};
     for (const Connection& connection : connections_) connection.socket.shut_down();
     connections_.clear();
-    ::SSL_CTX_free(tls_);
     ::close(fd_);
   }
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
 
   Status start() {
-    if (!options_.certificate.empty()) HYPS_CHECK(load_certificate());
-    if (!options_.authority.empty()) HYPS_CHECK(require_client_certificates());
+    HYPS_CHECK(update_certificate());
     if (options_.listening_socket < 0) HYPS_CHECK(bind());
     acceptor_ = std::jthread([this](const std::stop_token& stop) {
       while (!stop.stop_requested()) accept();
@@ -67,26 +66,32 @@ class Listener final : public Server {
   struct Connection {
     explicit Connection(int fd) : socket(fd) {}
     Socket socket;
+    std::shared_ptr<SSL_CTX> tls;
     std::atomic<bool> has_ended{false};
     std::jthread thread;
   };
 
-  Status load_certificate() {
-    tls_ = ::SSL_CTX_new(::TLS_server_method());
-    if (tls_ != nullptr && SSL_CTX_set_min_proto_version(tls_, TLS1_2_VERSION) == 1 &&
-        ::SSL_CTX_use_certificate_chain_file(tls_, options_.certificate.c_str()) == 1 &&
-        ::SSL_CTX_use_PrivateKey_file(tls_, options_.key.c_str(), SSL_FILETYPE_PEM) == 1) {
-      return {};
+  // Loads the certificate if its file has changed. After an error, the previous one stays in use.
+  Status update_certificate() {
+    if (options_.certificate.empty() && options_.authority.empty()) return {};
+    std::error_code ignored;
+    const auto written = std::filesystem::last_write_time(options_.certificate, ignored);
+    if (tls_ && written == certificate_written_) return {};
+    const std::shared_ptr<SSL_CTX> tls(::SSL_CTX_new(::TLS_server_method()), ::SSL_CTX_free);
+    if (!tls || SSL_CTX_set_min_proto_version(tls.get(), TLS1_2_VERSION) != 1 ||
+        ::SSL_CTX_use_certificate_chain_file(tls.get(), options_.certificate.c_str()) != 1 ||
+        ::SSL_CTX_use_PrivateKey_file(tls.get(), options_.key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+        ::SSL_CTX_check_private_key(tls.get()) != 1) {
+      return invalid(fmt::format("cannot read {} and {} as a certificate and its key, in PEM",
+                                 options_.certificate, options_.key));
     }
-    return invalid(fmt::format("cannot read {} and {} as a certificate and its key, in PEM",
-                               options_.certificate, options_.key));
-  }
-
-  Status require_client_certificates() {
-    if (tls_ == nullptr || ::SSL_CTX_load_verify_file(tls_, options_.authority.c_str()) != 1) {
-      return invalid("cannot use " + options_.authority + " as a certificate authority");
+    if (!options_.authority.empty()) {
+      if (::SSL_CTX_load_verify_file(tls.get(), options_.authority.c_str()) != 1)
+        return invalid("cannot use " + options_.authority + " as a certificate authority");
+      ::SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
     }
-    ::SSL_CTX_set_verify(tls_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+    tls_ = tls;
+    certificate_written_ = written;
     return {};
   }
 
@@ -97,6 +102,8 @@ class Listener final : public Server {
     Connection& connection = connections_.emplace_back(fd);
     const std::size_t count = connections_.size();
     if (count > options_.max_connections + kSpareConnections) return connections_.pop_back();
+    (void)update_certificate();
+    connection.tls = tls_;
     try {
       connection.thread = std::jthread(&Listener::run, this, std::ref(connection),
                                        count <= options_.max_connections);
@@ -118,8 +125,8 @@ class Listener final : public Server {
   void run(Connection& connection, bool is_admitted) const {
     connection.socket.expire_after(options_.timeout);
     const bool lacks_tls =
-        tls_ != nullptr && options_.authority.empty() && connection.socket.begins_with_plain_http();
-    if (tls_ != nullptr && !lacks_tls) connection.socket.accept_tls(tls_);
+        connection.tls && options_.authority.empty() && connection.socket.begins_with_plain_http();
+    if (connection.tls && !lacks_tls) connection.socket.accept_tls(connection.tls.get());
     Options once = options_;
     once.keep_alive = false;
     if (connection.socket.has_expired()) {
@@ -141,7 +148,8 @@ class Listener final : public Server {
   const Handler handler_;
   const int fd_ = options_.listening_socket >= 0 ? options_.listening_socket
                                                  : ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  SSL_CTX* tls_ = nullptr;
+  std::shared_ptr<SSL_CTX> tls_;
+  std::filesystem::file_time_type certificate_written_;
   std::list<Connection> connections_;  // Only the acceptor changes it.
   std::jthread acceptor_;
 };

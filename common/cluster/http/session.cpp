@@ -170,8 +170,15 @@ class Exchange {
           fmt::format("{}: {}\r\n", std::string(field.name_string()), std::string(field.value()));
     }
     if (!other.write(head + "\r\n" + unparsed_)) return;
-    socket_.relay(other, kTunnelTimeout, std::bind_front(&Socket::write, &other),
-                  std::bind_front(&Socket::write, &socket_));
+    const auto copy_to = [](Socket& target) {
+      return [&target](std::string_view bytes) {
+        target.queue(bytes);
+        return true;
+      };
+    };
+    socket_.relay(other, kTunnelTimeout, copy_to(other), copy_to(socket_));
+    other.flush(options_.timeout);
+    socket_.flush(options_.timeout);
   }
 
   void relay_payload(const Reply& reply, Socket& other, const std::function<bool()>& is_allowed) {
@@ -180,17 +187,21 @@ class Exchange {
     FrameDecoder decoder;
     const auto is_open = [&] { return !is_allowed || is_allowed(); };
     const auto unwrap = [&](std::string_view bytes) {
+      if (!is_open()) return false;
       const auto output = decoder.decode(bytes);
-      return is_open() && other.write(output.payload) && socket_.write(output.reply) &&
-             !decoder.is_closed();
+      other.queue(output.payload);
+      socket_.queue(output.reply);
+      return !decoder.is_closed();
     };
     const auto wrap = [&](std::string_view bytes) {
-      return is_open() && socket_.write(binary_frame(bytes));
+      if (!is_open()) return false;
+      socket_.queue(binary_frame(bytes));
+      return true;
     };
-    socket_.expire_after(options_.timeout);
-    other.expire_after(options_.timeout);
-    if (!socket_.write(head + "\r\n") || !unwrap(unparsed_)) return;
-    socket_.relay(other, kTunnelTimeout, unwrap, wrap);
+    socket_.queue(head + "\r\n");
+    if (unwrap(unparsed_)) socket_.relay(other, kTunnelTimeout, unwrap, wrap);
+    other.flush(options_.timeout);
+    socket_.flush(options_.timeout);
     if (!is_open()) return;
     // A reset could discard what the client sent last, and the server's last packet.
     other.expire_after(options_.timeout);

@@ -25,6 +25,9 @@ Result<std::shared_ptr<SSL_CTX>> client_context(const Identity& identity) {
     return invalid("cannot read " + identity.certificate + ", its key or its authority");
   }
   ::SSL_CTX_set_verify(tls.get(), SSL_VERIFY_PEER, nullptr);
+  // A Raspberry Pi 4 has no AES instructions.
+  ::SSL_CTX_set_ciphersuites(
+      tls.get(), "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256");
   return tls;
 }
 
@@ -66,6 +69,7 @@ void Socket::accept_tls(SSL_CTX* context) {
   tls_ = ::SSL_new(context);
   if (tls_ == nullptr) return shut_down();
   ::SSL_set_fd(tls_, fd_);
+  SSL_set_mode(tls_, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);  // The queue grows between attempts.
   ::SSL_set_accept_state(tls_);
 }
 
@@ -101,11 +105,22 @@ bool Socket::wait_for(short events) const {
   return left > 0 && ::poll(&one, 1, static_cast<int>(left)) != 0;
 }
 
-bool Socket::wait_after(long result, short events) const {
-  if (tls_ == nullptr) return result < 0 && (errno == EAGAIN || errno == EINTR) && wait_for(events);
+short Socket::awaited_after(long result, short events) const {
+  if (tls_ == nullptr) return result < 0 && (errno == EAGAIN || errno == EINTR) ? events : short{0};
   const int error = ::SSL_get_error(tls_, static_cast<int>(result));
-  return (error == SSL_ERROR_WANT_READ && wait_for(POLLIN)) ||
-         (error == SSL_ERROR_WANT_WRITE && wait_for(POLLOUT));
+  if (error == SSL_ERROR_WANT_READ) return POLLIN;
+  return error == SSL_ERROR_WANT_WRITE ? POLLOUT : 0;
+}
+
+bool Socket::wait_after(long result, short events) const {
+  const short awaited = awaited_after(result, events);
+  return awaited != 0 && wait_for(awaited);
+}
+
+long Socket::write_once(std::string_view bytes) {
+  const std::string_view part = bytes.substr(0, 1U << 20U);
+  return tls_ != nullptr ? ::SSL_write(tls_, part.data(), static_cast<int>(part.size()))
+                         : ::send(fd_, part.data(), part.size(), MSG_NOSIGNAL);
 }
 
 long Socket::read_once(std::span<char> into) {
@@ -124,10 +139,7 @@ std::size_t Socket::read(std::span<char> into) {
 
 bool Socket::write(std::string_view bytes) {
   while (!bytes.empty()) {
-    const std::string_view part = bytes.substr(0, 1U << 20U);
-    const long count = tls_ != nullptr
-                           ? ::SSL_write(tls_, part.data(), static_cast<int>(part.size()))
-                           : ::send(fd_, part.data(), part.size(), MSG_NOSIGNAL);
+    const long count = write_once(bytes);
     if (count > 0) {
       bytes.remove_prefix(static_cast<std::size_t>(count));
     } else if (!wait_after(count, POLLOUT)) {
@@ -145,26 +157,53 @@ void Socket::linger() {
   }
 }
 
+bool Socket::send_queued() {
+  queue_awaits_ = 0;
+  while (!queued_.empty()) {
+    const long count = write_once(queued_);
+    if (count <= 0) {
+      queue_awaits_ = awaited_after(count, POLLOUT);
+      return queue_awaits_ != 0;
+    }
+    queued_.erase(0, static_cast<std::size_t>(count));
+  }
+  return true;
+}
+
+bool Socket::pass_input(const Sink& sink) {
+  Record bytes;
+  const long count = read_once(bytes);
+  // A TLS record may be incomplete or have no payload.
+  return count > 0 ? sink({bytes.data(), static_cast<std::size_t>(count)})
+                   : awaited_after(count, POLLIN) != 0;
+}
+
 // There is no limit on silence, because MQTT clients choose their own keep-alive time.
 void Socket::relay(Socket& other, Milliseconds timeout, const Sink& on_own, const Sink& on_other) {
-  const auto pass = [&](Socket& from, const Sink& sink) {
-    expire_after(timeout);
-    other.expire_after(timeout);
-    Record bytes;
-    const long count = from.read_once(bytes);
-    if (count > 0) return sink({bytes.data(), static_cast<std::size_t>(count)});
-    // A TLS record may be incomplete or have no payload. The other direction must not wait for
-    // more.
-    return from.tls_ != nullptr &&
-           ::SSL_get_error(from.tls_, static_cast<int>(count)) == SSL_ERROR_WANT_READ;
+  // A sink may also reply to its own side, as with pongs.
+  const auto may_read = [](const Socket& from, const Socket& to) {
+    return to.queued_.empty() && from.queued_.size() < 4 * sizeof(Record);
+  };
+  const auto interest = [&](const Socket& from, const Socket& to) {
+    const auto events = static_cast<short>(from.queue_awaits_ | (may_read(from, to) ? POLLIN : 0));
+    return pollfd{events == 0 ? -1 : from.fd_, events, 0};
   };
   const int on = 1;
   ::setsockopt(fd_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  std::array<pollfd, 2> both{{{fd_, POLLIN, 0}, {other.fd_, POLLIN, 0}}};
-  while (::poll(both.data(), both.size(), -1) > 0) {
-    if (both[0].revents != 0 && !pass(*this, on_own)) return;
-    if (both[1].revents != 0 && !pass(other, on_other)) return;
+  while (other.send_queued() && send_queued()) {
+    std::array both{interest(*this, other), interest(other, *this)};
+    const bool is_idle = queued_.empty() && other.queued_.empty();
+    if (::poll(both.data(), both.size(), is_idle ? -1 : static_cast<int>(timeout.count())) <= 0)
+      return;
+    if (both[0].revents != 0 && may_read(*this, other) && !pass_input(on_own)) return;
+    if (both[1].revents != 0 && may_read(other, *this) && !other.pass_input(on_other)) return;
   }
+}
+
+void Socket::flush(Milliseconds timeout) {
+  expire_after(timeout);
+  write(queued_);
+  queued_.clear();
 }
 
 void Socket::shut_down() const { ::shutdown(fd_, SHUT_RDWR); }

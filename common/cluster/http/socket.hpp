@@ -37,15 +37,23 @@ class Socket {
   // Ends the reply and discards further input. Closing with unread input would reset the
   // connection, and the client might never see the reply.
   void linger();
-  // Passes the bytes of this socket to `on_own`, and those of `other` to `on_other`. It ends when
-  // one of them returns false or a side closes. Each read and its writes must finish in `timeout`.
+  // Passes the bytes of this socket to `on_own`, and those of `other` to `on_other`, which reply
+  // with queue(). Neither direction waits for the other. It ends when one of them returns false, a
+  // side closes, or bytes are queued and nothing moves for `timeout`.
   using Sink = std::function<bool(std::string_view bytes)>;
   void relay(Socket& other, Milliseconds timeout, const Sink& on_own, const Sink& on_other);
+  void queue(std::string_view bytes) { queued_ += bytes; }
+  void flush(Milliseconds timeout);
   void shut_down() const;  // Thread-safe. It makes all calls return.
 
  private:
   using Clock = std::chrono::steady_clock;
   long read_once(std::span<char> into);
+  long write_once(std::string_view bytes);
+  // After a failed read or write, this is the event to wait for, or 0 if the connection has ended.
+  [[nodiscard]] short awaited_after(long result, short events) const;
+  bool send_queued();  // It does not wait.
+  bool pass_input(const Sink& sink);
   [[nodiscard]] bool wait_for(short events) const;
   // Called after a failed read or write. Returns true when it is worth repeating.
   [[nodiscard]] bool wait_after(long result, short events) const;
@@ -53,6 +61,8 @@ class Socket {
   const int fd_;
   SSL* tls_ = nullptr;
   Clock::time_point deadline_;
+  std::string queued_;
+  short queue_awaits_ = 0;
 };
 
 }  // namespace hyps::http
