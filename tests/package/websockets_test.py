@@ -127,6 +127,14 @@ class Proxy(unittest.TestCase):
             for client in hub, program:
                 self.assertEqual(client.messages.get(timeout=60).payload, payload)
 
+    def test_a_program_with_unread_messages_can_publish(self):
+        self.start()
+        hub, program = self.connect("tcp"), self.connect("websockets")
+        program.mqtt.loop_stop()
+        hub.publish(*["images"] * 40, payload=bytes(250_000))
+        program.mqtt.publish("last")
+        self.assertEqual(hub.received_until("last"), ["images"] * 40)
+
     def test_only_programs_and_trusted_pages_connect(self):
         (self.folder / "gateway.yaml").write_text(
             f'dashboard_origins: # {OTHER_SITE}\n- https://a.example\n- "http://b.example:1"\n'
@@ -138,7 +146,11 @@ class Proxy(unittest.TestCase):
             self.assertEqual(self.upgrade(origin), 403, origin)
         self.assertEqual(self.upgrade("http://own.example:8080", host="own.example:8080"), 403)
         self.assertEqual(self.upgrade("https://a.box:8080", host="a.box:8080", agent=None), 101)
-        self.assertEqual(self.upgrade(OTHER_SITE, agent=None), 403)
+        self.assertEqual(self.upgrade(OTHER_SITE, agent=None), 101)
+        self.assertEqual(self.upgrade(OTHER_SITE, agent="kiosk"), 403)
+        for origin in "file://", "ws://hub.local:8080", "http://hub.local", "http://localhost/":
+            self.assertEqual(self.upgrade(origin, agent="arduino-WebSocket-Client"), 101, origin)
+            self.assertEqual(self.upgrade(origin), 403, origin)
         self.assertNotIn("websockets", (self.folder / "run/proxied.conf").read_text())
 
     def test_the_dashboard_of_another_control_node_connects_with_the_clusters_id(self):
@@ -173,13 +185,23 @@ class Proxy(unittest.TestCase):
 
     def test_the_proxy_outlives_its_own_failure_but_not_the_broker(self):
         broker = self.start()
-        [supervisor] = children_of(broker.pid)
-        [proxy] = eventually(lambda: children_of(supervisor))
-        os.kill(int(proxy), signal.SIGKILL)
-        eventually(lambda: set(children_of(supervisor)) - {proxy})
-        self.assertEqual(self.upgrade(), 101)
+
+        def processes():
+            return set(subprocess.run(["pgrep", "-f", f"launch-broker.* {self.folder}/run"],
+                                      capture_output=True, text=True).stdout.split())
+
+        def supervisor():
+            return eventually(lambda: [pid for pid in processes()
+                                       if len(processes() & set(children_of(pid))) == 2])[0]
+
+        for victim in (lambda: children_of(supervisor())[0], lambda: children_of(supervisor())[0],
+                       supervisor, supervisor):
+            os.kill(int(pid := victim()), signal.SIGKILL)
+            eventually(lambda: not is_running(pid))
+            supervisor()
+            self.assertEqual(self.upgrade(), 101)
         broker.kill()
-        eventually(lambda: not is_running(supervisor))
+        eventually(lambda: not processes())
         self.start()
         self.assertEqual(self.upgrade(), 101)
 

@@ -23,6 +23,18 @@ bool is_own(const std::string& origin, const std::string& host) {
   return origin == "http://" + host || origin == "https://" + host;
 }
 
+// A page can neither hide its browser's User-Agent nor invent an origin.
+bool is_program(const std::string& agent, const std::string& origin, const std::string& host) {
+  if (agent.empty()) return true;
+  if (agent.find("Mozilla") != std::string::npos) return false;
+  const bool could_be_page = origin.starts_with("http") || origin == "null";
+  const auto is_at = [&](const std::string& name) {
+    return is_own(origin, name) || is_own(origin, name + "/");
+  };
+  return !could_be_page || is_at("localhost") ||
+         (is_private_host(host) && (is_at(host) || is_at(host.substr(0, host.rfind(':')))));
+}
+
 }  // namespace
 
 Status check_origin(const std::string& origin, const std::string& host,
@@ -39,8 +51,7 @@ Status check_origin(const std::string& origin, const std::string& host,
 Status check_websocket_origin(const http::Request& request, const std::string& trusted) {
   const std::string origin = request.header("origin");
   const std::string host = request.header("host");
-  // A page cannot keep its browser from sending a User-Agent.
-  if (is_own(origin, host) && request.header("user-agent").empty()) return {};
+  if (is_program(request.header("user-agent"), origin, host)) return {};
   return check_origin(origin, host, trusted);
 }
 

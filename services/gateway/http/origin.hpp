@@ -11,7 +11,7 @@ namespace hyps::gateway {
 // Takes a request's Origin and Host headers, and the setting `dashboard_origins`.
 Status check_origin(const std::string& origin, const std::string& host, const std::string& trusted);
 
-// Also admits programs such as Paho, which send the address that they connect to as their origin.
+// Also admits programs, whose libraries send all kinds of origins.
 Status check_websocket_origin(const http::Request& request, const std::string& trusted);
 
 }  // namespace hyps::gateway

@@ -4,15 +4,18 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <netdb.h>
+#include <poll.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <csignal>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <thread>
 
 #include "common/base/child_process.hpp"
@@ -127,6 +130,32 @@ std::string trusted_origins() {
   ::_exit(0);
 }
 
+// Waits for a moment, and ends this process if the broker has ended.
+void pause_with_broker(int broker_pipe) {
+  pollfd end{broker_pipe, POLLIN, 0};
+  if (::poll(&end, 1, 1000) > 0) ::_exit(0);
+}
+
+// Restarts the proxy, and keeps a copy of this process, which takes over if this one is killed.
+[[noreturn]] void supervise_proxy(const std::vector<Endpoint>& endpoints, int broker_pipe) {
+  pid_t self = ::getpid();
+  ChildProcess proxy;
+  for (pid_t standby = -1;; pause_with_broker(broker_pipe)) {
+    if (proxy.wait(Milliseconds(0)))
+      fmt::print(stderr, "The WebSocket proxy has failed, and restarts.\n");
+    if (proxy.pid() == 0) {
+      auto started = ChildProcess::fork([&] { serve_endpoints(endpoints, broker_pipe); });
+      if (started) proxy = std::move(*started);
+    }
+    if (standby < 0 || ::waitpid(standby, nullptr, WNOHANG) != 0) standby = ::fork();
+    if (standby != 0) continue;
+    while (::getppid() == self) pause_with_broker(broker_pipe);
+    std::construct_at(&proxy);  // That process has ended with its parent, so it must not be killed.
+    self = ::getpid();
+    standby = -1;
+  }
+}
+
 // The supervisor is no ChildProcess, because its parent becomes Mosquitto, and the kernel sends no
 // death signal once that has changed its user.
 Status start_proxy(const std::vector<Endpoint>& endpoints) {
@@ -138,11 +167,7 @@ Status start_proxy(const std::vector<Endpoint>& endpoints) {
   ::prctl(PR_SET_NAME, "hyps-websockets");
   (void)std::signal(SIGPIPE, SIG_IGN);
   (void)std::signal(SIGHUP, SIG_IGN);
-  for (;; std::this_thread::sleep_for(Milliseconds(1000))) {
-    auto proxy = ChildProcess::fork([&] { serve_endpoints(endpoints, ends[0]); });
-    if (proxy && proxy->wait().value_or(ChildProcess::Exit()).code == 0) ::_exit(0);
-    fmt::print(stderr, "The WebSocket proxy has failed, and restarts.\n");
-  }
+  supervise_proxy(endpoints, ends[0]);
 }
 
 // Returns the listeners' inner ports.
