@@ -219,7 +219,7 @@ class Permissions(unittest.TestCase):
 
     def try_topics(self):
         self.count = 0
-        names = {role: "gateway-" + role.split("-")[0] if role in SESSIONS else f"the-{role}"
+        names = {role: "hyps-gateway-" + role.split("-")[0] if role in SESSIONS else f"the-{role}"
                  for role in self.clients}
         for pattern in [right["topic"] for right in self.site.json("certs", "topics")] + ["other"]:
             for other in ["", "ANOTHER"] if "NAME" in pattern else [""]:

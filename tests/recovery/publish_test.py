@@ -112,7 +112,7 @@ class Secured(Case):
         old = json.loads(identities.read_text())
         old["identities"]["hub"]["connections"].remove("inputs")
         identities.write_text(json.dumps(old))
-        acl.write_text(re.sub("user hub-inputs\n.*\n", "", acl.read_text()))
+        acl.write_text(re.sub("user hub@inputs\n.*\n", "", acl.read_text()))
         (site.certs / "hub/hub-inputs.crt").unlink()
         key = (site.certs / "hub/hub.key").read_bytes()
         start(site).hyps("deploy", SHAPES)

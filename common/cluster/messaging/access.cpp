@@ -121,6 +121,11 @@ std::vector<std::string> connections_of(const std::string& kind) {
   return {};
 }
 
+// Before 0.6.0, anybody could be called hub-inputs. No holder's name has an @.
+std::string user_of_connection(const std::string& holder, const std::string& connection) {
+  return holder + (connection == kInputConnection ? "@" : "-") + connection;
+}
+
 std::vector<std::string> topics_for(const Right& right, const Holder& holder) {
   const std::string topic = with(right.topic, kOwnName, holder.name);
   if (topic.find(kModel) == std::string::npos) return {topic};
@@ -136,9 +141,9 @@ std::string access_list(const std::vector<Holder>& holders) {
     const std::string lines = lines_for(holder);
     list += fmt::format("\n# {}\nuser {}\n{}", holder.kind, holder.name, lines);
     for (const std::string& connection : connections_of(holder.kind)) {
-      // An earlier release may have given that name to somebody else.
-      if (std::ranges::count(holders, holder.name + "-" + connection, &Holder::name) > 0) continue;
-      list += fmt::format("user {}-{}\n{}", holder.name, connection, lines);
+      const std::string user = user_of_connection(holder.name, connection);
+      if (std::ranges::count(holders, user, &Holder::name) > 0) continue;
+      list += fmt::format("user {}\n{}", user, lines);
     }
   }
   return list;

@@ -40,4 +40,7 @@ std::string upgraded_access_list(const std::string& list);
 // Nobody may have answers sent there: others take them for the cluster's.
 bool belongs_to_cluster(const std::string& topic);
 
+// The user of a further connection.
+std::string user_of_connection(const std::string& holder, const std::string& connection);
+
 }  // namespace hyps::bus

@@ -18,6 +18,7 @@
 #include <ctime>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <random>
 #include <utility>
 
 #include "common/base/file.hpp"
@@ -162,8 +163,8 @@ std::string alternative_names(const std::vector<std::string>& hosts) {
 
 // What stands in its certificates.
 std::vector<std::string> names_of(const Identity& identity) {
-  std::vector<std::string> names{identity.name};
-  for (const auto& more : identity.connections) names.push_back(identity.name + "-" + more);
+  std::vector<std::string> names{identity.common_name("")};
+  for (const auto& more : identity.connections) names.push_back(identity.common_name(more));
   return names;
 }
 
@@ -249,7 +250,9 @@ Result<Authority> Authority::create(const fs::path& folder) {
   if (error) return Error{ErrorKind::io, folder.string() + ": " + error.message()};
   const Key key(EVP_EC_gen("P-256"));
   if (!key) return failed("make a key");
-  HYPS_TRY(const Certificate made, new_certificate(key.get(), "hyps", {}, kAuthorityDays));
+  // Firefox finds an authority by its name, so it would confuse two clusters.
+  const std::string name = fmt::format("hyps {:08x}", std::random_device()());
+  HYPS_TRY(const Certificate made, new_certificate(key.get(), name, {}, kAuthorityDays));
   X509* ca = made.get();
   X509_set_issuer_name(ca, X509_get_subject_name(ca));
   HYPS_CHECK(extend(ca, ca, NID_basic_constraints, "critical,CA:TRUE,pathlen:0"));
@@ -280,6 +283,7 @@ Status Authority::load() {
     for (const auto& [name, one] : all.at("identities").items()) {
       identities_[name] = {name, one.at("kind"), one.at("connections"), one.at("models"),
                            one.at("hosts")};
+      if (one.contains("aliases")) one.at("aliases").get_to(identities_[name].aliases);
       serials_[name] = one.at("serials").get<std::vector<std::string>>();
     }
   } catch (const json::exception& error) {
@@ -296,6 +300,7 @@ Status Authority::save() const {
                                {"models", one.models},
                                {"hosts", one.hosts},
                                {"serials", serials_.at(name)}};
+    if (!one.aliases.empty()) all["identities"][name]["aliases"] = one.aliases;
   }
   return write_file(folder_ / "identities.json", all.dump(2) + "\n");
 }
@@ -312,7 +317,8 @@ Status Authority::issue(const Identity& identity, int days) {
     const auto taken = names_of(other);
     const bool is_taken =
         std::find_first_of(names.begin(), names.end(), taken.begin(), taken.end()) != names.end();
-    if (is_taken && (name != identity.name || other.kind != identity.kind)) {
+    if ((is_taken || name == identity.name) &&
+        (name != identity.name || other.kind != identity.kind)) {
       return Error{
           ErrorKind::invalid,
           fmt::format("{} conflicts with the {} {}; revoke that first, or choose another name",
@@ -328,11 +334,13 @@ Status Authority::issue(const Identity& identity, int days) {
   const Key key(EVP_EC_gen("P-256"));
   if (!key) return failed("make a key");
   std::vector<Certificate> made;
-  for (const std::string& name : names) {
+  std::vector<std::string> connections = identity.connections;
+  connections.insert(connections.begin(), "");
+  for (const std::string& connection : connections) {
     Identity holder = identity;
-    const std::string connection = name.substr(std::min(name.size(), identity.name.size() + 1));
     if (is_login_role(connection)) holder.kind = connection;
-    HYPS_TRY(made.emplace_back(), sign(signer, key.get(), name, holder, days));
+    HYPS_TRY(made.emplace_back(),
+             sign(signer, key.get(), identity.common_name(connection), holder, days));
     serials_[identity.name].push_back(serial_of(made.back().get()));
   }
   identities_[identity.name] = identity;
@@ -344,17 +352,18 @@ Status Authority::issue(const Identity& identity, int days) {
   }
   HYPS_CHECK(write_certificate(folder / "ca.crt", signer.certificate.get()));
   for (std::size_t i = 0; i < names.size(); ++i) {
-    HYPS_CHECK(write_certificate(folder / (names[i] + ".crt"), made[i].get()));
+    HYPS_CHECK(
+        write_certificate(folder / (identity.file_name(connections[i]) + ".crt"), made[i].get()));
   }
   return {};
 }
 
-Status Authority::add_connection(const std::string& name, const std::string& connection, int days) {
+Status Authority::add_connection(const std::string& name, const std::string& connection,
+                                 const std::string& alias, int days) {
   const Lock lock(folder_);
   HYPS_CHECK(load());
   const std::string added = name + "-" + connection;
   if (!identities_.contains(name)) return invalid("no certificate was issued to " + name);
-  if (identities_.contains(added)) return invalid("the name " + added + " is taken; revoke it");
   HYPS_CHECK(add_key_identifier(folder_));
   HYPS_TRY(const Signer signer, signer_in(folder_));
   HYPS_TRY(const Certificate first, read_certificate(folder_ / name / (name + ".crt")));
@@ -364,9 +373,10 @@ Status Authority::add_connection(const std::string& name, const std::string& con
     return invalid(name + ".crt is not the certificate that was issued; issue it again");
   }
   HYPS_TRY(const Certificate made,
-           sign(signer, X509_get0_pubkey(first.get()), added, identities_[name], days));
+           sign(signer, X509_get0_pubkey(first.get()), alias, identities_[name], days));
   serials_[name].push_back(serial_of(made.get()));
   identities_[name].connections.push_back(connection);
+  identities_[name].aliases[connection] = alias;
   HYPS_CHECK(save());
   return write_certificate(folder_ / name / (added + ".crt"), made.get());
 }

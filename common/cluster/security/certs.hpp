@@ -36,6 +36,16 @@ struct Identity {
   std::vector<std::string> connections = {};
   std::vector<std::string> models = {};  // that a user may ask; empty: all
   std::vector<std::string> hosts = {};   // names and addresses of a server, for foreign clients
+  // The names in its certificates, where they differ from those of the files. The key is the
+  // connection, which is empty for the first.
+  std::map<std::string, std::string> aliases = {};
+
+  [[nodiscard]] std::string file_name(const std::string& connection) const {
+    return connection.empty() ? name : name + "-" + connection;
+  }
+  [[nodiscard]] std::string common_name(const std::string& connection) const {
+    return aliases.contains(connection) ? aliases.at(connection) : file_name(connection);
+  }
 };
 
 class Authority {
@@ -49,7 +59,8 @@ class Authority {
   // Errors: invalid (a name that is none, or another kind's already); io.
   Status issue(const Identity& identity, int days);
   // Certifies the holder's existing key for one more connection. Errors: as of issue().
-  Status add_connection(const std::string& name, const std::string& connection, int days);
+  Status add_connection(const std::string& name, const std::string& connection,
+                        const std::string& alias, int days);
   // All certificates that were ever issued to it. Errors: not_found; io.
   Status revoke(const std::string& name);
 

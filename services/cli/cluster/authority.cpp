@@ -43,9 +43,43 @@ std::vector<std::string> connections_for(const certs::Identity& identity) {
   return {certs::kLoginRoles.begin(), certs::kLoginRoles.end()};
 }
 
+// Release 0.5.0 gave the certificates for logins names that anybody could have had before.
+bool is_name_of_login(const Authority& authority, const std::string& name) {
+  for (const auto& [other_name, other] : authority.identities()) {
+    for (const std::string& role : other.connections) {
+      if (certs::is_login_role(role) && other.common_name(role) == name) return true;
+    }
+  }
+  return false;
+}
+
+// Adds the further connections, under names that no holder can choose. Earlier certificates remain
+// valid, so a holder keeps the names that it has.
+certs::Identity with_connections(const Authority& authority, certs::Identity identity) {
+  const auto& all = authority.identities();
+  const certs::Identity earlier =
+      all.contains(identity.name) ? all.at(identity.name) : certs::Identity();
+  identity.aliases = earlier.aliases;
+  identity.connections = connections_for(identity);
+  for (const std::string& connection : identity.connections) {
+    const std::string user = bus::user_of_connection(identity.name, connection);
+    if (connection == bus::kInputConnection) identity.aliases[connection] = user;
+    if (certs::is_login_role(connection) && earlier.connections.empty() &&
+        is_valid_name("hyps-" + user))
+      identity.aliases[connection] = "hyps-" + user;
+  }
+  // A service's certificate must have its ID.
+  const bool is_person = identity.kind == "user" || identity.kind == "home-assistant" ||
+                         certs::is_login_role(identity.kind);
+  if (is_person && is_name_of_login(authority, identity.name) &&
+      is_valid_name("hyps-user-" + identity.name))
+    identity.aliases[""] = "hyps-user-" + identity.name;
+  return identity;
+}
+
 void add_login_holders(const certs::Identity& identity, std::vector<bus::Holder>& holders) {
   for (const std::string& role : identity.connections) {
-    if (certs::is_login_role(role)) holders.push_back({identity.name + "-" + role, role});
+    if (certs::is_login_role(role)) holders.push_back({identity.common_name(role), role});
   }
 }
 
@@ -53,23 +87,24 @@ void add_login_holders(const certs::Identity& identity, std::vector<bus::Holder>
 // nodes derive their secret from it.
 std::string add_input_session(Authority& authority, const certs::Identity& hub,
                               std::string_view list) {
+  const std::string alias = bus::user_of_connection(hub.name, bus::kInputConnection);
   if (std::ranges::count(hub.connections, bus::kInputConnection) == 0) {
     const Status added =
-        authority.add_connection(hub.name, bus::kInputConnection, kCertificateDays);
+        authority.add_connection(hub.name, bus::kInputConnection, alias, kCertificateDays);
     if (!added) {
       fmt::print(stderr, "The broker cannot keep images for {}: {}\n", hub.name,
                  added.error().message);
       return {};
     }
   }
-  const std::string user = fmt::format("\nuser {}-{}\n", hub.name, bus::kInputConnection);
+  const std::string user = fmt::format("\nuser {}\n", alias);
   return list.find(user) == std::string::npos ? user + "topic readwrite #\n" : "";
 }
 
 Status write_access_list(const Authority& authority) {
   std::vector<bus::Holder> holders;
   for (const auto& [name, one] : authority.identities()) {
-    if (one.kind != kBroker) holders.push_back({name, one.kind, one.models});
+    if (one.kind != kBroker) holders.push_back({one.common_name(""), one.kind, one.models});
     add_login_holders(one, holders);
   }
   HYPS_CHECK(write_file(authority.folder() / "acl", bus::access_list(holders)));
@@ -95,7 +130,7 @@ Status make_authority(const fs::path& folder, std::vector<std::string> hosts, in
   hosts = broker_hosts(authority, hosts);
   HYPS_CHECK(authority.issue({kBroker, kBroker, {}, {}, hosts}, days));
   for (const char* kind : {"hub", "manager", "voter", "gateway", "operator"}) {
-    HYPS_CHECK(authority.issue({kind, kind, connections_for({kind, kind})}, days));
+    HYPS_CHECK(authority.issue(with_connections(authority, {kind, kind}), days));
   }
   // Of those who come to the page; `mosquitto_passwd` fills it.
   HYPS_CHECK(write_private_file(folder / "passwords", ""));
@@ -125,7 +160,10 @@ Result<std::string> issue_certificate(const fs::path& folder, certs::Identity id
   if (identity.kind.empty()) identity.kind = kind_by_name(identity.name);
   if (identity.kind == kBroker) identity.hosts = broker_hosts(authority, identity.hosts);
   HYPS_CHECK(check_models({identity.name, identity.kind, identity.models}));
-  identity.connections = connections_for(identity);
+  identity = with_connections(authority, identity);
+  if (identity.aliases.contains(""))
+    fmt::print(stderr, "A gateway has that name, so write {} in this holder's topics.\n",
+               identity.common_name(""));
   HYPS_CHECK(authority.issue(identity, days));
   HYPS_CHECK(write_access_list(authority));
   return identity.kind;
@@ -157,7 +195,7 @@ Result<std::string> upgrade_certificates(const fs::path& folder) {
     if (identity.kind == "hub") sessions += add_input_session(authority, identity, list.text());
     if (identity.kind != "gateway") continue;
     if (identity.connections.empty() && !connections_for(identity).empty()) {
-      identity.connections = connections_for(identity);
+      identity = with_connections(authority, identity);
       if (const Status issued = authority.issue(identity, kCertificateDays); !issued) {
         fmt::print(stderr, "Nobody can log in at {}: {}\n", name, issued.error().message);
         continue;

@@ -115,7 +115,9 @@ Result<std::string> secure_listeners(const std::string& text, const std::string&
   const std::string certificates = fmt::format(
       "cafile {0}/ca.crt\ncertfile {0}/broker/broker.crt\nkeyfile {0}/broker/broker.key\n"
       "crlfile {0}/revoked.crl\nrequire_certificate true\nuse_identity_as_username true\n"
-      "tls_version tlsv1.3\n",
+      "tls_version tlsv1.3\n"
+      // A Raspberry Pi 4 has no AES instructions, and the broker's order decides.
+      "ciphers_tls1.3 TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:TLS_AES_128_GCM_SHA256\n",
       folder);
   std::string listeners = fmt::format(
       "\nallow_anonymous false\nacl_file {0}/acl\npassword_file {0}/passwords\n# Users' client IDs "

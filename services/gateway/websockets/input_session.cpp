@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 
 namespace hyps::gateway {
@@ -61,7 +62,7 @@ std::string input_session_settings(const std::vector<std::string>& lines) {
   if (std::ranges::count(lines, kNoPersistence) == 0 ||
       std::ranges::any_of(lines, rules_out_session))
     return {};
-  const std::string certified = fmt::format("hub-{}", bus::kInputConnection);
+  const std::string certified = bus::user_of_connection("hub", bus::kInputConnection);
   const std::string database = std::ranges::count(lines, "use_username_as_clientid true") > 0
                                    ? database_with(certified, certified)
                                    : database_with(bus::kInputSession, "hub");
