@@ -91,7 +91,9 @@ find_ansible() {
 
 ansible_playbook() { # ARGUMENT...
   if [ -n "$own_ansible" ]; then
-    set -- "$own_ansible/usr/bin/python3" "$own_ansible/usr/bin/ansible-playbook" "$@"
+    # Its OpenSSL would look for modules where only Debian has them.
+    set -- env "OPENSSL_MODULES=$own_ansible/usr/lib/$(uname -m)-linux-gnu/ossl-modules" \
+      "$own_ansible/usr/bin/python3" "$own_ansible/usr/bin/ansible-playbook" "$@"
   else
     set -- ansible-playbook "$@"
   fi

@@ -71,7 +71,7 @@ test=(
   clang-tidy-22 shellcheck patch openssl qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2
   etcd-server keepalived strace e2fsprogs python3-venv zstd
-  ansible-core ansible-lint openssh-client dpkg-dev
+  ansible-core ansible-lint openssh-client dpkg-dev gnupg gpgv
   "${test_versioned[@]}"
 )
 bench=(

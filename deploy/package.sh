@@ -40,7 +40,7 @@ begin() { say "step $((++step)) of $steps, after $((SECONDS / 60)) min: $*"; }
 
 mkdir -p build
 needed_mb=$([[ -e $root ]] && echo 1500 || echo 3000)
-free_mb=$(df -Pm build | awk 'END { print $4 }')
+free_mb=$(df -Pk build | awk 'END { print int($4 / 1024) }')
 ((free_mb >= needed_mb)) || fail "building needs $needed_mb MB of disk space, and $PWD/build has $free_mb MB"
 trap 'rm -rf "$staged"' EXIT
 

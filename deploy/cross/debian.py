@@ -16,8 +16,10 @@ import platform
 import re
 import shlex
 import shutil
+import subprocess
 import sys
 import tarfile
+import tempfile
 import time
 import urllib.request
 from collections.abc import Iterable, Iterator, Sequence
@@ -26,7 +28,11 @@ from pathlib import Path
 
 Package = dict[str, str]  # The fields of its entry in the index, and "URL".
 
-MIRROR = "https://deb.debian.org"
+MIRROR = os.environ.get("DEBIAN_MIRROR", "https://deb.debian.org")
+# The keys of Debian 12's and 13's archives and security archives.
+FINGERPRINTS = {
+    "B8B80B5B623EAB6AD8775C45B7C5D7D6350947F8", "05AB90340C0C5E797F44A8C8254CF3B5AEC0A8F0",
+    "04B54C3CDCA79751B16BC6B5225629DF75B188BD", "5E04A1E3223A19A20706E20F9904613D4CCE68C6"}
 SUITES = {"12": "bookworm", "13": "trixie"}
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "hyps-debian")
 MERGED_FOLDERS = ("bin", "lib", "lib64", "sbin")  # They are links into /usr.
@@ -75,14 +81,43 @@ def version_key(version: str) -> list[object]:
     return [int(epoch), key(upstream), key(revision)]
 
 
+def keyring_in(index: dict[str, Package]) -> bytes:
+    """This PC may lack Debian's keys. The fingerprints decide which of these are trusted."""
+    [package] = resolve(index, ["debian-archive-keyring"])
+    return b"".join(data for member, data in members_of(cached(package["URL"], package["SHA256"]))
+                    if member.name.startswith("usr/share/keyrings/debian-archive-keyring."))
+
+
+def signed_text(document: bytes, keyring: bytes) -> str:
+    """What one of Debian's keys has signed in the document. It is empty if none has."""
+    if shutil.which("gpgv"):
+        command, signers = ["gpgv", "--status-fd", "1"], r"(?m)^\[GNUPG:\] VALIDSIG .* (\w+)$"
+    elif shutil.which("sqv"):
+        command, signers = ["sqv", "--cleartext"], r"(?m)^\w+$"
+    elif not MIRROR.startswith("https:"):
+        raise Failure(f"{MIRROR} cannot be verified. Install gpgv")
+    else:
+        print("Debian's index is not verified, because gpgv is not installed.", file=sys.stderr)
+        return document.decode(errors="replace")
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "keys").write_bytes(keyring)
+        Path(folder, "signed").write_bytes(document)
+        # A further signature with an unknown key makes gpgv fail, so its report decides.
+        report = subprocess.run([*command, "--keyring", "./keys", "--output", "text", "signed"],
+                                cwd=folder, capture_output=True).stdout.decode(errors="replace")
+        if FINGERPRINTS.isdisjoint(re.findall(signers, report)) or "[GNUPG:] ERROR" in report:
+            return ""
+        return Path(folder, "text").read_text(errors="replace")
+
+
 def read_index(release: str, architecture: str) -> dict[str, Package]:
     """The newest version of each package, including security updates."""
     index: dict[str, Package] = {}
     listing = f"main/binary-{architecture}/Packages.xz"
     for archive, suffix in ("debian", ""), ("debian-security", "-security"):
         folder = f"{MIRROR}/{archive}/dists/{SUITES[release]}{suffix}"
-        found = re.search(rf"(?m)^ (\w{{64}}) +\d+ {listing}$",
-                          download(f"{folder}/InRelease").decode(errors="replace"))
+        signed = download(f"{folder}/InRelease")
+        found = re.search(rf"(?m)^ (\w{{64}}) +\d+ {listing}$", signed.decode(errors="replace"))
         if not found:
             raise Failure(f"{folder}/InRelease does not list {listing}")
         text = lzma.decompress(cached(f"{folder}/{listing}", found[1]).read_bytes()).decode()
@@ -92,6 +127,10 @@ def read_index(release: str, architecture: str) -> dict[str, Package]:
             known = index.get(package["Package"])
             if not known or version_key(known["Version"]) < version_key(package["Version"]):
                 index[package["Package"]] = package
+        if not {found[0], f"Codename: {SUITES[release]}{suffix}"}.issubset(
+                signed_text(signed, keyring_in(index)).splitlines()):
+            raise Failure(f"{folder}/InRelease lacks Debian's signature. Check this PC's clock, "
+                          "or set DEBIAN_MIRROR to another mirror")
     return index
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Tests the decisions of deploy/cluster.sh without machines."""
+import gzip
 import json
 import os
 import shutil
@@ -13,7 +14,7 @@ from terminal import run_in_terminal
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "deploy/ansible/filter_plugins"))
-from plan import make_plan  # noqa: E402
+from plan import loading_mb, make_plan  # noqa: E402
 
 
 def fresh(number):
@@ -161,6 +162,12 @@ class Plan(unittest.TestCase):
         self.up()
         self.probes["pi1"]["free_mb"] = 1000
         self.up()
+
+    def test_loading_an_image_needs_room_for_its_unpacked_layers(self):
+        archive = Path(self.enterContext(tempfile.TemporaryDirectory()), "image")
+        for pack, copies in (bytes, 3), (gzip.compress, 2):
+            archive.write_bytes(pack(bytes(10 << 20)))
+            self.assertEqual(loading_mb(archive), 256 + copies * 10)
 
     def test_a_host_name_cannot_select_files_or_run_commands(self):
         for name in "ca.key", "a;reboot", "-x", "pi1-gateway", "pi6\n":

@@ -28,13 +28,24 @@ def output_of(*command):
 
 
 class Cross(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        home = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.gpg = ["gpg", "--quiet", "--batch", "--homedir", home]
+        cls.addClassCleanup(output_of, "gpgconf", "--homedir", home, "--kill", "all")
+        cls.fingerprint = output_of(*cls.gpg, "--status-fd", "1", "--passphrase", "",
+                                    "--quick-generate-key", "test", "ed25519").split()[-1]
+
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hyps cross")))
         self.root = self.folder / "root"
         self.entries = {"debian": "", "debian-security": ""}
         self.enterContext(mock.patch.multiple(debian, MIRROR=self.folder.as_uri(),
-                                              CACHE=self.folder / "cache"))
+                                              CACHE=self.folder / "cache",
+                                              FINGERPRINTS={self.fingerprint}))
         self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+        self.publish("debian-archive-keyring", {"usr/share/keyrings/debian-archive-keyring.gpg":
+                                                subprocess.check_output([*self.gpg, "--export"])})
 
     def publish(self, name, files=(), archive="debian", version="1", **fields):
         """A file's value is its bytes, or a link's target as a string."""
@@ -59,14 +70,30 @@ class Cross(unittest.TestCase):
             path = self.folder / archive / "dists" / suite / listing
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(lzma.compress(text.encode()))
-            (path.parents[2] / "InRelease").write_text(
-                f"SHA256:\n {hashlib.sha256(path.read_bytes()).hexdigest()} 1 {listing}\n")
+            digest = hashlib.sha256(path.read_bytes()).hexdigest()
+            (path.parents[2] / "InRelease").write_text(subprocess.check_output(
+                [*self.gpg, "--clearsign"], text=True,
+                input=f"Codename: {suite}\nSHA256:\n {digest} 1 {listing}\n"))
         return deb
 
     def unpack(self, *wanted, without=()):
         debian.unpack("13", ARCHITECTURE, self.root, wanted, without)
         return output_of("dpkg-query", f"--root={self.root}", "--show",
                          "--showformat=${Package}=${Version} ").split()
+
+    def test_only_an_index_with_debians_signature_is_used(self):
+        release = self.folder / "debian/dists/trixie/InRelease"
+        earlier = release.read_text()
+        self.publish("app")
+        signed = release.read_text()
+        text = signed.partition("\n\n")[2].partition("-----")[0]
+        for forged in text, text + earlier, signed.replace("SHA256:\n", "SHA256:\n 0\n"):
+            release.write_text(forged)
+            self.assertRaisesRegex(debian.Failure, "signature", self.unpack, "app")
+        release.write_text(signed)
+        with mock.patch.object(debian, "FINGERPRINTS", {"0" * 40}):
+            self.assertRaisesRegex(debian.Failure, "signature", self.unpack, "app")
+        self.assertEqual(self.unpack("app"), ["app=1"])
 
     def test_versions_sort_as_in_dpkg(self):
         versions = ["1.0", "1.0-0", "1.0-1", "1.0-1+deb13u1", "1.0-1~deb13u1", "1.0~rc1-2", "1.0a",

@@ -43,7 +43,9 @@ def main() -> None:
         "free_mb": min(shutil.disk_usage(f).free for f in folders if os.path.isdir(f)) >> 20,
         "has_memory_cgroup": "memory" in text_of("/sys/fs/cgroup/cgroup.controllers").split()
         or os.path.exists("/sys/fs/cgroup/memory/memory.limit_in_bytes"),
-        "has_kernel_options": os.path.exists("/boot/firmware/cmdline.txt"),
+        # Debian's own kernel ignores the option, and then another reboot would not help.
+        "has_kernel_options": os.path.exists("/boot/firmware/cmdline.txt")
+        and "cgroup_enable=memory" not in text_of("/proc/cmdline"),
         "has_docker": shutil.which("dockerd") is not None,
         "has_authority": os.path.exists("/etc/hyps/certs/ca.crt"),
         "runs_package": os.path.exists("/etc/hyps/broker"),

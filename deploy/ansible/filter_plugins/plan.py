@@ -17,6 +17,7 @@ VALID_HOSTNAME = r"[A-Za-z0-9][A-Za-z0-9_-]{0,47}(?<!-gateway)(?<!-pulse)"
 SYSTEM_MEMORY_MB = 160  # The operating system and Docker.
 MIN_MEMORY_MB = {"control": 800, "worker": 400}
 MIN_FREE_MB = {"new": 2048, "installed": 512}
+HUB_RESERVE_MB = 256
 # Each container's percentage of the remaining memory. With three control nodes, the hub's container
 # also runs etcd.
 MEMORY_SHARES = {
@@ -277,6 +278,16 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     }
 
 
+def loading_mb(archive: str) -> int:
+    """`docker load` needs room for the archive, for its unpacked copy, and for the layers."""
+    with open(archive, "rb") as file:
+        is_compressed = file.read(2) == b"\x1f\x8b"
+        size = file.seek(0, 2)
+        file.seek(max(size - 4, 0))  # gzip ends with the size of its content.
+        unpacked = int.from_bytes(file.read(), "little") if is_compressed else size
+    return ((size + 2 * unpacked) >> 20) + HUB_RESERVE_MB
+
+
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"hyps_plan": make_plan}
+        return {"hyps_plan": make_plan, "hyps_loading_mb": loading_mb}

@@ -49,6 +49,13 @@
       register: present
       changed_when: false
 
+    - name: Check the space for the image
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }} has only {{ probe.free_mb }} MB of free disk space.
+          Free {{ machine.artifact | hyps_loading_mb }} MB for loading the image.
+      when: present.stdout == '' and probe.free_mb < machine.artifact | hyps_loading_mb
+
     - name: Send the image
       ansible.builtin.copy:
         src: "{{ machine.artifact }}"

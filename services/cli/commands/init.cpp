@@ -63,7 +63,7 @@ Result<std::string> admit_home_assistant(bool is_secure, const std::string& host
              "  Client certificate  {0}/home-assistant.crt\n"
              "  Private key         {0}/home-assistant.key\n"
              "  Custom CA           {0}/ca.crt\n"
-             "The last four need Advanced mode in your profile, and the form's Advanced options.\n",
+             "The last four are under Other settings, or Advanced options in older versions.\n",
              folder);
 }
 
