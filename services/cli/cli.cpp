@@ -1,6 +1,10 @@
 #include "services/cli/cli.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <cstdio>
+#include <system_error>
 
 #include "common/base/printable.hpp"
 #include "common/base/units.hpp"
@@ -46,6 +50,17 @@ std::string problem_of_bytes(const std::string& text) {
   return bytes.ok() ? std::string() : bytes.error().message;
 }
 
+// A pipe's reader may have left on purpose.
+static bool has_lost_output() {
+  struct stat output {};
+  const bool is_pipe = ::fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode);
+  return (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) && !is_pipe;
+}
+
+void flush_output() {
+  if (std::fflush(stdout) != 0) throw std::system_error(errno, std::generic_category());
+}
+
 static Result<int> run_action(Cli& cli) {
   try {
     return cli.action();
@@ -53,10 +68,13 @@ static Result<int> run_action(Cli& cli) {
     return Error{ErrorKind::overloaded,
                  "this machine has too little memory for that; use a smaller model or input, or "
                  "run the command on a PC"};
+  } catch (const std::system_error& error) {
+    if (has_lost_output()) return kSystem;
+    return Error{ErrorKind::io, error.what()};
   }
 }
 
-int run_command_line(int argc, char** argv) {
+static int run_command_in(int argc, char** argv) {
   Cli cli;
   cli.arguments.version(HYPS_VERSION);
   cli.arguments.require_verb();
@@ -90,6 +108,14 @@ int run_command_line(int argc, char** argv) {
   if (result.ok()) return *result;
   std::fprintf(stderr, "hyps: %s\n", printable(result.error().message, "\n").c_str());
   return exit_code_of(result.error().kind);
+}
+
+int run_command_line(int argc, char** argv) {
+  const int code = run_command_in(argc, argv);
+  if (!has_lost_output()) return code;
+  std::fputs("hyps: the output could not be written, and is incomplete; is the disk full?\n",
+             stderr);
+  return kSystem;
 }
 
 }  // namespace hyps::cli

@@ -75,4 +75,7 @@ void add_manual(Cli& cli);
 
 int run_command_line(int argc, char** argv);
 
+// Ends the command if its output cannot be written.
+void flush_output();
+
 }  // namespace hyps::cli

@@ -9,6 +9,7 @@
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/local/command.hpp"
+#include "services/cli/local/signal_cleanup.hpp"
 #include "services/cli/models/frames.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -113,6 +114,7 @@ class VideoWriter {
  private:
   const std::string path_;
   const std::string frames_path_;
+  SignalCleanup cleanup_{frames_path_};
   std::ofstream frames_;
   int count_ = 0;
   double first_s_ = 0;

@@ -45,7 +45,7 @@ std::string problem_of(const LogsOptions& options) {
 // Whoever reads along wants each line now.
 void print_now(const std::string& text) {
   fmt::print("{}", text);
-  (void)std::fflush(stdout);
+  flush_output();
 }
 
 std::string line_of(const Cli& cli, const json& event) {

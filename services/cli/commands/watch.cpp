@@ -55,7 +55,7 @@ Result<int> run(const Cli& cli, int period_ms) {
     // The hub may be restarting: say so and go on looking.
     const std::string text = all ? fitted(*all, screen_size()) : all.error().message + "\n";
     fmt::print("\x1b[H\x1b[J{}(Ctrl-C ends)", text);
-    (void)std::fflush(stdout);
+    flush_output();
     std::this_thread::sleep_for(Milliseconds(period_ms));
   }
 }

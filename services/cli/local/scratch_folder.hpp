@@ -6,6 +6,7 @@
 
 #include "common/base/descriptor.hpp"
 #include "common/base/file.hpp"
+#include "services/cli/local/signal_cleanup.hpp"
 
 namespace hyps::cli {
 
@@ -18,6 +19,7 @@ class ScratchFolder {
 
  private:
   TemporaryFolder folder_;
+  SignalCleanup cleanup_{path()};
   Descriptor lock_;  // systemd-tmpfiles does not delete old files in a folder that is locked.
 };
 
