@@ -273,7 +273,7 @@ function explainRefusal() {
 
 function connect(user?: User, refusal = 'The broker refuses this name or password.') {
   if (!user) change({connection: 'connecting'});  // else the form stays until the broker has said yes
-  const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}`;
+  const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${location.pathname.replace(/[^/]*$/, '')}`;
   hub = new Hub(url, {
     connected: host => {
       saveUser(user);

@@ -7,6 +7,9 @@ const QUARTER_MS = 900_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 const MAX_DAYS = 800;
+// As in common/vision/types/groups.cpp. Each begins with its name.
+const GROUPS = ['person,people,pedestrian', 'vehicle,bicycle,car,motorcycle,motorbike,bus,truck,van',
+  'animal,bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox'];
 
 export interface Span {
   since: number;
@@ -40,7 +43,9 @@ export function timesOf({since, until, by}: Span): string[] {
 
 export function rowsOf(days: CountedDay[], {since, until, by}: Span, {name, label = ''}: Partial<VisitFilter>): Row[] {
   const namesIn = (text: string) => text.toLowerCase().split(',').map(word => word.trim()).filter(Boolean);
-  const wanted = namesIn(label);
+  const wanted = namesIn(label).flatMap(word => namesIn(GROUPS.find(group => group.startsWith(`${word},`)) ?? word));
+  // These crossings may have any label, so a filter must not hide them.
+  if (wanted.length > 0) wanted.push('(other)');
   const rows = new Map<string, Row>();
   for (const {unix_ms, counts} of days) {
     for (const {quarters, ...crossing} of counts) {
@@ -49,7 +54,8 @@ export function rowsOf(days: CountedDay[], {since, until, by}: Span, {name, labe
         const at = unix_ms + quarter * QUARTER_MS;
         if (at + QUARTER_MS <= since || at >= until) continue;
         const row = {time: timeOf(at, by), ...crossing};
-        const key = [row.time, row.camera, row.line, row.label, row.direction].join('\n');
+        // The offset tells apart the hour that repeats in autumn. The addition keeps it in order as text.
+        const key = [row.time, by === 'hour' && 5000 + new Date(at).getTimezoneOffset(), row.camera, row.line, row.label, row.direction].join('\n');
         rows.set(key, {...row, count: count + (rows.get(key)?.count ?? 0)});
       }
     }

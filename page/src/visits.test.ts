@@ -36,6 +36,15 @@ test('counts follow a time zone with half an hour, and names stay text', () => {
   assert.deepEqual(rowsOf(days, spanOf({}, now), {label: 'car'}).map(({time, count}) => [time, count]), [['2026-12-29', 1], ['2026-12-30', 5]]);
 });
 
+test('counts know the groups of the hub, and the hour that repeats', context => {
+  const zone = process.env['TZ'];
+  context.after(() => void (process.env['TZ'] = zone));
+  process.env['TZ'] = 'Europe/Berlin';
+  const day: CountedDay = {unix_ms: Date.parse('2026-10-25T00:00Z'), counts: [{camera: 'door', line: 'gate', label: 'bus', direction: 'up', quarters: [[0, 1], [4, 2]]}]};
+  assert.deepEqual(rowsOf([day], {since: 0, until: Infinity, by: 'hour'}, {label: 'vehicle'}).map(({time, count}) => `${time} ${count}`),
+                   ['2026-10-25 02:00 1', '2026-10-25 02:00 2']);
+});
+
 test('a typed name becomes a valid one', () => {
   assert.deepEqual(['Door_1', 'Front Door', ' Haustür! ', '玄関'].map(name => nameFor(name, [])), ['Door_1', 'front-door', 'haustur', 'camera']);
   assert.equal(nameFor('裏口', ['camera']), 'camera-2');

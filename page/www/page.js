@@ -1185,6 +1185,11 @@
   var HOUR_MS = 36e5;
   var DAY_MS = 864e5;
   var MAX_DAYS = 800;
+  var GROUPS2 = [
+    "person,people,pedestrian",
+    "vehicle,bicycle,car,motorcycle,motorbike,bus,truck,van",
+    "animal,bird,cat,dog,horse,sheep,cow,elephant,bear,zebra,giraffe,deer,fox"
+  ];
   function spanOf({ since_unix_ms, until_unix_ms }, now) {
     const until = Math.min(until_unix_ms ?? Infinity, startOfDay(now, 1));
     const since = Math.max(since_unix_ms ?? startOfDay(new Date(until - 1), -6), until - MAX_DAYS * DAY_MS);
@@ -1198,7 +1203,8 @@
   }
   function rowsOf2(days, { since, until, by }, { name, label: label2 = "" }) {
     const namesIn = (text) => text.toLowerCase().split(",").map((word) => word.trim()).filter(Boolean);
-    const wanted = namesIn(label2);
+    const wanted = namesIn(label2).flatMap((word) => namesIn(GROUPS2.find((group) => group.startsWith(`${word},`)) ?? word));
+    if (wanted.length > 0) wanted.push("(other)");
     const rows = /* @__PURE__ */ new Map();
     for (const { unix_ms, counts } of days) {
       for (const { quarters, ...crossing } of counts) {
@@ -1207,7 +1213,7 @@
           const at = unix_ms + quarter * QUARTER_MS;
           if (at + QUARTER_MS <= since || at >= until) continue;
           const row = { time: timeOf(at, by), ...crossing };
-          const key2 = [row.time, row.camera, row.line, row.label, row.direction].join("\n");
+          const key2 = [row.time, by === "hour" && 5e3 + new Date(at).getTimezoneOffset(), row.camera, row.line, row.label, row.direction].join("\n");
           rows.set(key2, { ...row, count: count + (rows.get(key2)?.count ?? 0) });
         }
       }
@@ -2328,7 +2334,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   }
   function connect(user, refusal = "The broker refuses this name or password.") {
     if (!user) change({ connection: "connecting" });
-    const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}`;
+    const url = `${location.protocol === "https:" ? "wss" : "ws"}://${location.host}${location.pathname.replace(/[^/]*$/, "")}`;
     hub = new Hub(url, {
       connected: (host) => {
         saveUser(user);

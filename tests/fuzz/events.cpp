@@ -55,7 +55,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   hub::Question question = parsed->question;
   const auto sequences = fuzz::read_pages(index, question);
   const auto labels = names_in(question.label);
-  const auto is_known = [&](const std::string& label) { return index.has_label(label); };
+  const auto is_known = [&](const std::string& label) {
+    return index.label_names().contains(lower_case(label));
+  };
   fuzz::require(sequences.empty() || labels.empty() || std::ranges::any_of(labels, is_known),
                 "an event has a label that is unknown");
   question.most = 1;

@@ -132,6 +132,17 @@ test('Without show_pictures, a camera has a card and a hint', async context => {
   await page.close();
 });
 
+test('Under a sub-path, the page opens its WebSocket there', async context => {
+  const cluster = new Cluster();
+  context.after(() => cluster.stop());
+  await cluster.up(1);
+  const page = await open(cluster.gatewayUrl);
+  await page.route('**/hyps/**', route => route.continue({url: route.request().url().replace('/hyps/', '/')}));
+  await Promise.all([page.waitForEvent('websocket', socket => socket.url().endsWith('/hyps/')), page.goto(new URL('/hyps/', cluster.gatewayUrl).href)]);
+  await page.getByText('No model is deployed').waitFor();
+  await page.close();
+});
+
 test('Windows and second models appear in the plan, results, timeline and events', async context => {
   const cluster = new Cluster();
   context.after(() => cluster.stop());

@@ -11,7 +11,8 @@ WORKERS = "w1", "w2", "w3"
 STEPS = ["ingest", "network", "report"]
 MODELS = {
     "classifier": ([SHAPES, "--cut-after", "/pool1/MaxPool"], STAR, STEPS),
-    "crops": ([TRAFFIC, "--windows", "2x1", "--then", "classifier:car"], STREET, STEPS + ["join"]),
+    "crops": ([TRAFFIC, "--windows", "2x1", "--then", "classifier:vehicle"], STREET,
+              STEPS + ["join"]),
 }
 IS_LONG = bool(os.environ.get("HYPS_LONG"))
 if IS_LONG:

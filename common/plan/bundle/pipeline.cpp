@@ -14,6 +14,7 @@
 #include "common/plan/partition/regions.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/regions/table.hpp"
+#include "common/vision/types/groups.hpp"
 
 namespace hyps::bundle {
 
@@ -53,6 +54,20 @@ Status check_takes_images(const Stage& stage) {
       "none");
 }
 
+// REQUIRES: the pipeline has the model whose boxes are cropped.
+Result<answer::Reader> reader_before(const Pipeline& pipeline, const regions::Crops& crops) {
+  const auto parent = std::ranges::find(pipeline.stages, crops.parents,
+                                        [](const Stage& stage) { return path_of(stage.crops); });
+  return reader_of(parent->graph, parent->extras);
+}
+
+// Workers know only labels.
+Result<regions::Crops> without_groups(const Pipeline& pipeline, regions::Crops crops) {
+  HYPS_TRY(const answer::Reader reader, reader_before(pipeline, crops));
+  crops.labels = expand_groups(crops.labels, reader.labels);
+  return crops;
+}
+
 Status check_second_model(const Pipeline& pipeline, const regions::Crops& crops) {
   const auto with_path = [](const std::vector<std::string>& path) {
     return [path](const Stage& stage) { return path_of(stage.crops) == path; };
@@ -63,10 +78,9 @@ Status check_second_model(const Pipeline& pipeline, const regions::Crops& crops)
   if (crops.limit < 1 || crops.limit > partition::kMaxRegions) {
     return invalid(fmt::format("--max-crops must be from 1 to {}", partition::kMaxRegions));
   }
-  const auto parent = std::ranges::find_if(pipeline.stages, with_path(crops.parents));
-  HYPS_TRY(const answer::Reader reader, reader_of(parent->graph, parent->extras));
+  HYPS_TRY(const answer::Reader reader, reader_before(pipeline, crops));
   if (!reader.detector) return invalid("it needs boxes, but the model before it is not a detector");
-  for (const std::string& label : crops.labels) {
+  for (const std::string& label : expand_groups(crops.labels, reader.labels)) {
     if (!answer::ids_of({label}, reader.labels).empty()) continue;
     return invalid(fmt::format("the detector has no label '{}'; see its labels file", label));
   }
@@ -151,9 +165,11 @@ Result<Step> step_before(const Pipeline& pipeline, std::size_t index,
     const answer::Detector detector = reader.detector.value_or(answer::Detector());
     step.merges_windows = {detector.max_detections, detector.iou_across_classes < 1};
   } else {
-    step.attaches = pipeline.stages[index - 1].crops;
+    HYPS_TRY(step.attaches, without_groups(pipeline, pipeline.stages[index - 1].crops));
   }
-  if (index < pipeline.stages.size()) step.selects_crops = pipeline.stages[index].crops;
+  if (index < pipeline.stages.size()) {
+    HYPS_TRY(step.selects_crops, without_groups(pipeline, pipeline.stages[index].crops));
+  }
   return step;
 }
 

@@ -9,6 +9,7 @@
 #include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
+#include "common/vision/types/groups.hpp"
 
 namespace hyps::home_assistant {
 namespace {
@@ -183,6 +184,8 @@ std::string event_message(const CameraEvent& event) {
                {"track", event.track},
                {"label", event.label},
                {"score", event.sighting.score}};
+  if (const Group group = group_of(event.label); group != Group::none)
+    message["group"] = name_of(group);
   if (event.zone) message["zone"] = *event.zone;
   if (!event.line.empty()) message.update({{"line", event.line}, {"direction", event.direction}});
   for (const auto& [model, result] : event.then) message["then"][model] = summary_of(result);
@@ -193,7 +196,7 @@ std::string event_message(const CameraEvent& event) {
 std::vector<std::string> missing_labels(const std::string& watched,
                                         const std::vector<std::string>& labels) {
   std::set<std::string> known;
-  for (const std::string& label : labels) known.merge(names_in(lower_case(label)));
+  for (const std::string& label : labels) known.merge(names_for(label));
   std::vector<std::string> missing;
   for (const std::string& name : names_in(watched)) {
     const bool is_number = name.find_first_not_of("0123456789") == std::string::npos;

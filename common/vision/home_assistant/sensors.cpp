@@ -6,6 +6,7 @@
 
 #include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/types/groups.hpp"
 
 namespace hyps::home_assistant {
 namespace {
@@ -25,12 +26,16 @@ Sensors::Sensors(Settings settings, Device device, Source source)
 void Sensors::add_result(nlohmann::json state, Milliseconds at) {
   // A camera's label outlasts its detection, so that one missed frame does not toggle a sensor.
   if (!is_camera_) last_seen_.clear();
-  for (const nlohmann::json& label : state["labels"]) last_seen_[label] = at;
+  for (const nlohmann::json& label : state["labels"]) add_label(label, at);
   state_ = std::make_shared<const nlohmann::json>(std::move(state));
 }
 
 void Sensors::add_label(const std::string& label, Milliseconds at) {
   for (const std::string& name : names_in(label)) last_seen_[name] = at;
+  const std::string group = name_of(group_of(label));
+  if (!group.empty() && group != lower_case(label) &&
+      names_in(lower_case(settings_.labels)).contains(group))
+    last_seen_[group] = at;
 }
 
 Counts Sensors::of_watched_labels(const Counts& counts) const {
@@ -38,7 +43,7 @@ Counts Sensors::of_watched_labels(const Counts& counts) const {
   for (const std::string& name : names_in(settings_.labels)) {
     int& sum = watched[name];
     for (const auto& [label, count] : counts) {
-      if (names_in(lower_case(label)).contains(lower_case(name))) sum += count;
+      if (names_for(label).contains(lower_case(name))) sum += count;
     }
   }
   return watched;

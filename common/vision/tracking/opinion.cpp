@@ -4,7 +4,7 @@
 #include <cctype>
 
 #include "common/base/text.hpp"
-#include "common/vision/tracking/groups.hpp"
+#include "common/vision/types/groups.hpp"
 
 namespace hyps::tracking {
 namespace {

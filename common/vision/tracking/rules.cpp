@@ -5,7 +5,7 @@
 
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
-#include "common/vision/tracking/groups.hpp"
+#include "common/vision/types/groups.hpp"
 
 namespace hyps::tracking {
 namespace {
@@ -136,7 +136,9 @@ std::optional<double> threshold_of(const Rules& rules, const Detection& found) {
     if (names_in(lower_case(found.name())).contains(label))
       highest = std::max(highest.value_or(0), score);
   }
-  return highest;
+  if (highest || rules.thresholds.empty()) return highest;
+  const auto of_group = rules.thresholds.find(name_of(group_of(found.name())));
+  return of_group == rules.thresholds.end() ? highest : of_group->second;
 }
 
 bool reaches_threshold(const Rules& rules, const Detection& found) {
@@ -146,11 +148,9 @@ bool reaches_threshold(const Rules& rules, const Detection& found) {
 
 bool is_wanted(const Rules& rules, const std::string& label) {
   if (rules.only.empty()) return true;
-  const auto names = names_in(lower_case(label));
-  const Group group = group_of(label);
-  return std::ranges::any_of(rules.only, [&](const std::string& name) {
-    return names.contains(name) || (group != Group::none && group == group_named(name));
-  });
+  const auto names = names_for(label);
+  return std::ranges::any_of(rules.only,
+                             [&](const std::string& name) { return names.contains(name); });
 }
 
 bool is_masked(const Rules& rules, Point point) {

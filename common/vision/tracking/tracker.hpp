@@ -3,8 +3,8 @@
 
 #include <span>
 
-#include "common/vision/tracking/groups.hpp"
 #include "common/vision/tracking/motion_model.hpp"
+#include "common/vision/types/groups.hpp"
 #include "common/vision/types/image_result.hpp"
 
 namespace hyps::tracking {

@@ -3,54 +3,116 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <array>
+#include <map>
+#include <tuple>
 
 #include "common/base/text.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/types/groups.hpp"
 #include "common/vision/types/image_result.hpp"
 #include "services/cli/cluster/period.hpp"
-#include "services/cli/output/table.hpp"
+#include "services/cli/output/count_printer.hpp"
 
 namespace hyps::cli {
 namespace {
 
-constexpr std::array<const char*, 5> kCountColumns{"time", "camera", "line", "label", "direction"};
-using CountSums = std::map<std::array<std::string, kCountColumns.size()>, std::int64_t>;
+constexpr std::int64_t kQuarterMs = 900'000;
+constexpr std::int64_t kCountedDayMs = 86'400'000;
 
-bool is_chosen(const nlohmann::json& row, const EventFilter& filter) {
-  const auto names = names_in(lower_case(row.at("label").get<std::string>()));
-  const auto is_named = [&](const std::string& label) { return names.contains(label); };
-  return (filter.camera.empty() || row.at("camera") == filter.camera) &&
-         (filter.label.empty() ||
-          std::ranges::any_of(names_in(lower_case(filter.label)), is_named));
-}
+// Sums the quarters of an hour, and prints each local hour or day when it is complete.
+class CountSums {
+ public:
+  CountSums(const EventFilter& filter, const Period& period, bool by_hour, CountPrinter& printer)
+      : camera_(filter.camera),
+        labels_(names_in(lower_case(filter.label))),
+        period_(period),
+        by_hour_(by_hour),
+        printer_(printer) {}
 
-void add_day(const nlohmann::json& day, const EventFilter& filter, const Period& period,
-             bool by_hour, CountSums& sums) {
-  constexpr std::int64_t kQuarterMs = 900'000;
-  for (const nlohmann::json& row : day.at("counts")) {
-    if (!is_chosen(row, filter)) continue;
-    for (const nlohmann::json& quarter : row.at("quarters")) {
-      const std::int64_t unix_ms =
-          day.at("unix_ms").get<std::int64_t>() + quarter.at(0).get<int>() * kQuarterMs;
-      if (unix_ms + kQuarterMs <= period.since_unix_ms || unix_ms >= period.until_unix_ms) continue;
-      const std::tm time = fmt::localtime(unix_ms / 1000);
+  // REQUIRES: the days come in order.
+  void add_day(std::int64_t day_ms, const nlohmann::json& rows) {
+    const Slot first = slot_of(day_ms);
+    while (!sums_.empty() && sums_.begin()->first < first) print_oldest();
+    std::map<std::int64_t, Slot> slots;
+    for (const nlohmann::json& row : rows) {
       const auto text = [&](const char* key) { return row.at(key).get<std::string>(); };
-      sums[{by_hour ? fmt::format("{:%F %H}:00", time) : fmt::format("{:%F}", time), text("camera"),
-            text("line"), text("label"), text("direction")}] += quarter.at(1).get<std::int64_t>();
+      CountPrinter::Cells cells{"", text("camera"), text("line"), text("label"), text("direction")};
+      has_merged_rows_ = has_merged_rows_ || text("label") == kOtherCrossings;
+      if (!camera_.empty() && text("camera") != camera_) continue;
+      if (!labels_.empty() && !is_chosen_by(labels_, text("label"))) continue;
+      for (const nlohmann::json& quarter : row.at("quarters")) {
+        const std::int64_t unix_ms = day_ms + quarter.at(0).get<int>() * kQuarterMs;
+        if (unix_ms + kQuarterMs <= period_.since_unix_ms || unix_ms >= period_.until_unix_ms)
+          continue;
+        if (!slots.contains(unix_ms)) slots[unix_ms] = slot_of(unix_ms);
+        cells[0] = slots[unix_ms].time;
+        sums_[slots[unix_ms]][cells] += quarter.at(1).get<std::int64_t>();
+      }
     }
   }
+
+  void finish() {
+    while (!sums_.empty()) print_oldest();
+    if (!has_merged_rows_) return;
+    fmt::print(stderr,
+               "A day had too many combinations of camera, line, label and direction, so some "
+               "crossings are counted as {}. Use --only on the cameras.\n",
+               kOtherCrossings);
+  }
+
+ private:
+  struct Slot {
+    std::int64_t hour_unix_ms = 0;  // It tells apart the hour that repeats in autumn.
+    std::string time;
+    std::string utc_offset;
+    bool operator<(const Slot& other) const {
+      return std::tie(hour_unix_ms, time) < std::tie(other.hour_unix_ms, other.time);
+    }
+  };
+
+  [[nodiscard]] Slot slot_of(std::int64_t unix_ms) const {
+    const std::tm time = fmt::localtime(unix_ms / 1000);
+    if (!by_hour_) return {0, fmt::format("{:%F}", time), ""};
+    const long minutes = std::abs(time.tm_gmtoff) / 60;
+    return {
+        unix_ms - time.tm_min * std::int64_t{60'000}, fmt::format("{:%F %H}:00", time),
+        fmt::format("{}{:02}:{:02}", time.tm_gmtoff < 0 ? '-' : '+', minutes / 60, minutes % 60)};
+  }
+
+  void print_oldest() {
+    const auto oldest = sums_.extract(sums_.begin());
+    for (const auto& [cells, count] : oldest.mapped())
+      printer_.add(cells, oldest.key().utc_offset, count);
+  }
+
+  const std::string camera_;
+  const std::set<std::string> labels_;
+  const Period period_;
+  const bool by_hour_;
+  CountPrinter& printer_;
+  std::map<Slot, std::map<CountPrinter::Cells, std::int64_t>> sums_;
+  bool has_merged_rows_ = false;
+};
+
+// Reports an end that does not fall on a quarter of an hour.
+Result<Period> counted_period(const EventFilter& filter) {
+  const std::int64_t now_ms = runtime::now().unix_ms;
+  if (filter.since.empty() && filter.until.empty()) {
+    return parse_period(fmt::format("{:%F}", fmt::localtime((now_ms - 6 * kCountedDayMs) / 1000)),
+                        "", now_ms);
+  }
+  HYPS_TRY(const Period period, parse_period(filter.since, filter.until, now_ms));
+  const auto report = [now_ms](const char* verb, std::int64_t unix_ms, int quarters_later) {
+    if (unix_ms >= now_ms || unix_ms % kQuarterMs == 0) return;
+    fmt::print(stderr, "Counts are kept in quarters of an hour, so these {} at {:%F %R}.\n", verb,
+               fmt::localtime((unix_ms / kQuarterMs + quarters_later) * kQuarterMs / 1000));
+  };
+  report("begin", period.since_unix_ms, 0);
+  report("end", period.until_unix_ms, 1);
+  return period;
 }
 
-Result<CountSums> fetch_counts(Client& client, const EventFilter& filter, bool by_hour) {
-  constexpr std::int64_t kDayMs = 86'400'000;
-  const std::int64_t now_ms = runtime::now().unix_ms;
-  HYPS_TRY(Period period, parse_period(filter.since, filter.until, now_ms));
-  if (filter.since.empty() && filter.until.empty()) {
-    const std::string first = fmt::format("{:%F}", fmt::localtime((now_ms - 6 * kDayMs) / 1000));
-    HYPS_TRY(period, parse_period(first, "", now_ms));
-  }
-  CountSums sums;
+Status fetch_counts(Client& client, const Period& period, CountSums& sums) {
   for (std::int64_t from = period.since_unix_ms;;) {
     const auto page = client.public_query(
         {{"what", "counts"}, {"since_unix_ms", from}, {"until_unix_ms", period.until_unix_ms}});
@@ -59,48 +121,28 @@ Result<CountSums> fetch_counts(Client& client, const EventFilter& filter, bool b
     }
     if (!page) return page.error();
     for (const nlohmann::json& day : page->at("days")) {
-      add_day(day, filter, period, by_hour, sums);
-      from = day.at("unix_ms").get<std::int64_t>() + kDayMs;
+      sums.add_day(day.at("unix_ms"), day.at("counts"));
+      from = day.at("unix_ms").get<std::int64_t>() + kCountedDayMs;
     }
-    if (page->at("more") != true) return sums;
+    if (page->at("more") != true) return {};
   }
-}
-
-// A spreadsheet would read a name such as "=A1" as a formula, and "1-2" as a date.
-std::string csv_cell(const std::string& text) {
-  const bool stays_text = !text.empty() && (static_cast<unsigned char>(text[0]) >= 0x80 ||
-                                            std::isalpha(static_cast<unsigned char>(text[0])) != 0);
-  std::string cell = stays_text ? "\"" : "\"'";
-  for (const char c : text) cell += c == '"' ? "\"\"" : std::string(1, c);
-  return cell + "\"";
 }
 
 }  // namespace
 
 Result<int> get_counts(const Cli& cli, Client& client, const EventFilter& filter,
                        const std::string& by) try {
-  HYPS_TRY(const CountSums sums, fetch_counts(client, filter, by == "hour"));
-  if (sums.empty() && !(filter.camera.empty() && filter.label.empty())) {
+  HYPS_TRY(const Period period, counted_period(filter));
+  CountPrinter printer(cli.format);
+  CountSums sums(filter, period, by == "hour", printer);
+  HYPS_CHECK(fetch_counts(client, period, sums));
+  sums.finish();
+  if (printer.empty() && !(filter.camera.empty() && filter.label.empty())) {
     // This query refuses a misspelt name.
     HYPS_CHECK(client.public_query(
         {{"what", "events"}, {"name", filter.camera}, {"label", filter.label}, {"most", 1}}));
   }
-  Table table({"TIME", "CAMERA", "LINE", "LABEL", "DIRECTION", "COUNT"});
-  nlohmann::json rows = nlohmann::json::array();
-  // Excel needs the byte order mark to read UTF-8.
-  std::string csv = "\xef\xbb\xbftime,camera,line,label,direction,count\r\n";
-  for (const auto& [key, count] : sums) {
-    table.add({key[0], key[1], key[2], key[3], key[4], std::to_string(count)});
-    rows.push_back({{"count", count}});
-    for (std::size_t i = 0; i < key.size(); ++i) {
-      rows.back()[kCountColumns.at(i)] = key.at(i);
-      csv += (i == 0 ? key[0] : csv_cell(key.at(i))) + ",";
-    }
-    csv += fmt::format("{}\r\n", count);
-  }
-  fmt::print("{}", cli.json()            ? nlohmann::json{{"counts", rows}}.dump(2) + "\n"
-                   : cli.format == "csv" ? csv
-                                         : table.text());
+  printer.finish();
   return kOk;
 } catch (const nlohmann::json::exception&) {
   return Error{ErrorKind::corrupt, "the hub's counts are malformed; check its version"};

@@ -95,7 +95,8 @@ void add_get(Cli& cli) {
             "For `get output`: write the annotated image as JOB.jpg instead. For `get events`: "
             "also write their pictures as ID.jpg");
   verb.option("--camera", &options->events.camera, "Only events or counts of this camera");
-  verb.option("--label", &options->events.label, "Only those with these labels: person,car");
+  verb.option("--label", &options->events.label,
+              "Only those with these labels or groups: person,vehicle");
   verb.option("--since", &options->events.since,
               "From this long ago or this time: 1h30m, 1w, today, 08:00, 2026-12-29 [the latest "
               "100 events; a week of counts]");

@@ -1,5 +1,8 @@
 #include "services/hub/api/camera_events.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -60,11 +63,9 @@ void find_labels(Io& io, std::vector<protocol::FileRef> files, const std::set<st
   const auto search = [&io, files, labels, done](const Result<Blob>& text) {
     if (!text) return done({});
     const auto known = answer::parse_labels(std::string(text->text()));
-    std::set<std::string> left = labels;
-    std::erase_if(left, [&](const std::string& label) {
-      return home_assistant::missing_labels(label, known).empty();
-    });
-    find_labels(io, files, left, done);
+    const auto left =
+        home_assistant::missing_labels(fmt::format("{}", fmt::join(labels, ",")), known);
+    find_labels(io, files, {left.begin(), left.end()}, done);
   };
   if (file.bytes == 0) return search(Blob());
   io.read(file_part_key(file.digest, 0), search);
@@ -198,7 +199,9 @@ void CameraEvents::list(const Question& question, const ClientRecords& records,
                                     : index_.page(question, shows_pictures));
   };
   std::set<std::string> labels = names_in(question.label);
-  std::erase_if(labels, [this](const std::string& label) { return index_.has_label(label); });
+  std::erase_if(labels, [known = index_.label_names()](const std::string& label) {
+    return known.contains(lower_case(label));
+  });
   if (labels.empty()) return answer({});
   find_labels(io_, label_files(s_, records), labels, answer);
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
+#include "common/vision/types/groups.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -61,8 +62,13 @@ void CrossingCounts::add(std::uint64_t sequence, const Crossing& crossing, std::
   OpenDay& day = open_[time / kMsPerDay];
   if (const auto stored = closed_.extract(time / kMsPerDay)) day.counts = parse(stored.mapped());
   day.changed_by = sequence;
-  if (day.counts.size() >= kMaxRowsPerDay && !day.counts.contains(crossing)) return;
-  ++day.counts[crossing][static_cast<int>(time % kMsPerDay / kMsPerQuarter)];
+  Crossing row = crossing;
+  const auto exceeds = [&](std::size_t limit) {
+    return day.counts.size() >= limit && !day.counts.contains(row);
+  };
+  if (exceeds(kMaxRowsPerDay)) row.label = kOtherCrossings;
+  if (exceeds(2 * kMaxRowsPerDay)) row.camera = row.line = row.direction = kOtherCrossings;
+  ++day.counts[row][static_cast<int>(time % kMsPerDay / kMsPerQuarter)];
 }
 
 std::optional<store::Batch> CrossingCounts::begin_write(std::uint64_t sequence) {

@@ -7,6 +7,7 @@
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/types/groups.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -15,11 +16,6 @@ namespace {
 constexpr std::size_t kMaxStoredEvents = 10'000;
 // The rest of 200 MB is for the log, and for deleted values that the store has yet to compact.
 constexpr std::int64_t kMaxStoredPictureBytes = 90'000'000;
-
-// A label may list several names, as in "tabby, tabby cat".
-bool lists_name(const std::string& label, const std::string& name) {
-  return (", " + label + ",").find(", " + name + ",") != std::string::npos;
-}
 
 // After a longer absence, a track's number may belong to a camera that was added again.
 constexpr std::int64_t kMaxAbsenceMs = 600'000;
@@ -34,15 +30,17 @@ CameraEvent::Kind kind_in(const nlohmann::json& json) {
   return unknown;
 }
 
-auto matcher_of(const Question& question) {
-  return [&question,
-          labels = names_in(lower_case(question.label))](const EventIndex::Entry& entry) {
-    const auto is_named = [&](const std::string& name) { return lists_name(entry.label, name); };
+auto matcher_of(const Question& question, const std::map<std::string, int>& stored_labels) {
+  const auto names = names_in(lower_case(question.label));
+  std::set<std::string> labels;
+  for (const auto& [label, count] : stored_labels) {
+    if (names.empty() || is_chosen_by(names, label)) labels.insert(label);
+  }
+  return [&question, labels = std::move(labels)](const EventIndex::Entry& entry) {
     return (entry.kind == CameraEvent::Kind::reject) == (question.state == "rejected") &&
            std::cmp_greater_equal(entry.captured_unix_ms, question.since_unix_ms) &&
            std::cmp_less(entry.captured_unix_ms, question.until_unix_ms) &&
-           (question.name.empty() || entry.camera == question.name) &&
-           (labels.empty() || std::ranges::any_of(labels, is_named));
+           (question.name.empty() || entry.camera == question.name) && labels.contains(entry.label);
   };
 }
 
@@ -94,6 +92,7 @@ void EventIndex::add(Entry entry) {
     entry.visit = visit.first;
   }
   ids_.insert(entry.id);
+  ++labels_[entry.label];
   picture_bytes_ += entry.picture_bytes;
   entries_.push_back(std::move(entry));
 }
@@ -109,6 +108,7 @@ std::vector<std::string> EventIndex::trim() {
     keys.push_back(camera_event_key(entries_.front().sequence));
     const Entry& oldest = entries_.front();
     ids_.erase(oldest.id);
+    if (--labels_[oldest.label] == 0) labels_.erase(oldest.label);
     const auto visit = visits_.find({oldest.camera, oldest.track, oldest.label});
     if (visit != visits_.end() && visit->second.latest == oldest.sequence) visits_.erase(visit);
   }
@@ -125,14 +125,14 @@ bool EventIndex::has_camera(const std::string& camera) const {
   return std::ranges::find(entries_, camera, &Entry::camera) != entries_.end();
 }
 
-bool EventIndex::has_label(const std::string& label) const {
-  const std::string name = lower_case(label);
-  return std::ranges::any_of(entries_,
-                             [&](const Entry& entry) { return lists_name(entry.label, name); });
+std::set<std::string> EventIndex::label_names() const {
+  std::set<std::string> names;
+  for (const auto& [label, count] : labels_) names.merge(names_for(label));
+  return names;
 }
 
 std::string EventIndex::page(const Question& question, bool shows_pictures) const {
-  const auto is_wanted = matcher_of(question);
+  const auto is_wanted = matcher_of(question, labels_);
   JsonText reply;
   reply.open('{').key("events").open('[');
   std::size_t count = 0;
@@ -150,7 +150,7 @@ std::string EventIndex::page(const Question& question, bool shows_pictures) cons
 }
 
 std::string EventIndex::visits(const Question& question, bool shows_pictures) const {
-  const auto is_wanted = matcher_of(question);
+  const auto is_wanted = matcher_of(question, labels_);
   std::map<std::uint64_t, std::vector<const Entry*>, std::greater<>> chosen;  // One too many.
   for (auto at = entries_.rbegin(); at != entries_.rend(); ++at) {
     if (chosen.size() > question.most && at->sequence < chosen.rbegin()->first) break;

@@ -44,7 +44,8 @@ class EventIndex {
   [[nodiscard]] bool contains(const std::string& id) const { return ids_.contains(id); }
   [[nodiscard]] const Entry* find(const std::string& id) const;
   [[nodiscard]] bool has_camera(const std::string& camera) const;
-  [[nodiscard]] bool has_label(const std::string& label) const;
+  // The names that choose any stored event, in lower case.
+  [[nodiscard]] std::set<std::string> label_names() const;
   // The reply to the query `events`. It has at least one event if any matches.
   [[nodiscard]] std::string page(const Question& question, bool shows_pictures) const;
   // The reply to the query `visits`, which lists the objects that have a matching event.
@@ -62,6 +63,7 @@ class EventIndex {
   std::map<Object, Visit> visits_;  // The latest of each object.
   std::deque<Entry> entries_;       // By sequence.
   std::set<std::string> ids_;
+  std::map<std::string, int> labels_;  // With their numbers of events.
   std::int64_t picture_bytes_ = 0;
 };
 

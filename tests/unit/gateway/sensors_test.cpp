@@ -97,5 +97,13 @@ TEST(Sensors, ACamerasPictureIsTheAnalysedFrameOrNone) {
   EXPECT_EQ(picture_for({"cat"}, ""), "none");
 }
 
+TEST(SensorState, HasAWatchedGroup) {
+  EXPECT_THAT(missing_labels("vehicle,animal", {"bus"}), ElementsAre("animal"));
+  Sensors sensors({"ha", "Vehicle", "hub", 30}, {"key", "door", "m"}, Sensors::Source::publisher);
+  sensors.add_result(state_of(result_with({"bus", "dog"})), {});
+  EXPECT_EQ(parse_json(sensors.step(true, {}).state.value_or(Sensors::Message()).payload)["labels"],
+            json({"bus", "dog", "vehicle"}));
+}
+
 }  // namespace
 }  // namespace hyps::home_assistant
