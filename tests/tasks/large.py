@@ -4,7 +4,9 @@ import json
 import os
 import re
 import resource
+import signal
 import subprocess
+import time
 import unittest
 
 import numpy as np
@@ -208,6 +210,30 @@ class Folders(Base):
             self.says(text, code=0)
         self.assertEqual(len(self.result()["detections"]), 1)
 
+    def test_another_models_files_change_nothing(self):
+        self.model(columns(84, CENTRED + SCORES))
+        expected = self.result()
+        self.configure("ViTForImageClassification", "ab")
+        for name in "config.json", "preprocessor_config.json":
+            self.says("describe another model", code=0)
+            self.assertEqual(self.result(), expected)
+            (self.home / name).unlink()
+
+    def test_each_form_of_a_processor(self):
+        usual = (COLOUR / 255 - 0.5) * 4
+        for processor, pixels in (({"size": {"max_height": 64, "max_width": 64}}, usual),
+                                  ({"include_top": True}, usual * 4),
+                                  ({"rescale_offset": True}, usual - 4),
+                                  ({"crop_size": None, "do_center_crop": None}, usual)):
+            self.model([SCORES], sees=pixels)
+            self.configure("ViTForImageClassification", "abc", do_solarize=True, **processor)
+            self.assertEqual(self.result()["top"][0]["score"], 0.75, processor)
+        file = self.home / "preprocessor_config.json"
+        self.write("processor_config.json", f'{{"image_processor": {file.read_text()}}}')
+        file.unlink()
+        self.assertEqual(self.result()["top"][0]["score"], 0.75)
+        self.says("omits the step 'do_solarize' of processor_config.json", code=0)
+
 
 class Large(Base):
     LAYERS = 24
@@ -243,6 +269,17 @@ class Large(Base):
         np.testing.assert_allclose(result["outputs"][0]["values"], self.y[0], atol=1e-3)
         self.assertEqual(len(fetched & own), self.LAYERS)
         self.assertLessEqual(fetched, own)
+
+    def test_ctrl_c_leaves_no_copy_of_the_weights(self):
+        (scratch := self.home / "tmp").mkdir()
+        with self.hyps.cluster(), subprocess.Popen(
+                [self.hyps.path, "deploy", self.home / "m.onnx", "--name", "net"],
+                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+                env={**self.hyps.environment, "TMPDIR": scratch}) as deploy:
+            while deploy.poll() is None and not any(scratch.glob("*/*")):
+                time.sleep(0.01)
+            deploy.send_signal(signal.SIGINT)
+        self.assertEqual((deploy.returncode, list(scratch.iterdir())), (-signal.SIGINT, []))
 
 
 if __name__ == "__main__":

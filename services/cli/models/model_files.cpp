@@ -23,6 +23,7 @@
 #include "common/vision/image/payload.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "common/vision/regions/regions.hpp"
+#include "common/vision/types/groups.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/other_size.hpp"
@@ -258,8 +259,8 @@ Status inherit_settings(Model& model, bool with_task) {
       model.inherited[key] = file;
     }
   };
-  inherit(files.geometry_for(inputs[0].shape), kProcessorFile, {"resize", "size"});
-  inherit(files.values, kProcessorFile, {});
+  inherit(files.geometry_for(inputs[0].shape), files.processor_file, {"resize", "size"});
+  inherit(files.values, files.processor_file, {});
   if (with_task) inherit(files.task, kConfigFile, {"task", "detector"});
   if (with_task && model.labels_text.empty() && !files.labels.empty()) {
     model.labels_text = files.labels;
@@ -284,6 +285,29 @@ Result<Model> with_settings(Model model, bool with_task) {
   return model;
 }
 
+// Why the files of Transformers describe another model in the same folder, if they do.
+std::string why_files_are_foreign(const Model& model, const Result<Model>& with_files) {
+  const TransformersFiles& files = model.transformers;
+  const auto& inputs = model.graph.inputs;
+  // The exporter of Transformers gives the input this name.
+  if (files.values.empty() || inputs.size() != 1 || inputs[0].shape.size() != 4 ||
+      inputs[0].name == "pixel_values")
+    return {};
+  Model alone = model;
+  if (!apply_settings(alone)) return {};
+  const bool config_fits = with_files && !files.model_type.empty();
+  const bool is_guess = std::ranges::count(alone.guessed, "detector") > 0;
+  if (const auto& detector = alone.reader.detector; detector && !(is_guess && config_fits)) {
+    const std::string family = to_string(detector->family);
+    const bool fits =
+        family.ends_with("detr") ? with_files.ok() : files.model_type.starts_with("yolov");
+    if (!fits) return "this one has the outputs of " + family;
+  }
+  if (config_fits || (inputs[0].shape[2] == files.height && inputs[0].shape[3] == files.width))
+    return {};
+  return fmt::format("they are for images of {} x {}", files.width, files.height);
+}
+
 }  // namespace
 
 std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const {
@@ -292,7 +316,8 @@ std::vector<std::string> ModelFiles::paths(std::vector<std::string> more) const 
   more.insert(more.end(), {model, labels.empty() ? stem + ".labels.txt" : labels,
                            preprocess.empty() ? stem + ".yaml" : preprocess,
                            preprocess.empty() ? stem + ".yml" : ""});
-  for (const char* name : {kProcessorFile, kConfigFile}) more.push_back(file.parent_path() / name);
+  for (const char* name : {kProcessorFile, kCombinedProcessorFile, kConfigFile})
+    more.push_back(file.parent_path() / name);
   for (const std::string& input : inputs) {
     more.insert(more.end(), {input, input.substr(input.find('=') + 1)});
   }
@@ -337,6 +362,13 @@ std::string model_name_of(const std::filesystem::path& file) {
 Result<Model> load_model(const ModelFiles& files) {
   HYPS_TRY(Model model, load_network(files));
   auto whole = with_settings(model, /*with_task=*/true);
+  if (const std::string why = why_files_are_foreign(model, whole); !why.empty()) {
+    model.warnings.push_back(
+        fmt::format("{} and {} are ignored, because they describe another model: {}",
+                    model.transformers.processor_file, kConfigFile, why));
+    model.transformers = {};
+    return with_settings(std::move(model), /*with_task=*/false);
+  }
   if (whole || (model.transformers.task.empty() && model.transformers.labels.empty())) return whole;
   // The folder's config.json may describe another of its models.
   model.warnings.push_back(fmt::format("the task and labels in {} do not fit and are ignored: {}",
@@ -404,6 +436,8 @@ Status apply_settings(Model& model) {
   }
   model.labels_source = std::filesystem::path(model.labels_path).filename().string();
   choose_labels(model);
+  if (auto& detector = model.reader.detector)
+    detector->classes = expand_groups(detector->classes, model.reader.labels);
   const Status labels = answer::check(model.reader, model.graph.outputs);
   if (labels) return {};
   Error error = labels.error().about(model.labels_path);

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
@@ -25,8 +27,25 @@ struct ImageSize {
 ImageSize image_size(const json& size) {
   if (size.is_object() && size.contains("height"))
     return {size.at("height").get<int>(), size.at("width").get<int>(), true};
+  if (size.is_object() && size.contains("max_height"))
+    return {size.at("max_height").get<int>(), size.at("max_width").get<int>(), true};
   const int side = (size.is_object() ? size.at("shortest_edge") : size).get<int>();
   return {side, side};
+}
+
+bool is_processor(const json& processor, const char* family) {
+  return processor.value("image_processor_type", processor.value("feature_extractor_type", ""))
+      .starts_with(family);
+}
+
+// Fast processors write null for what is not set.
+json without_nulls(const json& value) {
+  if (!value.is_object()) return value;
+  json kept = json::object();
+  for (const auto& [key, member] : value.items()) {
+    if (!member.is_null()) kept[key] = without_nulls(member);
+  }
+  return kept;
 }
 
 void read_geometry(const json& processor, TransformersFiles& files) {
@@ -40,6 +59,8 @@ void read_geometry(const json& processor, TransformersFiles& files) {
     crops = side < kStretchedFrom;
     if (crops) side = static_cast<int>(side / std::clamp(share.get<double>(), 0.1, 1.0));
   }
+  if (is_processor(processor, "Levit") && !size.is_exact)
+    side = static_cast<int>(std::min(side, 1 << 20) * 256.0 / 224);
   files.height = input.height;
   files.width = input.width;
   if (std::min({input.height, input.width, side}) < 1)
@@ -49,27 +70,69 @@ void read_geometry(const json& processor, TransformersFiles& files) {
     files.geometry = {{"resize", size.is_exact ? "stretch" : "shorter_side"},
                       {"center_crop", "true"},
                       {"rounding", "down"}};
-  } else if (processor.value("image_processor_type", "").starts_with("Owlv2")) {
-    files.geometry = {{"resize", "letterbox"}, {"place", "corner"}, {"pad", "128"}};
+  } else if (is_processor(processor, "Owlv2")) {
+    files.geometry = {{"resize", "letterbox"},
+                      {"place", "corner"},
+                      {"pad", files.major_version >= 5 ? "0" : "128"}};
   } else {
     files.geometry = {{"resize", "stretch"}};
   }
 }
 
+// Applies a function to one number, or to that of each channel.
+template <typename Function>
+json for_each_channel(json values, Function function) {
+  for (json& value : values) value = function(value.get<double>());
+  return values;
+}
+
+void read_values(const json& processor, TransformersFiles& files) {
+  const bool normalises = processor.value("do_normalize", processor.contains("image_mean"));
+  const bool rescales = processor.value("do_rescale", true);
+  json mean = normalises ? processor.at("image_mean") : json(0);
+  json deviation = normalises ? processor.at("image_std") : json(1);
+  // EfficientNet's processor has these two.
+  if (rescales && processor.value("rescale_offset", false))
+    mean = for_each_channel(mean, [](double value) { return value + 1; });
+  if (processor.value("include_top", false)) {
+    deviation = for_each_channel(processor.at("image_std"),
+                                 [&](double value) { return normalises ? value * value : value; });
+  }
+  files.values = {
+      {"channels", processor.value("do_flip_channel_order", false) ? "bgr" : "rgb"},
+      {"scale", rescales ? dump(processor.value("rescale_factor", json(1.0 / 255))) : "1"},
+      {"mean", dump(mean)},
+      {"deviation", dump(deviation)}};
+}
+
+void find_unknown_steps(const json& processor, TransformersFiles& files) {
+  constexpr std::array kKnown{"do_center_crop",   "do_convert_annotations",
+                              "do_convert_rgb",   "do_flip_channel_order",
+                              "do_normalize",     "do_pad",
+                              "do_reduce_labels", "do_rescale",
+                              "do_resize"};
+  for (const auto& [key, value] : processor.items()) {
+    if (key.starts_with("do_") && value == true && std::ranges::count(kKnown, key) == 0)
+      files.unknown_steps.push_back(key);
+  }
+}
+
 void read_processor(const json& processor, TransformersFiles& files) {
   read_geometry(processor, files);
-  const bool normalises = processor.value("do_normalize", processor.contains("image_mean"));
-  const json factor = processor.value("rescale_factor", json(1.0 / 255));
-  files.values = {{"channels", processor.value("do_flip_channel_order", false) ? "bgr" : "rgb"},
-                  {"scale", processor.value("do_rescale", true) ? dump(factor) : "1"},
-                  {"mean", normalises ? dump(processor.at("image_mean")) : "0"},
-                  {"deviation", normalises ? dump(processor.at("image_std")) : "1"}};
+  read_values(processor, files);
+  find_unknown_steps(processor, files);
   auto keys = files.geometry_for({1, 3, files.height, files.width});
   keys.insert(files.values.begin(), files.values.end());
   for (const auto& [key, value] : keys) {
     if (!image::parse_preprocess(fmt::format("{}: {}", key, value)))
       throw std::out_of_range(fmt::format("it gives the invalid setting '{}: {}'", key, value));
   }
+}
+
+void read_combined_processor(const json& processor, TransformersFiles& files) {
+  if (!processor.contains("image_processor") || !files.values.empty()) return;
+  read_processor(processor.at("image_processor"), files);
+  files.processor_file = kCombinedProcessorFile;
 }
 
 TransformersFiles::Keys task_of_architecture(const std::string& name) {
@@ -89,6 +152,8 @@ TransformersFiles::Keys task_of_architecture(const std::string& name) {
 
 void read_config(const json& config, TransformersFiles& files) {
   if (!config.contains("model_type")) return;  // Many programs have a file of this name.
+  files.model_type = config.at("model_type");
+  files.major_version = std::strtol(config.value("transformers_version", "").c_str(), nullptr, 10);
   const auto architectures = config.value("architectures", json());
   if (!architectures.empty())
     files.task = task_of_architecture(architectures.at(0).get<std::string>());
@@ -132,24 +197,29 @@ TransformersFiles read_transformers_files(const std::filesystem::path& model,
   constexpr int kMaxNesting = 100;  // JSON values are copied recursively.
   std::error_code ignored;
   std::filesystem::path folder = std::filesystem::absolute(model, ignored).parent_path();
-  if (folder.filename() == "onnx" && !std::filesystem::exists(folder / kProcessorFile, ignored))
+  if (folder.filename() == "onnx" && !std::filesystem::exists(folder / kProcessorFile, ignored) &&
+      !std::filesystem::exists(folder / kCombinedProcessorFile, ignored))
     folder = folder.parent_path();
   TransformersFiles files;
-  for (const auto& [name, read] :
-       {std::pair{kProcessorFile, &read_processor}, {kConfigFile, &read_config}}) {
+  for (const auto& [name, read] : {std::pair{kConfigFile, &read_config},
+                                   {kProcessorFile, &read_processor},
+                                   {kCombinedProcessorFile, &read_combined_processor}}) {
     const auto text = read_file(folder / name, kMaxBytes);
     if (!text) continue;
     try {
       if (nesting_of(text->text()) > kMaxNesting)
         throw std::out_of_range("it is nested too deeply");
       TransformersFiles more = files;
-      read(parse_json(text->text()), more);
+      read(without_nulls(parse_json(text->text())), more);
       files = std::move(more);
     } catch (const std::exception& error) {
       warnings.push_back(
           fmt::format("{} is not understood and is ignored: {}", name, error.what()));
     }
   }
+  for (const std::string& step : files.unknown_steps)
+    warnings.push_back(fmt::format("hyps omits the step '{}' of {}, so the results may differ",
+                                   step, files.processor_file));
   return files;
 }
 

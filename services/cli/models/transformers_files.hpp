@@ -12,6 +12,7 @@
 namespace hyps::cli {
 
 inline constexpr const char* kProcessorFile = "preprocessor_config.json";
+inline constexpr const char* kCombinedProcessorFile = "processor_config.json";
 inline constexpr const char* kConfigFile = "config.json";
 
 struct TransformersFiles {
@@ -24,6 +25,10 @@ struct TransformersFiles {
   std::int64_t height = 0;
   std::int64_t width = 0;
   std::int64_t side = 0;  // Before the crop, or 0 if there is none.
+  const char* processor_file = kProcessorFile;
+  std::vector<std::string> unknown_steps;
+  std::string model_type;
+  long major_version = 0;
 
   // For an input with open axes; nothing if the files do not determine them.
   [[nodiscard]] std::optional<cnn::Shape> shape_of(const cnn::Value& open) const;
