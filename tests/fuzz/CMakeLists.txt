@@ -39,6 +39,7 @@ foreach(file api_key http/actions http/origin http/sessions logins)
 endforeach()
 hyps_fuzz_target(zmq hyps_image fmt::fmt)
 target_sources(fuzz_zmq PRIVATE ../../services/gateway/zmq/frigate.cpp)
+hyps_fuzz_target(accelerator hyps_accelerators)
 hyps_fuzz_target(websocket hyps_http)
 hyps_fuzz_target(events hyps_types fmt::fmt nlohmann_json::nlohmann_json)
 # These few files save building the whole hub.

@@ -10,6 +10,7 @@
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "tests/fuzz/check.hpp"
+#include "tests/support/scripted_server.hpp"
 #include "tests/unit/image/pictures.hpp"
 #include "tests/unit/partition/graphs.hpp"
 #include "tests/unit/protocol/samples.hpp"
@@ -220,6 +221,8 @@ void write_all(const fs::path& root) {
   add_actions({root, "action"});
   add_zmq_requests({root, "zmq"});
   Corpus(root, "websocket").add("\x82\x82maskxy\x89\x81maskx\x88\x80mask");
+  Corpus replies(root, "accelerator");
+  for (const bool is_zmq : {false, true}) replies.add(hyps::test::correct_reply(is_zmq));
   add_cameras({root, "camera"});
   add_event_queries({root, "events"});
   add_mjpeg_streams({root, "mjpeg"});

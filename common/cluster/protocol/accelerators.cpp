@@ -82,7 +82,9 @@ Result<ServerAddress> server_of(const Accelerator& accelerator) {
   }
   if (!skip(server.is_zmq ? "/" : "/v2/models/")) return usage;
   server.model = rest;
-  if (!is_valid_name(server.model)) return usage;
+  const std::string name(rest.substr(0, rest.find('/')));
+  const bool has_version = !server.is_zmq && skip(name + "/versions/");
+  if (!is_valid_name(std::string(rest)) || (has_version && !is_valid_name(name))) return usage;
   return server;
 }
 
@@ -117,7 +119,9 @@ PutRecord to_record(const AcceleratorReport& report) {
           dump({{"name", report.name},
                 {"state", to_string(report.state)},
                 {"problem", report.problem},
-                {"format", report.format}})};
+                {"format", report.format},
+                {"advice", report.advice},
+                {"test_ms", report.test_ms}})};
 }
 
 std::optional<AcceleratorReport> report_in(const PutRecord& record) {
@@ -129,7 +133,9 @@ std::optional<AcceleratorReport> report_in(const PutRecord& record) {
     return AcceleratorReport{json.at("name"),
                              static_cast<AcceleratorState>(state - kStateNames.begin()),
                              json.value("problem", "").substr(0, kMaxText),
-                             json.value("format", "").substr(0, kMaxText)};
+                             json.value("format", "").substr(0, kMaxText),
+                             json.value("advice", "").substr(0, kMaxText),
+                             std::clamp(json.value("test_ms", 0.0), 0.0, 1e6)};
   });
 }
 

@@ -65,6 +65,8 @@ struct AcceleratorReport {
   AcceleratorState state = AcceleratorState::starting;
   std::string problem = {};
   std::string format = {};  // The tensor format that the server gets.
+  std::string advice = {};
+  double test_ms = 0;  // How long its latest test took. Hosts before 0.6.0 do not say.
   bool operator==(const AcceleratorReport&) const = default;
 };
 PutRecord to_record(const AcceleratorReport& report);

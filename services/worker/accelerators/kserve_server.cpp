@@ -2,9 +2,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <atomic>
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "common/base/half.hpp"
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
 #include "common/base/printable.hpp"
@@ -21,6 +23,31 @@ const char* datatype_of(cnn::DType type) {
   if (type == cnn::DType::u8) return "UINT8";
   if (type == cnn::DType::i32) return "INT32";
   return type == cnn::DType::i64 ? "INT64" : "FP32";
+}
+
+// A server's half-precision build has this type wherever the model has float32.
+constexpr const char* kHalfDatatype = "FP16";
+
+bool can_hold(const std::string& datatype, cnn::DType type) {
+  return datatype == datatype_of(type) || (datatype == kHalfDatatype && type == cnn::DType::f32);
+}
+
+Blob to_halves(std::span<const float> values) {
+  std::vector<float> rounded(values.size());
+  std::ranges::transform(values, rounded.begin(), [](float value) {
+    constexpr float kMaxHalf = 65'504;
+    return nearest_half(std::clamp(value, -kMaxHalf, kMaxHalf));
+  });
+  std::string bytes(values.size() * kHalfBytes, 0);
+  narrow(rounded, std::as_writable_bytes(std::span(bytes)));
+  return Blob::of(std::move(bytes));
+}
+
+Blob from_binary(std::string_view bytes, const std::string& datatype) {
+  if (datatype != kHalfDatatype || bytes.size() % kHalfBytes != 0) return Blob::copy_of(bytes);
+  std::vector<float> values(bytes.size() / kHalfBytes);
+  widen(std::as_bytes(std::span(bytes)), values);
+  return Blob::copy_of(std::as_bytes(std::span(values)));
 }
 
 template <typename Element>
@@ -66,14 +93,15 @@ Result<std::vector<cnn::Tensor>> tensors_in(const Json& given, std::string_view 
         named == given.end() ? tensors.size() : static_cast<std::size_t>(named - given.begin());
     const Json& output = given.at(index);
     const auto shape = output.at("shape").get<cnn::Shape>();
-    if (shape != value.shape || output.at("datatype") != datatype_of(value.type)) {
+    const std::string datatype = output.at("datatype");
+    if (shape != value.shape || !can_hold(datatype, value.type)) {
       return Error{ErrorKind::corrupt,
                    fmt::format("it runs another model: {} should be {} {}", value.name,
                                datatype_of(value.type), cnn::to_string(value.shape))};
     }
     const auto tensor =
         worker::tensor_of(value, parts[index].empty() ? tensor_bytes(output.at("data"), value.type)
-                                                      : Blob::copy_of(parts[index]));
+                                                      : from_binary(parts[index], datatype));
     if (!tensor) return Error{ErrorKind::corrupt, "its reply has too few or too many values"};
     if (value.type == cnn::DType::f32 &&
         !std::ranges::all_of(tensor->f32(), [](float x) { return std::isfinite(x); })) {
@@ -82,6 +110,15 @@ Result<std::vector<cnn::Tensor>> tensors_in(const Json& given, std::string_view 
     tensors.push_back(*tensor);
   }
   return tensors;
+}
+
+// OpenVINO Model Server sends only those outputs as binary data that the request lists.
+std::string binary_outputs_in(const Json& metadata) {
+  Json list;
+  for (const Json& output : metadata.value("outputs", Json()))
+    list.push_back(
+        {{"name", output.at("name").get<std::string>()}, {"parameters", {{"binary_data", true}}}});
+  return list.empty() ? "" : R"("outputs":)" + dump(list) + ",";
 }
 
 class KserveServer final : public Server {
@@ -102,9 +139,11 @@ class KserveServer final : public Server {
     if (reply.status != 200) return refusal_in(reply);
     try {
       // Some servers do not describe their inputs.
-      const Json input = parse_json(reply.text).value("/inputs/0"_json_pointer, Json::object());
+      const Json metadata = parse_json(reply.text);
+      const Json input = metadata.value("/inputs/0"_json_pointer, Json::object());
       input_name_ = input.value("name", network.formats.front().input.name);
       datatype_ = input.value("datatype", "");
+      wanted_outputs_ = binary_outputs_in(metadata);
     } catch (const Json::exception&) {
       return Error{ErrorKind::corrupt, "it does not speak KServe v2"};
     }
@@ -114,7 +153,7 @@ class KserveServer final : public Server {
 
   Result<ImageResult> infer(const Network& network, const image::Prepared& input,
                             Milliseconds timeout) override {
-    if (!datatype_.empty() && datatype_ != datatype_of(input.tensor.type)) {
+    if (!datatype_.empty() && !can_hold(datatype_, input.tensor.type)) {
       return invalid("it takes " + printable(datatype_));
     }
     bool is_binary = is_binary_.value_or(true);
@@ -128,9 +167,16 @@ class KserveServer final : public Server {
     std::size_t json_bytes = reply.text.size();
     const std::string& length = reply.headers["inference-header-content-length"];
     std::from_chars(length.data(), length.data() + length.size(), json_bytes);
+    replies_in_json_ = json_bytes == reply.text.size();
     HYPS_TRY(const auto tensors, read_kserve_reply(reply.text, json_bytes, network.outputs));
     return answer::postprocess(network.outputs, tensors, network.reader, worker::kTopLabels,
                                input.placement);
+  }
+
+  [[nodiscard]] std::string advice() const override {
+    return replies_in_json_ ? "it replies in JSON, which costs its host much CPU time; use a "
+                              "server with binary tensors"
+                            : "";
   }
 
  private:
@@ -139,13 +185,15 @@ class KserveServer final : public Server {
     constexpr std::int64_t kMaxTextPerByte = 7;
     std::int64_t max_bytes = 1 << 20;
     for (const cnn::Value& output : network.outputs) max_bytes += kMaxTextPerByte * output.bytes();
-    const std::string head =
-        fmt::format(R"({{"inputs":[{{"name":{},"shape":{},"datatype":"{}",)",
-                    dump(Json(input_name_)), dump(Json(tensor.shape)), datatype_of(tensor.type));
+    const bool is_half = datatype_ == kHalfDatatype;
+    const Blob data = is_half && is_binary ? to_halves(tensor.f32()) : tensor.data;
+    const std::string head = fmt::format(R"({{"inputs":[{{"name":{},"shape":{},"datatype":"{}",)",
+                                         dump(Json(input_name_)), dump(Json(tensor.shape)),
+                                         is_half ? kHalfDatatype : datatype_of(tensor.type));
     const std::string json =
-        is_binary ? head + fmt::format(R"("parameters":{{"binary_data_size":{}}}}}],)"
+        is_binary ? head + fmt::format(R"("parameters":{{"binary_data_size":{}}}}}],{})"
                                        R"("parameters":{{"binary_data_output":true}}}})",
-                                       tensor.data.size())
+                                       data.size(), wanted_outputs_)
                   : head + R"("data":)" + list_text(tensor) + "}]}";
     const std::string headers = is_binary ? fmt::format(
                                                 "Content-Type: application/octet-stream\r\n"
@@ -155,7 +203,7 @@ class KserveServer final : public Server {
     return client_.call({"POST",
                          path_ + "/infer",
                          headers,
-                         {json, is_binary ? tensor.data.text() : std::string_view()},
+                         {json, is_binary ? data.text() : std::string_view()},
                          static_cast<std::uint64_t>(max_bytes)},
                         timeout);
   }
@@ -164,6 +212,8 @@ class KserveServer final : public Server {
   http::Client client_;
   std::string input_name_;
   std::string datatype_;
+  std::string wanted_outputs_;
+  std::atomic<bool> replies_in_json_ = false;
   std::optional<bool> is_binary_;  // It is unknown until a request succeeds.
 };
 

@@ -245,6 +245,8 @@ void RemoteComputer::examine() {
       if (has_tested) report = {report.name, examiner_->state(), examiner_->problem()};
       const std::size_t format = examiner_->format().value_or(SIZE_MAX);
       if (format < network->formats.size()) report.format = network->formats[format].name;
+      report.advice = server_->advice();
+      report.test_ms = static_cast<double>(test_time_.count()) / 1000;  // This thread writes it.
     } else if (!load_problem_.empty()) {
       report = {report.name, AcceleratorState::set_aside, load_problem_};
     }

@@ -18,6 +18,8 @@ class Server {
   // corrupt, if the reply is unusable.
   virtual Result<ImageResult> infer(const Network& network, const image::Prepared& input,
                                     Milliseconds timeout) = 0;
+  // What the operator could improve. Any thread may ask.
+  [[nodiscard]] virtual std::string advice() const { return {}; }
 };
 
 std::unique_ptr<Server> make_frigate_server(protocol::ServerAddress address);

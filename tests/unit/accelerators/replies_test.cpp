@@ -2,6 +2,7 @@
 
 #include "common/base/random.hpp"
 #include "services/worker/accelerators/server.hpp"
+#include "tests/support/scripted_server.hpp"
 
 namespace hyps::accelerators {
 namespace {
@@ -15,6 +16,7 @@ TEST(Addresses, NameAServerAndItsModel) {
   EXPECT_EQ(parsed("zmq://10.0.0.2:5555/a.hef"), "10.0.0.2 5555 a.hef");
   EXPECT_EQ(parsed("http://pc:8000/"), "pc 8000 yolo");
   EXPECT_EQ(parsed("http://pc:8000/v2/models/big"), "pc 8000 big");
+  EXPECT_EQ(parsed("http://pc:8000/v2/models/big/versions/2"), "pc 8000 big/versions/2");
   for (const char* bad : {"", "pc:1", "https://pc:1", "http://pc", "http://pc:0", "zmq://pc:70000",
                           "http://me:pw@pc:1", "http://pc:1/x", "http://pc:1/v2/models/a\r\nb"}) {
     EXPECT_EQ(parsed(bad), "") << bad;
@@ -53,6 +55,32 @@ TEST(KserveReplies, MayBeDamagedAnywhere) {
     body[random.below(body.size())] = static_cast<char>(random.between(32, 126));
     const auto tensors = read_kserve_reply(body, i % 2 == 0 ? SIZE_MAX : binary.size(), outputs);
     EXPECT_TRUE(!tensors || tensors->at(0).data.size() == 8) << body;
+  }
+}
+
+TEST(RealClients, RefuseOversizedReplies) {
+  const std::string chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (const std::string& head :
+       {std::string("HTTP/1.1 200 OK\r\nContent-Length: 900000000000\r\n\r\n"),
+        chunked + "d18c2e2800\r\n", chunked + "1;"}) {
+    const auto result = test::infer_with_reply(false, head + std::string(50'000, 'x'));
+    ASSERT_FALSE(result.ok());
+    EXPECT_THAT(result.error().message, testing::HasSubstr("oversized")) << head;
+  }
+}
+
+TEST(RealClients, SurviveDamagedReplies) {
+  Random random(1);
+  for (const bool is_zmq : {false, true}) {
+    EXPECT_TRUE(test::infer_with_reply(is_zmq, test::correct_reply(is_zmq)).ok()) << is_zmq;
+    for (int i = 0; i < 200; ++i) {
+      std::string reply = test::correct_reply(is_zmq);
+      reply.replace(random.below(is_zmq ? 40 : reply.size()), random.below(3), random.below(12),
+                    i % 2 == 0 ? '9' : static_cast<char>(random.next()));
+      const auto result = test::infer_with_reply(is_zmq, reply);
+      EXPECT_TRUE(result ? result->detections.size() <= 20 : result.error().kind != ErrorKind::io)
+          << reply;
+    }
   }
 }
 
