@@ -82,6 +82,8 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
   if (const std::string shape = setting_in(yaml, "keypoints"); !shape.empty()) {
     parse_json(shape).get_to(model.keypoints);
   }
+  if (const Json classes = parse_json_or_discard(setting_in(yaml, "classes")); classes.is_array())
+    classes.get_to(model.classes);
   return model;
 }
 

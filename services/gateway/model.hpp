@@ -19,6 +19,7 @@ struct Model {
   bool letterboxes = false;
   bool has_regions = false;     // It has windows or second models, and no `inputs` or `outputs`.
   std::string deployment = {};  // It changes with the model's files, windows and second models.
+  std::vector<std::string> classes = {};  // If there are any, it reports only these.
 };
 
 }  // namespace hyps::gateway

@@ -52,15 +52,19 @@ class Accelerators(unittest.TestCase):
 
     def test_both_protocols_give_the_boxes_of_a_cpu(self):
         site, expected = self.site, self.infer()
+        text_server = start_kserve(site, "text").url
         for url, tensor in ((FrigateServer(site).url, "uint8 NHWC RGB"),
                             (start_kserve(site).url, "float32 NCHW RGB 0-1"),
-                            (start_kserve(site, "text").url, "float32 NCHW RGB 0-1")):
+                            (start_kserve(site, "half").url, "float32 NCHW RGB 0-1"),
+                            (text_server, "float32 NCHW RGB 0-1")):
             self.assertIn(tensor, self.add(url))
             result = self.wait_until_used()
             self.assertEqual((result["accelerators"], self.boxes(result)),
                              (["coral"], self.boxes(expected)))
             self.assertIn("--keep-outputs", site.hyps("get", "output", result["job"], code=4))
-            self.assertIn("accelerator coral for det: serving", site.hyps("get", "status"))
+            status = site.hyps("get", "status")
+            self.assertIn("accelerator coral for det: serving", status)
+            self.assertEqual("replies in JSON" in status, url == text_server)
             self.assertEqual(len(site.json("get", "workers")["workers"]), 2)
             site.hyps("accelerator", "remove", "coral")
             self.assertNotIn("accelerators", self.infer())
@@ -117,6 +121,7 @@ class Accelerators(unittest.TestCase):
     def test_no_durable_job_is_lost_with_the_server(self):
         site, server = self.site, FrigateServer(self.site)
         self.add(server.url)
+        self.wait_until_used()
         outputs = site.subscribe("hyps/det/output")
         with subprocess.Popen([BIN / "hyps", "infer", *["in.jpg"] * 300, "-o", "json"], text=True,
                               cwd=site.home, env=site.environment, stdout=subprocess.PIPE) as infer:
@@ -128,10 +133,38 @@ class Accelerators(unittest.TestCase):
     def test_the_workers_help_a_saturated_accelerator(self):
         server = FrigateServer(self.site)
         self.add(server.url)
+        self.wait_until_used()
         server.mode = "slow"
         results = self.site.json("infer", *["in.jpg"] * 40)
         self.assertEqual({"accelerators" in result for result in results}, {False, True})
         self.assertEqual([len(result["detections"]) for result in results], [2] * 40)
+
+    def test_faster_workers_get_the_images_until_it_recovers(self):
+        site, server = self.site, start_kserve(self.site)
+        save_with_layers(site.home / "cut.onnx")
+        site.hyps("deploy", "cut.onnx", "--cut-after", "Conv_0")
+        for model in "det", "cut":
+            self.add(server.url + "/v2/models/det", model, name=model)
+        server.delay = 0.6
+        eventually(lambda: all(one["compute_ms"] > 500 for one in site.json("accelerator", "list")))
+        for model in "det", "cut":
+            self.assertNotIn("accelerators", self.infer(model))
+        server.delay = 0
+        for model in "det", "cut":
+            self.wait_until_used(model)
+
+    def test_a_recheck_that_cannot_see_an_object_does_not_reject_it(self):
+        site, webcam = self.site, start_webcam(self.site)
+        webcam.image = jpeg("silver")
+        (site.home / "sofas.yaml").write_text("classes: [sofa]")
+        site.hyps("deploy", "det.onnx", "--name", "sofas", "--preprocess", "sofas.yaml")
+        site.hyps("deploy", "det.onnx", "--name", "large")
+        self.add(FrigateServer(site, "only white").url, "large")
+        for name, verdict in ("sofas", "unchecked"), ("large", "confirmed"):
+            events = site.subscribe(f"hyps/camera/{name}/events")
+            site.hyps("camera", "add", name, webcam.url + "/stream", "--model", "det", "--only",
+                      "person", "--recheck", name)
+            self.assertEqual(events.next()["recheck"]["verdict"], verdict)
 
     def test_a_camera_ends_the_trial_and_rechecks_use_it_too(self):
         site, webcam = self.site, start_webcam(self.site)

@@ -48,7 +48,8 @@ class FrigateServer:
         time.sleep(0.3 * (self.mode == "slow"))
         rows = np.zeros((20, 6), np.float32)
         fits = header["dtype"] == "uint8" and header["shape"] == [1, 64, 64, 3]
-        if fits and self.mode != "zeros" and np.frombuffer(tensor[0], np.uint8).mean() > 127:
+        darkest = {"zeros": 255, "only white": 250}.get(self.mode, 127)
+        if fits and np.frombuffer(tensor[0], np.uint8).mean() > darkest:
             rows[:2] = ROWS
             rows[:2, 0] += self.mode == "shifted"
             rows[:2, 2::2] += 0.3 * (self.mode == "other")
@@ -75,23 +76,25 @@ class KserveHandler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.send(200 if self.path == "/v2/models/det" else 404,
-                  {"inputs": [{"name": "pixels", "datatype": "FP32"}]})
+                  {"inputs": [{"name": "pixels", "datatype": f"FP{self.server.bits}"}],
+                   "outputs": [{"name": "renamed"}]})
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         length, mode = self.headers["Inference-Header-Content-Length"], self.server.mode
         if length and mode == "text":
             return self.send(422, {"error": "only JSON"})
-        given, = json.loads(body[:int(length or len(body))])["inputs"]
-        pixels = np.frombuffer(body[int(length):], np.float32) if length else given["data"]
+        request, dtype = json.loads(body[:int(length or len(body))]), f"float{self.server.bits}"
+        given, = request["inputs"]
+        pixels = np.frombuffer(body[int(length):], dtype) if length else given["data"]
         if (given["name"], given["shape"]) != ("pixels", [1, 3, 64, 64]):
             return self.send(400, {"error": "wrong input"})
-        boxes = np.zeros((1, 7, 21 if mode == "other" else 84), np.float32)
+        boxes = np.zeros((1, 7, 21 if mode == "other" else 84), dtype)
         boxes[0, :, :2] = np.transpose([[16, 32, 8, 16, 0.75, 0, 0], [48, 32, 8, 16, 0, 0.5, 0]])
         boxes *= np.round(np.mean(pixels))
         time.sleep(self.server.delay)
-        output = {"name": "renamed", "datatype": "FP32", "shape": boxes.shape}
-        if not length:
+        output = {"name": "renamed", "datatype": given["datatype"], "shape": boxes.shape}
+        if "outputs" not in request:  # OpenVINO Model Server behaves like this.
             return self.send(200, {"outputs": [output | {"data": boxes.ravel().tolist()}]})
         self.send(200, {"outputs": [output | {"parameters": {"binary_data_size": boxes.nbytes}}]},
                   boxes.tobytes())
@@ -103,4 +106,5 @@ class KserveHandler(http.server.BaseHTTPRequestHandler):
 def start_kserve(site, mode=None):
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), KserveHandler)
     server.mode, server.delay, server.url = mode, 0, f"http://127.0.0.1:{server.server_port}"
+    server.bits = 16 if mode == "half" else 32
     return serve(site, server)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/vision/answer/labels.hpp"
 #include "common/vision/image/cut_out.hpp"
 #include "common/vision/types/codec.hpp"
 
@@ -17,7 +18,12 @@ Result<tracking::SharedLabels> labels_for_recheck(const Model& small, const Mode
   if (small.layout.empty()) {
     return invalid(small.name + " is not a detector, so it has no objects to recheck");
   }
-  tracking::SharedLabels labels(small.labels, large.labels);
+  std::vector<std::string> reported;
+  for (const int id : answer::ids_of(large.classes, large.labels)) {
+    if (id < std::ssize(large.labels))
+      reported.push_back(large.labels[static_cast<std::size_t>(id)]);
+  }
+  tracking::SharedLabels labels(small.labels, large.classes.empty() ? large.labels : reported);
   if (!labels.empty()) return labels;
   return invalid(
       fmt::format("{} and {} share no label; choose another model, or deploy both with --labels",

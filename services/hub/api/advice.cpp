@@ -54,6 +54,11 @@ std::vector<std::string> advice_of(const State& s) {
     if (const PlanState* plan = s.plans.find(model.plan))
       std::ranges::move(unvoted_step_warnings(s, *plan), std::back_inserter(advice));
   }
+  for (const auto& [name, accelerator] : s.accelerators) {
+    if (const std::string& text = accelerator.report.advice;
+        accelerator.is_serving() && !text.empty())
+      advice.push_back(fmt::format("The accelerator {} serves, but {}.", name.text, text));
+  }
   if (!s.session.advice.empty()) advice.push_back(s.session.advice);
   if (const double bytes = s.io.disk_usage().bytes_per_day(); bytes > DiskUsage::kCardBytesPerDay) {
     advice.push_back(fmt::format(

@@ -220,6 +220,13 @@ void Collector::store_if_complete(Task& task, const Attempt& attempt) {
     return reject(task, WorkerId(attempt.worker),
                   "output " + ref.tensor + " is not what was announced");
   }
+  const auto is_doubtful = [&](const auto& output) {
+    return needs_second_opinion(task.job().summary(), output.second.data);
+  };
+  if (is_accelerator(workers_.at(attempt.worker)) &&
+      std::ranges::any_of(attempt.received, is_doubtful))
+    return attempts_.fail(task, WorkerId(attempt.worker),
+                          "the accelerator may have missed the object");
   store_outputs(task, attempt);
 }
 

@@ -12,6 +12,7 @@ namespace hyps::hub {
 struct Dispatcher::Occupancy {
   Occupancy(const State& s, const PlanState& plan) {
     for (const auto& [place, job] : s.jobs.active()) {
+      if (job.is(JobState::closing)) closing_bytes += memory_of_closing(job);
       if (job.model() != plan.model || !job.is(JobState::running) || job.hold()) continue;
       add(job, job.plan() == &plan && job.is_fused() && job.is_idle());
     }
@@ -24,6 +25,7 @@ struct Dispatcher::Occupancy {
   }
 
   std::int64_t jobs = 0;
+  std::size_t closing_bytes = 0;               // Of all models.
   std::int64_t unsent = 0;                     // Fused camera frames that have no worker yet.
   std::map<std::string, std::int64_t> frames;  // Camera frames, by source.
 };
@@ -95,6 +97,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
   const std::int64_t limit = max_running_jobs(s_, plan);
   std::set<JobId> permitted = permitted_frames(s_, offers);
   const auto can_start = [&](const Job& job) {
+    if (job.is_durable() && running.closing_bytes > kMaxClosingBytes) return false;
     // These have already waited for their turn, as offers.
     if (!permitted.empty() && !permitted.contains(job.id())) return false;
     if (!job.is_frame()) return !is_recheck(s_, job) || may_start_recheck();
@@ -242,12 +245,14 @@ void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
   const Worker& holder = workers_.at(attempt.worker);
   if (!attempt.received.empty() || is_short(s_, task, holder)) return;
   const Accelerator* accelerator = lookup(s_.accelerators, attempt.worker);
-  if (accelerator != nullptr && accelerator->keeps_up()) return;  // The CPUs rest.
   const double wait_ms = holder.credits.backlog_ms(s_.now.steady, task.key());
   if (wait_ms == 0) return;
   const double finish_ms = wait_ms + compute_ms(s_, task, holder);
   for (const Candidate& c : rank(s_, task)) {
     if (!c.is_idle || !c.has_credit || c.health != Candidate::Health::good) continue;
+    if (accelerator != nullptr && accelerator->keeps_up() &&
+        !accelerator->is_slower_than(c.compute_ms))
+      continue;  // The CPUs rest.
     if ((transfer_ms(task, workers_.at(c.route->worker)) + c.compute_ms) * kMinGain >= finish_ms)
       continue;
     lifecycle_.release_attempts(task);

@@ -89,6 +89,7 @@ void Lifecycle::finish(const JobId& id) {
   }
   const std::shared_ptr<const ImageResult> result = job->result();
   release_all(*job);
+  if (job->is_durable()) due_.schedule = true;  // Others may wait for its memory.
   Finished finished = store_.finish(*job);
   const JobSummary& summary = finished.summary;
   count_outcome(summary);

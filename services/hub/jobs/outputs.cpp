@@ -157,6 +157,10 @@ Result<Output> recomputed_output(const State& s, const JobRecord& original,
                                  const std::string& tensor, const Result<const Job*>& again) {
   if (!again.ok()) return again.error();
   const auto output = output_in((*again)->record().answer, tensor);
+  if (output && output->value.shape != output_in(original.answer, tensor)->value.shape) {
+    return Error{ErrorKind::not_found,
+                 "it had another shape, as with --fast; send the image again with --keep-outputs"};
+  }
   if (output && (output->digest == output_in(original.answer, tensor)->digest ||
                  deployment_of(s, (*again)->summary().plan) == original.fused_deployment)) {
     return *output;

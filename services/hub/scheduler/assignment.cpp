@@ -91,7 +91,12 @@ bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators) 
   if (!plan.fused) return false;
   const auto& fused = plan.plan.partitions[*plan.fused];
   const auto serves = [&](const protocol::Route& route) {
-    return objection_to_partition(s, plan, fused, route.worker, As::alone) == Objection::none;
+    if (objection_to_partition(s, plan, fused, route.worker, As::alone) != Objection::none)
+      return false;
+    // A cut network has other tasks on the CPUs, so the ranking cannot compare them.
+    const Accelerator* one = lookup(s.accelerators, route.worker);
+    return one == nullptr || plan.is_uncut() || !one->is_slower_than(0) ||
+           !one->is_slower_than(cpu_latency_ms(s, plan));
   };
   if (may_use_accelerators && std::ranges::any_of(plan.accelerator_routes, serves)) return true;
   if (!plan.is_uncut()) return false;

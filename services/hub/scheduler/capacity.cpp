@@ -174,4 +174,10 @@ std::int64_t max_running_frames(const PlanState& plan) {
   return std::max<std::int64_t>(1, std::ssize(workers) + std::ssize(with_copies));
 }
 
+std::size_t memory_of_closing(const Job& job) {
+  constexpr std::size_t kCopies = 4;  // As received, parsed, published and written.
+  return kCopies * job.record().answer.size() + job.tasks().size() * sizeof(Task) +
+         job.record().timeline.size() * sizeof(TimelineEvent);
+}
+
 }  // namespace hyps::hub

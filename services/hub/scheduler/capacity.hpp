@@ -29,4 +29,8 @@ std::int64_t weight_of(const Job& job);
 // The weight of a job whose regions are not known yet.
 std::int64_t initial_weight(const PlanState& plan);
 
+// A job holds its result in memory until that is synced. Beyond this, no durable job starts.
+inline constexpr std::size_t kMaxClosingBytes = 16U << 20U;
+std::size_t memory_of_closing(const Job& job);
+
 }  // namespace hyps::hub

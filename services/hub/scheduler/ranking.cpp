@@ -1,6 +1,7 @@
 #include "services/hub/scheduler/ranking.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <tuple>
 
 #include "services/hub/scheduler/assignment.hpp"
@@ -87,13 +88,20 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
   });
 }
 
-// The CPUs rest while an accelerator keeps up. Returns whether they do.
+// The CPUs rest while an accelerator keeps up and is not slower. Returns whether they do.
 bool rest_cpus(const State& s, std::vector<Candidate>& candidates) {
   const auto is_cpu = [&](const Candidate& c) {
     return !is_accelerator(s.workers.at(c.route->worker));
   };
-  const bool may_rest = !s.accelerators.empty() && std::ranges::any_of(candidates, [&](auto& c) {
-    return !is_cpu(c) && s.accelerators.at(c.route->worker).keeps_up();
+  if (s.accelerators.empty()) return false;
+  double cpu_ms = HUGE_VAL;
+  for (const Candidate& c : candidates) {
+    if (is_cpu(c) && c.health == Health::good) cpu_ms = std::min(cpu_ms, c.compute_ms);
+  }
+  const bool may_rest = std::ranges::any_of(candidates, [&](const Candidate& c) {
+    if (is_cpu(c)) return false;
+    const Accelerator& accelerator = s.accelerators.at(c.route->worker);
+    return accelerator.keeps_up() && !accelerator.is_slower_than(cpu_ms);
   });
   if (may_rest) std::erase_if(candidates, is_cpu);
   return may_rest;
@@ -170,6 +178,29 @@ double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey&
 }
 
 }  // namespace
+
+double cpu_latency_ms(const State& s, const PlanState& plan) {
+  std::vector<double> finish_ms(plan.declared().size(), HUGE_VAL);
+  std::map<WorkerId, double> busy_ms;
+  for (std::size_t index = 0; index < finish_ms.size(); ++index) {
+    double ready_ms = 0;
+    for (const cnn::Value& input : plan.declared()[index].inputs) {
+      const std::size_t* producer = lookup(plan.producer, input.name);
+      if (producer != nullptr && *producer < index)
+        ready_ms = std::max(ready_ms, finish_ms[*producer]);
+    }
+    WorkerId best;
+    for (const Candidate& c : assess_all(s, plan, index)) {
+      const WorkerId& id = c.route->worker;
+      const double ms =
+          c.compute_ms +
+          std::max({ready_ms, busy_ms[id], s.workers.at(id).credits.backlog_ms(s.now.steady)});
+      if (ms < finish_ms[index]) std::tie(finish_ms[index], best) = std::tie(ms, id);
+    }
+    busy_ms[best] = finish_ms[index];
+  }
+  return finish_ms.back();
+}
 
 double transfer_ms(const Task& task, const Worker& worker) {
   const WorkerId& id = worker.info.id;

@@ -17,6 +17,8 @@ inline double compute_ms(const State& s, const PlanState& plan, std::size_t inde
 inline double compute_ms(const State& s, const Task& task, const Worker& worker) {
   return compute_ms(s, task.plan(), task.index(), worker);
 }
+// The time in which the workers would compute a new job's partitions, without their transfers.
+double cpu_latency_ms(const State& s, const PlanState& plan);
 // The time to send the inputs that the worker has not computed itself.
 double transfer_ms(const Task& task, const Worker& worker);
 // Whether the attempt has run for `minimum`, and for `factor` times as long as expected.

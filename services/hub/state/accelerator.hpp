@@ -17,6 +17,7 @@ struct Accelerator {
   Milliseconds changed_at{0};  // When it was defined, or its host last changed or reported.
 
   double compute_ms = 20;
+  Milliseconds computed_at{0};
   double busy_ms = 0;     // Since the last tick.
   double busy_share = 0;  // The fraction of the last few seconds that it was busy.
 
@@ -32,6 +33,12 @@ struct Accelerator {
            report.state == protocol::AcceleratorState::set_aside;
   }
   [[nodiscard]] bool keeps_up() const { return busy_share < 0.85; }
+  // A small gain does not justify the CPUs' power. Without the times of its tests, the hub would
+  // never learn that it has recovered.
+  [[nodiscard]] bool is_slower_than(double cpu_ms) const {
+    constexpr double kMinGainMs = 100;
+    return report.test_ms > 0 && compute_ms > cpu_ms + kMinGainMs;
+  }
 };
 
 }  // namespace hyps::hub

@@ -13,7 +13,7 @@ class FailureTable {
     ModelName model;
     PartitionKey partition;
     std::string why;
-    std::uint64_t incarnation = 0;  // Of the worker's process.
+    std::uint64_t incarnation = 0;  // It identifies the worker's process.
     bool is_of_loading = false;
   };
   using Key = std::pair<WorkerId, ModelName>;

@@ -2,7 +2,9 @@
 
 #include <tuple>
 
+#include "common/vision/answer/agreement.hpp"
 #include "common/vision/regions/table.hpp"
+#include "common/vision/types/codec.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -13,6 +15,7 @@ using protocol::AcceleratorState;
 constexpr Milliseconds kElectionTime{200};  // For the other workers to reach the server too.
 constexpr Milliseconds kReportTimeout{15'000};
 constexpr Milliseconds kOrderPeriod{2000};
+constexpr Milliseconds kIdleTime{2000};
 constexpr Milliseconds kKnownRetry{10'000};
 // While it does not serve, the CPUs compute everything anyway, so samples cost nothing.
 constexpr Milliseconds kTrialSamplePause{1000};
@@ -99,6 +102,13 @@ void Accelerators::put_known_image(const Peer& peer, const protocol::PutRecord& 
               });
 }
 
+bool needs_second_opinion(const JobSummary& job, const Blob& output) {
+  if (job.is_discoverable || job.name != "recheck") return false;
+  const auto result = parse_result(output.text());
+  return result && result->is(ImageResult::Kind::boxes) &&
+         (result->detections.empty() || answer::is_possibly_cut(*result));
+}
+
 // ---- Hosts --------------------------------------------------------------------------------------
 
 void Accelerators::set_host(Accelerator& accelerator, const WorkerId& host,
@@ -137,6 +147,12 @@ void Accelerators::on_report(const WorkerId& worker, const protocol::Accelerator
     return;
   }
   if (accelerator->host != worker) return;
+  // While it gets no tasks, only its tests show how fast it is. A single slow one may be a warm-up.
+  const double earlier_ms = std::exchange(accelerator->report.test_ms, report.test_ms);
+  if (report.test_ms != earlier_ms && report.test_ms > 0 &&
+      s_.now.steady - accelerator->computed_at > kIdleTime)
+    accelerator->compute_ms =
+        std::min(report.test_ms, std::max(earlier_ms, accelerator->compute_ms));
   if (report != accelerator->report) {
     const bool is_bad = is_unreachable || report.state == AcceleratorState::set_aside;
     io_.log(is_bad ? Log::Level::warn : Log::Level::info, "accelerator.state",
@@ -337,6 +353,7 @@ void Accelerators::on_computed(const Task& task, const Attempt& attempt) {
     const double ms = std::max(static_cast<double>(attempt.done->compute_us) / 1000, 0.1);
     accelerator->compute_ms += kSampleWeight * (ms - accelerator->compute_ms);
     accelerator->busy_ms += ms;
+    accelerator->computed_at = now;
     const bool is_busy = ++accelerator->tasks_since_sample >= kTasksPerSample;
     if (!is_small || now - accelerator->sampled_at < (is_busy ? kMinSamplePause : kMaxSamplePause))
       return;

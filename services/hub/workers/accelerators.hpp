@@ -7,6 +7,10 @@
 
 namespace hyps::hub {
 
+// Whether a CPU must repeat a recheck. An accelerator's empty or full reply may lack the object
+// without having judged it.
+bool needs_second_opinion(const JobSummary& job, const Blob& output);
+
 class Accelerators : Rules {
  public:
   Accelerators(State& state, Lifecycle& lifecycle, Intake& intake, Attempts& attempts);

@@ -193,5 +193,19 @@ TEST_F(NarrowBus, GetsRepliesBeforeTheyPileUpInARound) {
   EXPECT_EQ(sent_.size(), 3U);
 }
 
+TEST_F(LargeResults, DoNotPileUpBehindASlowSync) {
+  constexpr std::size_t kJobs = 30;
+  run("first", 500'000);
+  w_.disk_syncs = false;
+  for (std::size_t i = 0; i < kJobs; ++i) w_.infer(std::to_string(i));
+  w_.run_dry();
+  EXPECT_GT(w_.state().jobs.active().size(), 4U);
+  EXPECT_LT(w_.state().jobs.active().size(), kJobs / 2);
+  w_.disk_syncs = true;
+  w_.step(Synced{});
+  w_.settle();
+  for (std::size_t i = 0; i < kJobs; ++i) EXPECT_EQ(w_.answers(std::to_string(i)).size(), 1U);
+}
+
 }  // namespace
 }  // namespace hyps::hub
