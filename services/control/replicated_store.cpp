@@ -7,6 +7,7 @@
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/store/backup_folder.hpp"
+#include "common/cluster/store/backups.hpp"
 #include "common/cluster/store/journal_cost.hpp"
 #include "services/control/conversion.hpp"
 
@@ -395,6 +396,7 @@ Status ReplicatedStore::backup(const std::filesystem::path& folder) const {
     HYPS_CHECK(export_to(*target, false));
     HYPS_CHECK(remove_membership(*target));
   }
+  store::mark_as_unused_backup(partial);
   std::filesystem::rename(partial, folder, error);
   return error ? Error{ErrorKind::io, folder.string() + ": " + error.message()} : Status();
 }

@@ -1,5 +1,7 @@
 #include "services/gateway/records.hpp"
 
+#include "common/cluster/runtime/process.hpp"
+
 namespace hyps::gateway {
 namespace {
 
@@ -30,6 +32,10 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
   if (!reply) return reply.error();
   Records records;
   records.revision = text_in(*reply, "revision");
+  if (reply->contains("unix_ms") && reply->at("unix_ms").is_number_integer())
+    records.logins.hub_clock_offset_ms =
+        reply->at("unix_ms").get<std::int64_t>() - runtime::now().steady.count();
+  known.logins.hub_clock_offset_ms = records.logins.hub_clock_offset_ms;
   if (!known.revision.empty() && records.revision == known.revision) return known;
   records.hub_machine = text_in(*reply, "machine");
   try {
@@ -39,6 +45,8 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
     records.hub_keeps_event_pictures = reply->value("event_pictures", false);
     records.max_image_bytes = reply->value("max_image_bytes", std::int64_t{0});
     reply->at("home_assistant").get_to(records.sensors);
+    if (reply->contains("own_cameras"))
+      reply->at("own_cameras").get_to(records.own_cameras.emplace());
     records.home_assistant_births = reply->value("home_assistant_births", std::uint64_t{0});
     for (const auto& [key, text] : reply->at("records").items()) {
       if (!add_record(key, text, records)) records.unreadable.push_back(key);

@@ -1,6 +1,9 @@
 // What operators have stored in the hub for the gateways.
 #pragma once
 
+#include <optional>
+#include <set>
+
 #include "common/cluster/client/client.hpp"
 #include "common/vision/home_assistant/messages.hpp"
 #include "services/gateway/api_key.hpp"
@@ -27,6 +30,8 @@ struct Records {
   bool hub_keeps_event_pictures = false;
   std::int64_t max_image_bytes = 0;
   std::uint64_t home_assistant_births = 0;  // On a custom topic.
+  std::optional<std::set<std::string>>
+      own_cameras;  // That this hub's store has or had, since 0.6.0.
 };
 
 // Returns `known` if nothing has changed.

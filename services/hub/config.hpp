@@ -19,7 +19,8 @@ struct Config {
   bool store_encrypted = true;
   std::string compression = "auto";
   runtime::LogConfig log;
-  std::string machine;  // Not a setting; see machine_id().
+  std::string machine;              // Not a setting; see machine_id().
+  bool starts_from_backup = false;  // Not a setting either.
 
   std::string control_join;
   std::string control_name;

@@ -2,6 +2,7 @@
 #include "common/base/proc_file.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/service/program.hpp"
+#include "common/cluster/store/backups.hpp"
 #include "services/hub/discovery_prefix.hpp"
 #include "services/hub/driver/heap.hpp"
 #include "services/hub/driver/roles.hpp"
@@ -28,6 +29,7 @@ int main(int argc, char** argv) {
   };
   const auto check = [&]() -> Status {
     HYPS_CHECK(keys->set("home_assistant", hub::discovery_prefix(config.home_assistant), "hub"));
+    config.starts_from_backup = store::is_unused_backup(config.data_folder);
     return hub::check(config);
   };
   return service::run_program(argc, argv,

@@ -6,6 +6,7 @@
 #include "common/base/priority.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 #include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -41,6 +42,7 @@ worker::ShellOptions shell_options(const worker::Options& options, const engine:
   info.arithmetic = engine.arithmetic() + protocol::steps_fingerprint();
   if (engine.has_fp16()) shell.core.capabilities.add(protocol::capability::kFp16);
   shell.core.capabilities.add(protocol::capability::kAccelerators);
+  shell.core.capabilities.add(protocol::capability::kReturnsFiles);
   shell.measure = [threads = static_cast<int>(options.threads),
                    kernels = engine::kernels_named(options.engine)] {
     return worker::measure_pace(threads, kernels);

@@ -1,6 +1,7 @@
 #include "services/worker/shell.hpp"
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "common/cluster/messaging/stream.hpp"
@@ -98,11 +99,28 @@ void Shell::handle(Result<protocol::Message> message) {
     check_fetches();
   } else if (const auto* refused = std::get_if<protocol::Refused>(&*message)) {
     on_refused(*refused);
+  } else if (const auto* wanted = std::get_if<protocol::PartGet>(&*message)) {
+    return_part(wanted->file, wanted->offset);
+  } else if (const auto* stored = std::get_if<protocol::PartStored>(&*message)) {
+    return_part(stored->file, stored->offset + protocol::kPartBytes);
   } else if (std::holds_alternative<protocol::PutRecord>(*message) && options_.on_record) {
     options_.on_record(std::get<protocol::PutRecord>(*message));
   } else {
     step(Received{std::move(*message)});
   }
+}
+
+// The hub has lost this file. It verifies the digest, and asks another worker if this one is
+// silent.
+void Shell::return_part(const Digest& file, std::uint64_t offset) {
+  const std::filesystem::path path = cache_.files_folder() / file.hex();
+  std::error_code error;
+  const std::uint64_t size = std::filesystem::file_size(path, error);
+  if (error || offset >= size) return;
+  std::string part(std::min(protocol::kPartBytes, size - offset), 0);
+  std::ifstream stream(path, std::ios::binary);
+  if (stream.seekg(static_cast<std::streamoff>(offset)).read(part.data(), std::ssize(part)))
+    link_.publish(protocol::PartPut{file, size, offset, Blob::of(std::move(part))});
 }
 
 void Shell::on_refused(const protocol::Refused& refused) {

@@ -76,6 +76,7 @@ class Shell {
   void perform(const Log& effect) { runtime::log(effect); }
 
   void send_small(const SendTensor& effect);
+  void return_part(const Digest& file, std::uint64_t offset);
   void on_refused(const protocol::Refused& refused);
   void check_fetches();
   void check_ended();

@@ -1,8 +1,10 @@
 """Logins and sessions of a secured cluster, and the features that must survive securing it."""
+import errno
 import http.client
 import http.server
 import json
 import queue
+import socket
 import subprocess
 import unittest
 
@@ -14,8 +16,11 @@ from sources import serve, start_webcam
 from zmq_test import FOUND, Frigate
 
 RESUME = {"name": "w1"}
-RELEASED = [*ROOT.glob("../*/released/f8c73f3/bin/hyps"),
-            *ROOT.glob("build/material/released/f8c73f3/bin/hyps")]
+
+
+def released(commit):
+    return [*ROOT.glob(f"../*/released/{commit}/bin/hyps"),
+            *ROOT.glob(f"build/material/released/{commit}/bin/hyps")]
 
 
 class Secured(unittest.TestCase):
@@ -151,17 +156,80 @@ class Secured(unittest.TestCase):
         site.hyps(*add)
         eventually(lambda: site.json("infer", "in.jpg")[0].get("accelerators") == ["coral"])
 
-    @unittest.skipUnless(RELEASED, "release 0.4.0 is not beside the checkout")
-    def test_an_earlier_authority_gets_logins_by_an_upgrade(self):
+    def use_authority_of(self, commit, *commands):
         site = self.site
         (site.certs / "mosquitto.conf").rename(site.home / "kept.conf")
         site.certs.rename(site.home / "unused")
         for words in (["init"], *(["issue", name, "--as", "worker"] for name in ("w1", "w2")),
-                      ["issue", "neighbour", "--as", "guest", "--model", "det"]):
-            subprocess.run([RELEASED[0], "certs", *words, "--folder", site.certs], check=True,
-                           capture_output=True)
+                      *commands):
+            subprocess.run([released(commit)[0], "certs", *words, "--folder", site.certs],
+                           check=True, capture_output=True)
         (site.home / "kept.conf").rename(site.certs / "mosquitto.conf")
         site.tls = site.context_of("nobody")
+
+    def test_the_names_of_further_certificates_are_free_and_give_no_rights(self):
+        site, names = self.site, ["gateway-operator", "gateway-guest", "hub-inputs"]
+        for name in names:
+            site.issue(name, "user")
+        site.start()
+        (site.home / "in.jpg").write_bytes(jpeg())
+        for name in names:
+            site.hyps("infer", "--model", "det", "in.jpg", **site.certificate(name))
+            self.assertIn("may not", site.hyps("get", "jobs", code=4, **site.certificate(name)))
+        session = site.log_in(site.add_login("alice", "operator"))
+        self.expect(200, "", site.act("undrain", session, RESUME))
+
+    @unittest.skipUnless(released("dc56b22"), "release 0.5.0 is not beside the checkout")
+    def test_they_are_also_free_beside_the_login_certificates_of_0_5_0(self):
+        self.use_authority_of("dc56b22")
+        self.test_the_names_of_further_certificates_are_free_and_give_no_rights()
+
+    def test_ciphers_suit_a_pi_4_and_a_new_certificate_is_served(self):
+        site = self.site.start()
+
+        def connect(port, name):
+            return self.enterContext(site.context_of("operator").wrap_socket(
+                socket.create_connection(("127.0.0.1", port)), server_hostname=name))
+        for port in site.port, site.users_port:
+            self.assertIn("CHACHA20", connect(port, "localhost").cipher()[0])
+        self.assertRaises(OSError, connect, site.http_port, "new.test")
+        site.issue("broker", "broker", "--host", "new.test")
+        self.assertRegex(str(connect(site.http_port, "new.test").getpeercert()["issuer"]),
+                         "hyps [0-9a-f]{8}")
+
+    def test_logins_with_a_wrong_clock_a_failing_disk_and_a_restore(self):
+        site = self.site.start("", {"data_folder": "store"})
+        alice, bob = (site.add_login(name, "operator") for name in ("alice", "bob"))
+        session = site.log_in(alice)
+        backup = site.json("backup", "before")["folder"]
+        library, = BIN.parent.glob("*/libhyps_faults.so")
+        for name in "gateway", "hub":
+            (site.home / name).mkdir()
+            site.kill(name)
+            site.spawn(name, "env", f"LD_PRELOAD={library}", f"HYPS_FAULTS={name}",
+                       *site.processes[name].args)
+        (site.home / "gateway/clock").write_text(str(30 * 86400))
+        eventually(lambda: site.act("log-in", bob)[0] == 200)
+        self.expect(200, "", site.act("check", session))
+
+        (site.home / "hub/fsync").write_text(str(errno.ENOSPC))
+        site.hyps("key", "add", "unstored", code=7)
+        later = site.log_in(alice)
+        self.expect(200, "", site.act("log-out", session))
+        self.assertIn("in effect", site.hyps("login", "remove", "bob", code=7))
+        self.expect(200, "", site.act("check", later))
+        self.expect(403, "session has ended", site.act("check", session))
+        self.assertEqual([one["name"] for one in site.json("login", "list")], ["alice"])
+
+        self.assertNotIn("backup", site.hyps("get", "status"))
+        site.kill("hub")
+        site.service("hub", metrics_port=0, data_folder=backup)
+        eventually(lambda: "login alice, login bob" in site.hyps("get", "status"))
+
+    @unittest.skipUnless(released("f8c73f3"), "release 0.4.0 is not beside the checkout")
+    def test_an_earlier_authority_gets_logins_by_an_upgrade(self):
+        site = self.site
+        self.use_authority_of("f8c73f3", ["issue", "neighbour", "--as", "guest", "--model", "det"])
         site.start()
         alice = site.add_login("alice", "operator")
         self.expect(502, "hyps certs upgrade", site.act("log-in", alice))

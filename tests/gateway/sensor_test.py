@@ -1,6 +1,7 @@
 """What Home Assistant sees on its own broker, behind the bridge that the manual describes."""
 import json
 import re
+import subprocess
 import unittest
 
 import jinja2
@@ -43,6 +44,31 @@ class Sensors(unittest.TestCase):
 
     def becomes(self, state):
         eventually(lambda: self.person() == state)
+
+    def test_a_standby_hub_and_its_gateway_leave_the_devices_alone(self):
+        site = self.site
+        site.hyps("camera", "add", "door", start_webcam(site).url + "/stream")
+        self.becomes("ON")
+        site.kill("hub")
+        site.service("hub", metrics_port=0, data_folder="standby", home_assistant="homeassistant")
+        site.hyps("deploy", "det.onnx")
+        site.hyps("camera", "add", "yard", start_webcam(site).url + "/stream")
+        eventually(lambda: {one["device"]["name"] for one in self.devices()} == {"door", "yard"})
+
+    def test_a_large_image_is_shrunk_for_the_bridge(self):
+        site = self.site
+        site.kill("hub")
+        site.service("hub", metrics_port=0, home_assistant="homeassistant", show_pictures="true")
+        subprocess.run(["ffmpeg", "-v", "error", "-f", "lavfi", "-i", "color=gray:3000x2000", "-vf",
+                        "noise=alls=100", "-frames:v", "1", "-q:v", "2", "noise.jpg"],
+                       cwd=site.home, check=True)
+        webcam = start_webcam(site)
+        webcam.image = (site.home / "noise.jpg").read_bytes()
+        site.hyps("camera", "add", "door", webcam.url + "/stream", "--size", "3000", "--fps", "1",
+                  "--no-wait")
+        image, = eventually(lambda: [data for topic, data in list(self.home.latest.items())
+                                     if topic.endswith("/picture") and data])
+        self.assertLess(len(image), 1_000_000)
 
     def test_retained_snapshots(self):
         site = self.site

@@ -1,6 +1,7 @@
 #include "common/cluster/protocol/compat.hpp"
 
 #include "common/cluster/protocol/accelerators.hpp"
+#include "common/cluster/protocol/large_models.hpp"
 
 namespace hyps::protocol {
 
@@ -21,6 +22,7 @@ void learn_capabilities(const Message& message, Capabilities& known) {
     known = worker_capabilities();
     known.add(capability::kFp16);          // It depends on the processor.
     known.add(capability::kAccelerators);  // A group cannot host one.
+    known.add(capability::kReturnsFiles);
     std::erase_if(known.names, [&](const std::string& name) { return !declared->has(name); });
   } else if (const auto* report = std::get_if<HubReport>(&message)) {
     known = report->capabilities;

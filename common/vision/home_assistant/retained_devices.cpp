@@ -1,5 +1,6 @@
 #include "common/vision/home_assistant/retained_devices.hpp"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -24,11 +25,40 @@ std::optional<Device> source_in(const Settings& settings, const std::string& top
   return topic_of(settings, device, "config") == topic ? std::optional(device) : std::nullopt;
 }
 
+void remember_names(const std::set<std::string>& defined, std::set<std::string>& own) {
+  constexpr std::size_t kMaxRemovedNames = 256;
+  while (own.size() > defined.size() + kMaxRemovedNames) own.erase(own.begin());
+  own.insert(defined.begin(), defined.end());
+}
+
 }  // namespace
+
+std::string RetainedDevices::own_as_text() const {
+  return nlohmann::json{{"cameras", own_.cameras}, {"models", own_.models}}.dump();
+}
+
+void RetainedDevices::restore(const std::string& own_as_text) {
+  try {
+    const nlohmann::json json = parse_json(own_as_text);
+    json.at("cameras").get_to(own_.cameras);
+    json.at("models").get_to(own_.models);
+  } catch (const nlohmann::json::exception&) {
+    own_ = {};  // The store is new, or from before 0.6.0.
+  }
+}
+
+bool RetainedDevices::is_own(const std::string& topic, const Announced& device) const {
+  if (device.model) return own_.models.contains(*device.model);
+  return std::ranges::any_of(own_.cameras, [&](const std::string& name) {
+    return topic == topic_of(settings_, {camera_key(name), {}, {}}, "config");
+  });
+}
 
 RetainedDevices::Messages RetainedDevices::define(Definitions definitions) {
   if (definitions == definitions_) return {};
   definitions_ = std::move(definitions);
+  remember_names(definitions_.cameras, own_.cameras);
+  remember_names(definitions_.models, own_.models);
   // A broker behind a bridge may have a camera's message although this one has lost it.
   for (const std::string& topic : std::exchange(camera_topics_, {})) announced_.try_emplace(topic);
   for (const std::string& name : definitions_.cameras) {
@@ -76,7 +106,7 @@ RetainedDevices::Messages RetainedDevices::compare(const std::string& topic,
   }
   Messages messages;
   if (!is_defined(topic, device)) {
-    add_removal(topic, messages);
+    if (is_own(topic, device)) add_removal(topic, messages);
     return messages;
   }
   const std::string text = config.dump();

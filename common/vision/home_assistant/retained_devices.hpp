@@ -17,6 +17,11 @@ class RetainedDevices {
 
   explicit RetainedDevices(Settings settings) : settings_(std::move(settings)) {}
 
+  // The cameras and models that this hub has or had. It leaves the devices of all others alone.
+  [[nodiscard]] const Definitions& own() const { return own_; }
+  [[nodiscard]] std::string own_as_text() const;
+  void restore(const std::string& own_as_text);
+
   // Deletes the devices that are no longer defined.
   Messages define(Definitions definitions);
   // Takes a retained or new message under discovery_filter(). REQUIRES: current definitions.
@@ -28,10 +33,12 @@ class RetainedDevices {
     std::map<std::string, std::string> platforms;  // By component.
   };
   [[nodiscard]] bool is_defined(const std::string& topic, const Announced& device) const;
+  [[nodiscard]] bool is_own(const std::string& topic, const Announced& device) const;
   Messages compare(const std::string& topic, nlohmann::json config);
 
   const Settings settings_;
   Definitions definitions_;
+  Definitions own_;
   std::set<std::string> camera_topics_;
   std::map<std::string, Announced> announced_;  // By topic.
 };

@@ -38,10 +38,13 @@ Result<StoredLogins> fetch_logins(const Cli& cli) {
 }
 
 Status end_sessions(const StoredLogins& stored, const std::string& name) {
+  Status status;  // A session ends even if the hub cannot store that, so the others are tried too.
   for (const std::string& hash : stored.logins.sessions_of(name)) {
-    HYPS_CHECK(stored.client->request(protocol::PutRecord{0, gateway::kSessionRecords + hash, {}}));
+    const auto reply =
+        stored.client->request(protocol::PutRecord{0, gateway::kSessionRecords + hash, {}});
+    if (!reply) status = reply.error();
   }
-  return {};
+  return status;
 }
 
 Result<std::string> read_password() {

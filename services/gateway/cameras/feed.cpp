@@ -7,6 +7,7 @@
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/image/shrink.hpp"
 #include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/video/diagnosis.hpp"
 #include "services/gateway/cameras/recheck_job.hpp"
@@ -61,6 +62,15 @@ Patience patience_for(const video::Source& source, bool is_connected, bool had_f
   }
   return {timeout + (source.only_key_frames ? 2 : 1) * kKeyFrameAllowance,
           "the camera does not respond; check its power and address"};
+}
+
+// Since 2.1, Mosquitto disconnects a bridge that sends over 2 MB.
+Blob fit_for_bridge(const Blob& jpeg) {
+  constexpr std::size_t kMaxBytes = 1'000'000;
+  constexpr std::int64_t kSide = 1280;
+  if (jpeg.size() <= kMaxBytes) return jpeg;
+  auto small = image::shrink(jpeg, kSide, 32 << 20);
+  return small ? Blob::of(std::move(*small)) : Blob();
 }
 
 }  // namespace
@@ -179,6 +189,7 @@ void Feed::step(const Monitor::Event& event) {
   if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
   for (Post& post : monitor_.take_posts()) webhook_->add(std::move(post));
   for (bus::Message& message : messages) {
+    if (message.topic.ends_with("picture")) message.payload = fit_for_bridge(message.payload);
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
     // Events are few, because tracks can only end until results resume.
     if (client_.is_hub_online() || message.topic.ends_with("/events"))

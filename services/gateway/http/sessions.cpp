@@ -30,6 +30,13 @@ bus::Tls own_files(const runtime::BrokerConfig& broker) {
   return bus::tls_of({broker.authority, broker.certificate, broker.key});
 }
 
+// All gateways use the hub's clock, so they agree on the age of a session.
+std::int64_t cluster_unix_ms(const Logins& logins) {
+  const auto now = runtime::now();
+  return logins.hub_clock_offset_ms ? now.steady.count() + *logins.hub_clock_offset_ms
+                                    : now.unix_ms;
+}
+
 }  // namespace
 
 Sessions::Sessions(PutRecord put_record, const Options& options, Leader leader)
@@ -54,7 +61,7 @@ Result<std::shared_ptr<const Logins>> Sessions::logins() {
 
 // A clock that has stepped back must not prolong a session without limit.
 bool Sessions::is_valid(const Logins& logins, const Session& session) const {
-  const std::int64_t now = runtime::now().unix_ms;
+  const std::int64_t now = cluster_unix_ms(logins);
   const std::int64_t lifetime = options_.session_s * 1000;
   return logins.login_of(session) != nullptr && session.started_unix_ms > now - lifetime &&
          session.started_unix_ms < now + lifetime;
@@ -70,12 +77,14 @@ Status Sessions::count_attempt(Throttle& throttle, const std::string& address) {
 }
 
 Status Sessions::put_session(const std::string& hash, const std::string& record) {
-  HYPS_CHECK(put_record_(kSessionRecords + hash, record));
+  // A hub that cannot write reports an error, but keeps the change in memory.
+  const Status stored = put_record_(kSessionRecords + hash, record);
   std::unique_lock lock(mutex_);
-  if (changed_.wait_for(lock, Milliseconds(15'000),
+  if (changed_.wait_for(lock, Milliseconds(stored ? 15'000 : 3000),
                         [&] { return logins_->sessions.contains(hash) != record.empty(); })) {
     return {};
   }
+  HYPS_CHECK(stored);
   return Error{ErrorKind::disconnected, "the hub is not responding; try again"};
 }
 
@@ -103,11 +112,14 @@ Result<Json> Sessions::log_in(const std::string& name, const std::string& passwo
   own.resize(own.size() - std::min(own.size(), kMaxSessionsPerLogin - 1));
   for (const auto& [hash, session] : known->sessions) {
     if (is_valid(*known, session) && std::ranges::count(own, hash) == 0) continue;
-    HYPS_CHECK(put_record_(kSessionRecords + hash, {}));
+    // The clock may be wrong for a while, so other people's sessions stay while there is room.
+    if (session.login != name && known->sessions.size() < 4 * kMaxSessionsPerLogin) continue;
+    const Status erased = put_record_(kSessionRecords + hash, {});
+    if (!erased && erased.error().kind == ErrorKind::disconnected) return erased.error();
   }
   const std::string token = new_secret();
   HYPS_CHECK(
-      put_session(hash_of_secret(token), dump(Session{name, login.salt, runtime::now().unix_ms})));
+      put_session(hash_of_secret(token), dump(Session{name, login.salt, cluster_unix_ms(*known)})));
   runtime::log_info("dashboard.login", {{"user", name}, {"from", address}});
   return Json{{"session", token}, {"role", login.role}};
 }

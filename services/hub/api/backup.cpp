@@ -1,5 +1,7 @@
 #include "services/hub/api/backup.hpp"
 
+#include <algorithm>
+
 #include "common/base/json_text.hpp"
 
 namespace hyps::hub {
@@ -58,6 +60,19 @@ void Backups::complete(const BackupWritten& event) {
     io_.log(Log::Level::error, "backup.failed", {{"error", event.folder.error().message}});
   }
   reply();
+}
+
+void Backups::note_restore(const ClientRecords& records, Milliseconds now) {
+  std::string names;
+  for (const auto& [key, value] : records.all()) {
+    if (ClientRecords::is_credential(key)) names += (names.empty() ? "" : ", ") + key;
+  }
+  if (names.empty()) return;
+  std::ranges::replace(names, '/', ' ');
+  io_.log(Log::Level::warn, "backup.restored", {{"credentials", names}});
+  restored_at_ = now;
+  restore_warning_ = "A backup was restored, with these credentials as they were then: " + names +
+                     ". If you have removed or changed one since, do so again.";
 }
 
 }  // namespace hyps::hub

@@ -1,6 +1,7 @@
 // Backups, asked for by clients.
 #pragma once
 
+#include "services/hub/api/client_records.hpp"
 #include "services/hub/state/io.hpp"
 
 namespace hyps::hub {
@@ -12,6 +13,13 @@ class Backups {
   void begin(const Peer& peer, const protocol::Backup& backup);
   void complete(const BackupWritten& event);
 
+  // The hub has started from a backup, whose logins and API keys may have been removed since.
+  void note_restore(const ClientRecords& records, Milliseconds now);
+  // It names them for a day, and is empty otherwise.
+  [[nodiscard]] std::string restore_warning(Milliseconds now) const {
+    return now - restored_at_ < std::chrono::hours(24) ? restore_warning_ : "";
+  }
+
  private:
   void reply();
 
@@ -21,6 +29,8 @@ class Backups {
   protocol::Backup backup_;
   std::optional<Result<std::string>> folder_ =
       Result<std::string>(std::string());  // Empty while it runs.
+  std::string restore_warning_;
+  Milliseconds restored_at_{0};
 };
 
 }  // namespace hyps::hub

@@ -40,9 +40,10 @@ void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
   if (definition.contains("enabled") == (word == "off")) return;
   definition.erase("enabled");
   if (word == "off") definition["enabled"] = false;
-  api.records.write("camera/" + *camera, dump(definition), [&io = api.io](const Status& status) {
-    if (status) io.sync([](const Status&) {});
-  });
+  api.records.write("camera/" + *camera, dump(definition), /*is_urgent=*/true,
+                    [&io = api.io](const Status& status) {
+                      if (status) io.sync([](const Status&) {});
+                    });
 }
 
 std::string cameras_text(const Api& api) {

@@ -3,6 +3,23 @@
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
+namespace {
+
+store::Batch batch_for_record(const std::string& key, const std::string& value) {
+  store::Batch batch;
+  if (value.empty()) {
+    batch.deletes.push_back(kClientRecords + key);
+  } else {
+    batch.puts.emplace_back(kClientRecords + key, Blob::of(value));
+  }
+  return batch;
+}
+
+}  // namespace
+
+bool ClientRecords::is_credential(const std::string& key) {
+  return key.starts_with("login/") || key.starts_with("key/");
+}
 
 void ClientRecords::restore(Records records) {
   records_ = std::move(records);
@@ -54,7 +71,10 @@ void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
         peer, put.request,
         {ErrorKind::overloaded, "the hub already holds 256 records; remove one first"});
   }
-  write(put.key, put.value, [this, peer, request = put.request](const Status& status) {
+  // A full disk must neither lock the operator out, nor keep anybody else in.
+  const bool is_urgent =
+      put.key.starts_with("session/") || (put.value.empty() && is_credential(put.key));
+  write(put.key, put.value, is_urgent, [this, peer, request = put.request](const Status& status) {
     if (!status) return io_.refuse(peer, request, status.error());
     io_.confirm(peer, request, "{}");
   });
@@ -65,23 +85,38 @@ std::string ClientRecords::latest(const std::string& key) const {
   return records_.contains(key) ? records_.at(key) : "";
 }
 
-void ClientRecords::write(const std::string& key, const std::string& value, Io::OnStatus then) {
-  store::Batch batch;
-  if (value.empty()) {
-    batch.deletes.push_back(kClientRecords + key);
-  } else {
-    batch.puts.emplace_back(kClientRecords + key, Blob::of(value));
-  }
+void ClientRecords::store_later(const std::string& key) {
+  const auto is_latest = [this, key, number = unstored_[key] = ++failures_] {
+    return unstored_.contains(key) && unstored_.at(key) == number;
+  };
+  io_.persist_until_done(
+      [this, key, is_latest]() -> std::optional<store::Batch> {
+        if (!is_latest()) return std::nullopt;
+        store::Batch batch = batch_for_record(key, latest(key));
+        batch.sync = true;
+        return batch;
+      },
+      [this, key, is_latest] {
+        if (is_latest()) unstored_.erase(key);
+      });
+}
+
+void ClientRecords::write(const std::string& key, const std::string& value, bool is_urgent,
+                          Io::OnStatus then) {
   pending_.emplace(key, value);
-  io_.persist(std::move(batch), [this, key, value, then = std::move(then)](const Status& status) {
+  io_.persist(batch_for_record(key, value), [this, key, value, is_urgent,
+                                             then = std::move(then)](const Status& status) {
     pending_.erase(pending_.lower_bound(key));
-    if (status) {
+    if (status || is_urgent) {
       records_[key] = value;
       if (value.empty()) records_.erase(key);
       update_digest();
       notify_watchers();
     }
-    then(status);
+    if (status || !is_urgent) return then(status);
+    store_later(key);
+    then(status.error().about(
+        "this is in effect, but is lost if the hub restarts before it can write again"));
   });
 }
 

@@ -16,14 +16,16 @@ class ClientRecords {
 
   void restore(Records records);
   void put(const Peer& peer, const protocol::PutRecord& put);
-  // An empty value deletes the record.
-  void write(const std::string& key, const std::string& value, Io::OnStatus then);
+  // An empty value deletes the record. An urgent change takes effect even if its write fails, and
+  // is then stored as soon as possible.
+  void write(const std::string& key, const std::string& value, bool is_urgent, Io::OnStatus then);
   // It includes the writes that are under way, and is empty if there is no such record.
   [[nodiscard]] std::string latest(const std::string& key) const;
   // The peer is told of the next change. It must ask again after that, or after a minute.
   void watch(const Peer& peer, Milliseconds now);
   void notify_watchers();
   [[nodiscard]] const Records& all() const { return records_; }
+  static bool is_credential(const std::string& key);  // A login or an API key.
   // The name in a key `camera/<name>`.
   static std::optional<std::string> camera_in(const std::string& key);
   [[nodiscard]] std::set<std::string> cameras() const;
@@ -31,11 +33,14 @@ class ClientRecords {
 
  private:
   void update_digest();
+  void store_later(const std::string& key);
 
   Io& io_;
   Records records_;
   std::multimap<std::string, std::string> pending_;  // Each key's writes are in order.
   Digest digest_;
+  std::map<std::string, std::uint64_t> unstored_;  // With the number of the latest failure.
+  std::uint64_t failures_ = 0;
   std::map<Peer, Milliseconds> watchers_;  // With the time at which each asked.
 };
 

@@ -48,7 +48,8 @@ home_assistant::Settings sensor_settings(const Config& config) {
           config.show_pictures};
 }
 
-void HomeAssistant::restore(std::map<Line, std::string> last_answers) {
+void HomeAssistant::restore(std::map<Line, std::string> last_answers, const std::string& devices) {
+  retained_.restore(devices);
   if (!s_.config.home_assistant.empty()) stored_states_ = std::move(last_answers);
 }
 
@@ -238,7 +239,14 @@ void HomeAssistant::follow_definitions(const ClientRecords& records) {
   if (s_.config.home_assistant.empty()) return;
   home_assistant::RetainedDevices::Definitions definitions{records.cameras(), {}};
   for (const auto& [name, model] : s_.models.current()) definitions.models.insert(name.text);
+  const auto before = retained_.own();
   for (auto& message : retained_.define(std::move(definitions))) publish(std::move(message));
+  if (retained_.own() == before) return;
+  io_.persist_until_done(
+      [this] {
+        return store::Batch{{{kDevices, Blob::of(retained_.own_as_text())}}, {}, {}};
+      },
+      [] {});
 }
 
 bool HomeAssistant::on_message(const std::string& topic, const Blob& payload,

@@ -19,7 +19,8 @@ class HomeAssistant {
   HomeAssistant(const State& s, Io& io, std::function<void()> on_warning)
       : s_(s), io_(io), on_warning_(std::move(on_warning)), retained_(sensor_settings(s.config)) {}
 
-  void restore(std::map<Line, std::string> last_answers);
+  void restore(std::map<Line, std::string> last_answers, const std::string& devices);
+  [[nodiscard]] const std::set<std::string>& own_cameras() const { return retained_.own().cameras; }
   // Stores the source's new state in the same write as the job's outcome.
   void on_answered(const JobSummary& job, const ImageResult& result);
   void on_finished(const JobSummary& job, const ImageResult& result);

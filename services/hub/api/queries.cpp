@@ -69,7 +69,10 @@ json records_json(const Api& api, const std::string& known_revision) {
              {"max_image_bytes", api.state.config.max_image_bytes},
              {"event_pictures", api.state.config.store_event_pictures}};
   const std::string revision = digest_of(api.records.digest().hex() + dump(reply)).hex();
-  if (revision == known_revision) return {{"revision", revision}};
+  if (revision == known_revision)
+    return {{"revision", revision}, {"unix_ms", api.state.now.unix_ms}};
+  reply["unix_ms"] = api.state.now.unix_ms;
+  reply["own_cameras"] = api.home_assistant.own_cameras();
   reply["revision"] = revision;
   reply["records"] = api.records.all();
   return reply;
@@ -115,6 +118,13 @@ void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
   Io& io = api.io;
   if (query.what == "records") {
     return io.send(peer, protocol::Reply{query.request, dump(records_json(api, query.name))});
+  }
+  // Only clients that may send commands learn the names of logins.
+  if (const std::string warning = api.backups.restore_warning(api.state.now.steady);
+      query.what == "status" && !warning.empty()) {
+    json status = status_json(api);
+    status["advice"].push_back(warning);
+    return io.send(peer, protocol::Reply{query.request, dump(status)});
   }
   answer_question(api, {query.what, query.name},
                   [&io, peer, request = query.request](const Result<std::string>& reply) {

@@ -70,6 +70,9 @@ struct FromWorker {
   void operator()(const protocol::TaskFailed& m) const { path.collector.on_task_failed(id, m); }
   void operator()(const protocol::Lacking& m) const { path.delivery.on_lacking(id, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
+  void operator()(const protocol::PartPut& m) const {
+    may_repair(s, id, m) ? on_part_put(s, peer, m) : drop(s, peer);
+  }
   template <typename Other>
   void operator()(const Other&) const {
     drop(s, peer);
@@ -276,8 +279,9 @@ struct Handle {
 Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
     : state_(std::move(config), seed) {
   state_.now = now;
-  api_.home_assistant.restore(std::move(restored.last_answers));
+  api_.home_assistant.restore(std::move(restored.last_answers), restored.devices);
   api_.records.restore(std::move(restored.client_records));
+  if (state_.config.starts_from_backup) api_.backups.note_restore(api_.records, now.steady);
   api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures),
                       restored.counts);
   api_.incidents.restore(restored.incidents);
@@ -346,6 +350,7 @@ void Core::tick() {
   api_.events.tick();
   expire_files(s);
   scrubber_.tick(s);
+  file_repair_.tick(s);
   if (s.now.steady >= next_prune_) {
     next_prune_ = s.now.steady + kPrunePeriod;
     s.due.prune = true;

@@ -12,6 +12,7 @@
 #include "services/hub/api/api.hpp"
 #include "services/hub/dispatch/collector.hpp"
 #include "services/hub/dispatch/dispatcher.hpp"
+#include "services/hub/files/repair.hpp"
 #include "services/hub/files/scrub.hpp"
 #include "services/hub/jobs/outputs.hpp"
 #include "services/hub/storage/restore.hpp"
@@ -67,6 +68,7 @@ class Core {
   JobPath path_{state_};
   Api api_{state_, state_.io, {state_, state_.io, [this] { state_.due.status = true; }}};
   Scrubber scrubber_;
+  FileRepair file_repair_;
   Digest defined_records_;  // The records from which the accelerators were last defined.
   bool has_connected_ = false;
   Milliseconds next_prune_{0};

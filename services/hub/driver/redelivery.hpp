@@ -56,7 +56,7 @@ class Redelivery {
   std::string other_hub_;  // It has served the images that the session is delivering.
   std::deque<bus::Message> held_;
   std::size_t held_bytes_ = 0;
-  std::size_t bytes_after_claim_ = 0;     // Of the live images.
+  std::size_t bytes_after_claim_ = 0;     // It counts the live images.
   std::optional<Milliseconds> heard_at_;  // From the session.
 
   bool has_new_batch_ = false;

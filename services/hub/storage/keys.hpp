@@ -38,6 +38,7 @@ inline constexpr const char* kScenes = "h/";
 inline constexpr const char* kCounts = "k/";
 inline constexpr const char* kKnownImages = "q/";
 inline constexpr const char* kIncidents = "incidents";
+inline constexpr const char* kDevices = "devices";
 inline constexpr const char* kFormat = "format";
 
 std::string model_key(const ModelName& model);

@@ -170,6 +170,7 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_texts(store, kCameraEvents, out, out.camera_events));
   HYPS_CHECK(read_texts(store, kCounts, out, out.counts));
   if (const auto incidents = store.get(kIncidents)) out.incidents = incidents->text();
+  if (const auto devices = store.get(kDevices)) out.devices = devices->text();
   HYPS_CHECK(store.scan_keys(kEventPictures, [&](std::string_view key) {
     out.event_pictures.emplace(key);
     return true;

@@ -36,6 +36,7 @@ struct Restored {
   std::map<std::string, std::string> camera_events;
   std::map<std::string, std::string> counts;
   std::string incidents;
+  std::string devices;
   std::set<std::string> event_pictures;  // Their keys.
   std::map<WorkerId, protocol::Condition> conditions;
   std::map<WorkerId, std::string> drains;  // The incarnation that was drained, in decimal.

@@ -20,8 +20,9 @@ class Retained : public testing::Test {
     publish({{topic_of(settings_, device, "config"), discovery_of(settings_, device)},
              {topic_of(settings_, device, "availability"), "online"}});
   }
-  void start_hub(const RetainedDevices::Definitions& definitions) {
+  void start_hub(const RetainedDevices::Definitions& definitions, const std::string& stored = {}) {
     hub_ = std::make_unique<RetainedDevices>(settings_);
+    hub_->restore(stored);
     RetainedDevices::Messages messages = hub_->define(definitions);
     for (const auto& [topic, payload] : broker_) messages.push_back({topic, payload});
     publish(messages);
@@ -67,7 +68,12 @@ TEST_F(Retained, AHubDeletesWhatWasRemovedWhileItDidNotServe) {
     announce(device);
   const auto defined = broker_;
   for (const Device& device : {camera("yard"), source_device("old", "door")}) announce(device);
-  start_hub({{"door"}, {"net"}});
+  const auto all = broker_;
+  start_hub({{"cellar"}, {"other"}});
+  publish(hub_->define({{"cellar"}, {}}));
+  EXPECT_EQ(broker_, all) << "a hub with another store leaves them alone";
+  start_hub({{"door", "yard"}, {"net", "old"}});
+  start_hub({{"door"}, {"net"}}, hub_->own_as_text());
   EXPECT_EQ(broker_, defined);
   publish(hub_->define({{"door"}, {}}));
   EXPECT_EQ(broker_.size(), 2U) << "a camera outlasts its model";

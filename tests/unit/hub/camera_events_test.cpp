@@ -56,6 +56,7 @@ TEST_F(EventHistory, FiltersAndPagesNewestFirst) {
   EXPECT_THAT(ids({{"name", "door"}, {"label", "PERSON"}}), ElementsAre(1));
   EXPECT_THAT(ids({{"label", "tabby cat"}}), ElementsAre(2));
   EXPECT_THAT(ids({{"label", "cat"}}), ElementsAre(4));
+  EXPECT_THAT(ids({{"label", "Animal"}}), ElementsAre(4));
   EXPECT_THAT(ids({{"since_unix_ms", 2000}, {"until_unix_ms", 4000}}), ElementsAre(3, 2));
   const json page = ask({{"what", "events"}, {"most", 2}});
   EXPECT_EQ(page["more"], true);
@@ -279,6 +280,21 @@ TEST_F(EventHistory, KeepsTheSceneOfADefinedCameraUntilItIsRemoved) {
 TEST(EventKeys, PicturesStayOutOfEtcd) {
   EXPECT_EQ(placement_of(event_picture_key(1)), control::Placement::copied);
   EXPECT_EQ(placement_of(camera_event_key(1)), control::Placement::ledger);
+}
+
+TEST_F(EventHistory, ASwitchAndALogOutTakeEffectOnAFullDiskAndAreStoredLater) {
+  w.request(protocol::PutRecord{1, "camera/door", R"({"model":"net"})"});
+  w.request(protocol::PutRecord{2, "session/a", "{}"});
+  w.disk.full = true;
+  w.step(ForeignMessage{"hyps/camera/door/switch", Blob::copy_of("OFF")});
+  w.request(protocol::PutRecord{3, "session/a", ""});
+  w.request(protocol::PutRecord{4, "login/new", "{}"});
+  const json expected{{"camera/door", R"({"enabled":false,"model":"net"})"}};
+  EXPECT_EQ(w.query("records")["records"], expected);
+  w.disk.full = false;
+  w.advance(1000);
+  restart(false);
+  EXPECT_EQ(w.query("records")["records"], expected);
 }
 
 }  // namespace
