@@ -19,7 +19,7 @@ blueprint:
         text:
     labels:
       name: Labels
-      description: Such as person or car. Leave it empty for all.
+      description: Such as person, car, or the groups vehicle and animal. Leave it empty for all.
       default: []
       selector:
         text: {multiple: true}
@@ -68,7 +68,7 @@ conditions:
       {% set event = trigger.to_state.attributes %}
       {% set place = event.get('line') or event.get('zone') or '' %}
       {{ event.get('event_type') in ['enter', 'cross']
-         and (not labels_wanted or event.label | lower in labels_wanted | map('lower') | list)
+         and (not labels_wanted or labels_wanted | map('lower') | select('in', [event.label | lower, event.get('group')]) | list | count > 0)
          and (not places or place | lower in places | map('lower') | list) }}
 
 actions:
@@ -86,4 +86,4 @@ actions:
       data: >
         {% set event = trigger.to_state.attributes %}
         {% set image = {'image': state_attr(images[0], 'entity_picture')} if images else {} %}
-        {{ dict(image, tag='hyps-' ~ event.camera ~ '-' ~ event.track) }}
+        {{ dict(image, tag='hyps-' ~ event.camera ~ '-' ~ event.track, priority='high', ttl=0) }}

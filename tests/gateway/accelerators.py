@@ -60,13 +60,13 @@ class Site(Installation):
                         "-frames:v", "1", "known.jpg"], cwd=self.home, check=True)
         return self
 
-    def add(self, name, scheme, *command, known="known.jpg"):
+    def add(self, name, scheme, *command, known="known.jpg", model="nano"):
         port = free_port()
         self.spawn(name, sys.executable, *(str(word).format(port=port) for word in command))
         eventually(lambda: subprocess.run(["bash", "-c", f": </dev/tcp/127.0.0.1/{port}"],
                                           capture_output=True).returncode == 0)
         print(self.hyps("accelerator", "add", name, f"{scheme}://127.0.0.1:{port}", "--model",
-                        "nano", "--known", known), end="")
+                        model, "--known", known), end="")
 
     def add_simulated(self, name, ms):
         self.add(name, "zmq", SERVER, "recorded", "nano.onnx", "{port}", ms)
@@ -123,6 +123,12 @@ def overlaps(pairs):
 
 
 def servers(site):
+    site.hyps("deploy", NANO, "--name", "published")
+    (site.home / "published.onnx").symlink_to(NANO)
+    site.add("plain", "http", SERVER, "kserve", "published.onnx", "{port}", model="published",
+             known=PHOTOS[0])
+    site.hyps("accelerator", "remove", "plain")
+    site.kill("plain")
     expected = site.infer(PHOTOS[:40])
     commands = {"kserve": ("http", SERVER, "kserve", "nano.onnx", "{port}")}
     if folder := os.environ.get("APPLE_SILICON_DETECTOR"):

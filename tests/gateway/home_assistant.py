@@ -74,7 +74,7 @@ class HomeAssistant(unittest.TestCase):
         site.hyps("camera", "add", "street", CLIP, "--model", "traffic", "--line",
                   "gate=0.5,0,0.5,1", "--zone", "road=0,0,1,0,1,1,0,1")
         self.becomes("switch.street_enabled", "on")
-        inputs = {"all": {}, "cars": {"labels": ["Car"], "places": ["gate"]},
+        inputs = {"all": {}, "cars": {"labels": ["Vehicle"], "places": ["gate"]},
                   "never": {"after": time.strftime("%H:00:00", time.gmtime(time.time() + 7200)),
                             "before": time.strftime("%H:30:00", time.gmtime(time.time() + 7200))}}
         self.ask(automation=[
@@ -89,6 +89,7 @@ class HomeAssistant(unittest.TestCase):
         eventually(lambda: any(one["message"] == "person entered road" for one in received("all")))
         self.assertEqual(received("never"), [])
         for one in received("cars"):
+            self.assertEqual((one["data"]["priority"], one["data"]["ttl"]), ("high", 0))
             self.assertRegex(one["message"], "^car crossed gate, going (left|right)$")
             self.assertEqual(one["title"], "street")
         image = fetch(f"http://127.0.0.1:{self.http_port}" + received("cars")[0]["data"]["image"])

@@ -16,8 +16,8 @@ from homeassistant.helpers import entity_registry
 from homeassistant.setup import async_setup_component
 
 
-async def certificate_forms(hass, address, certs):
-    """Fills in the advanced options with what `hyps init --home-assistant` prints."""
+async def certificate_settings(hass, certs):
+    """Fills in the other settings with what `hyps init --home-assistant` prints."""
     uploads = hass.data["file_upload"] = await FileUploadData.create(hass)
 
     def upload(name):
@@ -25,13 +25,11 @@ async def certificate_forms(hass, address, certs):
         uploads.file_dir(file_id).mkdir()
         shutil.copy(f"{certs}/{name}", uploads.file_path(file_id))
         return file_id
-    options = address | {"client_id": "hyps-home-assistant", "set_client_cert": True,
-                         "set_ca_cert": "custom"}
+    options = {"client_id": "hyps-home-assistant", "set_client_cert": True, "set_ca_cert": "custom"}
     files = {"client_cert": "home-assistant.crt", "client_key": "home-assistant.key",
              "certificate": "ca.crt"}
-    return [address | {"advanced_options": True}, options,
-            options | {key: await hass.async_add_executor_job(upload, name)
-                       for key, name in files.items()}]
+    return options | {key: await hass.async_add_executor_job(upload, name)
+                      for key, name in files.items()}
 
 
 async def start(folder, broker_port, http_port, certs=None):
@@ -45,11 +43,11 @@ async def start(folder, broker_port, http_port, certs=None):
     for name in "homeassistant", "http", "mqtt":
         assert await async_setup_component(hass, name, config), name
     if not hass.config_entries.async_entries("mqtt"):
-        flow = await hass.config_entries.flow.async_init(
-            "mqtt", context={"source": "user", "show_advanced_options": True})
-        address = {"broker": "127.0.0.1", "port": broker_port}
-        for form in await certificate_forms(hass, address, certs) if certs else [address]:
-            flow = await hass.config_entries.flow.async_configure(flow["flow_id"], form)
+        flow = await hass.config_entries.flow.async_init("mqtt", context={"source": "user"})
+        others = {"set_client_cert": False, "set_ca_cert": "off"}
+        flow = await hass.config_entries.flow.async_configure(flow["flow_id"], {
+            "broker": "127.0.0.1", "port": broker_port,
+            "other_settings": await certificate_settings(hass, certs) if certs else others})
         assert flow["type"] == "create_entry", flow
     await hass.async_start()
     return hass

@@ -65,7 +65,7 @@ def serve_kserve(port):
             return kserve.InferResponse("1", self.name, [tensor],
                                         use_binary_outputs=request.use_binary_outputs)
 
-    model = Model("nano")
+    model = Model(path.removesuffix(".onnx"))
     model.ready = True
     kserve.ModelServer(http_port=port, enable_grpc=False).start([model])
 

@@ -42,7 +42,7 @@ systemctl reload hyps-broker
 eventually prints 'password' hyps get workers
 echo 'allow_anonymous true' >/etc/hyps/mosquitto.d/closed.conf
 
-hyps init --secure
+hyps init --secure --min-tls 1.2
 # An upgrade adds the topic that an earlier release's access list lacks.
 cp /etc/hyps/certs/acl /root/acl
 sed -i '/camera.+.events/d' /etc/hyps/certs/acl
@@ -50,6 +50,14 @@ sed -i '/camera.+.events/d' /etc/hyps/certs/acl
 cmp /etc/hyps/certs/acl /root/acl
 expect_secure '*:32168'
 expect_https
+# An image waits for the hub, and its result for the subscriber.
+as_operator=(-h 127.0.0.1 -p 8883 -q 1 --cafile /etc/hyps/certs/ca.crt
+  --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key)
+mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -E
+systemctl kill --kill-whom=main --signal=KILL hyps-hub
+mosquitto_pub "${as_operator[@]}" -i hyps-camera -t hyps/shapes/input/once -f images/star.jpg
+prints '"source":"once".*"state":"done"' mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -C 1 -W 120
+prints '^tls_version tlsv1.2$' cat /etc/hyps/mosquitto.secure.conf
 [[ $(dpkg --verify hyps) != */etc/hyps/* ]]
 hyps certs issue guest
 HYPS_BROKER_CERTIFICATE=/etc/hyps/certs/guest/guest.crt eventually prints online hyps get workers
