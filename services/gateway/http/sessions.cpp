@@ -84,7 +84,7 @@ Status Sessions::put_session(const std::string& hash, const std::string& record)
                         [&] { return logins_->sessions.contains(hash) != record.empty(); })) {
     return {};
   }
-  HYPS_CHECK(stored);
+  if (!stored) return stored.error();
   return Error{ErrorKind::disconnected, "the hub is not responding; try again"};
 }
 

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include <deque>
+#include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
 
