@@ -129,6 +129,7 @@ def servers(site):
              known=PHOTOS[0])
     site.hyps("accelerator", "remove", "plain")
     site.kill("plain")
+    site.service("worker", "host", zone="safe", memory="1M", threads=1)
     expected = site.infer(PHOTOS[:40])
     commands = {"kserve": ("http", SERVER, "kserve", "nano.onnx", "{port}")}
     if folder := os.environ.get("APPLE_SILICON_DETECTOR"):
@@ -139,7 +140,12 @@ def servers(site):
                                "tcp://127.0.0.1:{port}", "--providers", "CPUExecutionProvider")
     for name, command in commands.items():
         site.add(name, *command, known=PHOTOS[0])
+        # These servers are slower than the workers, which would therefore get the images.
+        for process in "manager", "w1", "w2":
+            site.kill(process)
         found = [site.infer([photo])[0] for photo in PHOTOS[:40]]
+        for process in "w1", "w2", "manager":
+            site.restart(process)
         pairs = [pair for pair in zip(expected, found) if "accelerators" in pair[1]]
         used, matches = len(pairs), overlaps(pairs)
         same = sum(match > 0.9 for match in matches)

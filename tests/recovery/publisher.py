@@ -23,18 +23,21 @@ class Publisher:
 
     def __init__(self, port):
         self.labels, self.results = {}, collections.defaultdict(dict)
+        self.unfinished = 0
         self.name = f"p{time.monotonic_ns()}"
         self.client, subscribed = mqtt.Client(self.name), threading.Event()
         self.client.on_message = self.on_result
         self.client.on_subscribe = lambda *_: subscribed.set()
         self.client.connect("127.0.0.1", port)
-        self.client.subscribe("hyps/shapes/output", 1)
+        self.client.subscribe([("hyps/shapes/output", 1), ("hyps/status", 1)])
         self.client.loop_start()
         assert subscribed.wait(60)
 
     def on_result(self, _client, _data, message):
         result = json.loads(message.payload)
-        if result.get("source") in self.labels:
+        if message.topic == "hyps/status":
+            self.unfinished = result["jobs_waiting"] + result["jobs_running"]
+        elif result.get("source") in self.labels:
             self.results[result["source"]][result["job"]] = result.get("top", [{}])[0].get("label")
 
     def publish(self, count, period=0):
@@ -47,7 +50,9 @@ class Publisher:
 
     def finish(self, seconds=120):
         deadline = time.monotonic() + seconds
-        while len(self.results) < len(self.labels) and time.monotonic() < deadline:
+        # Sources take turns, so in a backlog a duplicate finishes after all other images.
+        while time.monotonic() < deadline and (len(self.results) < len(self.labels)
+                                               or self.unfinished):
             time.sleep(0.05)
         self.client.disconnect()
         self.client.loop_stop()
