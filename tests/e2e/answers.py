@@ -30,7 +30,7 @@ def main():
         answers[job] = answer
     for job, answer in answers.items():
         if job not in jobs:
-            wrong.append(f"{job} was answered but never sent")
+            wrong.append(f"{job} was answered but never sent: {answer}")
         elif answer["state"] != "done":
             wrong.append(f"{job} is {answer['state']}: {answer.get('error')}")
         else:
