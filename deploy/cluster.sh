@@ -89,16 +89,17 @@ find_ansible() {
     fail "Ansible 2.14 or later is missing, and Debian's could not be unpacked"
 }
 
-ansible_playbook() { # ARGUMENT...
+ansible_playbook() ( # ARGUMENT...
   if [ -n "$own_ansible" ]; then
     # Its OpenSSL would look for modules where only Debian has them.
-    set -- env "OPENSSL_MODULES=$own_ansible/usr/lib/$(uname -m)-linux-gnu/ossl-modules" \
-      "$own_ansible/usr/bin/python3" "$own_ansible/usr/bin/ansible-playbook" "$@"
+    OPENSSL_MODULES=$own_ansible/usr/lib/$(uname -m)-linux-gnu/ossl-modules
+    export OPENSSL_MODULES
+    set -- "$own_ansible/usr/bin/python3" "$own_ansible/usr/bin/ansible-playbook" "$@"
   else
     set -- ansible-playbook "$@"
   fi
   LC_ALL=$locale ANSIBLE_CONFIG=$root/deploy/ansible/ansible.cfg PYTHONDONTWRITEBYTECODE=1 "$@"
-}
+)
 
 play() { # PLAYBOOK [ARGUMENT...]
   playbook=$root/deploy/ansible/$1.yaml
