@@ -76,7 +76,7 @@ class Recheck(unittest.TestCase):
 
     def test_a_camera_confirms_and_rejects(self):
         site = self.site
-        self.deploy(names={0: "person", 1: "couch", 2: "x"}, settings="classes: [person]")
+        self.deploy(names={0: "person", 1: "couch", 2: "x"}, settings="score: 0.6")
         events = site.subscribe("hyps/camera/door/events")
         results = site.subscribe("hyps/camera/door/result")
         self.add_camera().image = jpeg()
