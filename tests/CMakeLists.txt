@@ -56,7 +56,7 @@ function(hyps_test_programs kind)
     set(processors 1)
     if(program STREQUAL chaos_soak)
       set(cost 1000)
-      set(processors 3) # It sends images at a fixed rate, however busy the machine is.
+      set(processors 2) # It sends images at a fixed rate, however busy the machine is.
     endif()
     gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}.
                          PROPERTIES LABELS ${kind} TIMEOUT 600 COST ${cost} PROCESSORS ${processors})

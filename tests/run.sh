@@ -77,7 +77,7 @@ jobs=$((jobs + 2)) run_tests $preset '^(contract|released|failover|gateway)$'
 
 say "Real processes: the command line, bad input, whole clusters, kills, chaos"
 # They wait more than they compute.
-jobs=$((jobs + 2)) run_tests $preset '^(integration|chaos)$'
+jobs=$((jobs + 1)) run_tests $preset '^(integration|chaos)$'
 
 if [[ $extent == --all ]]; then
   run_checks

@@ -138,9 +138,6 @@ TEST_F(SpeedOptions, AFixedYoloIsDeployedAtAnotherSize) {
   ASSERT_EQ(deployed.code, 0) << deployed.errors;
   const auto result = json_of(hyps({"infer", photo, "-o", "json"}));
   EXPECT_EQ(result.at("outputs").at(0).at("shape").at(1), 40 * 52 + 20 * 26 + 10 * 13);
-  EXPECT_THAT(
-      hyps({"get", "output", result.at("job").get<std::string>(), "--dir", home_.path()}).errors,
-      HasSubstr("--keep-outputs"));
   const auto square =
       json_of(hyps({"run", model, "--input", photo, "-o", "json"})).at("detections").at(0);
   const auto& found = result.at("detections").at(0);
@@ -169,6 +166,9 @@ TEST_F(SpeedOptions, FastGivesEachImageItsOwnShapeAndSaysWhatTheWorkersChose) {
 
   const auto result = json_of(hyps({"infer", photo, "-o", "json"}));
   EXPECT_EQ(result.at("outputs").at(0).at("shape").at(1), 40 * 52 + 20 * 26 + 10 * 13);
+  EXPECT_THAT(
+      hyps({"get", "output", result.at("job").get<std::string>(), "--dir", home_.path()}).errors,
+      HasSubstr("--keep-outputs"));
   EXPECT_EQ(json_of(hyps({"infer", portrait, "-o", "json"})).at("outputs").at(0).at("shape").at(1),
             52 * 32 + 26 * 16 + 13 * 8);
   const auto local = json_of(
