@@ -58,8 +58,10 @@ class Certificates(WithAnAuthority):
         self.verify("alice", "-attime", str(65 * 365 * 86400))
 
     def test_an_authority_without_a_key_identifier_is_upgraded(self):
+        subject = run("openssl", "x509", "-in", self.folder / "ca.crt", "-noout", "-subject",
+                      "-nameopt", "compat").strip().removeprefix("subject=")
         run("openssl", "req", "-x509", "-config", "/dev/null", "-key", self.folder / "ca.key",
-            "-subj", "/O=hyps/CN=hyps", "-out", self.folder / "old.crt",
+            "-subj", subject, "-out", self.folder / "old.crt",
             "-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=keyCertSign",
             "-addext", "subjectKeyIdentifier=none", "-addext", "authorityKeyIdentifier=none")
         (self.folder / "ca.crt").write_text((self.folder / "old.crt").read_text())
