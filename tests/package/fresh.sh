@@ -55,8 +55,8 @@ as_operator=(-h 127.0.0.1 -p 8883 -q 1 --cafile /etc/hyps/certs/ca.crt
   --cert /etc/hyps/certs/operator/operator.crt --key /etc/hyps/certs/operator/operator.key)
 mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -E
 systemctl kill --kill-whom=main --signal=KILL hyps-hub
-mosquitto_pub "${as_operator[@]}" -i hyps-camera -t hyps/shapes/input/once -f images/star.jpg
-prints '"source":"once".*"state":"done"' mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -C 1 -W 120
+mosquitto_pub "${as_operator[@]}" -i hyps-camera -t hyps/shapes/input -f images/star.jpg
+prints '"state":"done"' mosquitto_sub "${as_operator[@]}" -c -i hyps-results -t hyps/shapes/output -C 1 -W 120
 prints '^tls_version tlsv1.2$' cat /etc/hyps/mosquitto.secure.conf
 [[ $(dpkg --verify hyps) != */etc/hyps/* ]]
 hyps certs issue guest
