@@ -9,6 +9,7 @@ from sites import BIN, ROOT, SHAPES, STAR, Installation, eventually, save_street
 TRAFFIC, STREET = ROOT / "models/traffic.onnx", "street.jpg"
 WORKERS = "w1", "w2", "w3"
 STEPS = ["ingest", "network", "report"]
+CORRUPT_NETWORK = 52  # The signal in services/worker/corruption.hpp.
 MODELS = {
     "classifier": ([SHAPES, "--cut-after", "/pool1/MaxPool"], STAR, STEPS),
     "crops": ([TRAFFIC, "--windows", "2x1", "--then", "classifier:vehicle"], STREET,
@@ -77,3 +78,23 @@ class Corruption(unittest.TestCase):
             self.assertGreater(self.corrupt(worker, step, "alone", STAR, code=1)["wrong"], 0)
             eventually(lambda: f"{worker} computes wrongly" in status(self.site)["problem"])
             self.heal("alone", STAR)
+
+
+class Nested(unittest.TestCase):
+    def test_a_corrupt_worker_in_a_lower_cluster_is_outvoted(self):
+        upper, lower = (self.enterContext(Installation()).start() for _ in range(2))
+        upper.service("voter")
+        lower.kill("manager")
+        lower.service("manager", parent_host="127.0.0.1", parent_port=upper.port,
+                      parent_id="east", parent_zone="safe")
+        eventually(lambda: status(upper)["workers_online"] == 3)
+        upper.hyps("deploy", SHAPES, "--replicas", "3")
+        [right] = upper.json("infer", "--model", "shapes", STAR)
+        self.assertEqual(status(upper)["workers_quarantined"], [])
+        for worker in "w1", "w2":
+            lower.processes[worker].send_signal(CORRUPT_NETWORK)
+
+        def caught():
+            self.assertEqual(upper.json("infer", "--model", "shapes", STAR)[0]["top"], right["top"])
+            return status(upper)["workers_quarantined"]
+        self.assertEqual(eventually(caught), ["east"])
