@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/file.hpp"
+#include "common/base/text.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/control/remote_replica.hpp"
@@ -11,6 +12,9 @@ namespace hyps::control {
 namespace {
 
 constexpr const char* kHealthPath = "/v1/health";
+constexpr const char* kForwardPath =
+    "/v1/forward";  // The body is a payload, a line break and a topic.
+constexpr std::size_t kMaxForwarded = 256;
 constexpr Milliseconds kMonitorPeriod{200};
 constexpr Milliseconds kRequestTimeout{700};
 // etcd does not reply while it syncs its database, which it may do this many times in a row.
@@ -69,6 +73,11 @@ Status Node::listen() {
       .authority = identity_.authority};
   HYPS_TRY(server_, http::Server::listen(options, [this](const http::Request& request) {
              const Blob body = request.read_body([](std::size_t) { return true; }).value_or(Blob());
+             if (request.path == kForwardPath) {
+               const std::string text(body.text());
+               forward(text.substr(text.rfind('\n') + 1), text.substr(0, text.rfind('\n')));
+               return http::Reply{200, {}};
+             }
              if (request.path != kHealthPath) return serve_replica(*replica_, request.path, body);
              if (now() >= healthy_until_.load()) return http::Reply{503, {}};
              const std::lock_guard lock(mutex_);
@@ -99,6 +108,37 @@ JoinReply Node::admit(const Peer& joiner) {
   Joiner& entry = joiners_.try_emplace(joiner.incarnation, Joiner{joiner}).first->second;
   entry.is_waiting = true;
   return entry.reply;
+}
+
+void Node::forward(const std::string& topic, const std::string& payload) {
+  const std::string word = lower_case(payload);
+  if (word != "on" && word != "off") return;
+  const std::lock_guard lock(mutex_);
+  // An OFF outlasts an election. A late ON could undo a newer OFF.
+  forwarded_[topic] = {word, now() + std::chrono::seconds(word == "off" ? 30 : 2)};
+  if (forwarded_.size() > kMaxForwarded) forwarded_.erase(topic);
+}
+
+Node::ForwardedByTopic Node::take_forwarded() {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(forwarded_, [](const auto& one) {
+    if (now() < one.second.deadline) return false;
+    runtime::log_warn("switch.ignored",
+                      {{"topic", one.first}, {"why", "no leader took it; send it to the leader"}});
+    return true;
+  });
+  return std::exchange(forwarded_, {});
+}
+
+void Node::send_forwarded(http::Client& leader) {
+  ForwardedByTopic left = take_forwarded();
+  for (auto one = left.begin(); one != left.end(); one = left.erase(one)) {
+    const auto reply =
+        leader.post(kForwardPath, one->second.payload + "\n" + one->first, kRequestTimeout);
+    if (!reply || reply->status != 200) break;
+  }
+  const std::lock_guard lock(mutex_);
+  forwarded_.merge(left);
 }
 
 void Node::publish(bus::Announcement report) {
@@ -137,6 +177,7 @@ Election::Observation Node::observe() {
   http::Client& hub =
       hubs_.try_emplace(leader->incarnation, leader->replica_address(), identity_).first->second;
   const auto reply = hub.post(kHealthPath, {}, kRequestTimeout);
+  if (reply) send_forwarded(hub);
   const bool lacks_space = store_->free_bytes() < options_.disk_reserve_bytes + kSpaceToLead;
   const std::lock_guard lock(mutex_);
   return {Leader::other,

@@ -28,6 +28,14 @@ class Node {
   // The hub calls this at each tick. Another node takes over from a leader that stops doing so.
   bus::Announcement tick(bool is_serving, bool has_broker, Shortages lacks);
   JoinReply admit(const Peer& joiner);
+  // Passes a camera's switch to the leading hub, which may soon be this node's.
+  void forward(const std::string& topic, const std::string& payload);
+  struct Forwarded {
+    std::string payload;
+    Milliseconds deadline;
+  };
+  using ForwardedByTopic = std::map<std::string, Forwarded>;
+  ForwardedByTopic take_forwarded();
 
  private:
   struct Joiner {
@@ -41,6 +49,7 @@ class Node {
   Status listen();
   void monitor(const std::stop_token& stop, const std::atomic<bool>& hub_stopped);
   Election::Observation observe();
+  void send_forwarded(http::Client& leader);
   void check_consensus(Election::Leader leader, bool lacks_quorum);
   void update_mirror();
   void lead();
@@ -72,7 +81,8 @@ class Node {
   std::optional<bool> is_standby_;
   std::string confirmed_leader_;  // The etcd leader through which a read has succeeded.
 
-  mutable std::mutex mutex_;  // Guards the next four.
+  mutable std::mutex mutex_;  // Guards the next five.
+  ForwardedByTopic forwarded_;
   Shortages lacks_;
   std::shared_ptr<ReplicatedStore> leader_store_;
   bus::Announcement report_;

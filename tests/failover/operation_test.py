@@ -32,6 +32,10 @@ def listed(site, what, **how):
     return json.loads(done.stdout)[what] if done.returncode == 0 else []
 
 
+def listed_leader(site):
+    return json.loads(site.hyps("get", "status", "-o", "json").stdout)["control"]["leader"]
+
+
 def is_online(site, worker):
     return any(one["id"] == worker and one["online"] for one in listed(site, "workers"))
 
@@ -138,6 +142,11 @@ class Operation(unittest.TestCase):
             with hyps.Cluster(site.broker) as cluster:
                 self.assertEqual(cluster.events(timeout=30), entered)
                 self.assertTrue(cluster.event_picture(entered[0]["id"]).startswith(b"\xff\xd8"))
+
+            follower = next(one for one in others if one.name != listed_leader(site))
+            run("mosquitto_pub", "-h", follower.address, "-t", "hyps/camera/door/switch",
+                "-q", "1", "-m", "OFF")
+            wait_until(lambda: "enabled: off" in site.hyps("export").stdout, "the forwarded switch")
 
             others[0].kill()
             wait_until(lambda: "cannot reach a majority" in

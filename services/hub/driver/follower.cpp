@@ -7,6 +7,7 @@
 #include "common/cluster/messaging/host.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "services/hub/api/cameras.hpp"
 #include "services/hub/api/metrics.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/driver/endpoint.hpp"
@@ -34,6 +35,7 @@ class Follower {
   void run(const std::atomic<bool>& stopped) {
     host_.subscribe(bus::kAllInputs);
     host_.subscribe(bus::kQueries);
+    host_.subscribe(kCameraSwitches);
     host_.subscribe(bus::status_topic("manager", "+"));
     host_.subscribe(bus::status_topic("voter", "+"));
     host_.run({.news = [this](const bus::News& news) { take(news); },
@@ -74,6 +76,8 @@ class Follower {
   }
 
   void take(const bus::News& news) {
+    if (const auto* command = std::get_if<bus::ForeignMessage>(&news))
+      return node_.forward(command->topic, std::string(command->payload.text().substr(0, 4)));
     const auto* status = std::get_if<bus::PeerStatus>(&news);
     if (status == nullptr) return refuse(news);
     std::set<std::string>& peers = online_[status->peer.role];

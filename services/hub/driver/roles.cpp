@@ -143,7 +143,8 @@ class Roles {
         {.is_over = [&] { return joiner.has_value(); },
          .tick = [](bool, control::Shortages) { return bus::Announcement(); },
          .join = [&](auto request) { return control::handle_join(options_, request, admit); },
-         .cancel = [] {}});
+         .cancel = [] {},
+         .take_forwarded = [] { return control::Node::ForwardedByTopic(); }});
     shell.reset();
     is_displaced_ = !served;
     if (!served) runtime::log_error("hub.displaced", {{"why", served.error().message}});
@@ -199,7 +200,8 @@ class Roles {
         .is_over = [&] { return store->has_ended(); },
         .tick = std::bind_front(&control::Node::tick, &node, /*is_serving=*/true),
         .join = [&](auto request) { return control::handle_join(options_, request, admit); },
-        .cancel = [&] { store->end(); }};
+        .cancel = [&] { store->end(); },
+        .take_forwarded = [&] { return node.take_forwarded(); }};
     const Status served = restarting_on_violation([&]() -> Status {
       HYPS_TRY(const auto shell, make_shell(store));
       return shell->run(stopped_, control);

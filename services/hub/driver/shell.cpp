@@ -128,6 +128,8 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.tick = [this] {
     if (control_.is_over()) return host_.stop();
     announce(/*is_due=*/false);
+    for (auto& [topic, command] : control_.take_forwarded())
+      rounds_.take(ForeignMessage{topic, Blob::of(std::move(command.payload))});
     rounds_.tick();
     if (redelivery_) redelivery_->tick();
     endpoint_.open(runtime::now().steady);

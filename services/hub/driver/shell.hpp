@@ -14,6 +14,7 @@
 #include "common/cluster/transport/bus.hpp"
 #include "common/cluster/transport/pulse.hpp"
 #include "services/control/election.hpp"
+#include "services/control/node.hpp"
 #include "services/hub/driver/endpoint.hpp"
 #include "services/hub/driver/input_session.hpp"
 #include "services/hub/driver/redelivery.hpp"
@@ -30,6 +31,7 @@ class Shell {
     std::function<bus::Announcement(bool has_broker, control::Shortages lacks)> tick;
     std::function<std::string(std::string_view request)> join;
     std::function<void()> cancel;  // Makes syncs return that wait for other nodes.
+    std::function<control::Node::ForwardedByTopic()> take_forwarded;
   };
 
   // This and run() throw InvariantViolation. Errors: the store cannot be read.
