@@ -1,4 +1,4 @@
-# The libraries, lowest first, in five groups. Each may use only those before it (docs/architecture.md).
+# The libraries, lowest first, in six groups. Each may use only those before it (docs/architecture.md).
 add_subdirectory(base)
 function(hyps_group group)
   foreach(folder ${ARGN})
@@ -10,3 +10,4 @@ hyps_group(model cnn zoo onnx npz engine)
 hyps_group(cluster security http protocol voting store runtime transport messaging service client)
 hyps_group(vision types image answer regions drawing video tracking home_assistant)
 hyps_group(plan exposure partition planning render profile bundle)
+hyps_group(api replies settings admin)

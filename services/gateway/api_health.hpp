@@ -3,9 +3,9 @@
 
 #include <mutex>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
 
@@ -15,17 +15,14 @@ class ApiHealth {
 
   void count_zmq(Reply reply, std::int64_t unix_ms) {
     const std::lock_guard lock(mutex_);
-    ++requests_;
-    last_request_unix_ms_ = unix_ms;
-    late_ += reply == Reply::late ? 1 : 0;
-    failed_ += reply == Reply::failed ? 1 : 0;
+    ++zmq_.requests;
+    zmq_.last_request_unix_ms = unix_ms;
+    zmq_.late += reply == Reply::late ? 1 : 0;
+    zmq_.failed += reply == Reply::failed ? 1 : 0;
   }
   [[nodiscard]] Json zmq_counts() {
     const std::lock_guard lock(mutex_);
-    return {{"requests", requests_},
-            {"late", late_},
-            {"failed", failed_},
-            {"last_request_unix_ms", last_request_unix_ms_}};
+    return zmq_;
   }
 
   // `what` is the subject of a sentence, such as "a ZeroMQ request".
@@ -42,10 +39,7 @@ class ApiHealth {
 
  private:
   std::mutex mutex_;
-  std::uint64_t requests_ = 0;
-  std::uint64_t late_ = 0;
-  std::uint64_t failed_ = 0;
-  std::int64_t last_request_unix_ms_ = 0;
+  reply::ZmqCounts zmq_;
   std::string problem_;
   Milliseconds problem_until_{0};
 };

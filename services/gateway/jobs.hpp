@@ -1,9 +1,9 @@
 // The job behind a request to the HTTP or ZeroMQ API.
 #pragma once
 
+#include "common/api/replies/json.hpp"
 #include "common/cluster/client/client.hpp"
 #include "common/vision/types/image_result.hpp"
-#include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
 

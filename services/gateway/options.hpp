@@ -1,6 +1,7 @@
 // The gateway's configuration.
 #pragma once
 
+#include "common/api/admin/api_key.hpp"
 #include "common/cluster/runtime/config.hpp"
 #include "common/cluster/runtime/log.hpp"
 
@@ -9,7 +10,7 @@ namespace hyps::gateway {
 struct Options {
   std::string id = "gateway";
   std::string http_address = "127.0.0.1";
-  std::int64_t http_port = 32168;
+  std::int64_t http_port = kDefaultHttpPort;
   std::string http_certificate;
   std::string http_key;
   std::int64_t websocket_port = 8080;

@@ -58,7 +58,7 @@ Status add_stages(const std::filesystem::path& folder, const protocol::ModelOpti
   HYPS_TRY(pipeline.stages.emplace_back(), read_stage(folder, options));
   pipeline.stages.back().crops = crops;
   for (std::size_t i = 0; i < options.then.size(); ++i) {
-    regions::Crops next = bundle::parse_then(options.then[i], options.max_crops);
+    regions::Crops next = bundle::crops_of(options)[i];
     next.parents = crops.parents;
     if (!crops.model.empty()) next.parents.push_back(crops.model);
     HYPS_TRY(const auto linked, unpack_linked(folder, protocol::linked_prefix(i)));

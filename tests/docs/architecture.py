@@ -116,7 +116,7 @@ class Architecture(unittest.TestCase):
                           if changes.search(file.read_text())], ["job.cpp"])
 
     def test_every_folder_has_a_layer(self):
-        self.assertEqual(len(layer_tables()), 4 + 5)
+        self.assertEqual(len(layer_tables()), 4 + 6)
         for layers in layer_tables():
             folders = [path for path in (ROOT / layers[0]).parent.iterdir() if sources(path)]
             self.assertCountEqual(layers, [str(path.relative_to(ROOT)) for path in folders])
@@ -129,6 +129,9 @@ class Architecture(unittest.TestCase):
 
     def test_libraries_do_not_include_services(self):
         self.assertEqual(upward_includes(["common", "services"]), [])
+
+    def test_the_command_line_does_not_include_the_gateway(self):
+        self.assertEqual(upward_includes(["services/cli", "services/gateway"]), [])
 
     def test_readers_cannot_change_the_state(self):
         readers = re.findall(PATH + r" \|.*only reads the state", PAGE)

@@ -21,14 +21,7 @@ const std::filesystem::path& scratch_folder() {
 }
 
 bool is_expected_word(const std::string& word) {
-  const auto is_word = [&](const char* one) { return word == one; };
-  const auto is_option = [&](const char* one) { return word.starts_with(one); };
-  return std::ranges::any_of(std::array{"camera", "add", "edit", "remove", "drain", "deploy",
-                                        "--fast", "--no-wait", "--undo"},
-                             is_word) ||
-         std::ranges::any_of(std::array{"--model=", "--fps=", "--display-name=", "--on=", "--zone=",
-                                        "--line=", "--mask=", "--only="},
-                             is_option);
+  return word == "drain" || word == "deploy" || word == "--fast" || word == "--undo";
 }
 
 void check_uploaded_files(const HypsCommand& command) {
@@ -47,6 +40,10 @@ void check_uploaded_files(const HypsCommand& command) {
 // These replace login.cpp and command.cpp, so that nothing is run.
 Error not_an_operator() { return invalid("not an operator"); }
 Status check_operator(const runtime::BrokerConfig& /*broker*/) { return {}; }
+Result<std::string> change_camera(const runtime::BrokerConfig& /*broker*/,
+                                  const CameraChange& /*change*/) {
+  return std::string("done");
+}
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
 Result<std::string> run_hyps(HypsCommand command) {

@@ -7,7 +7,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace hyps;
   constexpr std::size_t kMaxErrorBytes = 1000;
-  gateway::Model model;
+  DeployedModel model;
   model.inputs = {{"x", cnn::DType::f32, {1, 2}}};
   model.outputs = {{"y", cnn::DType::f32, {1, 1}}};
   const auto [json_length, body] = fuzz::header_and_body(data, size);

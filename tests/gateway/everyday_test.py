@@ -8,6 +8,7 @@ import json
 import queue
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from crossings import CLIP
 from installation import BIN, ROOT, Installation, eventually, jpeg
@@ -100,6 +101,27 @@ class Everyday(unittest.TestCase):
         site.restart("hub")
         for _ in range(3):
             self.assertEqual(self.camera()["state"], "off", "a retained command is not repeated")
+
+    def test_simultaneous_changes_and_off_without_a_gateway(self):
+        site = self.site
+        site.hyps("camera", "add", "door", self.url, "--sensitivity", "0.9", "--on", "any",
+                  "--size", "auto", "--recheck", "none")
+        eventually(lambda: site.hyps("get", "events").count("enter") == 2)
+        site.kill("gateway")
+        changes = ["--enabled=off", "--motion=off", "--rotate=90",
+                   *(f"--threshold={c}=0.5" for c in "abcdef")]
+        with ThreadPoolExecutor(len(changes)) as pool:
+            list(pool.map(lambda one: site.hyps("camera", "set", "door", "--no-wait", one),
+                          changes))
+        site.restart("gateway")
+        eventually(lambda: site.hyps("get", "events").count("leave") == 2)
+        site.hyps("camera", "set", "door", "--motion", "on")
+        camera = self.camera()
+        self.assertEqual(("".join(camera["thresholds"]), camera["state"], camera["sensitivity"]),
+                         ("abcdef", "off", 0.9))
+        self.assertIn("the camera is off", site.hyps("deploy", "det.onnx", "--fast", "--calibrate",
+                                                     "door", code=4))
+        self.assertEqual(site.hyps("get", "events").count("leave"), 2)
 
     def test_a_webhook_gets_its_events_after_an_outage(self):
         site = self.site

@@ -2,7 +2,7 @@
 import codecs
 import unittest
 
-from installation import ROOT, Installation, save_detector
+from installation import ROOT, Installation, jpeg, save_detector
 from sources import start_webcam
 
 HOME = """\
@@ -84,6 +84,22 @@ class Setup(unittest.TestCase):
         (self.site.home / "det.yaml").write_text("score: 0.4\n")
         self.assertIn("Will replace the model det\n", self.apply(HOME, PW="y"))
         self.assertEqual(self.apply(HOME, PW="y"), "Nothing is changed\n")
+
+    def test_the_file_is_compared_with_what_is_deployed(self):
+        site = self.site
+        (site.home / "day").mkdir()
+        text = "models:\n  det: {file: det.onnx, fast: on, calibrate: day}\n"
+        self.assertIn("no images", self.apply(text, "--dry-run", code=3))
+        for name in "a.jpg", "b.jpg":
+            (site.home / "day" / name).write_bytes(jpeg())
+            self.assertIn("Will replace the model det", self.apply(text))
+            self.assertEqual(self.apply(text), "Nothing is changed\n")
+        site.hyps("deploy", "det.onnx", "--name", "wide", "--replicas", "9", "--no-wait")
+        self.assertEqual(self.apply(site.hyps("export"), "--dry-run"),
+                         "Would get the model wide ready\n")
+        many = "".join(f"  c{i}: {{address: 'rtsp://127.0.0.1:1', model: det}}\n"
+                       for i in range(256))
+        self.assertIn("at most 256", self.apply("cameras:\n" + many, "--dry-run", code=6))
 
     def test_the_file_as_people_save_and_type_it(self):
         self.apply(HOME, PW="x")

@@ -134,6 +134,20 @@ Option Arguments::option(const std::string& names, Place place, const std::strin
       std::visit([&](auto* value) { return app_->add_option(names, *value, summary); }, place));
 }
 
+Option Arguments::option(const Word& word,
+                         const std::function<std::string(const std::string&)>& take) const {
+  const std::string& name = word.names.front();
+  const auto one = [name, take](const std::string& text) {
+    if (const std::string problem = take(text); !problem.empty())
+      throw CLI::ValidationError(name, problem);
+  };
+  const auto all = [one](const auto& texts) { std::ranges::for_each(texts, one); };
+  CLI::Option* option = word.repeats
+                            ? app_->add_option_function<std::vector<std::string>>(name, all)
+                            : app_->add_option_function<std::string>(name, one);
+  return Option(option->description(word.summary)->type_name(word.kind)->default_str(word.usual));
+}
+
 void Arguments::flag(const std::string& names, bool* place, const std::string& summary) const {
   app_->add_flag(names, *place, summary);
 }

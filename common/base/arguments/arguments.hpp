@@ -58,6 +58,8 @@ class Arguments {
 
   // `names`: "--rounds", "-o,--output", or "model" for a word that stands by itself.
   Option option(const std::string& names, Place place, const std::string& summary = "") const;
+  // `take` gets each value, and returns what is wrong with it, or "". `word` is for the help.
+  Option option(const Word& word, const std::function<std::string(const std::string&)>& take) const;
   void flag(const std::string& names, bool* place, const std::string& summary) const;
 
   // A command line has one of its verbs at most.

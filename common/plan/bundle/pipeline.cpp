@@ -175,10 +175,13 @@ Result<Step> step_before(const Pipeline& pipeline, std::size_t index,
 
 }  // namespace
 
-regions::Crops parse_then(const std::string& text, int limit) {
-  const std::size_t colon = text.find(':');
-  regions::Crops crops{text.substr(0, colon), {}, {}, limit};
-  if (colon != std::string::npos) crops.labels = split(text.substr(colon + 1), ',');
+std::vector<regions::Crops> crops_of(const protocol::ModelOptions& options) {
+  std::vector<regions::Crops> crops;
+  for (const std::string& text : options.then) {
+    const std::size_t colon = text.find(':');
+    crops.push_back({text.substr(0, colon), {}, {}, options.max_crops});
+    if (colon != std::string::npos) crops.back().labels = split(text.substr(colon + 1), ',');
+  }
   return crops;
 }
 

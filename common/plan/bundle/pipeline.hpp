@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/cluster/protocol/model_options.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "common/vision/regions/regions.hpp"
 
@@ -21,8 +22,8 @@ struct Pipeline {
   std::vector<Stage> stages;  // The detector first, and each model before those that it feeds.
 };
 
-// Parses MODEL[:LABEL,…]. The model may be a path.
-regions::Crops parse_then(const std::string& text, int limit);
+// Parses each MODEL[:LABEL,…] of `then`. The model may be a path.
+std::vector<regions::Crops> crops_of(const protocol::ModelOptions& options);
 
 // Errors: invalid, with the reason why the models do not fit together.
 Result<partition::Plan> plan_pipeline(const Pipeline& pipeline, const std::string& name,

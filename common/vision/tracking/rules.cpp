@@ -70,29 +70,23 @@ Status add_line(Lines& lines, const std::string& text) {
   return invalid("--line " + printable(text) + ": write NAME=X,Y,X,Y, and use each name once");
 }
 
-Status add_threshold(Rules& rules, const std::string& text) {
+Status add_threshold(Thresholds& thresholds, const std::string& text) {
   const auto parts = split(text, '=');
   if (parts.size() != 2) return invalid("--threshold " + text + ": write LABEL=SCORE");
   for (const std::string& label : names_in(lower_case(parts[0]))) {
-    rules.thresholds[label] = number_or_nan(parts[1]);
+    thresholds[label] = number_or_nan(parts[1]);
   }
   return {};
 }
 
-Status set_only(Rules& rules, const std::string& text) {
-  rules.only = names_in(lower_case(text));
-  if (!rules.only.empty() && printable(text) == text) return {};
+Status set_only(std::set<std::string>& only, const std::string& text) {
+  only = names_in(lower_case(text));
+  if (!only.empty() && printable(text) == text) return {};
   return invalid("--only " + printable(text) +
                  ": write labels or groups, such as person,vehicle,animal");
 }
 
 Status check(const Rules& rules) {
-  if (rules.confirm < 1 || rules.confirm > kMaxConfirm) {
-    return invalid("--confirm must be from 1 to " + std::to_string(kMaxConfirm));
-  }
-  if (!(rules.recheck_timeout_s >= 0.1 && rules.recheck_timeout_s <= 600)) {
-    return invalid("--recheck-timeout must be from 0.1 to 600 seconds");
-  }
   for (const auto& [kind, polygons] : {std::pair{"zone", &rules.zones}, {"mask", &rules.masks}}) {
     for (const auto& [name, polygon] : *polygons) {
       if (polygon.size() >= 3 && std::ranges::all_of(polygon, is_in_image)) continue;

@@ -9,28 +9,28 @@ namespace hyps::tracking {
 
 inline constexpr int kDefaultConfirm = 3;
 inline constexpr int kMaxConfirm = 100;
-inline constexpr double kDefaultRecheckTimeoutS = 20;
 
 using Zones = std::map<std::string, Polygon>;
 using Lines = std::map<std::string, Line>;
+using Thresholds = std::map<std::string, double>;
 
 struct Rules {
   Zones zones = {};
   Lines lines = {};
-  std::map<std::string, double> thresholds = {};  // By label, in lower case.
+  Thresholds thresholds = {};  // By label, in lower case.
   int confirm = 1;  // The frames needed to confirm an object. It is 1 for cameras before 0.4.0.
   std::set<std::string> only = {};  // Labels and groups, in lower case. Empty for all.
   Zones masks = {};                 // Objects and motion in these are ignored.
   std::string recheck = {};         // The model that judges each new object, if there is one.
-  double recheck_timeout_s = kDefaultRecheckTimeoutS;
+  double recheck_timeout_s = 20;
   bool operator==(const Rules&) const = default;
 };
 
 Status add_zone(Zones& zones, const std::string& text,
-                const std::string& option = "--zone");        // "yard=0,0.5,1,0.5,1,1"
-Status add_line(Lines& lines, const std::string& text);       // "gate=0.5,0,0.5,1"
-Status add_threshold(Rules& rules, const std::string& text);  // "person=0.6"
-Status set_only(Rules& rules, const std::string& text);       // "person,vehicle"
+                const std::string& option = "--zone");                  // "yard=0,0.5,1,0.5,1,1"
+Status add_line(Lines& lines, const std::string& text);                 // "gate=0.5,0,0.5,1"
+Status add_threshold(Thresholds& thresholds, const std::string& text);  // "person=0.6"
+Status set_only(std::set<std::string>& only, const std::string& text);  // "person,vehicle"
 Status check(const Rules& rules);
 // Fails if `only` names a label that a model with these lacks, or matches none of them.
 Status check_only(const Rules& rules, const std::vector<std::string>& labels);

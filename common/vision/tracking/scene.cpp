@@ -164,8 +164,10 @@ void Scene::stamp_visible(const FrameTimes& times) {
 
 CameraEvents Scene::finish(bool all_leave) {
   CameraEvents events;
-  for (const Track& track : tracker_.tracks()) {
-    if (all_leave || track.misses > 0) end(track.id, objects_[track.id], events);
+  for (auto& [id, object] : objects_) {  // Those from another view have no track.
+    const auto track = std::ranges::find(tracker_.tracks(), id, &Track::id);
+    if (all_leave || (track != tracker_.tracks().end() && track->misses > 0))
+      end(id, object, events);
   }
   return events;
 }

@@ -5,6 +5,8 @@
 namespace hyps::cli {
 namespace {
 
+using Accelerators = std::map<std::string, protocol::Accelerator>;
+
 class AcceleratorNodes final : public Nodes {
  public:
   AcceleratorNodes(std::unique_ptr<Client> client, Accelerators accelerators)
@@ -35,9 +37,10 @@ class AcceleratorNodes final : public Nodes {
  private:
   Status set_fault(const std::string& node, const char* fault, int percent = 100) {
     protocol::Accelerator& accelerator = accelerators_.at(node);
+    const protocol::Accelerator before = accelerator;
     accelerator.fault = fault;
     accelerator.percent = percent;
-    return put_accelerator(*client_, accelerator);
+    return put_accelerator(*client_, before, accelerator);
   }
 
   const std::unique_ptr<Client> client_;
@@ -50,9 +53,9 @@ std::unique_ptr<Nodes> accelerator_nodes(const Cli& cli) {
   constexpr Milliseconds kTimeout{5000};
   auto client = connect_client(cli, kTimeout);
   if (!client) return nullptr;
-  auto accelerators = fetch_accelerators(**client, kTimeout);
-  if (!accelerators || accelerators->empty()) return nullptr;
-  return std::make_unique<AcceleratorNodes>(std::move(*client), std::move(*accelerators));
+  const auto records = fetch_records(**client, kTimeout);
+  if (!records || records->accelerators.empty()) return nullptr;
+  return std::make_unique<AcceleratorNodes>(std::move(*client), records->accelerators);
 }
 
 }  // namespace hyps::cli

@@ -55,8 +55,8 @@ std::unique_ptr<Nodes> with_control_nodes(std::unique_ptr<Nodes> processes) {
 
 Result<std::string> find_leader(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(10'000)));
-  HYPS_TRY(const auto status, client->query("status"));
-  if (status.contains("control")) return status["control"].value("leader", "");
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(*client));
+  if (status.control) return status.control->leader;
   return Error{ErrorKind::not_found,
                "this cluster has a single hub and no leader; name the node `hub`, or use `hyps up "
                "--control-nodes 3`"};

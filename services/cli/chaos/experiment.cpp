@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "common/base/file.hpp"
-#include "common/base/json.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/transport/announcement.hpp"
 #include "services/cli/models/pictures.hpp"
@@ -158,14 +157,12 @@ Experiment::Summary Experiment::summary() {
 }
 
 void Experiment::read_reputations(Summary& summary) {
-  const auto reply = client_->query("workers");
+  const auto reply = reply::list<reply::Worker>(*client_);
   if (!reply) return;
   summary.outvoted = -outvoted_before_;
-  for (const auto& worker : reply->value("workers", nlohmann::json::array())) {
-    const auto reputation = worker.value("reputation", nlohmann::json::object());
-    summary.outvoted += reputation.value("lies", 0);
-    if (reputation.value("quarantined", false))
-      summary.quarantined.push_back(worker.value("id", ""));
+  for (const auto& worker : *reply) {
+    summary.outvoted += static_cast<int>(worker.reputation.lies);
+    if (worker.reputation.quarantined) summary.quarantined.push_back(worker.id);
   }
 }
 
@@ -222,10 +219,9 @@ void Experiment::take(const bus::Message& message) {
   }
   std::istringstream lines{std::string(message.payload.text())};
   for (std::string line; std::getline(lines, line);) {
-    const auto event = parse_json_or_discard(line);
-    if (!event.is_object()) continue;
-    if (event.value("event", "") == "accepted") load_->take_accepted(event.value("job", ""));
-    timeline_.take_event(now_ms(), event);
+    const auto event = reply::read<reply::JobEvent>(parse_json_or_discard(line));
+    if (event && event->event == "accepted") load_->take_accepted(event->job);
+    if (event) timeline_.take_event(now_ms(), *event);
   }
 }
 
@@ -242,11 +238,11 @@ void Experiment::pump(double until_ms) {
 // Partition → its workers.
 std::map<std::string, std::string> Experiment::placement() {
   std::map<std::string, std::string> placed;
-  const auto reply = client_->query("partitions");
+  const auto reply = reply::list<reply::Copy>(*client_);
   if (!reply) return placed;
-  for (const auto& row : reply->value("partitions", nlohmann::json::array())) {
-    std::string& workers = placed[row.value("model", "") + "/" + row.value("partition", "")];
-    workers += (workers.empty() ? "" : ",") + row.value("worker", "");
+  for (const auto& row : *reply) {
+    std::string& workers = placed[row.model + "/" + row.partition];
+    workers += (workers.empty() ? "" : ",") + row.worker;
   }
   return placed;
 }

@@ -20,44 +20,39 @@ void ChaosTimeline::note(double ms, std::string text) {
   }
 }
 
-void ChaosTimeline::take_event(double ms, const nlohmann::json& event) {
-  const std::string what = event.value("event", "");
+void ChaosTimeline::take_event(double ms, const reply::JobEvent& event) {
+  const std::string& what = event.event;
   if (what == "recovered") return take_recovered(ms, event);
   if (what == "stored") return take_stored(ms, event);
   if (what == "resumed") {
     ++resumed_;
-    note(ms,
-         fmt::format("resumed    job {}: {}", event.value("job", ""), event.value("detail", "")));
+    note(ms, fmt::format("resumed    job {}: {}", event.job, event.detail));
   }
-  const std::string detail = event.value("detail", "");
+  const std::string& detail = event.detail;
   if (what == "vote" && detail.ends_with(" differs") &&
-      outvoted_at_.insert(event.value("partition", "")).second) {
-    note(ms, fmt::format("vote       {} of job {}: {}", event.value("partition", ""),
-                         event.value("job", ""), detail));
+      outvoted_at_.insert(event.partition).second) {
+    note(ms, fmt::format("vote       {} of job {}: {}", event.partition, event.job, detail));
   }
   if (what == "failed") {
-    note(ms,
-         fmt::format("failed     job {}: {}", event.value("job", ""), event.value("detail", "")));
+    note(ms, fmt::format("failed     job {}: {}", event.job, event.detail));
   }
 }
 
-void ChaosTimeline::take_recovered(double ms, const nlohmann::json& event) {
+void ChaosTimeline::take_recovered(double ms, const reply::JobEvent& event) {
   ++recovered_;
-  taken_back_.emplace(Place(event.value("job", ""), event.value("partition", "")), ms);
-  note(ms, fmt::format("recovered  {} of job {} from {}: {}", event.value("partition", ""),
-                       event.value("job", ""), event.value("worker", "its replicas"),
-                       event.value("detail", "")));
+  taken_back_.emplace(Place(event.job, event.partition), ms);
+  note(ms, fmt::format("recovered  {} of job {} from {}: {}", event.partition, event.job,
+                       event.worker.empty() ? "its replicas" : event.worker, event.detail));
 }
 
-void ChaosTimeline::take_stored(double ms, const nlohmann::json& event) {
-  const auto place = taken_back_.find(Place(event.value("job", ""), event.value("partition", "")));
+void ChaosTimeline::take_stored(double ms, const reply::JobEvent& event) {
+  const auto place = taken_back_.find(Place(event.job, event.partition));
   if (place == taken_back_.end()) return;
   const double took_ms = ms - place->second;
   taken_back_.erase(place);
   longest_recovery_ms_ = std::max(longest_recovery_ms_, took_ms);
   note(ms, fmt::format("stored     {} of job {}, computed by {}, {:.1f} ms after it was taken back",
-                       event.value("partition", ""), event.value("job", ""),
-                       event.value("worker", ""), took_ms));
+                       event.partition, event.job, event.worker, took_ms));
 }
 
 // The first word about a node tells nothing but how it was.

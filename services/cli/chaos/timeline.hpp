@@ -3,18 +3,19 @@
 #pragma once
 
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "common/api/replies/replies.hpp"
 
 namespace hyps::cli {
 
 class ChaosTimeline {
  public:
   void note(double ms, std::string text);  // what we did ourselves
-  void take_event(double ms, const nlohmann::json& event);
+  void take_event(double ms, const reply::JobEvent& event);
   void take_status(double ms, const std::string& node, bool online);
   void take_leader(double ms, const std::string& node);
 
@@ -33,8 +34,8 @@ class ChaosTimeline {
  private:
   using Place = std::pair<std::string, std::string>;  // job, partition
 
-  void take_recovered(double ms, const nlohmann::json& event);
-  void take_stored(double ms, const nlohmann::json& event);
+  void take_recovered(double ms, const reply::JobEvent& event);
+  void take_stored(double ms, const reply::JobEvent& event);
 
   std::vector<Line> lines_;
   std::size_t left_out_ = 0;

@@ -2,43 +2,36 @@
 
 #include "common/base/file.hpp"
 #include "common/vision/image/shrink.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
 
 namespace hyps::cli {
-namespace {
 
-Status put_record(Client& client, std::string_view prefix, const std::string& name,
-                  const std::string& value) {
-  HYPS_CHECK(client.request(protocol::PutRecord{0, std::string(prefix) + name, value}));
-  return {};
-}
-
-}  // namespace
-
-Result<Accelerators> fetch_accelerators(Client& client, Milliseconds timeout) {
-  HYPS_TRY(const auto reply, client.request(protocol::Query{0, "records", {}}, timeout));
-  Accelerators accelerators;
-  const nlohmann::json records = reply.value("records", nlohmann::json::object());
-  for (const auto& [key, text] : records.items()) {
-    if (!key.starts_with(protocol::kAcceleratorRecords) || !text.is_string()) continue;
-    const auto accelerator = protocol::parse_accelerator(text.get<std::string>());
-    if (accelerator) accelerators[accelerator->name] = *accelerator;
-  }
-  return accelerators;
+SettingTable settings_of(protocol::Accelerator& accelerator) {
+  const auto set_known = [&accelerator](const std::string& path) {
+    accelerator.known = path.empty() ? "" : std::filesystem::absolute(path).string();
+    return Status();
+  };
+  // clang-format off
+  return {
+      Setting("address", &accelerator.address, "zmq://HOST:PORT[/FILE] for Frigate's detector "
+              "protocol, or http://HOST:PORT[/v2/models/NAME] for KServe v2").as_option("address"),
+      Setting("model", &accelerator.model,
+              "The model that it runs; required if several are deployed"),
+      Setting("known", &accelerator.known, "A photo with objects of several classes, to test it "
+              "with [wait for a camera]").parsed_by(set_known)};
+  // clang-format on
 }
 
 Result<std::string> check_accelerator(Client& client, const protocol::Accelerator& accelerator) {
   constexpr std::size_t kMaxFileBytes = 64U << 20U;
   constexpr std::int64_t kKnownImageSide = 1280;
   HYPS_CHECK(check(accelerator));
-  HYPS_TRY(const auto status, client.query("status"));
-  const protocol::Capabilities hub{status.value("capabilities", std::vector<std::string>())};
-  if (!hub.has(protocol::capability::kAccelerators)) {
+  HYPS_TRY(const Peers peers, Peers::of(client));
+  if (!peers.hub.can(protocol::capability::kAccelerators)) {
     return Error{ErrorKind::unsupported,
                  "accelerators need hyps 0.5.0 on the hub; upgrade the hub"};
   }
-  HYPS_TRY(const auto workers, client.query("workers"));
-  for (const auto& worker : workers.value("workers", nlohmann::json::array())) {
-    if (worker.value("id", "") != accelerator.name) continue;
+  if (std::ranges::count(peers.workers, accelerator.name, &reply::Worker::id) > 0) {
     return invalid("a worker is called '" + accelerator.name + "'; choose another name");
   }
   if (accelerator.known.empty()) return std::string();
@@ -47,16 +40,18 @@ Result<std::string> check_accelerator(Client& client, const protocol::Accelerato
   return jpeg ? jpeg : jpeg.error().about(accelerator.known);
 }
 
-Status put_accelerator(Client& client, const protocol::Accelerator& accelerator,
-                       const std::string& known_image) {
-  if (!known_image.empty()) {
-    HYPS_CHECK(put_record(client, protocol::kKnownImageRecords, accelerator.name, known_image));
-  }
-  return put_record(client, protocol::kAcceleratorRecords, accelerator.name, to_text(accelerator));
+Status put_accelerator(Client& client, const protocol::Accelerator& before,
+                       const protocol::Accelerator& after, const std::string& known_image) {
+  if (!known_image.empty())
+    HYPS_CHECK(
+        put_record(client, std::string(protocol::kKnownImageRecords) + after.name, known_image));
+  const Json old = before.name.empty() ? Json() : parse_json(to_text(before));
+  return patch_record(client, {std::string(protocol::kAcceleratorRecords) + after.name,
+                               Patch::between(old, parse_json(to_text(after)))});
 }
 
 Status remove_accelerator(Client& client, const std::string& name) {
-  return put_record(client, protocol::kAcceleratorRecords, name, {});
+  return put_record(client, std::string(protocol::kAcceleratorRecords) + name, {});
 }
 
 }  // namespace hyps::cli

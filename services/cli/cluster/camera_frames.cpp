@@ -1,21 +1,23 @@
 #include "services/cli/cluster/camera_frames.hpp"
 
+#include "common/api/admin/records.hpp"
 #include "common/vision/image/to_jpeg.hpp"
 #include "common/vision/video/decoder.hpp"
 #include "common/vision/video/diagnosis.hpp"
 #include "services/cli/output/progress.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 
-Result<std::vector<Blob>> record_camera(Client& client, const std::string& name) {
-  constexpr std::size_t kFrames = 60;
+Result<std::vector<Blob>> record_camera(Client& client, const std::string& name,
+                                        std::size_t count) {
   constexpr int kMaxSide = 1280;
-  HYPS_TRY(const gateway::Records records, gateway::fetch_records(client));
+  HYPS_TRY(const Records records, fetch_records(client));
   const auto camera = records.cameras.find(name);
   if (camera == records.cameras.end()) {
     return Error{ErrorKind::not_found, "there is no such folder, video or camera"};
   }
+  if (!camera->second.is_enabled)
+    return invalid("the camera is off; turn it on, or pass a recording");
   HYPS_TRY(const video::Kind kind, video::kind_of(camera->second.url));
   video::Source source{.url = camera->second.url,
                        .kind = kind,
@@ -27,8 +29,8 @@ Result<std::vector<Blob>> record_camera(Client& client, const std::string& name)
   HYPS_TRY(auto decoder, video::Decoder::start(source));
   Progress progress("recording " + name);
   std::vector<Blob> frames;
-  while (frames.size() < kFrames) {
-    progress.show(frames.size(), kFrames);
+  while (frames.size() < count) {
+    progress.show(frames.size(), count);
     if (const auto frame = decoder->next(Milliseconds(30'000))) {
       HYPS_TRY(std::string jpeg, image::to_jpeg(frame->image));
       frames.push_back(Blob::of(std::move(jpeg)));

@@ -6,6 +6,7 @@
 namespace hyps::cli {
 
 // Returns one JPEG per second. This machine connects to the camera itself.
-Result<std::vector<Blob>> record_camera(Client& client, const std::string& name);
+Result<std::vector<Blob>> record_camera(Client& client, const std::string& name,
+                                        std::size_t count = 60);
 
 }  // namespace hyps::cli

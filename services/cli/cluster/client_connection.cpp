@@ -158,24 +158,8 @@ Result<std::string> trusted_authority(const Cli& cli) {
   return bus::tls_of({{}, certificate, {}}).authority;
 }
 
-Result<std::string> choose_model(Client& client, const std::string& given) {
-  if (!given.empty()) {
-    // Who may only ask models has to know them.
-    const Status known = client.check_model(given);
-    return known.ok() || is_refusal(known.error()) ? Result(given) : known.error();
-  }
-  const auto reply = client.query("models");
-  if (!reply && is_refusal(reply.error())) {
-    return Error{ErrorKind::unsupported, "this role may not list models; name one with --model"};
-  }
-  if (!reply) return reply.error();
-  const auto& models = reply->at("models");
-  if (models.size() == 1) return models[0].value("name", "");
-  std::string names;
-  for (const auto& model : models) names += " " + model.value("name", "");
-  return Error{ErrorKind::invalid,
-               models.empty() ? "no model is deployed; see hyps deploy"
-                              : "several models are deployed; use --model with one of:" + names};
+CameraAdmin camera_admin(const Cli& cli, Client& client) {
+  return {client, std::bind_front(connect_client, std::cref(cli), Milliseconds(5000))};
 }
 
 }  // namespace hyps::cli

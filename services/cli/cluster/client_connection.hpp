@@ -1,7 +1,8 @@
 // Connects the command line to its cluster, with the user's credentials.
 #pragma once
 
-#include "common/cluster/client/client.hpp"
+#include "common/api/admin/cameras.hpp"
+#include "common/api/admin/catalog.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/local/broker_address.hpp"
 
@@ -18,7 +19,6 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
 // The file of the authority that the command trusts. It is empty if the broker has no TLS.
 Result<std::string> trusted_authority(const Cli& cli);
 
-// The given model if it exists, or else the only one that is deployed.
-Result<std::string> choose_model(Client& client, const std::string& given);
+CameraAdmin camera_admin(const Cli& cli, Client& client);
 
 }  // namespace hyps::cli

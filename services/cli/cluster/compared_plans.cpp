@@ -16,15 +16,23 @@ namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
+struct ComparedPlan : reply::Base {
+  std::string strategy, problem;
+  std::optional<std::int64_t> partitions, devices, held_bytes, moved_bytes;
+  std::optional<double> predicted_ms, predicted_interval_ms, measured_ms;
+  HYPS_KEYS(reply::kIfSet, strategy, problem, partitions, devices, held_bytes, moved_bytes,
+            predicted_ms, predicted_interval_ms, measured_ms)
+};
 
 // What there is of it; "problem" where that ends.
-json judged(const Model& model, const CutOptions& cut, const std::vector<planning::Device>& devices,
-            Client* client, const Blob& picture) {
-  json row{{"strategy", cut.strategy}};
+ComparedPlan judged(const Model& model, const CutOptions& cut,
+                    const std::vector<planning::Device>& devices, Client* client,
+                    const Blob& picture) {
+  ComparedPlan row;
+  row.strategy = cut.strategy;
   auto plan = plan_with(model, cut);
   if (!plan) {
-    row["problem"] = plan.error().message;
+    row.problem = plan.error().message;
     return row;
   }
   const partition::Plan as_made = *plan;  // managers refine by themselves
@@ -32,44 +40,36 @@ json judged(const Model& model, const CutOptions& cut, const std::vector<plannin
   const auto placement = cut.is_automatic() ? planning::place_automatic(*plan, devices)
                                             : planning::place(*plan, devices, {}, {});
   const auto forecast = planning::forecast_of(*plan, placement, devices, {});
-  row["partitions"] = plan->partitions.size();
+  row.partitions = plan->partitions.size();
   if (!std::isfinite(forecast.latency_s)) {
-    row["problem"] = "does not fit";
+    row.problem = "does not fit";
     return row;
   }
-  row["devices"] = static_cast<int>(forecast.devices);
-  row["held_bytes"] = static_cast<std::int64_t>(forecast.held_bytes);
-  row["moved_bytes"] = static_cast<std::int64_t>(forecast.moved_bytes);
-  row["predicted_ms"] = forecast.latency_s * 1000;
-  row["predicted_interval_ms"] = forecast.interval_s * 1000;
+  row.devices = static_cast<int>(forecast.devices);
+  row.held_bytes = static_cast<std::int64_t>(forecast.held_bytes);
+  row.moved_bytes = static_cast<std::int64_t>(forecast.moved_bytes);
+  row.predicted_ms = forecast.latency_s * 1000;
+  row.predicted_interval_ms = forecast.interval_s * 1000;
   if (client == nullptr) return row;
   const auto latency_s = try_latency_s(*client, model, as_made, picture);
   if (latency_s) {
-    row["measured_ms"] = *latency_s * 1000;
+    row.measured_ms = *latency_s * 1000;
   } else {
-    row["problem"] = latency_s.error().message;
+    row.problem = latency_s.error().message;
   }
   return row;
 }
 
-std::string ms_in(const json& row, const char* key) {
-  return row.contains(key) ? fmt::format("{:.1f}", row.at(key).get<double>()) : "";
-}
-
-std::string table_of(const json& rows) {
+std::string table_of(const std::vector<ComparedPlan>& rows) {
   Table table({"STRATEGY", "PARTITIONS", "DEVICES", "MOST HELD", "MOVED", "PREDICTED MS",
                "INTERVAL MS", "MEASURED MS", "PROBLEM"});
-  for (const json& row : rows) {
-    const auto bytes = [&](const char* key) {
-      return row.contains(key) ? format_bytes(row.at(key).get<std::int64_t>()) : std::string();
-    };
-    const auto count = [&](const char* key) {
-      return row.contains(key) ? std::to_string(row.at(key).get<int>()) : std::string();
-    };
-    table.add({row.value("strategy", ""), count("partitions"), count("devices"),
-               bytes("held_bytes"), bytes("moved_bytes"), ms_in(row, "predicted_ms"),
-               ms_in(row, "predicted_interval_ms"), ms_in(row, "measured_ms"),
-               row.value("problem", "")});
+  const auto bytes = [](auto value) { return value ? format_bytes(*value) : ""; };
+  const auto count = [](auto value) { return value ? std::to_string(*value) : ""; };
+  const auto ms = [](auto value) { return value ? fmt::format("{:.1f}", *value) : ""; };
+  for (const ComparedPlan& row : rows) {
+    table.add({row.strategy, count(row.partitions), count(row.devices), bytes(row.held_bytes),
+               bytes(row.moved_bytes), ms(row.predicted_ms), ms(row.predicted_interval_ms),
+               ms(row.measured_ms), row.problem});
   }
   table.drop_if_empty("MEASURED MS");
   table.drop_if_empty("PROBLEM");
@@ -85,7 +85,7 @@ Status compare_plans(const Model& model, const CutOptions& cut, bool as_json, Cl
     return Error{ErrorKind::invalid, "--compare needs devices: give --workers or --cluster"};
   }
   HYPS_TRY(const auto wishes, wishes_of(cut));
-  json rows = json::array();
+  std::vector<ComparedPlan> rows;
   {
     Progress progress("comparing");
     CutOptions one = cut;
@@ -96,7 +96,7 @@ Status compare_plans(const Model& model, const CutOptions& cut, bool as_json, Cl
     }
   }
   if (as_json) {
-    fmt::print("{}\n", rows.dump(1));
+    fmt::print("{}\n", Json(rows).dump(1));
     return {};
   }
   fmt::print("{}", table_of(rows));

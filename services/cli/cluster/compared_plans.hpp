@@ -2,7 +2,7 @@
 #pragma once
 
 #include "services/cli/cluster/client_connection.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/models/cut_options.hpp"
 
 namespace hyps::cli {
 

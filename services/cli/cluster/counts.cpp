@@ -30,23 +30,22 @@ class CountSums {
         printer_(printer) {}
 
   // REQUIRES: the days come in order.
-  void add_day(std::int64_t day_ms, const nlohmann::json& rows) {
+  void add_day(std::int64_t day_ms, const std::vector<reply::Crossings>& rows) {
     const Slot first = slot_of(day_ms);
     while (!sums_.empty() && sums_.begin()->first < first) print_oldest();
     std::map<std::int64_t, Slot> slots;
-    for (const nlohmann::json& row : rows) {
-      const auto text = [&](const char* key) { return row.at(key).get<std::string>(); };
-      CountPrinter::Cells cells{"", text("camera"), text("line"), text("label"), text("direction")};
-      has_merged_rows_ = has_merged_rows_ || text("label") == kOtherCrossings;
-      if (!camera_.empty() && text("camera") != camera_) continue;
-      if (!labels_.empty() && !is_chosen_by(labels_, text("label"))) continue;
-      for (const nlohmann::json& quarter : row.at("quarters")) {
-        const std::int64_t unix_ms = day_ms + quarter.at(0).get<int>() * kQuarterMs;
+    for (const reply::Crossings& row : rows) {
+      CountPrinter::Cells cells{"", row.camera, row.line, row.label, row.direction};
+      has_merged_rows_ = has_merged_rows_ || row.label == kOtherCrossings;
+      if (!camera_.empty() && row.camera != camera_) continue;
+      if (!labels_.empty() && !is_chosen_by(labels_, row.label)) continue;
+      for (const auto& [quarter, count] : row.quarters) {
+        const std::int64_t unix_ms = day_ms + quarter * kQuarterMs;
         if (unix_ms + kQuarterMs <= period_.since_unix_ms || unix_ms >= period_.until_unix_ms)
           continue;
         if (!slots.contains(unix_ms)) slots[unix_ms] = slot_of(unix_ms);
         cells[0] = slots[unix_ms].time;
-        sums_[slots[unix_ms]][cells] += quarter.at(1).get<std::int64_t>();
+        sums_[slots[unix_ms]][cells] += count;
       }
     }
   }
@@ -120,11 +119,12 @@ Status fetch_counts(Client& client, const Period& period, CountSums& sums) {
       return Error{ErrorKind::unsupported, "counts need hyps 0.5.0 on the hub; upgrade the hub"};
     }
     if (!page) return page.error();
-    for (const nlohmann::json& day : page->at("days")) {
-      sums.add_day(day.at("unix_ms"), day.at("counts"));
-      from = day.at("unix_ms").get<std::int64_t>() + kCountedDayMs;
+    HYPS_TRY(const auto counts, reply::read<reply::Counts>(*page));
+    for (const reply::CountedDay& day : counts.days) {
+      sums.add_day(day.unix_ms, day.counts);
+      from = day.unix_ms + kCountedDayMs;
     }
-    if (page->at("more") != true) return {};
+    if (!counts.more) return {};
   }
 }
 

@@ -8,6 +8,7 @@
 #include <set>
 #include <thread>
 
+#include "common/api/admin/default_detector.hpp"
 #include "common/base/file.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
@@ -17,34 +18,19 @@
 #include "common/vision/image/yaml.hpp"
 #include "services/cli/cluster/camera_frames.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/deployed.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/fp16.hpp"
 #include "services/cli/cluster/known_images.hpp"
-#include "services/cli/cluster/model_settings.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 #include "services/cli/models/networks.hpp"
 #include "services/cli/models/smoke_test.hpp"
 #include "services/cli/output/progress.hpp"
-#include "services/gateway/default_detector.hpp"
 
 namespace hyps::cli {
 
 namespace {
-
-// What the options ask for; a quorum that is not given is the smallest one that is a majority.
-Result<partition::Replication> replication_of(const DeployOptions& options) {
-  using Mode = partition::Replication::Mode;
-  partition::Replication replication = options.replication;
-  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
-    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
-  }
-  if (replication.quorum == 0) {
-    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
-  }
-  HYPS_CHECK(partition::check(replication));
-  return replication;
-}
 
 // A file, or a network that is fetched by its name.
 Result<ModelFiles> files_of_model(ModelFiles files) {
@@ -80,29 +66,6 @@ Result<Model> load_for_deployment(const DeployOptions& options,
   HYPS_TRY(model.graph, onnx::load_keeping_fp16(model.file));
   model.graph.precision = precision;
   return model;
-}
-
-protocol::ModelOptions model_options(const DeployOptions& given, const Model& model) {
-  const CutOptions& cut = given.cut;
-  protocol::ModelOptions options{
-      .keep_newest = given.keep == "newest",
-      .half_weights = given.files.weights == "half",
-      .durable = given.durability != "none",
-      .fixed_objective = cut.objective == "latency",
-      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
-      .fp16 = given.files.precision == "fp16",
-      .int8 = given.files.precision == "int8",
-      .scaled_jpeg = model.preprocess.scales_jpeg,
-      .windows = given.pipeline.windows_of(model),
-      .then = given.pipeline.then,
-      .max_crops = given.pipeline.max_crops};
-  // The manager plans again only what was planned for the real workers.
-  if (cut.workers > 0 || !cut.plan_file.empty()) return options;
-  if (cut.strategy != "auto") options.strategy = cut.strategy;
-  options.pins = cut.pins;
-  options.forbidden = cut.forbidden;
-  options.tiers = cut.tiers;
-  return options;
 }
 
 // Saving renames weights that have scales, so such a model would no longer match its plan.
@@ -156,16 +119,16 @@ Status add_fast_files(Client& client, const FastOptions& options, const Model& m
 
 // An earlier manager or worker ignores the files of --fast, and so does one with too little memory.
 void print_arithmetic(Client& client, const std::string& name, const std::string& plan) {
-  const auto reply = client.query("partitions", name);
+  const auto reply = reply::list<reply::Copy>(client, name);
   if (!reply) return;
   std::map<std::string, std::set<std::string>> workers;
-  for (const auto& part : reply->value("partitions", nlohmann::json::array())) {
-    const std::string kind = part.value("kind", "");
-    if (part.value("plan", "") != plan || part.value("state", "") != "loaded" || kind == "ingest" ||
-        kind == "report" || kind == "join") {
+  for (const auto& part : *reply) {
+    const std::string& kind = part.kind;
+    if (part.plan != plan || part.state != "loaded" || kind == "ingest" || kind == "report" ||
+        kind == "join") {
       continue;
     }
-    workers[part.value("arithmetic", "")].insert(printable(part.value("worker", "")));
+    workers[part.arithmetic].insert(printable(part.worker));
   }
   for (const auto& [arithmetic, names] : workers) {
     if (!arithmetic.empty()) {
@@ -207,10 +170,10 @@ void warn_of_missing_labels(const Model& model) {
 }
 
 void warn_of_unused_replicas(Client& client, const std::string& second) {
-  const auto reply = client.query("partitions", second);
+  const auto reply = reply::list<reply::Copy>(client, second);
   if (!reply) return;
-  for (const auto& partition : reply->value("partitions", nlohmann::json::array())) {
-    if (partition.value("replicas", 1) == 1) continue;
+  for (const auto& partition : *reply) {
+    if (partition.replicas == 1) continue;
     fmt::print(stderr, "the replicas of {} do not check crops; add --replicas to this model\n",
                second);
     return;
@@ -219,7 +182,7 @@ void warn_of_unused_replicas(Client& client, const std::string& second) {
 
 void keep_default_detector(Client& client, const std::string& name,
                            const std::vector<std::string>& second_models) {
-  const auto kept = gateway::store_default_detector(client, name, second_models);
+  const auto kept = store_default_detector(client, name, second_models);
   if (kept && !kept->empty() && *kept != name) {
     fmt::print(stderr, "{} remains the default detector; this one serves /v1/vision/custom/{}\n",
                *kept, name);
@@ -230,9 +193,9 @@ void keep_default_detector(Client& client, const std::string& name,
 }
 
 void print_advice(Client& client) {
-  const auto status = client.query("status");
+  const auto status = reply::ask<reply::ClusterStatus>(client);
   if (!status) return;
-  for (const auto& line : status->value("advice", std::vector<std::string>())) {
+  for (const auto& line : status->advice) {
     fmt::print(stderr, "{}\n", printable(line));
   }
 }
@@ -266,23 +229,90 @@ Result<std::string> check_options(const DeployOptions& options, const Model& mod
   return name;
 }
 
-}  // namespace
-
-Result<Model> check_deployment(Client& client, const DeployOptions& given) {
-  HYPS_TRY(const DeployOptions options, resolved(given));
-  HYPS_TRY(Model model, load_model(options.files, options.cut));
-  HYPS_TRY(const std::string name, check_options(options, model));
-  for (const std::string& image : options.known) {
-    if (!std::filesystem::exists(image)) return Error{ErrorKind::not_found, "there is no " + image};
+void warn_of_older_hub(const std::string& release, DeployOptions options) {
+  const SettingTexts given = given_settings(options);
+  for (const Setting& row : settings_of(options)) {
+    const std::string first = fmt::format("0.{}.0", row.release);
+    if (row.release > 0 && given.contains(row.key) &&
+        ::strverscmp(release.c_str(), first.c_str()) < 0)
+      fmt::print(stderr, "the hub runs an older release that ignores {} {}; upgrade it\n",
+                 row.option, given.at(row.key)[0]);
   }
-  CutOptions cut = options.cut;
-  if (cut.names_workers() && cut.workers == 0) {
-    HYPS_TRY(cut.devices, planning_devices(client, name, model.graph));
-  }
-  if (cut.given()) HYPS_CHECK(plan_with(model, cut));
-  HYPS_CHECK(test_before_upload(model, options.files));
-  return model;
 }
+
+struct Prepared {
+  DeployOptions options;
+  Model model;
+  std::string name, plan_json;
+  Files known;
+  std::unique_ptr<Client> client;
+  bool hub_takes_options;
+};
+
+// Checks all that it can, and changes nothing in the cluster.
+Result<Prepared> prepare(const Cli& cli, const DeployOptions& given, const ScratchFolder& scratch) {
+  HYPS_TRY(const DeployOptions options, resolved(given));
+  const partition::Replication& replication = options.replication;
+  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
+  HYPS_TRY(const std::string name, check_options(options, model));
+  const std::string& precision = options.files.precision;
+  const bool has_regions = options.pipeline.apply_to(model);
+  const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
+    Model named = model;
+    named.name = name;
+    HYPS_TRY(auto plan, plan_with(named, cut));
+    if (replication.replicas > 1) partition::replicate(plan, replication);
+    if (precision != "fp32") HYPS_CHECK(check_inexact_plan(plan, cut, precision));
+    return partition::to_json(plan);
+  };
+  const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
+  std::string plan_json;
+  if (options.cut.given() && !for_cluster) {
+    HYPS_TRY(plan_json, wanted_plan(options.cut));
+  }
+  HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const Peers peers, Peers::of(*client));
+  const bool takes_large_models = peers.take_large_models();
+  const bool needs_0_5_0 = keeps_int8_weights(model) || model.inherited.contains("task") ||
+                           model.inherited.contains("detector");
+  if (!takes_large_models && needs_0_5_0 && !options.files.as_of_0_4_0) {
+    fmt::print(stderr,
+               "a part of the cluster runs a release before 0.5.0, so {}; upgrade it and deploy "
+               "this model again\n",
+               keeps_int8_weights(model) ? "the 8-bit weights take four times their size in memory"
+                                         : "the task in config.json is ignored");
+    DeployOptions plainer = given;
+    plainer.files.as_of_0_4_0 = true;
+    model = {};  // It may map a file that is about to be written again.
+    return prepare(cli, plainer, scratch);
+  }
+  model.separates_weights = takes_large_models && gains_from_separate_weights(model.graph);
+  if (for_cluster) {
+    CutOptions cut = options.cut;
+    HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
+    HYPS_TRY(plan_json, wanted_plan(cut));
+  }
+  HYPS_CHECK(peers.check_durability(options.durability));
+  warn_of_older_hub(peers.hub.release, given);
+  if (has_regions) HYPS_CHECK(peers.check_regions());
+  // An earlier manager would decode in full, and the known outputs would then accuse its workers.
+  if (!options.known.empty()) model.preprocess.scales_jpeg = false;
+  // Workers of earlier releases never get regions, so they limit nothing.
+  if (!has_regions) HYPS_CHECK(peers.limit(model));
+  if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
+  if (precision == "fp16") HYPS_CHECK(check_fp16_on_cluster(*client, !options.no_test));
+  Files known;
+  HYPS_CHECK(add_known(model, options.known, scratch.path(), known));
+  return Prepared{options,
+                  std::move(model),
+                  name,
+                  plan_json,
+                  known,
+                  std::move(client),
+                  peers.hub.can(protocol::capability::kModelOptions)};
+}
+
+}  // namespace
 
 Status remove_model(Client& client, const std::string& name, bool cancels_jobs) {
   constexpr int kTries = 20;  // Jobs may come, or be closing, between the two requests.
@@ -303,68 +333,34 @@ Status remove_model(Client& client, const std::string& name, bool cancels_jobs) 
   return {};
 }
 
-Result<int> deploy(const Cli& cli, const DeployOptions& given) {
-  HYPS_TRY(const DeployOptions options, resolved(given));
-  const partition::Replication& replication = options.replication;
+Result<Model> check_deployment(const Cli& cli, const DeployOptions& given) {
   const ScratchFolder scratch("hyps-deploy");
-  HYPS_TRY(Model model, load_for_deployment(options, scratch.path()));
-  HYPS_TRY(const std::string name, check_options(options, model));
-  const bool is_fp16 = model.graph.precision == cnn::Precision::fp16;
+  HYPS_TRY(Prepared prepared, prepare(cli, given, scratch));
+  HYPS_CHECK(calibration_images(given.fast, [&](const std::string& camera) {
+    return record_camera(*prepared.client, camera, 1);
+  }));
+  return std::move(prepared.model);
+}
+
+Result<int> deploy(const Cli& cli, const DeployOptions& given) {
+  const ScratchFolder scratch("hyps-deploy");
+  HYPS_TRY(const Prepared prepared, prepare(cli, given, scratch));
+  const auto& [options, model, name, plan_json, known, client, takes_options] = prepared;
+  const partition::Replication& replication = options.replication;
   const std::string& precision = options.files.precision;
-  const bool is_verified = replication.replicas > 1 || !options.known.empty();
   const bool has_regions = options.pipeline.apply_to(model);
-  const auto wanted_plan = [&](const CutOptions& cut) -> Result<std::string> {
-    Model named = model;
-    named.name = name;
-    HYPS_TRY(auto plan, plan_with(named, cut));
-    if (replication.replicas > 1) partition::replicate(plan, replication);
-    if (precision != "fp32") HYPS_CHECK(check_inexact_plan(plan, cut, precision));
-    return partition::to_json(plan);
-  };
-  const bool for_cluster = options.cut.names_workers() && options.cut.workers == 0;
-  std::string plan_json;
-  if (options.cut.given() && !for_cluster) {
-    HYPS_TRY(plan_json, wanted_plan(options.cut));
-  }
-  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const bool takes_large_models, cluster_takes_large_models(*client));
-  const bool needs_0_5_0 = keeps_int8_weights(model) || model.inherited.contains("task") ||
-                           model.inherited.contains("detector");
-  if (!takes_large_models && needs_0_5_0 && !options.files.as_of_0_4_0) {
-    fmt::print(stderr,
-               "a part of the cluster runs a release before 0.5.0, so {}; upgrade it and deploy "
-               "this model again\n",
-               keeps_int8_weights(model) ? "the 8-bit weights take four times their size in memory"
-                                         : "the task in config.json is ignored");
-    DeployOptions plainer = given;
-    plainer.files.as_of_0_4_0 = true;
-    return deploy(cli, plainer);
-  }
-  model.separates_weights = takes_large_models && gains_from_separate_weights(model.graph);
-  if (for_cluster) {
-    CutOptions cut = options.cut;
-    HYPS_TRY(cut.devices, planning_devices(*client, name, model.graph));
-    HYPS_TRY(plan_json, wanted_plan(cut));
-  }
-  HYPS_TRY(const bool takes_options, hub_takes_options(*client, options.durability));
-  if (has_regions) HYPS_CHECK(check_cluster_has_regions(*client));
-  // An earlier manager would decode in full, and the known outputs would then accuse its workers.
-  if (!options.known.empty()) model.preprocess.scales_jpeg = false;
-  // Workers of earlier releases never get regions, so they limit nothing.
-  if (!has_regions) HYPS_CHECK(ask_no_more_than_known(*client, model));
   const auto& inputs = model.graph.inputs;
   if (inputs.size() == 1 && inputs[0].shape.size() == 4) tell_assumed(model);
   warn_of_missing_labels(model);
-  if (!options.no_test) HYPS_CHECK(test_before_upload(model, options.files));
-  if (is_fp16) HYPS_CHECK(check_fp16_on_cluster(*client, model, !options.no_test));
+  if (precision == "fp16" && !options.no_test) HYPS_CHECK(compare_fp16_on_cluster(*client, model));
   std::vector<std::string> second_models;
-  for (const std::string& then : options.pipeline.then) {
-    second_models.push_back(bundle::parse_then(then, 0).model);
+  for (const regions::Crops& crops : bundle::crops_of(options.pipeline)) {
+    second_models.push_back(crops.model);
     if (replication.replicas == 1) warn_of_unused_replicas(*client, second_models.back());
   }
   if (model.reader.detector) keep_default_detector(*client, name, second_models);
   HYPS_TRY(Files paths, files_of(model, scratch.path()));
-  HYPS_CHECK(add_known(model, options.known, scratch.path(), paths));
+  paths.insert(paths.end(), known.begin(), known.end());
   HYPS_CHECK(add_fast_files(*client, options.fast, model, scratch.path(), paths));
   if (has_regions)
     HYPS_CHECK(add_pipeline_files(model_options(options, model), scratch.path(), paths));
@@ -375,7 +371,7 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   }
   HYPS_TRY(const auto references, [&] {
     Progress progress("uploading");
-    return client->upload(
+    return prepared.client->upload(
         paths, [&](std::uint64_t done, std::uint64_t total) { progress.show(done, total); });
   }());
   // A plan for throughput is uncut if the network fits a worker.
@@ -389,13 +385,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
       options.cut.objective.empty() ? usual_objective : options.cut.objective};
   const protocol::DeployWithOptions extended{
       order, protocol::encode_options(model_options(options, model))};
-  HYPS_TRY(const auto reply, takes_options ? client->request(extended) : client->request(order));
+  HYPS_CHECK(takes_options ? client->request(extended) : client->request(order));
   remember_deployment(*client, name, given, references);
-  if (options.keep == "newest" && !reply.contains("keep")) {
-    fmt::print(stderr,
-               "the hub runs an older release that ignores --keep newest and processes every "
-               "image; upgrade it\n");
-  }
   if (options.no_wait) {
     fmt::print("{} is deployed; `hyps get models` tells when it is ready\n", name);
     return kOk;
@@ -403,12 +394,12 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s,
                                               cnn::cost_of(model.graph).weight_bytes));
   fmt::print("{} is ready: {} partitions; publish images to hyps/{}/input\n", name,
-             ready.value("partitions", 0), name);
+             ready.partitions, name);
   (void)std::fflush(stdout);
   print_advice(*client);
   if (options.fast.is_on) {
-    print_arithmetic(*client, name, ready.value("plan", ""));
-  } else if (precision == "fp32" && !is_verified) {
+    print_arithmetic(*client, name, ready.plan);
+  } else if (precision == "fp32" && replication.replicas == 1 && known.empty()) {
     suggest_fp16(*client, model);
   }
   return kOk;

@@ -7,8 +7,8 @@
 #include "common/plan/partition/replication.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/deployment.hpp"
+#include "services/cli/models/cut_options.hpp"
 #include "services/cli/models/fast_options.hpp"
-#include "services/cli/models/model_files.hpp"
 #include "services/cli/models/pipeline_options.hpp"
 
 namespace hyps::cli {
@@ -31,8 +31,8 @@ struct DeployOptions {
 
 // The file may also be a name from `hyps models`.
 Result<int> deploy(const Cli& cli, const DeployOptions& given);
-// Loads the model, and checks what it can without changing the cluster.
-Result<Model> check_deployment(Client& client, const DeployOptions& given);
+// Takes the steps of deploy() that change nothing, except the calibration itself.
+Result<Model> check_deployment(const Cli& cli, const DeployOptions& given);
 Status remove_model(Client& client, const std::string& name, bool cancels_jobs);
 
 }  // namespace hyps::cli

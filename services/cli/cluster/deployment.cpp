@@ -28,10 +28,10 @@ class Crowd {
 
   Result<bool> stays() {
     constexpr std::chrono::seconds kLong{5};
-    HYPS_TRY(const auto reply, client_.query("workers", ""));
+    HYPS_TRY(const auto reply, reply::list<reply::Worker>(client_, ""));
     std::string names;
-    for (const auto& worker : reply.value("workers", nlohmann::json::array())) {
-      if (worker.value("online", false)) names += worker.value("id", "") + " ";
+    for (const auto& worker : reply) {
+      if (worker.online) names += worker.id + " ";
     }
     const auto now = std::chrono::steady_clock::now();
     if (names != names_) since_ = now;
@@ -84,26 +84,27 @@ Result<Files> files_of_network(const Model& model, const std::filesystem::path& 
     auto files = files_of_rewritten(model, scratch);
     if (files) return files;
     fmt::print(stderr, "the hub will store the weights twice: {}\n", files.error().message);
-    for (const auto& entry : std::filesystem::directory_iterator(scratch))
-      std::filesystem::remove(entry);  // The disk is probably full.
+    for (const auto& entry : std::filesystem::directory_iterator(scratch)) {  // The disk is full.
+      if (entry.path().filename().string().starts_with("weights.")) std::filesystem::remove(entry);
+    }
   }
   return files_of_original(model, scratch);
 }
 
 // Returns the model once the hub has routes for it.
-Result<nlohmann::json> wait_until_routed(Client& client, const std::string& name, int timeout_s,
-                                         bool ends_if_known) {
+Result<reply::ModelDetails> wait_until_routed(Client& client, const std::string& name,
+                                              int timeout_s, bool ends_if_known) {
   Progress progress("planning " + name);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
   Crowd crowd(client);
   std::string problem = "no manager has answered yet";
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
-    HYPS_TRY(auto model, client.query("model", name));
-    const std::string state = model.value("state", "");
-    if (!model.value("problem", "").empty()) problem = model.value("problem", "");
+    HYPS_TRY(auto model, reply::ask<reply::ModelDetails>(client, name));
+    const std::string& state = model.state;
+    if (!model.problem.empty()) problem = model.problem;
     if (state == "failed") return Error{ErrorKind::invalid, name + ": " + problem};
     if (state == "ready") return model;
-    if (ends_if_known && model.value("fits_nowhere", false)) {
+    if (ends_if_known && model.fits_nowhere) {
       HYPS_TRY(const bool is_known, crowd.stays());
       if (is_known) {
         return Error{ErrorKind::overloaded,
@@ -152,14 +153,14 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
   return files;
 }
 
-Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int given_s,
-                                        std::int64_t weight_bytes) {
+Result<reply::ModelDetails> wait_until_ready(Client& client, const std::string& name, int given_s,
+                                             std::int64_t weight_bytes) {
   const bool is_default = given_s == kUntilKnown;
   const int timeout_s =
       is_default ? kUsualTimeout + static_cast<int>(weight_bytes / kWeightBytesPerSecond) : given_s;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
   HYPS_TRY(auto model, wait_until_routed(client, name, timeout_s, is_default));
-  wait_until_loaded(client, name, model.value("plan", ""), deadline);
+  wait_until_loaded(client, name, model.plan, deadline);
   return model;
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <filesystem>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +22,7 @@ inline constexpr int kUntilKnown = -1;
 
 // The model, as the hub describes it, once it is ready and loaded. A model that waits for something
 // says for what.
-Result<nlohmann::json> wait_until_ready(Client& client, const std::string& name, int timeout_s,
-                                        std::int64_t weight_bytes);
+Result<reply::ModelDetails> wait_until_ready(Client& client, const std::string& name, int timeout_s,
+                                             std::int64_t weight_bytes);
 
 }  // namespace hyps::cli

@@ -10,33 +10,27 @@
 namespace hyps::cli {
 
 Result<std::vector<planning::Device>> workers_there(Client& client, const std::string& model) {
-  HYPS_TRY(const nlohmann::json reply, client.query("workers"));
+  HYPS_TRY(const auto reply, reply::list<reply::Worker>(client));
   std::vector<planning::Device> devices;
   std::map<WorkerId, double> shown;
-  for (const auto& worker : reply.at("workers")) {
-    const auto reputation = worker.value("reputation", nlohmann::json::object());
-    if (!worker.value("online", false) || worker.value("draining", false) ||
-        reputation.value("quarantined", false)) {
-      continue;
-    }
-    const auto speeds = worker.value("model_gflops", nlohmann::json::object());
-    if (speeds.contains(model)) {
-      shown[WorkerId(worker.at("id").get<std::string>())] = speeds.at(model).get<double>();
-    }
-    devices.push_back({.id = WorkerId(worker.at("id").get<std::string>()),
-                       .memory_bytes = worker.at("memory_bytes").get<std::int64_t>(),
-                       .cores = worker.value("cores", 1),
-                       .safe_zone = worker.value("zone", "") == "safe",
-                       .gflops = worker.value("gflops", 0.0),
-                       .machine = worker.value("machine", ""),
-                       .part_of_machine = worker.value("part_of_machine", 0.0),
-                       .features = protocol::has_base_protocol_only(worker.value("arithmetic", ""))
+  for (const auto& worker : reply) {
+    if (!worker.online || worker.draining || worker.reputation.quarantined) continue;
+    if (worker.model_gflops.contains(model))
+      shown[WorkerId(worker.id)] = worker.model_gflops.at(model);
+    devices.push_back({.id = WorkerId(worker.id),
+                       .memory_bytes = static_cast<std::int64_t>(worker.memory_bytes),
+                       .cores = static_cast<int>(worker.cores),
+                       .safe_zone = worker.zone == "safe",
+                       .gflops = worker.gflops,
+                       .machine = worker.machine,
+                       .part_of_machine = worker.part_of_machine,
+                       .features = protocol::has_base_protocol_only(worker.arithmetic)
                                        ? planning::kNoFeatures
                                        : planning::Features(),
-                       .slowdown = std::max(1.0, worker.value("slowdown", 1.0)),
-                       .sending_rate = worker.value("link_out_bytes_per_s", 0.0),
-                       .arriving_rate = worker.value("link_in_bytes_per_s", 0.0),
-                       .round_trip_s = worker.value("round_trip_ms", 0.0) / 1000});
+                       .slowdown = std::max(1.0, worker.slowdown),
+                       .sending_rate = static_cast<double>(worker.link_out_bytes_per_s),
+                       .arriving_rate = static_cast<double>(worker.link_in_bytes_per_s),
+                       .round_trip_s = worker.round_trip_ms / 1000});
   }
   if (devices.empty()) return Error{ErrorKind::overloaded, "no worker is online to plan for"};
   planning::take_model_speeds(shown, devices);
@@ -69,11 +63,12 @@ Result<std::vector<planning::Device>> planning_devices(Client& client, const std
                                                        const cnn::Graph& graph) {
   HYPS_TRY(auto devices, workers_there(client, model));
   HYPS_CHECK(take_kept_profiles(client, graph, devices));
-  HYPS_TRY(const nlohmann::json status, client.query("status"));
-  const auto deployed = client.query("model", model);
-  const double image_bytes = deployed ? deployed->value("image_bytes", 0.0) : 0;
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
+  const auto deployed = reply::ask<reply::ModelDetails>(client, model);
+  const double image_bytes = deployed ? static_cast<double>(deployed->image_bytes) : 0;
   for (planning::Device& device : devices) {
-    device.hub = {status.value("link_bytes_per_s", 0.0), status.value("disk_bytes_per_s", 0.0)};
+    device.hub = {static_cast<double>(status.link_bytes_per_s),
+                  static_cast<double>(status.disk_bytes_per_s)};
     if (image_bytes > 0) device.picture_bytes = image_bytes;
   }
   return devices;

@@ -4,14 +4,14 @@
 
 #include <algorithm>
 
+#include "common/api/admin/records.hpp"
+#include "common/api/replies/json.hpp"
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
 #include "services/cli/cluster/period.hpp"
 #include "services/cli/output/event_table.hpp"
-#include "services/gateway/json.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -44,8 +44,7 @@ Result<Events> fetch_events(Client& client, const EventFilter& filter) {
     if (!page) return page.error();
     for (const nlohmann::json& event : page->at("events")) {
       // A hub before 0.5.0 lists both kinds.
-      if ((gateway::text_in(event, "event") == "reject") == filter.rejected)
-        events.push_back(event);
+      if ((text_in(event, "event") == "reject") == filter.rejected) events.push_back(event);
       query["before"] = event.at("sequence");
     }
     has_more = page->at("more");
@@ -69,7 +68,7 @@ Status write_pictures(Client& client, const CameraEvents& events, const std::str
     if (const auto& [score, box, picture, times] = event.sighting; box) {
       // The box refers to the whole frame, of which the picture is a smaller copy.
       const auto [width, height] = picture.sides();
-      const double scale = std::min(gateway::kEventPictureSide / std::max(width, height), 1.0);
+      const double scale = std::min(kEventPictureSide / std::max(width, height), 1.0);
       result.kind = ImageResult::Kind::boxes;
       result.detections.push_back({0, score, *box * Point{scale, scale}, event.label});
     }

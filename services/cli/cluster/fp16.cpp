@@ -18,17 +18,12 @@ namespace {
 
 constexpr double kFp32Error = 1e-5;  // Two machines may differ by this much in fp32.
 
-bool declares_fp16(const nlohmann::json& node) {
-  const protocol::Capabilities known{node.value("capabilities", std::vector<std::string>())};
-  return known.has(protocol::capability::kFp16);
-}
-
 // Those that may be given a whole model.
 Result<std::vector<planning::Device>> fp16_workers(Client& client) {
-  HYPS_TRY(const nlohmann::json reply, client.query("workers"));
+  HYPS_TRY(const auto reply, reply::list<reply::Worker>(client));
   std::set<std::string> capable;
-  for (const auto& worker : reply.at("workers")) {
-    if (declares_fp16(worker)) capable.insert(worker.value("id", ""));
+  for (const auto& worker : reply) {
+    if (worker.can(protocol::capability::kFp16)) capable.insert(worker.id);
   }
   if (capable.empty()) return std::vector<planning::Device>();
   HYPS_TRY(auto devices, workers_there(client, ""));
@@ -89,9 +84,9 @@ Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
   return {};
 }
 
-Status check_fp16_on_cluster(Client& client, const Model& model, bool compares) {
-  HYPS_TRY(const nlohmann::json status, client.query("status"));
-  if (!declares_fp16(status)) {
+Status check_fp16_on_cluster(Client& client, bool compares) {
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
+  if (!status.can(protocol::capability::kFp16)) {
     return Error{ErrorKind::unsupported,
                  "--precision fp16 needs hyps 0.4.0 on the hub; upgrade the hub first"};
   }
@@ -103,6 +98,12 @@ Status check_fp16_on_cluster(Client& client, const Model& model, bool compares) 
                  "test the model on. Omit --precision, or "
                  "pass --no-test to deploy it untested"};
   }
+  return {};
+}
+
+Status compare_fp16_on_cluster(Client& client, const Model& model) {
+  HYPS_TRY(const auto workers, fp16_workers(client));
+  if (workers.empty()) return Error{ErrorKind::disconnected, "the fp16 worker has left; try again"};
   const planning::Device& worker =
       *std::ranges::max_element(workers, {}, &planning::Device::memory_bytes);
   const std::string name = printable(worker.id.text);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "services/cli/cluster/client_connection.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/models/cut_options.hpp"
 
 namespace hyps::cli {
 
@@ -11,9 +11,10 @@ Error cannot_be_verified(const std::string& option);
 Status check_inexact_plan(const partition::Plan& plan, const CutOptions& cut,
                           const std::string& precision);
 
-// Checks that the hub knows fp16. If `compares`, it also runs a test image on a worker that has
-// fp16, and compares the results of the last convolutions with those in fp32.
-Status check_fp16_on_cluster(Client& client, const Model& model, bool compares);
+// Checks that the hub knows fp16 and, if `compares`, that a worker with fp16 is online.
+Status check_fp16_on_cluster(Client& client, bool compares);
+// Runs a test image there, and compares the results of the last convolutions with those in fp32.
+Status compare_fp16_on_cluster(Client& client, const Model& model);
 
 // Prints advice if a worker has fp16 and the model has convolutions that would use it.
 void suggest_fp16(Client& client, const Model& model);

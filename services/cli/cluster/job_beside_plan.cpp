@@ -1,7 +1,5 @@
 #include "services/cli/cluster/job_beside_plan.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/file.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -9,7 +7,7 @@
 #include "common/plan/render/chart.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/devices.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/models/cut_options.hpp"
 #include "services/cli/output/measured.hpp"
 #include "services/cli/output/predicted.hpp"
 
@@ -17,13 +15,13 @@ namespace hyps::cli {
 
 namespace {
 
-Result<partition::Plan> plan_of_job(Client& client, const nlohmann::json& job) {
-  if (job.value("plan", "").empty()) {
+Result<partition::Plan> plan_of_job(Client& client, const reply::JobDetails& job) {
+  if (job.plan.empty()) {
     return Error{ErrorKind::not_found, "the job has not started, so there is nothing to draw"};
   }
-  HYPS_TRY(const auto model, client.query("model", job.value("model", "")));
-  HYPS_TRY(auto plan, partition::plan_from_json(model.at("plan_json").dump()));
-  if (plan.id().text != job.value("plan", "")) {
+  HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, job.model));
+  HYPS_TRY(auto plan, partition::plan_from_json(model.plan_json.dump()));
+  if (plan.id().text != job.plan) {
     return Error{ErrorKind::not_found, "the model's plan has changed since this job ran"};
   }
   return plan;
@@ -31,10 +29,10 @@ Result<partition::Plan> plan_of_job(Client& client, const nlohmann::json& job) {
 
 }  // namespace
 
-Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
+Result<std::string> forecast_of_job(Client& client, const reply::JobDetails& job,
                                     const std::string& model_file) {
   const auto plan = plan_of_job(client, job);
-  auto devices = workers_there(client, job.value("model", ""));
+  auto devices = workers_there(client, job.model);
   // The planner makes no predictions for windows and crops.
   if (!plan || !devices || partition::has_regions(*plan)) return std::string();
   if (!model_file.empty()) {
@@ -51,22 +49,22 @@ Result<std::string> forecast_of_job(Client& client, const nlohmann::json& job,
     HYPS_CHECK(take_kept_profiles(client, model.graph, *devices));
     planning::take_map_parts(model.graph, *devices);
   }
-  const std::string text = forecast_text(job.at("timeline"), *plan, *devices);
+  const std::string text = forecast_text(job.timeline, *plan, *devices);
   return text.empty() ? text : "\n" + text;
 }
 
-Status draw_job(Client& client, const nlohmann::json& job, const std::string& file) {
+Status draw_job(Client& client, const reply::JobDetails& job, const std::string& file) {
   HYPS_TRY(const auto plan, plan_of_job(client, job));
-  const auto measured = measured_slots(job.at("timeline"), plan);
+  const auto measured = measured_slots(job.timeline, plan);
   planning::Placement placement;
   for (const auto& slot : measured) placement.worker_of[slot.partition] = slot.worker;
   std::vector<planning::Lane> lanes{{"measured", measured}};
-  if (const auto devices = workers_there(client, job.value("model", ""));
+  if (const auto devices = workers_there(client, job.model);
       devices.ok() && !partition::has_regions(plan)) {
     auto predicted = planning::schedule_of(plan, placement, *devices, {});
     if (!predicted.empty()) lanes.push_back({"predicted", std::move(predicted)});
   }
-  return write_file(file, planning::to_svg("Job " + job.value("job", ""), lanes));
+  return write_file(file, planning::to_svg("Job " + job.job, lanes));
 }
 
 }  // namespace hyps::cli

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <thread>
 
 #include "common/base/printable.hpp"
@@ -21,7 +20,7 @@ struct LoadingState {
 };
 
 // A partition counts once each of its replicas is loaded somewhere. Copies may follow later.
-LoadingState loading_state(const nlohmann::json& routes, const std::string& plan) {
+LoadingState loading_state(const std::vector<reply::Copy>& routes, const std::string& plan) {
   struct Count {
     int routes = 0;
     int loaded = 0;
@@ -30,10 +29,10 @@ LoadingState loading_state(const nlohmann::json& routes, const std::string& plan
   };
   std::map<std::string, Count> counts;
   for (const auto& route : routes) {
-    if (route.value("plan", "") != plan) continue;
-    Count& count = counts[route.value("partition", "")];
-    count = {count.routes + 1, count.loaded + (route.value("state", "") == "loaded" ? 1 : 0),
-             route.value("replicas", 1), route.value("memory_bytes", std::uint64_t{1})};
+    if (route.plan != plan) continue;
+    Count& count = counts[route.partition];
+    count = {count.routes + 1, count.loaded + (route.state == "loaded" ? 1 : 0), route.replicas,
+             static_cast<std::uint64_t>(route.memory_bytes)};
   }
   LoadingState state;
   for (const auto& [name, count] : counts) {
@@ -49,10 +48,10 @@ LoadingState loading_state(const nlohmann::json& routes, const std::string& plan
 
 // Whether a worker says that it cannot fetch or load one of them.
 bool has_problem(Client& client, const std::vector<std::string>& partitions) {
-  const auto reply = client.query("workers");
+  const auto reply = reply::list<reply::Worker>(client);
   if (!reply) return false;
-  for (const auto& worker : reply->value("workers", nlohmann::json::array())) {
-    const std::string problem = worker.value("problem", "");
+  for (const auto& worker : *reply) {
+    const std::string& problem = worker.problem;
     const auto is_named = [&](const std::string& name) {
       return problem.find("/" + name + " ") != std::string::npos;
     };
@@ -73,9 +72,9 @@ void wait_until_loaded(Client& client, const std::string& model, const std::stri
   {
     Progress progress("loading " + model);
     for (auto changed = Clock::now(); !runtime::stop_requested().load();) {
-      const auto reply = client.query("partitions", model);
+      const auto reply = reply::list<reply::Copy>(client, model);
       if (!reply) return;
-      LoadingState next = loading_state(reply->value("partitions", nlohmann::json::array()), plan);
+      LoadingState next = loading_state(*reply, plan);
       if (next.missing.empty()) return;
       if (next.missing != state.missing) changed = Clock::now();
       state = std::move(next);

@@ -3,208 +3,195 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <charconv>
-#include <variant>
-
-#include "common/base/file.hpp"
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
-#include "common/base/printable.hpp"
-#include "common/base/text.hpp"
 #include "common/plan/partition/regions.hpp"
 
 namespace hyps::cli {
-namespace {
 
-using Texts = std::vector<std::string>;
+using enum Setting::Trait;
 
-constexpr const char* kDeploymentRecords = "deployment/";
-
-struct ModelOption {
-  const char* key;
-  std::variant<std::string*, int*, Texts*, bool*> place;
-  Texts choices = {};
-  bool is_path = false;
-};
-
-std::vector<ModelOption> options_in(DeployOptions& o) {
-  return {{"file", &o.files.model, {}, true},
-          {"labels", &o.files.labels, {}, true},
-          {"preprocess", &o.files.preprocess, {}, true},
-          {"input", &o.files.inputs, {}, true},
-          {"weights", &o.files.weights, {"full", "half"}},
-          {"precision", &o.files.precision, {"fp32", "fp16", "int8"}},
-          {"fast", &o.fast.is_on},
-          {"calibrate", &o.fast.calibrate, {}, true},
-          {"keep", &o.keep, {"all", "newest"}},
-          {"durability", &o.durability, {"full", "none"}},
-          {"windows", &o.pipeline.windows},
-          {"then", &o.pipeline.then},
-          {"max_crops", &o.pipeline.max_crops},
-          {"objective", &o.cut.objective, partition::objective_names()},
-          {"replicas", &o.replication.replicas},
-          {"quorum", &o.replication.quorum},
-          {"replica_mode", &o.replica_mode, {"majority", "first", "standby"}},
-          {"known", &o.known, {}, true},
-          {"threshold", &o.cut.threshold},
-          {"memory", &o.cut.memory},
-          {"workers", &o.cut.workers},
-          {"cut_after", &o.cut.cut_after},
-          {"slices", &o.cut.slices},
-          {"tiles", &o.cut.tiles},
-          {"plan", &o.cut.plan_file, {}, true},
-          {"strategy", &o.cut.strategy, planning::strategy_names()},
-          {"pin", &o.cut.pins},
-          {"forbid", &o.cut.forbidden},
-          {"tiers", &o.cut.tiers}};
+// clang-format off
+SettingTable settings_of(ModelFiles& files) {
+  return {
+      {"labels", &files.labels, "File with one class name per line [MODEL.labels.txt]", kPath},
+      {"preprocess", &files.preprocess,
+       "YAML file with preprocessing settings [MODEL.yaml or MODEL.yml]", kPath}};
 }
 
-Texts values_of(const ModelOption& option) {
-  if (const auto* const* list = std::get_if<Texts*>(&option.place)) return **list;
-  if (const auto* const* number = std::get_if<int*>(&option.place))
-    return {std::to_string(**number)};
-  if (const auto* const* flag = std::get_if<bool*>(&option.place))
-    return {**flag ? "true" : "false"};
-  return {*std::get<std::string*>(option.place)};
+SettingTable input_settings(ModelFiles& files, const std::string& what) {
+  return {
+      Setting("input", &files.inputs, (what.empty() ? "" : what + "; or ") + "SHAPE (1x3x224x224) "
+              "or NAME=SHAPE to fix a dynamic input shape or change a YOLO's size; NAME=FILE.npy "
+              "to make an input constant", kPath),
+      Setting("weights", &files.weights, "Weight precision: full is fp32; half is fp16, which "
+              "halves storage and transfer").one_of({"full", "half"}),
+      Setting("precision", &files.precision, "Arithmetic: fp16 is faster on a Raspberry Pi 5, and "
+              "less exact; other processors use fp32. With int8, a quantised model returns to "
+              "integers after a float layer").one_of({"fp32", "fp16", "int8"})};
 }
 
-// Applies `change` to the existing file that a value such as FILE or NAME=FILE names.
-std::string with_file(const std::string& value, const auto& change) {
-  std::error_code ignored;
-  const std::size_t begin = std::filesystem::exists(value, ignored) ? 0 : value.find('=') + 1;
-  if (!std::filesystem::exists(value.substr(begin), ignored)) return value;
-  return value.substr(0, begin) + change(value.substr(begin));
+SettingTable settings_of(FastOptions& fast) {
+  return {
+      Setting("fast", &fast.is_on, "Give each image the smallest input shape that holds it, and "
+              "use the fastest arithmetic that passes an accuracy test. Results then differ "
+              "slightly between processors"),
+      Setting("calibrate", &fast.calibrate, "With --fast, also offer int8, calibrated and tested "
+              "on this folder of images or video. deploy also takes a camera", kPath)};
 }
 
-ModelSettings settings_with(DeployOptions options, const auto& change_file) {
-  DeployOptions usual;
-  const auto defaults = options_in(usual);
-  const auto given = options_in(options);
-  ModelSettings settings;
-  for (std::size_t i = 0; i < given.size(); ++i) {
-    Texts values = values_of(given[i]);
-    if (values == values_of(defaults[i])) continue;
-    for (std::string& value : values) {
-      if (given[i].is_path) value = with_file(value, change_file);
-    }
-    settings[given[i].key] = std::move(values);
+SettingTable settings_of(PipelineOptions& pipeline) {
+  return {
+      Setting("windows", &pipeline.windows, "Also run the detector on overlapping windows of the "
+              "image, to find small objects: COLUMNSxROWS such as 3x2, auto or none [as in the "
+              "model's YAML]"),
+      Setting("then", &pipeline.then, "MODEL[:LABEL,...]: run this model on each detected object, "
+              "or on those with these labels. deploy takes a deployed model, and run an ONNX file"),
+      Setting("max_crops", &pipeline.max_crops, "Most objects of an image that each --then model "
+              "sees").between(1, partition::kMaxRegions)};
+}
+
+SettingTable settings_of(CutOptions& cut) {
+  const auto set_memory = [&cut](const std::string& text) {
+    const std::string problem = problem_of_bytes(cut.memory = text);
+    return problem.empty() || text.empty() ? Status() : invalid(problem);
+  };
+  return {
+      Setting("objective", &cut.objective, "What to optimise: the latency of one image, "
+              "throughput, memory per device, bytes transferred, or the number of devices "
+              "[latency; a deployed model switches to throughput under load]")
+          .one_of(partition::objective_names()),
+      Setting("threshold", &cut.threshold,
+              "Maximum parameters per device, such as 30M (HyPS Algorithm 1)"),
+      Setting("memory", &cut.memory, "Memory per device for partitions, such as 64M")
+          .parsed_by(set_memory),
+      Setting("workers", &cut.workers, "Plan for this number of devices, each with --memory")
+          .between(1, 1000),
+      Setting("cut_after", &cut.cut_after, "Cut after exactly these layers: pool1,pool2"),
+      Setting("slices", &cut.slices, "Split layers into H-partitions: fc6=4,conv5_1=2"),
+      Setting("tiles", &cut.tiles, "Split a group of layers into bands of rows (conv1_1..pool1=4) "
+              "or into a grid of tiles (conv1_1..pool1=2x3). With :reuse appended, tiles reuse "
+              "their neighbours' overlaps"),
+      Setting("plan", &cut.plan_file, "Use the plan in this JSON file", kPath | kExisting),
+      Setting("strategy", &cut.strategy, "Partitioning method. auto picks the fastest; whole uses "
+              "as few partitions as fit; stages uses one per device; hyps cuts at all split points "
+              "of Algorithm 1; ftp-* and modnn use tiles; runs optimises cuts and placement "
+              "together. For two devices, end-edge finds the best cut, device and edge use one of "
+              "them, and neurosurgeon and dads are baselines").one_of(planning::strategy_names()),
+      Setting("pin", &cut.pins, "Place layers on specific workers: conv1=w1,fc6=w3"),
+      Setting("forbid", &cut.forbidden,
+              "Forbid feature maps from one worker to another: w1:w3,w3:w1"),
+      Setting("tiers", &cut.tiers,
+              "End and edge device: w1,w2 [the slowest in the safe zone and the fastest]")};
+}
+
+std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& options) {
+  Setting file("file", &options.files.model, "MODEL.onnx, or a name from `hyps models`", kPath);
+  const SettingTable jobs{
+      Setting("keep", &options.keep, "all processes every image; newest, for cameras, replaces a "
+              "waiting image with the next one from the same source")
+          .one_of({"all", "newest"}).since(2),
+      Setting("durability", &options.durability, "full stores every job on disk; none, for live "
+              "frames, writes nothing and loses the frames in flight if the hub crashes")
+          .one_of({"full", "none"})};
+  const SettingTable redundancy{
+      Setting("replicas", &options.replication.replicas,
+              "Number of workers that compute each partition").between(1, partition::kMaxReplicas),
+      Setting("quorum", &options.replication.quorum,
+              "Number of replicas that must agree [a majority]"),
+      Setting("replica_mode", &options.replica_mode, "majority waits for a quorum; first forwards "
+              "the first result and checks it afterwards; standby keeps replicas for failover, "
+              "without voting").one_of({"majority", "first", "standby"}),
+      Setting("known", &options.known, "Test image for spot checks, which find workers that return "
+              "wrong results", kPath | kExisting)};
+  const SettingTable cut = settings_of(options.cut);
+  return {{"", {file.as_option("model")}}, {"", settings_of(options.files)},
+          {"", input_settings(options.files)}, {"", settings_of(options.fast)}, {"", jobs},
+          {"Windows and second models", settings_of(options.pipeline)}, {"", {cut.front()}},
+          {"Redundancy", redundancy},
+          {"Research and manual partitioning", {cut.begin() + 1, cut.end()}}};
+}
+// clang-format on
+
+SettingTable settings_of(DeployOptions& options) {
+  SettingTable all;
+  for (const auto& [heading, rows] : sections_of(options))
+    all.insert(all.end(), rows.begin(), rows.end());
+  return all;
+}
+
+Status set_values(const Setting& row, const Texts& values) {
+  const Texts joined{fmt::format("{}", fmt::join(values, ","))};
+  for (const std::string& text : row.holds<Texts>() ? values : joined) HYPS_CHECK(row.set(text));
+  return row.check_range();
+}
+
+Result<partition::Replication> replication_of(const DeployOptions& options) {
+  using Mode = partition::Replication::Mode;
+  partition::Replication replication = options.replication;
+  for (const Mode mode : {Mode::majority, Mode::first, Mode::standby}) {
+    if (options.replica_mode == partition::to_string(mode)) replication.mode = mode;
   }
-  return settings;
-}
-
-std::string digest_of_file(const std::string& path) {
-  const auto bytes = map_file(path);
-  return bytes ? digest_of(bytes->bytes()).hex() : "";
-}
-
-void put_deployment(Client& client, const std::string& name, const std::string& record) {
-  // A hub before 0.3.0 refuses the query, and would not reply to PutRecord.
-  if (!client.request(protocol::Query{0, "records", ""})) return;
-  (void)client.request(protocol::PutRecord{0, kDeploymentRecords + name, record});
-}
-
-// What the hub itself knows of a model.
-ModelSettings partial_settings(const nlohmann::json& model) {
-  DeployOptions options;
-  options.files.model = model.at("name").get<std::string>() + ".onnx";
-  options.files.weights = model.value("weights", options.files.weights);
-  options.files.precision = model.value("precision", options.files.precision);
-  options.fast.is_on = model.value("fast", false);
-  options.keep = model.value("keep", options.keep);
-  options.durability = model.value("durability", options.durability);
-  options.pipeline.windows = model.value("windows", "");
-  options.pipeline.then = model.value("then", Texts());
-  options.pipeline.max_crops = model.value("max_crops", options.pipeline.max_crops);
-  return settings_with(options, std::identity());
-}
-
-}  // namespace
-
-std::vector<std::string> model_keys() {
-  DeployOptions options;
-  Texts keys;
-  for (const ModelOption& option : options_in(options)) keys.emplace_back(option.key);
-  return keys;
-}
-
-ModelSettings settings_of(DeployOptions options) {
-  return settings_with(std::move(options), [](const std::string& path) {
-    return std::filesystem::absolute(path).lexically_normal().string();
-  });
-}
-
-Status set_option(DeployOptions& options, const std::string& key, const Texts& values) {
-  for (const ModelOption& option : options_in(options)) {
-    if (option.key != key) continue;
-    if (auto* const* list = std::get_if<Texts*>(&option.place)) {
-      **list = values;
-      return {};
-    }
-    const std::string text = fmt::format("{}", fmt::join(values, ","));
-    if (auto* const* number = std::get_if<int*>(&option.place)) {
-      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), **number);
-      const int most = key == "max_crops" ? partition::kMaxRegions : 1000;
-      if (error == std::errc() && *end == '\0' && **number >= 1 && **number <= most) return {};
-      return invalid(fmt::format("'{}' is not a whole number from 1 to {}", printable(text), most));
-    }
-    if (auto* const* flag = std::get_if<bool*>(&option.place)) {
-      **flag = lower_case(text) == "true";
-      if (**flag || lower_case(text) == "false") return {};
-      return invalid(fmt::format("'{}' is not true or false", printable(text)));
-    }
-    std::string& place = *std::get<std::string*>(option.place);
-    place = option.choices.empty() ? text : lower_case(text);
-    if (option.choices.empty() || std::ranges::count(option.choices, place) > 0) return {};
-    return invalid(
-        fmt::format("'{}' is not one of {}", printable(text), fmt::join(option.choices, ", ")));
+  if (replication.quorum == 0) {
+    replication.quorum = replication.mode == Mode::standby ? 1 : replication.replicas / 2 + 1;
   }
-  return {};
+  HYPS_CHECK(partition::check(replication));
+  return replication;
 }
 
-std::string fingerprint_of(const DeployOptions& options) {
-  std::string text = dump(settings_with(options, digest_of_file));
-  std::error_code ignored;
-  if (std::filesystem::exists(options.files.model, ignored)) {
-    for (const std::string& path : options.files.paths()) {
-      if (path != options.files.model) text += digest_of_file(path);
+protocol::ModelOptions model_options(const DeployOptions& given, const Model& model) {
+  const CutOptions& cut = given.cut;
+  protocol::ModelOptions options{
+      .keep_newest = given.keep == "newest",
+      .half_weights = given.files.weights == "half",
+      .durable = given.durability != "none",
+      .fixed_objective = cut.objective == "latency",
+      .copies = cut.objective == "throughput" && cut.given() && cut.is_automatic(),
+      .fp16 = given.files.precision == "fp16",
+      .int8 = given.files.precision == "int8",
+      .scaled_jpeg = model.preprocess.scales_jpeg,
+      .windows = given.pipeline.windows_of(model),
+      .then = given.pipeline.then,
+      .max_crops = given.pipeline.max_crops};
+  // The manager plans again only what was planned for the real workers.
+  if (cut.workers > 0 || !cut.plan_file.empty()) return options;
+  if (cut.strategy != "auto") options.strategy = cut.strategy;
+  options.pins = cut.pins;
+  options.forbidden = cut.forbidden;
+  options.tiers = cut.tiers;
+  return options;
+}
+
+void correct(DeployOptions& options, const reply::ModelDetails& model) {
+  options.files.weights = model.weights;
+  options.files.precision = model.precision;
+  options.fast.is_on = model.fast;
+  options.keep = model.keep;
+  options.durability = model.durability;
+  options.pipeline.then = model.then;
+  options.pipeline.max_crops = model.max_crops.value_or(options.pipeline.max_crops);
+
+  auto actual = partition::Replication();
+  if (const auto& asked = model.requested) {
+    if (const auto one = partition::replication_from_json(dump(asked->replication))) actual = *one;
+    CutOptions& cut = options.cut;
+    if (!asked->own_plan && cut.given()) cut = {};
+    if (!model.fast) cut.objective = asked->objective;  // --fast implies one.
+    if (cut.workers == 0 && cut.plan_file.empty()) {
+      cut.strategy = asked->strategy.empty() ? "auto" : asked->strategy;
+      std::tie(cut.pins, cut.forbidden, cut.tiers) =
+          std::tie(asked->pin, asked->forbid, asked->tiers);
+    }
+  } else {  // An earlier hub shows the replicas only in the plan.
+    const auto plan = partition::plan_from_json(dump(model.plan_json));
+    if (!plan || !options.cut.plan_file.empty()) return;
+    for (const auto& part : plan->partitions) {
+      if (part.replication.replicas > 1) actual = part.replication;
     }
   }
-  return digest_of(text).hex();
-}
-
-void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,
-                         const std::vector<protocol::FileRef>& files) {
-  std::string digests;
-  for (const protocol::FileRef& file : files) digests += file.name + file.digest.hex();
-  const nlohmann::json record{{"settings", settings_of(options)},
-                              {"fingerprint", fingerprint_of(options)},
-                              {"revision", digest_of(digests).hex()}};
-  put_deployment(client, name, dump(record));
-}
-
-void forget_deployment(Client& client, const std::string& name) {
-  put_deployment(client, name, "");
-}
-
-Result<std::map<std::string, Deployed>> deployed_models(Client& client) try {
-  HYPS_TRY(const nlohmann::json reply, client.request(protocol::Query{0, "records", ""}));
-  HYPS_TRY(const nlohmann::json models, client.query("models"));
-  std::map<std::string, Deployed> deployed;
-  for (const nlohmann::json& model : models.at("models")) {
-    const std::string name = model.at("name");
-    const auto record =
-        parse_json_or_discard(reply.at("records").value(kDeploymentRecords + name, ""));
-    // An earlier release may have replaced the model since. Second models change the revision.
-    const bool is_current =
-        record.is_object() && (record.value("revision", "") == model.value("revision", "") ||
-                               model.contains("replaces") || model.contains("then"));
-    deployed[name] =
-        is_current ? Deployed{record.at("settings").get<ModelSettings>(), record.at("fingerprint")}
-                   : Deployed{partial_settings(model)};
-  }
-  return deployed;
-} catch (const nlohmann::json::exception&) {
-  return Error{ErrorKind::corrupt, "the hub's records are malformed; check its version"};
+  if (actual.replicas == 1 && options.replication.replicas == 1) return;
+  options.replication.replicas = actual.replicas;
+  options.replica_mode = partition::to_string(actual.mode);
+  if (const auto implied = replication_of(options); !implied || *implied != actual)
+    options.replication.quorum = actual.quorum;
 }
 
 }  // namespace hyps::cli

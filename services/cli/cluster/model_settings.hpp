@@ -1,33 +1,26 @@
-// The options of a deployment by name and as text, and the record in which the hub keeps them.
+// The table of a deployment's options, and their conversion to and from what the hub stores.
 #pragma once
-
-#include <map>
 
 #include "services/cli/cluster/deploy.hpp"
 
 namespace hyps::cli {
 
-// By key: `file`, and the options of `hyps deploy` that differ from their defaults.
-using ModelSettings = std::map<std::string, std::vector<std::string>>;
+// Other commands have these parts of the table. `what` describes an --input to run on.
+SettingTable settings_of(ModelFiles& files);
+SettingTable input_settings(ModelFiles& files, const std::string& what = "");
+SettingTable settings_of(FastOptions& fast);
+SettingTable settings_of(PipelineOptions& pipeline);
+SettingTable settings_of(CutOptions& cut);
+// The whole table, with and without the headings of the help.
+std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& options);
+SettingTable settings_of(DeployOptions& options);
+// Several values for a single setting are joined with commas.
+Status set_values(const Setting& row, const Texts& values);
 
-std::vector<std::string> model_keys();
-// Its paths are absolute.
-ModelSettings settings_of(DeployOptions options);
-Status set_option(DeployOptions& options, const std::string& key,
-                  const std::vector<std::string>& values);
-// It identifies the content of the files, wherever they are, and the other options.
-std::string fingerprint_of(const DeployOptions& options);
-
-struct Deployed {
-  ModelSettings settings;
-  // It is empty if the model came from an earlier release, whose options are known only in part.
-  std::string fingerprint = {};
-};
-// Call these once the hub has stored or removed the model. A failure only makes an export less
-// exact.
-void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,
-                         const std::vector<protocol::FileRef>& files);
-void forget_deployment(Client& client, const std::string& name);
-Result<std::map<std::string, Deployed>> deployed_models(Client& client);
+// The default quorum is the smallest majority.
+Result<partition::Replication> replication_of(const DeployOptions& options);
+protocol::ModelOptions model_options(const DeployOptions& given, const Model& model);
+// Changes those options that contradict what the hub reports.
+void correct(DeployOptions& options, const reply::ModelDetails& model);
 
 }  // namespace hyps::cli

@@ -12,18 +12,19 @@ Model as_of_0_1_0(Model model);
 // The model's settings for its manager, without `jpeg`, which travels in the model's options.
 std::string uploaded_reading(Model model);
 
-// What nobody asked for, but a new release does by itself, is left out for a cluster of which the
-// hub or a worker of the safe zone does not know it; says so.
-Status ask_no_more_than_known(Client& client, Model& model);
+// What the hub and the workers can do. A deployment reads it once.
+struct Peers {
+  reply::ClusterStatus hub;
+  std::vector<reply::Worker> workers;
 
-// Whether the hub accepts DeployWithOptions. Fails if `durability` is "none" and it does not.
-Result<bool> hub_takes_options(Client& client, const std::string& durability);
-
-// Whether the hub and all the workers that it knows have the capability `large-models`.
-Result<bool> cluster_takes_large_models(Client& client);
-
-// Errors: unsupported, if the hub or all workers in the safe zone are too old for windows and
-// crops.
-Status check_cluster_has_regions(Client& client);
+  static Result<Peers> of(Client& client);
+  [[nodiscard]] bool take_large_models() const;
+  // Errors: unsupported, if the hub is too old for this durability.
+  [[nodiscard]] Status check_durability(const std::string& durability) const;
+  // Errors: unsupported, if the hub or all safe workers are too old for windows and crops.
+  [[nodiscard]] Status check_regions() const;
+  // Leaves out the new defaults that the hub or a safe worker does not know, and says so.
+  Status limit(Model& model) const;
+};
 
 }  // namespace hyps::cli

@@ -32,32 +32,25 @@ Result<cnn::DType> type_named(const std::string& name) {
 }
 
 // The answer's list of outputs.
-Result<std::vector<cnn::Value>> outputs_of(const json& reply, const std::string& job) {
-  const std::string state = reply.value("state", "");
+Result<std::vector<cnn::Value>> outputs_of(const reply::JobDetails& reply, const std::string& job) {
+  const std::string& state = reply.state;
   if (state == "failed") {
-    return Error{ErrorKind::invalid, "job " + job + " failed: " + reply.value("error", "")};
+    return Error{ErrorKind::invalid, "job " + job + " failed: " + reply.error};
   }
   if (state != "done") {
     return Error{ErrorKind::invalid, "job " + job + " is not finished yet, it is " + state};
   }
-  if (reply.contains("/answer/accelerators"_json_pointer)) {
+  if (reply.answer.contains("accelerators")) {
     return invalid("an accelerator computed job " + job +
                    ", so it has no raw outputs; send its image with --keep-outputs");
   }
   std::vector<cnn::Value> outputs;
-  try {
-    for (const json& entry : reply.at("answer").at("outputs")) {
-      cnn::Value value;
-      value.name = entry.at("name").get<std::string>();
-      HYPS_TRY(value.type, type_named(entry.at("type").get<std::string>()));
-      value.shape = entry.at("shape").get<cnn::Shape>();
-      const std::string fault = cnn::shape_fault(value.shape, value.type);
-      if (!fault.empty()) return Error{ErrorKind::corrupt, value.name + ": " + fault};
-      outputs.push_back(std::move(value));
-    }
-  } catch (const json::exception& problem) {
-    return Error{ErrorKind::corrupt,
-                 "the result of job " + job + " names no outputs: " + problem.what()};
+  HYPS_TRY(const auto entries, reply::read<std::vector<reply::Output>>(reply.answer, "outputs"));
+  for (const reply::Output& entry : entries) {
+    HYPS_TRY(const cnn::DType type, type_named(entry.type));
+    const std::string fault = cnn::shape_fault(entry.shape, type);
+    if (!fault.empty()) return Error{ErrorKind::corrupt, entry.name + ": " + fault};
+    outputs.push_back({entry.name, type, entry.shape});
   }
   return outputs;
 }
@@ -101,7 +94,7 @@ std::vector<std::string> file_names(const std::vector<std::string>& tensors) {
 
 Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
                         const std::string& folder) {
-  HYPS_TRY(const json reply, client.query("job", job));
+  HYPS_TRY(const auto reply, reply::ask<reply::JobDetails>(client, job));
   HYPS_TRY(const auto outputs, outputs_of(reply, job));
   if (outputs.empty()) {
     return invalid("job " + job +
@@ -118,7 +111,7 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
     const cnn::Value& output = outputs[i];
     HYPS_TRY(const cnn::Tensor tensor, fetch(client, job, output));
     if (digest_of(tensor.data.bytes()).hex() !=
-        reply.at("answer").at("outputs").at(i).value("digest", "")) {
+        reply.answer.at("outputs").at(i).get<reply::Output>().digest) {
       fmt::print(stderr,
                  "{}.npy was recomputed with another processor or plan, so its last bits differ "
                  "from the result's digest\n",
@@ -139,12 +132,12 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
 Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,
                         const std::string& folder) {
   constexpr std::size_t kMostBytes = 16U << 20U;  // what a hub takes
-  HYPS_TRY(const json reply, client.query("job", job));
+  HYPS_TRY(const auto reply, reply::ask<reply::JobDetails>(client, job));
   HYPS_TRY(const auto outputs, outputs_of(reply, job));
   HYPS_TRY(const Blob picture, client.output(job, partition::kImageTensor, kMostBytes));
   const std::string file =
       (std::filesystem::path(folder) / (file_names({job})[0] + ".jpg")).string();
-  HYPS_TRY(const ImageResult result, read_result(reply.at("answer")));
+  HYPS_TRY(const ImageResult result, read_result(reply.answer));
   HYPS_CHECK(write_drawn(picture, result, file));
   fmt::print("{}\n", cli.json() ? json{{"file", file}}.dump(2) : file);
   return kOk;

@@ -15,7 +15,7 @@ namespace {
 constexpr int kTrialPictures = 5;  // besides the first one, which finds caches cold
 constexpr std::chrono::seconds kTrialPatience{120};
 
-Result<nlohmann::json> result_of(Client& client, const ModelName& model, const Blob& picture,
+Result<reply::Outcome> result_of(Client& client, const ModelName& model, const Blob& picture,
                                  const Client::Properties& properties = {}) {
   const std::string job = random_name();
   const auto deadline = std::chrono::steady_clock::now() + kTrialPatience;
@@ -26,10 +26,8 @@ Result<nlohmann::json> result_of(Client& client, const ModelName& model, const B
     }
     const auto message = client.next_message(Milliseconds(1000));
     if (!message || message->correlation != job) continue;
-    const auto answer = parse_json_or_discard(message->payload.text());
-    if (answer.is_discarded()) return Error{ErrorKind::corrupt, "the result is not JSON"};
-    if (answer.value("state", "") == "done") return answer;
-    return Error{ErrorKind::invalid, answer.value("error", "the job failed")};
+    auto outcome = reply::read<reply::Outcome>(parse_json_or_discard(message->payload.text()));
+    return !outcome || outcome->state == "done" ? outcome : invalid(outcome->error);
   }
   return Error{ErrorKind::disconnected, "timed out waiting for the result"};
 }
@@ -39,7 +37,7 @@ Result<double> median_latency_s(Client& client, const ModelName& model, const Bl
   std::vector<double> all_s;
   for (int i = 0; i < kTrialPictures; ++i) {
     HYPS_TRY(const auto result, result_of(client, model, picture));
-    all_s.push_back(result.value("latency_ms", 0.0) / 1000);
+    all_s.push_back(static_cast<double>(result.latency_ms.value_or(0)) / 1000);
   }
   std::sort(all_s.begin(), all_s.end());
   return all_s[all_s.size() / 2];
@@ -51,7 +49,7 @@ Result<std::vector<cnn::Tensor>> raw_outputs(Client& client, const ModelName& mo
   std::vector<cnn::Tensor> tensors;
   for (const cnn::Value& output : graph.outputs) {
     const auto bytes = static_cast<std::size_t>(output.bytes());
-    HYPS_TRY(const Blob data, client.output(result.value("job", ""), output.name, bytes));
+    HYPS_TRY(const Blob data, client.output(result.job, output.name, bytes));
     if (data.size() != bytes) return Error{ErrorKind::corrupt, "an output has the wrong size"};
     tensors.push_back({output.type, output.shape, Blob::copy_of(data.bytes())});
   }

@@ -3,7 +3,7 @@
 
 #include "common/base/blob.hpp"
 #include "services/cli/cluster/client_connection.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/models/cut_options.hpp"
 
 namespace hyps::cli {
 

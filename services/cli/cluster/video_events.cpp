@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include "common/api/admin/recheck_job.hpp"
 #include "common/base/printable.hpp"
 #include "common/vision/tracking/pipeline.hpp"
 #include "common/vision/types/codec.hpp"
@@ -13,7 +14,6 @@
 #include "services/cli/models/frames.hpp"
 #include "services/cli/output/event_table.hpp"
 #include "services/cli/output/output_files.hpp"
-#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -70,10 +70,10 @@ std::vector<drawing::Mark> region_marks(const tracking::Rules& rules, const Imag
 Result<ImageResult> run_recheck(client::Client& client, const VideoEvents& settings,
                                 const tracking::Rechecks::Request& request) {
   HYPS_TRY(const auto job,
-           gateway::recheck_job(request, JobId(client::random_name()), settings.rules.recheck, ""));
+           recheck_job(request, JobId(client::random_name()), settings.rules.recheck, ""));
   const auto outcome = client.infer(job, settings.timeout);
   if (!outcome) return Error{ErrorKind::disconnected, "no result in time"};
-  return gateway::recheck_result(parse_json_or_discard(outcome->text()));
+  return recheck_result(parse_json_or_discard(outcome->text()));
 }
 
 // Collects JPEGs in a temporary file beside the video, and then lets ffmpeg encode them.

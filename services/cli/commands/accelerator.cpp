@@ -6,25 +6,21 @@
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/accelerators.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
 namespace {
 
-Result<nlohmann::json> accelerator_states(Client& client) {
-  HYPS_TRY(const auto status, client.query("status"));
-  return status.value("accelerators", nlohmann::json::array());
-}
-
 // Returns its entry in the status once it serves, or once it can only wait for an image.
-Result<nlohmann::json> await_verdict(Client& client, const protocol::Accelerator& accelerator) {
+Result<reply::Accelerator> await_verdict(Client& client, const protocol::Accelerator& accelerator) {
   const Milliseconds deadline = runtime::now().steady + std::chrono::minutes(2);
   while (runtime::now().steady < deadline && !runtime::stop_requested().load()) {
-    HYPS_TRY(const auto states, accelerator_states(client));
-    for (const nlohmann::json& one : states) {
-      const std::string state = one.value("state", "");
-      const std::string problem = printable(one.value("problem", ""));
-      if (one.value("name", "") != accelerator.name || state == "starting") continue;
+    HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
+    for (const reply::Accelerator& one : status.accelerators) {
+      const std::string& state = one.state;
+      const std::string problem = printable(one.problem);
+      if (one.name != accelerator.name || state == "starting") continue;
       if (state == "unreachable") return Error{ErrorKind::disconnected, problem};
       if (!problem.empty()) return invalid(problem);
       if (state == "serving" || accelerator.known.empty()) return one;
@@ -37,25 +33,23 @@ Result<nlohmann::json> await_verdict(Client& client, const protocol::Accelerator
 Result<int> add_and_test(const Cli& cli, protocol::Accelerator accelerator) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(accelerator.model, choose_model(*client, accelerator.model));
-  if (!accelerator.known.empty()) accelerator.known = std::filesystem::absolute(accelerator.known);
   HYPS_TRY(const std::string known_image, check_accelerator(*client, accelerator));
-  HYPS_TRY(const Accelerators present, fetch_accelerators(*client));
-  if (present.contains(accelerator.name)) {
+  HYPS_TRY(const Records records, fetch_records(*client));
+  if (records.accelerators.contains(accelerator.name)) {
     return invalid("the accelerator '" + accelerator.name + "' exists; remove it first");
   }
   runtime::install_signal_handlers();
-  HYPS_CHECK(put_accelerator(*client, accelerator, known_image));
+  HYPS_CHECK(put_accelerator(*client, {}, accelerator, known_image));
   const auto state = await_verdict(*client, accelerator);
   if (!state) {
     HYPS_CHECK(remove_accelerator(*client, accelerator.name));
     return state.error().about(accelerator.name + " is not added");
   }
   if (cli.json()) {
-    fmt::print("{}\n", state->dump(2));
-  } else if (state->value("state", "") == "serving") {
+    fmt::print("{}\n", Json(*state).dump(2));
+  } else if (state->state == "serving") {
     fmt::print("{} agrees with a CPU worker, and computes {} from now on\n{} sends it {}\n",
-               accelerator.name, accelerator.model, state->value("host", ""),
-               state->value("format", ""));
+               accelerator.name, accelerator.model, state->host, state->format);
   } else {
     fmt::print("{} is on trial until {} finds a clear object; `hyps accelerator list` shows when\n",
                accelerator.name, accelerator.model);
@@ -65,23 +59,21 @@ Result<int> add_and_test(const Cli& cli, protocol::Accelerator accelerator) {
 
 Result<int> list_accelerators(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto states, accelerator_states(*client));
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(*client));
   Table table({"ACCELERATOR", "ADDRESS", "MODEL", "STATE", "HOST", "FORMAT", "DONE", "PROBLEM"});
-  for (const nlohmann::json& one : states) {
-    const auto text = [&one](const char* key) { return printable(one.value(key, "")); };
-    std::string state = text("state");
-    std::ranges::replace(state, '_', ' ');
-    table.add({text("name"), text("address"), text("model"), state, text("host"), text("format"),
-               std::to_string(one.value("done", std::int64_t{0})), text("problem")});
+  for (reply::Accelerator one : status.accelerators) {
+    std::ranges::replace(one.state, '_', ' ');
+    table.add({one.name, one.address, one.model, one.state, one.host, one.format,
+               std::to_string(one.done), one.problem});
   }
-  fmt::print("{}", cli.json() ? states.dump(2) + "\n" : table.text());
+  fmt::print("{}", cli.json() ? Json(status.accelerators).dump(2) + "\n" : table.text());
   return kOk;
 }
 
 Result<int> remove_named(const Cli& cli, const std::string& name) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const Accelerators present, fetch_accelerators(*client));
-  if (!present.contains(name)) {
+  HYPS_TRY(const Records records, fetch_records(*client));
+  if (!records.accelerators.contains(name)) {
     return Error{ErrorKind::not_found, "no accelerator is called '" + name + "'"};
   }
   HYPS_CHECK(remove_accelerator(*client, name));
@@ -99,15 +91,7 @@ void add_accelerator(Cli& cli) {
   verb.global_options();
   const Arguments adding = verb.verb("add", "Test a server against a CPU worker, and add it");
   adding.option("name", &options->name, "Name of the accelerator").required();
-  adding
-      .option("address", &options->address,
-              "zmq://HOST:PORT[/FILE] for Frigate's detector protocol, or "
-              "http://HOST:PORT[/v2/models/NAME] for KServe v2")
-      .required();
-  adding.option("--model", &options->model,
-                "The model that it runs; required if several are deployed");
-  adding.option("--known", &options->known,
-                "A photo with objects of several classes, to test it with [wait for a camera]");
+  add_options(adding, settings_of(*options));
   cli.when_given(adding, [&cli, options] { return add_and_test(cli, *options); });
   cli.when_given(verb.verb("list", "List the accelerators and their states"),
                  [&cli] { return list_accelerators(cli); });

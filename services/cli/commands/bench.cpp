@@ -14,10 +14,9 @@
 #include "common/model/engine/onednn/onednn_engine.hpp"
 #include "common/model/zoo/zoo.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/local/board_facts.hpp"
-#include "services/cli/models/fast_options.hpp"
 #include "services/cli/models/local_run.hpp"
-#include "services/cli/models/model_files.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"
 #include "services/worker/board.hpp"
@@ -288,8 +287,8 @@ void add_bench(Cli& cli) {
       .show_default();
   verb.flag("--steps", &options->steps,
             "Print the time of each step; steps marked scalar use a slow reference implementation");
-  options->files.add_input(verb);
-  options->fast.add_options(verb);
+  add_options(verb, input_settings(options->files));
+  add_options(verb, settings_of(options->fast));
   verb.flag("--report", &options->report,
             "Print this board's facts and times, to share; this takes about a minute");
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });

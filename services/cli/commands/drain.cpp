@@ -22,12 +22,12 @@ struct DrainOptions {
 
 // Why its partitions stay, as the models tell it; empty: nothing is known.
 Result<std::string> problems(Client& client) {
-  HYPS_TRY(const auto reply, client.query("models"));
+  HYPS_TRY(const auto reply, reply::list<reply::Model>(client));
   std::string all;
-  for (const auto& model : reply.at("models")) {
-    const std::string problem = model.value("problem", "");
+  for (const auto& model : reply) {
+    const std::string& problem = model.problem;
     if (problem.empty()) continue;
-    all += (all.empty() ? "" : "; ") + model.value("name", "") + ": " + problem;
+    all += (all.empty() ? "" : "; ") + model.name + ": " + problem;
   }
   return all;
 }
@@ -43,8 +43,8 @@ Result<int> drain(const Cli& cli, const DrainOptions& options) {
   Progress progress("moving the partitions that " + options.worker + " holds");
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.timeout_s);
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
-    HYPS_TRY(const auto worker, client->query("worker", options.worker));
-    if (worker.at("assigned").empty() && worker.value("tasks", 0) == 0) {
+    HYPS_TRY(const auto worker, reply::ask<reply::Worker>(*client, options.worker));
+    if (worker.assigned.empty() && worker.tasks == 0) {
       fmt::print("{} holds nothing and can be stopped. It takes work again after a restart\n",
                  options.worker);
       return kOk;

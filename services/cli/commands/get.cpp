@@ -68,7 +68,8 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
   if (!options.name.empty() && reply.contains(options.what) && reply.at(options.what).empty()) {
     HYPS_CHECK(client->check_model(options.name));
   }
-  fmt::print("{}", cli.json() ? reply.dump(2) + "\n" : list_text(what, reply));
+  HYPS_TRY(const auto text, cli.json() ? reply.dump(2) + "\n" : shown(options.what, reply));
+  fmt::print("{}", text);
   return kOk;
 }
 

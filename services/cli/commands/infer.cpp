@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/api/admin/recheck_job.hpp"
 #include "common/base/printable.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/types/codec.hpp"
@@ -13,7 +14,7 @@
 #include "services/cli/cluster/interview.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
 #include "services/cli/cluster/video_events.hpp"
-#include "services/cli/commands/region_options.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/models/pictures.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
@@ -31,24 +32,19 @@ struct InferOptions {
   int top = 0;       // one class, ten detections
   std::string draw;  // folder; empty: nothing is drawn
   bool events = false;
-  RegionOptions regions;
+  SettingTexts regions;
   int confirm = tracking::kDefaultConfirm;
 };
 
-void add_rows(Table& table, const std::string& image, const nlohmann::json& answer, int top) {
-  const std::string time =
-      answer.contains("time_s") ? fmt::format("{:.3f} s", answer.value("time_s", 0.0)) : "";
-  if (answer.value("state", "") != "done") {
-    table.add({image, answer.value("state", "?"), "", "", "", "", answer.value("job", ""), time,
-               answer.value("error", "")});
-    return;
-  }
-  const int recoveries = answer.value("recoveries", 0);
-  std::vector<std::string> rest{fmt::format("{:.1f}", answer.value("latency_ms", 0.0)),
-                                answer.value("job", ""), time,
+void add_rows(Table& table, const std::string& image, std::optional<double> time_s,
+              const reply::Outcome& outcome, const std::vector<Finding>& findings) {
+  const auto& [job, model, state, error, recoveries, latency_ms] = outcome;
+  const std::string time = time_s ? fmt::format("{:.3f} s", *time_s) : "";
+  if (state != "done") return table.add({image, state, "", "", "", "", job, time, error});
+  std::vector<std::string> rest{fmt::format("{}.0", latency_ms.value_or(0)), job, time,
                                 recoveries > 0 ? fmt::format("{} recoveries", recoveries) : ""};
   std::string name = image;
-  for (const Finding& found : findings_in(answer, top)) {
+  for (const Finding& found : findings) {
     table.add({std::exchange(name, ""), found.what, found.score, found.box, found.then, rest[0],
                rest[1], rest[2], rest[3]});
     rest.assign(rest.size(), "");
@@ -57,8 +53,8 @@ void add_rows(Table& table, const std::string& image, const nlohmann::json& answ
 
 // Why nothing is computed, if the hub knows it.
 std::string problem_of(Client& client, const std::string& model) {
-  const auto reply = client.query("model", model, Milliseconds(2000));
-  const std::string problem = reply.ok() ? reply->value("problem", "") : "";
+  const auto reply = reply::ask<reply::ModelDetails>(client, model, Milliseconds(2000));
+  const std::string problem = reply.ok() ? reply->problem : "";
   return problem.empty() ? "" : "; " + model + ": " + problem;
 }
 
@@ -91,12 +87,11 @@ Status draw_all(const std::vector<std::string>& files, const std::vector<ImageRe
 
 Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto files, pictures_of(options.images));
-  VideoEvents events{files,
-                     options.fps,
-                     options.draw,
-                     {.confirm = options.confirm},
+  Camera camera;
+  camera.confirm = options.confirm;
+  HYPS_CHECK(fill(camera, options.regions));
+  VideoEvents events{files, options.fps, options.draw, camera,
                      std::chrono::seconds(options.timeout_s)};
-  HYPS_CHECK(options.regions.read(events.rules));
   if (options.events) {
     HYPS_CHECK(events.check());
   } else if (!options.draw.empty()) {
@@ -105,15 +100,13 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   Interview::Manner manner = options.manner;
   HYPS_TRY(manner.model, choose_model(*client, manner.model));
-  HYPS_CHECK(check_models(*client, manner.model, events.rules));
+  HYPS_CHECK(check_labels(*client, manner.model, events.rules));
   if (const std::string& recheck = events.rules.recheck; !recheck.empty()) {
-    gateway::Catalog catalog(*client);
-    HYPS_TRY(events.labels, gateway::labels_for_recheck(catalog, manner.model, recheck));
+    Catalog catalog(*client);
+    HYPS_TRY(events.labels, labels_for_recheck(catalog, manner.model, recheck));
   }
-  if (manner.durability == "none") {
-    const auto supported = hub_takes_options(*client, manner.durability);
-    // A role that may not query the hub cannot find out.
-    if (!supported && client->query("status").ok()) return supported.error();
+  if (manner.durability == "none") {  // A role that may not query the hub cannot find out.
+    if (const auto peers = Peers::of(*client)) HYPS_CHECK(peers->check_durability("none"));
   }
   Interview interview(*client, manner);
   Frames frames(files, options.fps);
@@ -134,11 +127,12 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
                                       ? found->second
                                       : no_answer(unanswered[key], options.timeout_s, problem);
     if (found == answers.end()) code = kDisconnected;
-    const std::string state = answer.value("state", "");
-    auto result =
-        state == "done" ? read_result(answer) : invalid(answer.value("error", "no result"));
+    HYPS_TRY(const auto outcome, reply::read<reply::Outcome>(answer));
+    auto result = outcome.state == "done"
+                      ? read_result(answer)
+                      : invalid(outcome.error.empty() ? "no result" : outcome.error);
     if (result) results[i] = std::move(*result);
-    if (!result && code == kOk && state != "superseded") code = kBadResult;
+    if (!result && code == kOk && outcome.state != "superseded") code = kBadResult;
     if (!result && options.events) {
       fmt::print(stderr, "{}: {}\n", printable(images[i]), printable(result.error().message));
     }
@@ -146,7 +140,7 @@ Result<int> run(const Cli& cli, const InferOptions& options) {
     all.push_back(answer);
     all.back()["image"] = images[i];
     if (const auto time_s = frames.time_of(i)) all.back()["time_s"] = *time_s;
-    add_rows(table, images[i], all.back(), options.top);
+    add_rows(table, images[i], frames.time_of(i), outcome, findings_in(answer, options.top));
   }
   table.drop_if_empty("TIME");
   table.drop_if_empty("BOX");
@@ -191,13 +185,13 @@ void add_infer(Cli& cli) {
       .between(0.01, 1000.0);
   verb.flag("--events", &options->events,
             "Track the objects in videos, and print when they enter, leave and cross lines");
-  options->regions.declare_filters(verb);
-  options->regions.declare(verb);
+  add_camera_options(verb, options->regions, true, {"only", "recheck", "zones", "lines", "masks"});
   verb.option("--confirm", &options->confirm,
               "Frames that must show an object before it causes an event")
       .between(1, tracking::kMaxConfirm)
       .show_default();
   verb.check([options] {
+    std::erase_if(options->regions, [](const auto& one) { return one.second == Texts{""}; });
     const bool is_tuned =
         !options->regions.empty() || options->confirm != tracking::kDefaultConfirm;
     return is_tuned && !options->events

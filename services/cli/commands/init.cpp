@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "common/api/admin/api_key.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/install/control_node.hpp"
@@ -11,7 +12,6 @@
 #include "services/cli/local/command.hpp"
 #include "services/cli/local/host_names.hpp"
 #include "services/cli/local/taken_port.hpp"
-#include "services/gateway/options.hpp"
 
 namespace hyps::cli {
 
@@ -114,7 +114,7 @@ Result<int> init(Cli& cli, const InitOptions& options) {
     services.push_back(serving_gateway(with_certificate("gateway", {{"id", worker}}), is_secure));
     api = fmt::format(
         "HTTP API and dashboard: http{}://{}:{}, unless gateway.yaml sets another port\n",
-        is_secure ? "s" : "", host, gateway::Options().http_port);
+        is_secure ? "s" : "", host, kDefaultHttpPort);
   }
   return run_services(
       cli, services, worker,

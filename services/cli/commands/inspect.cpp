@@ -13,8 +13,8 @@
 #include "common/vision/answer/families.hpp"
 #include "common/vision/answer/layout_keys.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/commands/try_photo.hpp"
-#include "services/cli/models/model_files.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -165,8 +165,8 @@ void add_inspect(Cli& cli) {
               "X1,Y1,X2,Y2 of an object on that photo, which the settings must find (repeatable)")
       .one_at_a_time();
   verb.option("--draw", &options->draw, "Folder for the images that --try draws").show_default();
-  options->files.add_options(verb);
-  options->files.add_input(verb);
+  add_options(verb, settings_of(options->files));
+  add_options(verb, input_settings(options->files));
   cli.when_given(verb, [&cli, options]() -> Result<int> {
     if (options->photo.empty() && !options->boxes.empty())
       return invalid("--box needs --try PHOTO");

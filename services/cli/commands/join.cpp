@@ -31,7 +31,7 @@ struct JoinOptions {
 // Nothing may be changed here unless the cluster answers and has nobody else of that name.
 Status check_cluster(const Cli& cli, const std::string& worker) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  const auto workers = client->query("workers", {}, Milliseconds(5000));
+  const auto workers = reply::list<reply::Worker>(*client, {}, Milliseconds(5000));
   // Who has a worker's certificate is nobody else.
   if (!workers.ok()) return is_refusal(workers.error()) ? Status() : workers.error();
   const bool is_this_one = runs_here("worker") && has_settings("worker", {{"id", worker}});
@@ -56,7 +56,7 @@ Service joined_gateway(Settings settings, const std::string& host, const std::st
 // Returns whether this machine is a working control node of that cluster already.
 Result<bool> check_control_cluster(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto status, client->query("status", {}, Milliseconds(5000)));
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(*client, {}, Milliseconds(5000)));
   if (!is_control_node()) return false;
   const std::string state = control_node_state(status, own_control_name());
   if (state.empty() && runs_here("hub")) {

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/api/admin/records.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/table.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -17,15 +17,14 @@ struct KeyOptions {
 Result<int> create_key(const Cli& cli, const KeyOptions& options) {
   if (!is_valid_name(options.name)) return invalid("a key's name is 1 to 64 of A-Z a-z 0-9 . _ -");
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  HYPS_TRY(const auto records, fetch_records(*client));
   if (records.keys.contains(options.name)) {
     return invalid("the key '" + options.name + "' exists; remove it first");
   }
   for (const std::string& model : options.models) HYPS_CHECK(client->check_model(model));
-  const std::string secret = gateway::new_secret();
-  const gateway::ApiKey key{gateway::hash_of_secret(secret), options.models};
-  HYPS_CHECK(
-      client->request(protocol::PutRecord{0, gateway::kKeyRecords + options.name, dump(key)}));
+  const std::string secret = new_secret();
+  const ApiKey key{hash_of_secret(secret), options.models};
+  HYPS_CHECK(put_record(*client, kKeyRecords + options.name, dump(key)));
   fmt::print("{}\n", cli.json() ? nlohmann::json{{"key", secret}}.dump() : secret);
   fmt::print(stderr,
              "Save this key; it cannot be shown again. It takes effect within two seconds.\n");
@@ -34,7 +33,7 @@ Result<int> create_key(const Cli& cli, const KeyOptions& options) {
 
 Result<int> list_keys(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  HYPS_TRY(const auto records, fetch_records(*client));
   Table table({"KEY", "MODELS"});
   auto all = nlohmann::json::array();
   for (const auto& [name, key] : records.keys) {
@@ -47,11 +46,11 @@ Result<int> list_keys(const Cli& cli) {
 
 Result<int> remove_key(const Cli& cli, const std::string& name) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  HYPS_TRY(const auto records, fetch_records(*client));
   if (!records.keys.contains(name)) {
     return Error{ErrorKind::not_found, "no key is called '" + name + "'"};
   }
-  HYPS_CHECK(client->request(protocol::PutRecord{0, gateway::kKeyRecords + name, {}}));
+  HYPS_CHECK(put_record(*client, kKeyRecords + name, {}));
   fmt::print("{} is removed\n", name);
   return kOk;
 }

@@ -3,10 +3,10 @@
 
 #include <iostream>
 
+#include "common/api/admin/records.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/table.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -20,7 +20,7 @@ struct LoginOptions {
 struct StoredLogins {
   std::unique_ptr<Client> client;
   std::string authority;
-  gateway::Logins logins;
+  Logins logins;
 };
 
 Result<StoredLogins> fetch_logins(const Cli& cli) {
@@ -32,7 +32,7 @@ Result<StoredLogins> fetch_logins(const Cli& cli) {
   }
   HYPS_TRY(auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(std::string authority, certs::key_digest_in(file));
-  HYPS_TRY(auto records, gateway::fetch_records(*client));
+  HYPS_TRY(auto records, fetch_records(*client));
   records.logins.keep_only(authority);
   return StoredLogins{std::move(client), std::move(authority), std::move(records.logins)};
 }
@@ -40,8 +40,7 @@ Result<StoredLogins> fetch_logins(const Cli& cli) {
 Status end_sessions(const StoredLogins& stored, const std::string& name) {
   Status status;  // A session ends even if the hub cannot store that, so the others are tried too.
   for (const std::string& hash : stored.logins.sessions_of(name)) {
-    const auto reply =
-        stored.client->request(protocol::PutRecord{0, gateway::kSessionRecords + hash, {}});
+    const auto reply = put_record(*stored.client, kSessionRecords + hash, {});
     if (!reply) status = reply.error();
   }
   return status;
@@ -58,12 +57,10 @@ Result<std::string> read_password() {
 Result<int> create_login(const Cli& cli, const LoginOptions& options) {
   if (!is_valid_name(options.name))
     return invalid("a login's name is 1 to 64 of A-Z a-z 0-9 . _ -");
-  HYPS_TRY(const std::string password,
-           options.reads_password ? read_password() : gateway::new_password());
+  HYPS_TRY(const std::string password, options.reads_password ? read_password() : new_password());
   HYPS_TRY(const StoredLogins stored, fetch_logins(cli));
-  HYPS_TRY(const auto login, gateway::make_login(options.role, password, stored.authority));
-  HYPS_CHECK(stored.client->request(
-      protocol::PutRecord{0, gateway::kLoginRecords + options.name, dump(login)}));
+  HYPS_TRY(const auto login, make_login(options.role, password, stored.authority));
+  HYPS_CHECK(put_record(*stored.client, kLoginRecords + options.name, dump(login)));
   if (!options.reads_password) {
     fmt::print("{}\n", cli.json() ? nlohmann::json{{"password", password}}.dump() : password);
   }
@@ -92,7 +89,7 @@ Result<int> log_out(const Cli& cli, const std::string& name, bool removes_login)
     return Error{ErrorKind::not_found, "no login is called '" + name + "'; see `hyps login list`"};
   }
   if (removes_login) {
-    HYPS_CHECK(stored.client->request(protocol::PutRecord{0, gateway::kLoginRecords + name, {}}));
+    HYPS_CHECK(put_record(*stored.client, kLoginRecords + name, {}));
   }
   HYPS_CHECK(end_sessions(stored, name));
   fmt::print("{} is {}\n", name, removes_login ? "removed" : "logged out everywhere");

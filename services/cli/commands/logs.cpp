@@ -9,7 +9,6 @@
 #include <thread>
 
 #include "common/base/file.hpp"
-#include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -20,8 +19,6 @@
 namespace hyps::cli {
 
 namespace {
-
-using nlohmann::json;
 
 constexpr Milliseconds kPause{300};  // between two looks
 
@@ -48,22 +45,22 @@ void print_now(const std::string& text) {
   flush_output();
 }
 
-std::string line_of(const Cli& cli, const json& event) {
-  return cli.json() ? event.dump() + "\n" : event_text(event);
+std::string line_of(const Cli& cli, const reply::JobEvent& event) {
+  return cli.json() ? dump(event) + "\n" : event_text(event);
 }
 
 // The job's events until it is finished.
 Result<int> follow_job(const Cli& cli, Client& client, const std::string& job) {
   std::int64_t told = 0;
   while (true) {
-    HYPS_TRY(const json reply, client.query("job", job));
-    for (const json& event : reply.at("timeline")) {
-      const auto number = event.value("n", std::int64_t{0});
+    HYPS_TRY(const auto reply, reply::ask<reply::JobDetails>(client, job));
+    for (const reply::JobEvent& event : reply.timeline) {
+      const auto number = event.n;
       if (number <= told) continue;
       told = number;
       print_now(line_of(cli, event));
     }
-    const std::string state = reply.value("state", "");
+    const std::string& state = reply.state;
     if (state != "waiting" && state != "running") return kOk;
     std::this_thread::sleep_for(kPause);
   }
@@ -72,15 +69,15 @@ Result<int> follow_job(const Cli& cli, Client& client, const std::string& job) {
 Result<int> show_job(const Cli& cli, const LogsOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   if (options.follow) return follow_job(cli, *client, options.job);
-  HYPS_TRY(const json reply, client->query("job", options.job));
+  HYPS_TRY(const auto reply, reply::ask<reply::JobDetails>(*client, options.job));
   if (!options.trace.empty()) {
     HYPS_CHECK(write_file(options.trace, trace_of(reply).dump() + "\n"));
     fmt::print(stderr, "{}: open it in https://ui.perfetto.dev or chrome://tracing\n",
                options.trace);
     return kOk;
   }
-  const json& timeline = reply.at("timeline");
-  fmt::print("{}", cli.json() ? timeline.dump(2) + "\n" : timeline_text(timeline));
+  fmt::print("{}",
+             cli.json() ? Json(reply.timeline).dump(2) + "\n" : timeline_text(reply.timeline));
   return kOk;
 }
 
@@ -92,11 +89,10 @@ Result<int> follow_all(const Cli& cli) {
     if (!message) continue;
     std::istringstream lines{std::string(message->payload.text())};
     for (std::string line; std::getline(lines, line);) {
-      const json event = parse_json_or_discard(line);
-      if (!event.is_object()) continue;
-      const std::string job =
-          cli.json() ? "" : fmt::format("{:<18} ", printable(event.value("job", "")));
-      print_now(job + line_of(cli, event));
+      const auto event = reply::read<reply::JobEvent>(parse_json_or_discard(line));
+      if (!event) continue;
+      print_now(cli.json() ? line + "\n"
+                           : fmt::format("{:<18} {}", printable(event->job), event_text(*event)));
     }
   }
 }

@@ -7,7 +7,7 @@
 #include "common/plan/bundle/write.hpp"
 #include "common/plan/render/plan_views.hpp"
 #include "services/cli/cli.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/progress.hpp"
 
@@ -80,9 +80,9 @@ void add_partition(Cli& cli) {
       cli.add_verb("partition", "Write each partition of a model as an ONNX file", false);
   verb.option("model", &options->files.model, "MODEL.onnx").required();
   verb.option("-o,--output", &options->folder, "Folder to write to").required();
-  options->files.add_options(verb);
-  options->files.add_input(verb);
-  options->cut.add_options(verb, false);
+  add_options(verb, settings_of(options->files));
+  add_options(verb, input_settings(options->files));
+  add_options(verb, settings_of(options->cut));
   cli.when_given(verb, [options] { return run(*options); });
 }
 

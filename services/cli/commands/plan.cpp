@@ -22,8 +22,8 @@
 #include "services/cli/cluster/compared_plans.hpp"
 #include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/models/guesses.hpp"
-#include "services/cli/models/model_files.hpp"
 #include "services/cli/models/pictures.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -181,8 +181,8 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   std::unique_ptr<Client> client;
   if (options.for_cluster) {
     HYPS_TRY(client, connect_client(cli, Milliseconds(5000)));
-    HYPS_TRY(const bool takes_large_models, cluster_takes_large_models(*client));
-    if (!takes_large_models && keeps_int8_weights(model) && !options.files.as_of_0_4_0) {
+    HYPS_TRY(const Peers peers, Peers::of(*client));
+    if (!peers.take_large_models() && keeps_int8_weights(model) && !options.files.as_of_0_4_0) {
       options.files.as_of_0_4_0 = true;  // As `hyps deploy` would.
       return run(cli, std::move(options));
     }
@@ -256,8 +256,8 @@ void add_plan(Cli& cli) {
   const Arguments verb =
       cli.add_verb("plan", "Show how a model would be cut into partitions", true);
   verb.option("model", &options->files.model, "MODEL.onnx").required();
-  options->files.add_input(verb);
-  options->cut.add_options(verb, false);
+  add_options(verb, input_settings(options->files));
+  add_options(verb, settings_of(options->cut));
   verb.flag("--cluster", &options->for_cluster, "Plan for the workers that are online");
   verb.option("--link", &options->link_mbit,
               "Speed of every link in Mbit/s [100, or as measured with --cluster]");

@@ -4,10 +4,10 @@
 
 #include <memory>
 
+#include "common/api/admin/records.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/cluster/deploy.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::cli {
 
@@ -19,7 +19,7 @@ struct RemoveOptions {
 };
 
 void warn_of_cameras(Client& client, const std::string& model) {
-  const auto records = gateway::fetch_records(client);
+  const auto records = fetch_records(client);
   if (!records) return;  // A hub before 0.3.0 has no cameras.
   std::vector<std::string> names;
   for (const auto& [name, camera] : records->cameras) {

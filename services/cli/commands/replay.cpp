@@ -18,9 +18,9 @@ Result<int> replay(const Cli& cli, const std::string& job) {
     fmt::print("{}\n", reply.dump(2));
     return kOk;
   }
-  const std::string again = reply.value("job", "");
-  fmt::print("{} was resubmitted as {}; see hyps logs {}, or hyps/{}/output\n", job, again, again,
-             reply.value("model", ""));
+  HYPS_TRY(const auto again, reply::read<reply::Outcome>(reply));
+  fmt::print("{} was resubmitted as {}; see hyps logs {}, or hyps/{}/output\n", job, again.job,
+             again.job, again.model);
   return kOk;
 }
 

@@ -16,11 +16,9 @@
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/drawn.hpp"
-#include "services/cli/models/fast_options.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/models/inputs.hpp"
 #include "services/cli/models/local_run.hpp"
-#include "services/cli/models/model_files.hpp"
-#include "services/cli/models/pipeline_options.hpp"
 #include "services/cli/output/findings.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
@@ -166,19 +164,18 @@ void print_findings(const ImageResult& answer) {
 }
 
 // The first values of an output; how many there are is in its shape.
-std::string first_values(const json& output) {
+std::string first_values(const json& values) {
   constexpr std::size_t kShown = 6;
   std::string text;
-  const json values = output.value("values", json::array());
   for (std::size_t i = 0; i < std::min(values.size(), kShown); ++i) text += values[i].dump() + " ";
-  return values.size() > kShown || !output.contains("values") ? text + "…" : text;
+  return values.size() > kShown || values.is_null() ? text + "…" : text;
 }
 
-void print_outputs(const json& outputs) {
+void print_outputs(const std::vector<reply::Output>& outputs) {
   Table table({"output", "type", "shape", "values"});
-  for (const json& output : outputs) {
-    table.add({output.value("name", ""), output.value("type", ""),
-               cnn::to_string(output.at("shape").get<cnn::Shape>()), first_values(output)});
+  for (const reply::Output& output : outputs) {
+    table.add(
+        {output.name, output.type, cnn::to_string(output.shape), first_values(output.values)});
   }
   fmt::print("{}", table.text());
 }
@@ -188,8 +185,7 @@ void print_answer(const Cli& cli, const RunOptions& options, const std::string& 
   if (cli.json()) {
     fmt::print("{}\n", text);
   } else if (answer.is(Kind::embedding)) {
-    fmt::print("{}: {}\n", in_one_line(findings_of(answer, 1)),
-               first_values({{"values", answer.embedding}}));
+    fmt::print("{}: {}\n", in_one_line(findings_of(answer, 1)), first_values(answer.embedding));
   } else if (answer.is(Kind::classes)) {
     print_classes(answer.detections, options.top);
   } else if (answer.is(Kind::tensors)) {
@@ -238,10 +234,11 @@ void add_run(Cli& cli) {
   verb.option("model", &options->files.model, "MODEL.onnx, or a folder from `hyps partition`")
       .required()
       .existing_path();
-  options->files.add_input(
-      verb,
-      "FILE to run on: JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with "
-      "an array for each input");
+  add_options(
+      verb, input_settings(
+                options->files,
+                "FILE to run on: JPEG, PNG, WebP, HEIC, PPM, TensorProto (.pb), .npy, or .npz with "
+                "an array for each input"));
   verb.option("--output", &options->output,
               "Write the output to this .npy or .pb, or all outputs to this .npz");
   verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota")
@@ -253,9 +250,9 @@ void add_run(Cli& cli) {
   verb.option("--top", &options->top, "How many classes to print").show_default();
   verb.option("--draw", &options->draw,
               "Write an annotated JPEG copy of the image into this folder");
-  options->files.add_options(verb);
-  options->fast.add_options(verb);
-  options->pipeline.add_options(verb, "this ONNX file");
+  add_options(verb, settings_of(options->files));
+  add_options(verb, settings_of(options->fast));
+  add_options(verb, settings_of(options->pipeline));
   options->files.as_sent = true;
   cli.when_given(verb, [&cli, options] { return run(cli, *options); });
 }

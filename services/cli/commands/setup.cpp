@@ -19,10 +19,9 @@ struct ApplyOptions {
 
 Result<int> export_setup(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
-  HYPS_TRY(const auto models, deployed_models(*client));
-  HYPS_TRY(const auto accelerators, fetch_accelerators(*client));
-  fmt::print("{}", setup_text(models, accelerators, records));
+  HYPS_TRY(const auto records, fetch_records(*client));
+  HYPS_TRY(const auto models, deployed_models(*client, records));
+  fmt::print("{}", setup_text(models, records));
   return kOk;
 }
 
@@ -49,7 +48,7 @@ Result<std::string> read_setup_file(const std::string& file) {
 Result<int> apply_setup(const Cli& cli, const ApplyOptions& options) {
   HYPS_TRY(const std::string text, read_setup_file(options.file));
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
-  HYPS_TRY(const auto records, gateway::fetch_records(*client));
+  HYPS_TRY(const auto records, fetch_records(*client));
   HYPS_TRY(const Setup setup,
            parse_setup(text, options.file == "-" ? "the input" : options.file, records));
   HYPS_TRY(auto changes, plan_changes(cli, *client, setup, records, options.prune));

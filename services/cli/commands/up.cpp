@@ -214,10 +214,9 @@ Status wait_until_up(const Cli& cli, Children& children, const UpOptions& option
       if (connected.ok()) client = std::move(*connected);
       continue;
     }
-    const auto status = client->query("status", {}, Milliseconds(2000));
-    if (status.ok() && status->value("workers_online", 0) >= options.workers &&
-        (options.control_nodes == 1 ||
-         status->value("/control/survives_failure"_json_pointer, false)) &&
+    const auto status = reply::ask<reply::ClusterStatus>(*client, {}, Milliseconds(2000));
+    if (status.ok() && status->workers_online >= options.workers &&
+        (options.control_nodes == 1 || (status->control && status->control->survives_failure)) &&
         bus::probe("127.0.0.1", ports.http, 1000)) {
       return check_alive(children, options);
     }

@@ -11,8 +11,8 @@
 #include "common/model/npz/npz.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "services/cli/cli.hpp"
+#include "services/cli/commands/options.hpp"
 #include "services/cli/models/local_run.hpp"
-#include "services/cli/models/model_files.hpp"
 #include "services/cli/output/progress.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -260,7 +260,9 @@ void add_verify(Cli& cli) {
   verb.option("model", &options->files.model, "MODEL.onnx").required();
   verb.option("testdir", &options->folder, "ONNX test_data_set folder, or a folder of them")
       .existing_path();
-  options->files.add_input(verb, "FILE with stacked inputs: .npy, .pb, or .npz with named arrays");
+  add_options(verb,
+              input_settings(options->files,
+                             "FILE with stacked inputs: .npy, .pb, or .npz with named arrays"));
   verb.option("--expected", &options->expected,
               "File with the stacked reference outputs; without it, only partitioned and whole are "
               "compared");
@@ -272,7 +274,9 @@ void add_verify(Cli& cli) {
               "Tolerance between the partitioned and the whole model")
       .show_default();
   verb.option("--threads", &options->threads, "Number of threads; 0 uses the whole CPU quota");
-  options->cut.add_options(verb, true);
+  SettingTable cut = settings_of(options->cut);
+  std::erase_if(cut, [](const Setting& row) { return row.key == "threshold"; });
+  add_options(verb, cut);
   cli.when_given(verb, [options] { return run(*options); });
 }
 

@@ -21,14 +21,12 @@ namespace {
 constexpr std::size_t kJobsShown = 10;
 
 Result<std::vector<std::string>> tables(Client& client) {
-  HYPS_TRY(const auto status, client.query("status"));
-  HYPS_TRY(const auto workers, client.query("workers"));
-  HYPS_TRY(const auto partitions, client.query("partitions"));
-  HYPS_TRY(auto jobs, client.query("jobs"));
-  auto& rows = jobs.at("jobs");
-  if (rows.size() > kJobsShown) rows.erase(rows.begin() + kJobsShown, rows.end());
-  return std::vector{list_text("status", status), list_text("workers", workers),
-                     list_text("partitions", partitions), list_text("jobs", jobs)};
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
+  HYPS_TRY(const auto workers, reply::list<reply::Worker>(client));
+  HYPS_TRY(const auto partitions, reply::list<reply::Copy>(client));
+  HYPS_TRY(auto jobs, reply::list<reply::Job>(client));
+  if (jobs.size() > kJobsShown) jobs.resize(kJobsShown);
+  return std::vector{shown(status), shown(workers), shown(partitions), shown(jobs)};
 }
 
 ScreenSize screen_size() {

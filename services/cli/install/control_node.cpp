@@ -7,6 +7,7 @@
 #include <array>
 #include <thread>
 
+#include "common/api/admin/api_key.hpp"
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
@@ -18,7 +19,6 @@
 #include "services/cli/cluster/client_connection.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/control/files.hpp"
-#include "services/gateway/options.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -71,7 +71,7 @@ Service serving_gateway(Settings settings, bool is_secure) {
   if (const auto port = own_page_port()) settings.emplace_back("websocket_port", *port);
   const bool was_joined = !has_settings("gateway", {{"broker_host", "127.0.0.1"}});
   if (was_joined && has_settings("gateway", {{"http_port", 0}})) {
-    settings.emplace_back("http_port", gateway::Options().http_port);
+    settings.emplace_back("http_port", kDefaultHttpPort);
   }
   // The gateway follows a broker that has been restricted to one address.
   const std::string address = own_broker_address();
@@ -142,9 +142,9 @@ Status set_store_aside() {
   return {};
 }
 
-std::string control_node_state(const nlohmann::json& status, const std::string& name) {
-  for (const auto& node : status.value("/control/nodes"_json_pointer, nlohmann::json::array())) {
-    if (node.value("name", "") == name) return node.value("state", "");
+std::string control_node_state(const reply::ClusterStatus& status, const std::string& name) {
+  for (const auto& node : status.control.value_or(reply::Control()).nodes) {
+    if (node.name == name) return node.state;
   }
   return {};
 }
@@ -163,14 +163,14 @@ Result<std::string> wait_for_control_node(const Cli& cli, const std::string& nam
     }
     if (!is_control_node()) continue;
     const auto client = connect_client(cli, Milliseconds(2000));
-    const auto status =
-        client ? (*client)->query("status", {}, Milliseconds(2000)) : client.error();
+    const auto status = client ? reply::ask<reply::ClusterStatus>(**client, {}, Milliseconds(2000))
+                               : client.error();
     const std::string state = status ? control_node_state(*status, name) : "";
-    const auto control = status ? status->value("control", nlohmann::json()) : nlohmann::json();
-    if (state != "online" && (state != "learner" || control["nodes"].size() > 2)) continue;
-    return control.value("survives_failure", false)
+    if (state != "online" && (state != "learner" || status->control->nodes.size() > 2)) continue;
+    const reply::Control& control = *status->control;
+    return control.survives_failure
                ? "The cluster now survives the loss of any one machine.\n"
-               : "The cluster is not redundant yet: " + control.value("problem", "") + ".\n";
+               : "The cluster is not redundant yet: " + control.problem + ".\n";
   }
   return Error{ErrorKind::disconnected,
                name + " has not caught up yet; see `hyps get status` and the hubs' logs"};

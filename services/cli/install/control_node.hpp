@@ -1,6 +1,7 @@
 // The services of a control node on an installed machine, and how it joins and leaves others.
 #pragma once
 
+#include "common/api/replies/replies.hpp"
 #include "services/cli/install/installed.hpp"
 
 namespace hyps::cli {
@@ -27,7 +28,7 @@ Status set_store_aside();
 // Waits until the node has caught up, and returns what the cluster says about its redundancy.
 Result<std::string> wait_for_control_node(const Cli& cli, const std::string& name);
 // The node's state in the cluster's status, or "" if it is not listed.
-std::string control_node_state(const nlohmann::json& status, const std::string& name);
+std::string control_node_state(const reply::ClusterStatus& status, const std::string& name);
 
 // Makes this machine's hub the only one, with all data.
 Status dissolve_control_nodes(bool is_forced);

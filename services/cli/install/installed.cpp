@@ -100,7 +100,7 @@ Status wait_for(const Cli& cli, const std::string& worker) {
       if (!client) std::this_thread::sleep_for(Milliseconds(200));
       continue;
     }
-    const auto workers = client->query("workers", {}, Milliseconds(2000));
+    const auto workers = reply::list<reply::Worker>(*client, {}, Milliseconds(2000));
     if (workers.ok() && is_online(*workers, worker)) return {};
     if (!workers.ok() && is_refusal(workers.error()) && is_heard(*client)) return {};
     std::this_thread::sleep_for(Milliseconds(200));
@@ -249,9 +249,9 @@ Result<std::string> install_identity(const fs::path& folder, const fs::path& par
   return name;
 }
 
-bool is_online(const nlohmann::json& workers, const std::string& name) {
-  for (const auto& worker : workers.value("workers", nlohmann::json::array())) {
-    if (worker.value("id", "") == name) return worker.value("online", false);
+bool is_online(const std::vector<reply::Worker>& workers, const std::string& name) {
+  for (const auto& worker : workers) {
+    if (worker.id == name) return worker.online;
   }
   return false;
 }

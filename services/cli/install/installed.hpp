@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/result.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/install/settings.hpp"
@@ -44,7 +45,7 @@ Result<std::string> install_identity(const std::filesystem::path& folder,
 // HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD, if they are said.
 void add_password(Settings& settings);
 // Of the reply to the query "workers".
-bool is_online(const nlohmann::json& workers, const std::string& name);
+bool is_online(const std::vector<reply::Worker>& workers, const std::string& name);
 
 struct Service {
   std::string name;  // "worker": hyps-worker.service, /etc/hyps/worker.yaml

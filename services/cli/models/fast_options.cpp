@@ -62,6 +62,8 @@ Result<std::vector<Blob>> images_in(const std::string& path) {
   return images;
 }
 
+}  // namespace
+
 // Each source contributes its first half to the calibration, and its second half to the test.
 Result<std::vector<Blob>> calibration_images(const FastOptions& options,
                                              const CameraFrames& camera_frames) {
@@ -79,21 +81,6 @@ Result<std::vector<Blob>> calibration_images(const FastOptions& options,
   }
   first.insert(first.end(), second.begin(), second.end());
   return first;
-}
-
-}  // namespace
-
-void FastOptions::add_options(const Arguments& verb, bool takes_cameras) {
-  verb.flag("--fast", &is_on,
-            "Give each image the smallest input shape that holds it, and use the fastest "
-            "arithmetic that passes an accuracy test. Results then differ slightly between "
-            "processors");
-  verb.option("--calibrate", &calibrate,
-              fmt::format("With --fast, also offer int8, calibrated and tested on this {} "
-                          "(repeatable)",
-                          takes_cameras ? "folder of images, video or camera"
-                                        : "folder of images or video"))
-      .one_at_a_time();
 }
 
 Status check_fast(const FastOptions& options, const Model& model) {

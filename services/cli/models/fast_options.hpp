@@ -11,8 +11,6 @@ namespace hyps::cli {
 struct FastOptions {
   bool is_on = false;
   std::vector<std::string> calibrate;
-
-  void add_options(const Arguments& verb, bool takes_cameras = false);
 };
 
 // Checks what needs no calibration.
@@ -20,6 +18,8 @@ Status check_fast(const FastOptions& options, const Model& model);
 
 // Returns the frames of a source that is no file or folder.
 using CameraFrames = std::function<Result<std::vector<Blob>>(const std::string& name)>;
+Result<std::vector<Blob>> calibration_images(const FastOptions& options,
+                                             const CameraFrames& camera_frames);
 
 // Finds the shapes that the model allows, quantises it, and prints what came of both. The result
 // is empty without --fast.

@@ -6,7 +6,7 @@
 
 #include "common/base/result.hpp"
 #include "common/plan/partition/plan.hpp"
-#include "services/cli/models/model_files.hpp"
+#include "services/cli/models/cut_options.hpp"
 
 namespace hyps::cli {
 

@@ -7,12 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "common/base/arguments/arguments.hpp"
 #include "common/base/result.hpp"
 #include "common/model/cnn/graph.hpp"
 #include "common/model/onnx/onnx.hpp"
-#include "common/plan/partition/partition.hpp"
-#include "common/plan/planning/planning.hpp"
 #include "common/vision/answer/resolve.hpp"
 #include "common/vision/image/image.hpp"
 #include "services/cli/models/transformers_files.hpp"
@@ -32,9 +29,6 @@ struct ModelFiles {
 
   // Every file that loading the model may read, in addition to `more`.
   [[nodiscard]] std::vector<std::string> paths(std::vector<std::string> more = {}) const;
-  void add_options(const Arguments& verb);  // labels, preprocessing
-  // What is said of inputs and weights; `what`: what to run on, where the verb takes that too.
-  void add_input(const Arguments& verb, const std::string& what = "");
 };
 
 struct Model {
@@ -86,44 +80,8 @@ Status check_no_payload(const Model& model);
 // "my net.onnx" → "my_net"
 std::string model_name_of(const std::filesystem::path& file);
 
-// How to cut, as options of plan, partition, run and verify.
-struct CutOptions {
-  std::string threshold;  // "30M" parameters
-  std::string memory;     // "64M" a device
-  int workers = 0;        // as many devices of that memory
-  std::string cut_after;  // "pool1,pool2"
-  std::string slices;     // "fc6=4,conv5_1=2"
-  std::string tiles;      // "conv1_1..pool1=4"
-  std::string plan_file;  // JSON
-  std::string objective;  // Empty: latency, but a deployed model follows its load.
-  std::string strategy = "auto";
-  std::string pins;                       // "conv1=w1,fc6=w3"
-  std::string forbidden;                  // "w1:w3"
-  std::string tiers;                      // "w1,w2"
-  std::vector<planning::Device> devices;  // the cluster's; empty: those that `workers` says
-
-  void add_options(const Arguments& verb, bool several_thresholds);
-  [[nodiscard]] bool given() const { return !memory.empty() || workers > 0 || !is_automatic(); }
-  // Whether the planner is free to choose the cuts.
-  [[nodiscard]] bool is_automatic() const {
-    return threshold.empty() && cut_after.empty() && slices.empty() && tiles.empty() &&
-           plan_file.empty() && !names_workers();
-  }
-  // Whether its partitions are for certain workers.
-  [[nodiscard]] bool names_workers() const {
-    return strategy != "auto" || !pins.empty() || !forbidden.empty() || !tiers.empty();
-  }
-};
-// The model as the options' plan file knows it, which an earlier release may have written.
-Result<Model> load_model(ModelFiles files, const CutOptions& cut);
 // Whether releases before 0.5.0 would make another graph of the file.
 bool keeps_int8_weights(const Model& model);
-// What they say of pins, links and tiers.
-Result<planning::Wishes> wishes_of(const CutOptions& options);
-// The devices that a plan is made for: empty without `devices` and `workers`.
-Result<std::vector<planning::Device>> devices_for(const CutOptions& options);
-// The plan these options ask for; without any, one V-partition.
-Result<partition::Plan> plan_with(const Model& model, const CutOptions& options);
 
 // The model's inputs, made of what a user would send.
 Result<image::Ingested> load_inputs(const std::string& path, const Model& model);

@@ -2,7 +2,6 @@
 
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
-#include "common/plan/partition/regions.hpp"
 #include "services/cli/local/scratch_folder.hpp"
 
 namespace hyps::cli {
@@ -30,19 +29,6 @@ Result<bundle::Stage> load_second_model(regions::Crops crops) {
 
 }  // namespace
 
-void PipelineOptions::add_options(const Arguments& verb, const std::string& second) {
-  verb.option("--windows", &windows,
-              "Also run the detector on overlapping windows of the image, to find small objects: "
-              "COLUMNSxROWS such as 3x2, auto or none [as in the model's YAML]");
-  verb.option("--then", &then,
-              "MODEL[:LABEL,...]: run " + second +
-                  " on each detected object, or on those with these labels (repeatable)")
-      .one_at_a_time();
-  verb.option("--max-crops", &max_crops, "Most objects of an image that each --then model sees")
-      .between(1, partition::kMaxRegions)
-      .show_default();
-}
-
 std::string PipelineOptions::windows_of(const Model& model) const {
   if (windows.empty()) return model.windows;
   return lower_case(windows) == "none" ? "" : lower_case(windows);
@@ -51,9 +37,8 @@ std::string PipelineOptions::windows_of(const Model& model) const {
 Status check_pipeline_options(const PipelineOptions& options, const Model& model) {
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
   // The first model stands in for each of the others.
-  for (const std::string& then : options.then) {
-    pipeline.stages.emplace_back(stage_of(model)).crops =
-        bundle::parse_then(then, options.max_crops);
+  for (const regions::Crops& crops : bundle::crops_of(options)) {
+    pipeline.stages.emplace_back(stage_of(model)).crops = crops;
     const std::string& name = pipeline.stages.back().crops.model;
     if (is_valid_name(name) && !name.ends_with(".onnx")) continue;
     return invalid("--then " + name + " is not the name of a deployed model; deploy that first");
@@ -68,8 +53,7 @@ Result<FolderResult> run_pipeline(const PipelineOptions& options, const Model& m
   bundle::Pipeline pipeline{options.windows_of(model), {stage_of(model)}};
   pipeline.stages.front().extras.fast = std::move(fast);
   tell_assumed(model);
-  for (const std::string& then : options.then) {
-    const regions::Crops crops = bundle::parse_then(then, options.max_crops);
+  for (const regions::Crops& crops : bundle::crops_of(options)) {
     auto stage = load_second_model(crops);
     if (!stage) return stage.error().about("--then " + crops.model);
     pipeline.stages.push_back(std::move(*stage));

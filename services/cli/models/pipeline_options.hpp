@@ -1,20 +1,14 @@
-// The options --windows, --then and --max-crops, and running such a model in this process.
+// The options for windows and second models, and running such a model in this process.
 #pragma once
 
-#include "common/cluster/protocol/model_options.hpp"
 #include "common/plan/bundle/pipeline.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/model_files.hpp"
 
 namespace hyps::cli {
 
-struct PipelineOptions {
-  std::string windows;  // Empty: as the model's YAML says.
-  std::vector<std::string> then;
-  int max_crops = protocol::ModelOptions().max_crops;
-
-  // `second` says what MODEL is for this command.
-  void add_options(const Arguments& verb, const std::string& second);
+// Only the members for regions are used. Without `windows`, the model's YAML decides.
+struct PipelineOptions : protocol::ModelOptions {
   // As in regions::Windows.
   [[nodiscard]] std::string windows_of(const Model& model) const;
   [[nodiscard]] bool apply_to(const Model& model) const {

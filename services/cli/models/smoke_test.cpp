@@ -9,6 +9,7 @@
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/model/engine/engine.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "services/cli/models/cut_options.hpp"
 #include "services/cli/models/local_run.hpp"
 #include "services/cli/models/pictures.hpp"
 

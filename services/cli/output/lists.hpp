@@ -1,15 +1,19 @@
 // The hub's JSON (docs/API.md) as text for people.
 #pragma once
 
-#include <nlohmann/json.hpp>
-#include <string>
+#include "common/api/replies/replies.hpp"
 
 namespace hyps::cli {
 
-// what: "workers", "models", "jobs", "partitions", "status"
-std::string list_text(const std::string& what, const nlohmann::json& reply);
+// `what` is a word of `hyps get`.
+Result<std::string> shown(const std::string& what, const Json& json);
+std::string shown(const reply::ClusterStatus& status);
+std::string shown(const std::vector<reply::Worker>& workers);
+std::string shown(const std::vector<reply::Job>& jobs);
+std::string shown(const std::vector<reply::Copy>& copies);
+std::string shown(const std::vector<reply::FeatureMap>& maps);
 // A job's timeline, one line an event, time since acceptance first.
-std::string timeline_text(const nlohmann::json& timeline);
-std::string event_text(const nlohmann::json& event);
+std::string timeline_text(const reply::Timeline& timeline);
+std::string event_text(const reply::JobEvent& event);
 
 }  // namespace hyps::cli

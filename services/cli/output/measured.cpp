@@ -10,8 +10,6 @@ namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
-
 double bytes_in(const std::vector<cnn::Value>& values) {
   double bytes = 0;
   for (const cnn::Value& value : values) {
@@ -20,25 +18,24 @@ double bytes_in(const std::vector<cnn::Value>& values) {
   return bytes;
 }
 
-double seconds_in(const json& event, const char* key) { return event.value(key, 0.0) / 1000; }
-
 }  // namespace
 
-std::vector<planning::Slot> measured_slots(const json& timeline, const partition::Plan& plan) {
+std::vector<planning::Slot> measured_slots(const reply::Timeline& timeline,
+                                           const partition::Plan& plan) {
   std::map<std::pair<std::string, std::string>, double> given_s;  // last, by partition and worker
   std::map<std::string, planning::Slot> stored;
-  for (const json& event : timeline) {
-    const std::string what = event.value("event", "");
-    const std::string name = event.value("partition", "");
-    const std::string worker = event.value("worker", "");
-    const double at_s = seconds_in(event, "ms");
+  for (const reply::JobEvent& event : timeline) {
+    const std::string what = event.event;
+    const std::string name = event.partition;
+    const std::string worker = event.worker;
+    const double at_s = static_cast<double>(event.ms) / 1000;
     if (what == "started") given_s[{name, worker}] = at_s;
     const partition::Partition* part = plan.find(protocol::main_stage_of(PartitionName(name)));
     const auto given = given_s.find({name, worker});
     if (what != "stored" || part == nullptr || given == given_s.end()) continue;
     const double in = bytes_in(part->inputs);
     const double out = bytes_in(part->outputs);
-    const double busy_s = seconds_in(event, "compute_ms") + seconds_in(event, "load_ms");
+    const double busy_s = event.compute_ms.value_or(0) / 1000 + event.load_ms.value_or(0) / 1000;
     const double moving_s = std::max(0.0, at_s - given->second - busy_s);
     planning::Slot slot{.partition = PartitionName(name), .worker = WorkerId(worker)};
     slot.given_s = given->second;

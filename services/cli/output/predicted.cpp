@@ -10,19 +10,18 @@ namespace hyps::cli {
 
 namespace {
 
-using nlohmann::json;
 // The last one counts: what was taken back was computed again.
-std::map<std::string, json> stored_events(const json& timeline) {
-  std::map<std::string, json> stored;
-  for (const json& event : timeline) {
-    if (event.value("event", "") == "stored") stored[event.value("partition", "")] = event;
+std::map<std::string, reply::JobEvent> stored_events(const reply::Timeline& timeline) {
+  std::map<std::string, reply::JobEvent> stored;
+  for (const reply::JobEvent& event : timeline) {
+    if (event.event == "stored") stored[event.partition] = event;
   }
   return stored;
 }
 
 }  // namespace
 
-std::string forecast_text(const json& timeline, const partition::Plan& plan,
+std::string forecast_text(const reply::Timeline& timeline, const partition::Plan& plan,
                           const std::vector<planning::Device>& devices) {
   const auto expected = planning::computing_s(plan, devices);
   const auto stored = stored_events(timeline);
@@ -32,11 +31,11 @@ std::string forecast_text(const json& timeline, const partition::Plan& plan,
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
     const auto event = stored.find(plan.partitions[i].name.text);
     if (event == stored.end()) continue;
-    const std::string worker = event->second.value("worker", "");
+    const std::string worker = event->second.worker;
     const auto times = expected.find(WorkerId(worker));
     if (times == expected.end()) continue;
     const double expected_ms = times->second[i] * 1e3;
-    const double ms = event->second.value("compute_ms", 0.0);
+    const double ms = event->second.compute_ms.value_or(0);
     predicted_ms += expected_ms;
     computed_ms += ms;
     table.add({event->first, worker, fmt::format("{:.1f}", expected_ms), fmt::format("{:.1f}", ms),

@@ -60,13 +60,15 @@ json track_name(int track, const std::string& name) {
 }
 
 // What the hub saw of it, in order; where two clocks disagree by a little, none overlaps.
-Stay stored_stay(const json& event, double begin) {
-  const double here = event.at("ms");  // its outputs
-  const double computed = std::clamp(event.value("computed_at_ms", here), begin, here);
-  const double sent = std::clamp(event.value("sent_at_ms", begin), begin, computed);
-  const double computing = std::max(sent, computed - event.value("compute_ms", 0.0));
-  const double loading = std::max(sent, computing - event.value("load_ms", 0.0));
-  return {event.at("partition"),
+Stay stored_stay(const reply::JobEvent& event, double begin) {
+  const double here = static_cast<double>(event.ms);  // its outputs
+  const double computed =
+      std::clamp(std::optional<double>(event.computed_at_ms).value_or(here), begin, here);
+  const double sent =
+      std::clamp(std::optional<double>(event.sent_at_ms).value_or(begin), begin, computed);
+  const double computing = std::max(sent, computed - event.compute_ms.value_or(0));
+  const double loading = std::max(sent, computing - event.load_ms.value_or(0));
+  return {event.partition,
           begin,
           here,
           {{"receiving", begin, sent},
@@ -78,8 +80,8 @@ Stay stored_stay(const json& event, double begin) {
 
 class Tracks {
  public:
-  explicit Tracks(const json& job) {
-    for (const json& event : job.at("timeline")) take(event);
+  explicit Tracks(const reply::JobDetails& job) {
+    for (const reply::JobEvent& event : job.timeline) take(event);
     for (const auto& [place, begin] : open_) {
       // Of replicas whose outputs were not asked for, the vote is the last that is known.
       const auto vote = votes_.find(place.second);
@@ -118,11 +120,11 @@ class Tracks {
   [[nodiscard]] double first_start() const { return first_start_.value_or(last_); }
 
  private:
-  void take(const json& event) {
-    const std::string what = event.at("event");
-    const double ms = event.at("ms");
+  void take(const reply::JobEvent& event) {
+    const std::string what = event.event;
+    const double ms = static_cast<double>(event.ms);
     last_ = std::max(last_, ms);
-    const std::pair place(event.value("worker", ""), event.value("partition", ""));
+    const std::pair place(event.worker, event.partition);
     if (what == "started") {
       open_.insert_or_assign(place, ms);
       if (!first_start_) first_start_ = ms;
@@ -134,9 +136,8 @@ class Tracks {
     const double begin = started->second;
     open_.erase(started);
     stays_[place.first].push_back(
-        what == "stored"
-            ? stored_stay(event, begin)
-            : Stay{place.second, begin, ms, {}, "taken back: " + event.value("detail", "")});
+        what == "stored" ? stored_stay(event, begin)
+                         : Stay{place.second, begin, ms, {}, "taken back: " + event.detail});
   }
 
   static void write(json& events, int track, const Stay& stay) {
@@ -154,30 +155,30 @@ class Tracks {
 };
 
 // What is no stay of a partition: a mark on the hub's track.
-json mark(const json& event) {
-  std::string name = event.at("event");
-  if (event.contains("partition")) name += " " + event.at("partition").get<std::string>();
+json mark(const reply::JobEvent& event) {
+  std::string name = event.event;
+  if (!event.partition.empty()) name += " " + event.partition;
   json out = {{"ph", "i"},   {"s", "t"},     {"pid", kProcess},
-              {"tid", kHub}, {"name", name}, {"ts", microseconds(event.at("ms"))}};
-  if (event.contains("detail")) out["args"] = {{"detail", event.at("detail")}};
+              {"tid", kHub}, {"name", name}, {"ts", microseconds(static_cast<double>(event.ms))}};
+  if (!event.detail.empty()) out["args"] = {{"detail", event.detail}};
   return out;
 }
 
 }  // namespace
 
-json trace_of(const json& job) {
+json trace_of(const reply::JobDetails& job) {
   Tracks tracks(job);
-  const std::string id = job.at("job");
+  const std::string id = job.job;
   json events = json::array();
   events.push_back({{"ph", "M"},
                     {"pid", kProcess},
                     {"name", "process_name"},
-                    {"args", {{"name", job.value("model", "") + ", job " + id}}}});
+                    {"args", {{"name", job.model + ", job " + id}}}});
   events.push_back(track_name(kHub, "hub"));
   events.push_back(slice(kHub, "job " + id, 0, tracks.last()));
   write_stage(events, kHub, {"waiting", 0, tracks.first_start()});
-  for (const json& event : job.at("timeline")) {
-    const std::string what = event.at("event");
+  for (const reply::JobEvent& event : job.timeline) {
+    const std::string what = event.event;
     if (what != "started" && what != "stored") events.push_back(mark(event));
   }
   tracks.write(events);

@@ -2,11 +2,10 @@
 // show. Pure.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include "common/api/replies/replies.hpp"
 
 namespace hyps::cli {
 
-// `job`: the hub's reply to the query "job" (API.md).
-nlohmann::json trace_of(const nlohmann::json& job);
+nlohmann::json trace_of(const reply::JobDetails& job);
 
 }  // namespace hyps::cli

@@ -16,6 +16,6 @@ struct Change {
 // Checks all that can be checked beforehand, and changes nothing. The changes are in a workable
 // order, and refer to `cli` and `client`.
 Result<std::vector<Change>> plan_changes(const Cli& cli, Client& client, const Setup& setup,
-                                         const gateway::Records& records, bool prunes);
+                                         const Records& records, bool prunes);
 
 }  // namespace hyps::cli

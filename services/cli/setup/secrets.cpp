@@ -1,9 +1,11 @@
 #include "services/cli/setup/secrets.hpp"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 
 #include "common/base/child_process.hpp"
 #include "common/base/printable.hpp"
@@ -13,7 +15,7 @@
 namespace hyps::cli {
 namespace {
 
-std::string variable_for(const std::string& camera, const char* what) {
+std::string variable_for(const std::string& camera, const std::string& what) {
   std::string name = "CAMERA_" + camera + "_" + what;
   for (char& c : name) {
     c = std::isalnum(static_cast<unsigned char>(c)) != 0 ? static_cast<char>(std::toupper(c)) : '_';
@@ -21,75 +23,120 @@ std::string variable_for(const std::string& camera, const char* what) {
   return name;
 }
 
-std::string percent_encoded(const std::string& text) {
+// Names such as front-door and front_door would share a variable.
+std::string unique_name(const std::string& camera) {
+  return camera + "_" + digest_of(camera).hex().substr(0, 6);
+}
+
+std::string percent_encoded(const std::string& text, std::string_view plain) {
   std::string encoded;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_plain = std::isalnum(byte) != 0 || c == '-' || c == '.' || c == '_' || c == '~';
+    const bool is_plain = std::isalnum(byte) != 0 || plain.find(c) != std::string::npos;
     encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
   return encoded;
 }
 
-// Where the password is, if the URL evidently has no other secret. A path or a query can hold one.
-std::optional<std::pair<std::size_t, std::size_t>> only_secret_in(const std::string& url) {
-  const std::size_t login = url.find("://") + 3;
-  const std::size_t colon = url.find(':', login);
+std::string percent_decoded(std::string text) {
+  for (std::size_t at = 0; at + 2 < text.size(); ++at) {
+    unsigned char byte = 0;
+    if (text[at] == '%' &&
+        std::from_chars(&text[at + 1], &text[at + 3], byte, 16).ptr == &text[at + 3])
+      text.replace(at, 3, 1, static_cast<char>(byte));
+  }
+  return text;
+}
+
+// Encodes the value for its place between these two parts of a URL.
+std::string encoded_for(const std::string& before, const std::string& value,
+                        const std::string& after) {
+  constexpr auto kNone = std::string::npos;
+  if (before.find("://") == kNone) return value;
+  if (after.find('@') != kNone) return percent_encoded(value, "-._~");
+  if (before.find('?') == kNone || !before.ends_with('=')) return value;
+  // With 0.5.0, users had to encode such a value themselves.
+  const bool is_encoded = percent_decoded(value) != value && value.find_first_of("&# ") == kNone;
+  return is_encoded ? value : percent_encoded(value, "-._~!$'()*,/:=?@");
+}
+
+// The password of the URL's login, if it has one. The result points into the URL.
+std::string_view password_in(const std::string& url) {
+  const std::size_t colon = url.find(':', url.find("://") + 3);
   const std::size_t at = url.rfind('@');
-  if (at == std::string::npos || colon >= at || video::has_late_at_sign(url)) return std::nullopt;
-  const std::string path = url.substr(std::min(url.find_first_of("/?#", at), url.size()));
-  const auto holds = [&](const std::string& word) {
-    return lower_case(path).find(lower_case(word)) != std::string::npos;
+  if (at == std::string::npos || colon >= at || video::has_late_at_sign(url)) return {};
+  return std::string_view(url).substr(colon + 1, at - colon - 1);
+}
+
+// A path or a query can hold another secret, or the same one again.
+bool has_only_password(const std::string& url) {
+  const auto plain = [](std::string_view text) {
+    return lower_case(percent_decoded(percent_decoded(std::string(text))));
   };
   const auto may_be_key = [](const std::string& part) {
     return part.size() >= 16 && part.find('_') == std::string::npos;
   };
-  if (path.find_first_of("?=&;") != std::string::npos ||
-      holds(url.substr(colon + 1, at - colon - 1)) ||
-      std::ranges::any_of(split(path, '/'), may_be_key)) {
-    return std::nullopt;
-  }
-  return std::pair(colon + 1, at - colon - 1);
+  const std::string path =
+      url.substr(std::min(url.find_first_of("/?#", url.rfind('@')), url.size()));
+  return path.find_first_of("?=&;") == std::string::npos &&
+         plain(path).find(plain(password_in(url))) == std::string::npos &&
+         std::ranges::none_of(split(path, '/'), may_be_key);
+}
+
+std::string replaced(std::string text, const std::string& part, const std::string& by) {
+  for (std::size_t at = 0; (at = text.find(part, at)) != std::string::npos; at += by.size())
+    text.replace(at, part.size(), by);
+  return text;
 }
 
 }  // namespace
 
-Secrets hide_secrets(const std::string& camera, SettingTexts& texts) {
-  Secrets secrets;
-  const auto hide = [&](std::string& url, const char* what, std::size_t begin, std::size_t size) {
-    const std::string variable = variable_for(camera, what);
-    secrets[variable] = url.substr(begin, size);
-    url.replace(begin, size, "${" + variable + "}");
-  };
-  if (std::string& url = texts["address"]; video::redacted(url) != url) {
-    if (const auto password = only_secret_in(url)) {
-      hide(url, "password", password->first, password->second);
-    } else {
-      hide(url, "address", 0, url.size());
-    }
-  }
-  if (std::string& url = texts["webhook"]; !url.empty()) hide(url, "webhook", 0, url.size());
-  return secrets;
+std::string with_variables(const Setting& row, std::string text, const std::string& camera,
+                           const std::map<std::string, Camera>& cameras) {
+  text = replaced(text, "${", "${$}{");
+  if (!row.is(Setting::kSecret) || (row.key == "address" && video::redacted(text) == text))
+    return text;
+  const bool is_ambiguous = std::ranges::any_of(cameras, [&](const auto& other) {
+    return other.first != camera && variable_for(other.first, "") == variable_for(camera, "");
+  });
+  const std::string name = is_ambiguous ? unique_name(camera) : camera;
+  if (row.key != "address" || !has_only_password(text))
+    return "${" + variable_for(name, row.key) + "}";
+  const std::size_t size = password_in(text).size();
+  return text.replace(text.rfind('@') - size, size, "${" + variable_for(name, "password") + "}");
 }
 
-Result<std::string> with_secrets(const std::string& text, const Secrets& known) {
+Result<std::string> without_variables(const std::string& text, const Setting& present,
+                                      const Camera& camera) {
+  const std::string url = present.is(Setting::kSecret) ? present.texts()[0] : "";
   std::string result;
+  std::string
+      missing;  // The error for a variable without a value, which is a line break in `result`.
   std::size_t done = 0;
   for (std::size_t begin = 0; (begin = text.find("${", done)) != std::string::npos;) {
     const std::size_t end = text.find('}', begin);
     if (end == std::string::npos) return invalid("a } is missing after ${");
     const std::string variable = text.substr(begin + 2, end - begin - 2);
-    std::string value = environment(variable.c_str());
-    if (text.find("://") < begin && text.find('@', end) != std::string::npos) {
-      value = percent_encoded(value);
+    std::string value =
+        variable == "$"
+            ? variable
+            : encoded_for(text.substr(0, begin), environment(variable.c_str()), text.substr(end));
+    for (const std::string& name : {camera.name, unique_name(camera.name)}) {
+      if (!present.is(Setting::kSecret)) break;
+      if (value.empty() && variable == variable_for(name, "password"))
+        value = password_in(camera.url);
+      if (value.empty() && variable == variable_for(name, present.key)) value = url;
     }
-    if (value.empty() && !known.contains(variable)) {
-      return invalid("set the environment variable " + printable(variable));
-    }
-    result += text.substr(done, begin - done) + (value.empty() ? known.at(variable) : value);
+    if (value.empty()) missing = "set the environment variable " + printable(variable);
+    if (value.empty() && !variable.starts_with("CAMERA_")) return invalid(missing);
+    result += text.substr(done, begin - done) + (value.empty() ? "\n" : value);
     done = end + 1;
   }
-  return result + text.substr(done);
+  result += text.substr(done);
+  if (missing.empty()) return result;
+  std::string pattern;
+  for (const char c : result) pattern += c == '\n' ? "?*" : std::string{'\\', c};
+  return ::fnmatch(pattern.c_str(), url.c_str(), 0) == 0 ? Result(url) : invalid(missing);
 }
 
 }  // namespace hyps::cli

@@ -1,17 +1,16 @@
 // Keeps the secrets in a camera's URLs out of the set-up file, as ${VARIABLE}.
 #pragma once
 
-#include "services/cli/setup/camera_settings.hpp"
+#include "common/api/admin/records.hpp"
 
 namespace hyps::cli {
 
-using Secrets = std::map<std::string, std::string>;  // By variable.
+// How the file has one of the row's texts. The other `cameras` get different variables.
+std::string with_variables(const Setting& row, std::string text, const std::string& camera,
+                           const std::map<std::string, Camera>& cameras);
 
-// Replaces the secrets in the texts `address` and `webhook`, and returns them.
-Secrets hide_secrets(const std::string& camera, SettingTexts& texts);
-
-// Takes each variable from the environment, or else from `known`. Within a URL's user name or
-// password, its value is percent-encoded.
-Result<std::string> with_secrets(const std::string& text, const Secrets& known);
+// Takes each variable from the environment, or else from the URL that this setting has at present.
+Result<std::string> without_variables(const std::string& text, const Setting& present,
+                                      const Camera& camera);
 
 }  // namespace hyps::cli

@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 #include <yaml-cpp/yaml.h>
 
+#include <list>
+
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/video/address.hpp"
@@ -14,7 +16,7 @@ namespace {
 
 class SetupReader {
  public:
-  SetupReader(std::string name, const gateway::Records& present)
+  SetupReader(std::string name, const Records& present)
       : name_(std::move(name)), present_(present) {}
 
   [[nodiscard]] std::string place_of(const YAML::Mark& mark) const {
@@ -51,35 +53,53 @@ class SetupReader {
     std::string place;
   };
   using Entries = std::vector<Entry>;
-  using Texts = std::vector<std::string>;
 
-  // With `keys`, only those are allowed, in any letter case and with - or a space for _.
+  // With `keys`, only those are allowed, in any letter case and with - or a space for _. Keys that
+  // begin with x- then hold anchors, as in a compose file.
   [[nodiscard]] Result<Entries> entries_of(const Entry& parent, const Texts& keys = {}) const {
-    if (parent.value.IsNull()) return Entries();
-    if (!parent.value.IsMap()) {
-      return invalid(
-          fmt::format("{}: {} needs lines of the form `NAME: VALUE`, with a space after "
-                      "the colon and without dashes",
-                      parent.place, parent.key));
-    }
+    constexpr int kMaxMerged = 100;  // An anchor can refer to itself.
     Entries entries;
-    for (const auto& pair : parent.value) {
-      Entry entry{pair.first.Scalar(), pair.second, place_of(pair.first.Mark())};
-      if (!keys.empty()) {
-        entry.key = lower_case(entry.key);
-        std::ranges::replace_if(
-            entry.key, [](char c) { return c == '-' || c == ' '; }, '_');
-        if (std::ranges::count(keys, entry.key) == 0) {
-          return invalid(fmt::format("{}: {} has no key '{}'; check the indentation, or use {}",
-                                     entry.place, parent.key, entry.key, fmt::join(keys, ", ")));
+    std::list<YAML::Node> maps{parent.value};  // Earlier ones override those that they merge.
+    for (int count = 0; !maps.empty(); maps.pop_front()) {
+      const YAML::Node& map = maps.front();
+      if (++count > kMaxMerged) return invalid(parent.place + ": << merges too many mappings");
+      if (!map.IsMap() && !map.IsNull()) {
+        return invalid(
+            fmt::format("{}: {} needs lines of the form `NAME: VALUE`, with a space after "
+                        "the colon and without dashes",
+                        parent.place, parent.key));
+      }
+      std::set<std::string> own;
+      for (const auto& pair : map) {
+        Entry entry{pair.first.Scalar(), pair.second, place_of(pair.first.Mark())};
+        const bool is_list = entry.value.IsSequence() && entry.value.size() > 0;
+        if (entry.key == "<<" && (is_list ? entry.value[0] : entry.value).IsMap()) {
+          maps.splice(++maps.begin(),
+                      is_list ? std::list<YAML::Node>(entry.value.begin(), entry.value.end())
+                              : std::list{entry.value});
+          continue;
         }
+        if (!keys.empty()) {
+          if (entry.key.starts_with("x-")) continue;
+          entry.key = lower_case(entry.key);
+          for (char& c : entry.key) c = c == '-' || c == ' ' ? '_' : c;
+          if (std::ranges::count(keys, entry.key) == 0) {
+            return invalid(fmt::format("{}: {} has no key '{}'; check the indentation, or use {}",
+                                       entry.place, parent.key, entry.key, fmt::join(keys, ", ")));
+          }
+        }
+        if (!own.insert(entry.key).second)
+          return invalid(fmt::format("{}: '{}' occurs twice", entry.place, entry.key));
+        if (std::ranges::count(entries, entry.key, &Entry::key) == 0) entries.push_back(entry);
       }
-      if (std::ranges::count(entries, entry.key, &Entry::key) > 0) {
-        return invalid(fmt::format("{}: '{}' occurs twice", entry.place, entry.key));
-      }
-      entries.push_back(std::move(entry));
     }
     return entries;
+  }
+
+  [[nodiscard]] Result<Entries> settings_in(const Entry& parent, const SettingTable& table) const {
+    Texts keys(table.size());
+    std::ranges::transform(table, keys.begin(), &Setting::key);
+    return entries_of(parent, keys);
   }
 
   // A value, a list of values, or a list of such lists.
@@ -104,66 +124,63 @@ class SetupReader {
     return fmt::format("{}", fmt::join(texts, ","));
   }
 
-  Status read_model(const Entry& entry, Setup::Model& model) const {
-    model.place = entry.place;
-    model.options.name = model.options.files.model = entry.key;
-    HYPS_TRY(const Entries settings, entries_of(entry, model_keys()));
+  Status read_settings(const Entry& entry, const SettingTable& table) const {
+    HYPS_TRY(const Entries settings, settings_in(entry, table));
     for (const Entry& setting : settings) {
       HYPS_TRY(const Texts values, texts_in(setting));
-      const Status status = set_option(model.options, setting.key, values);
+      const Status status = set_values(row_of(table, setting.key), values);
       if (!status) return status.error().about(setting.place);
     }
     return {};
   }
 
+  Status read_model(const Entry& entry, Setup::Model& model) const {
+    model.place = entry.place;
+    model.options.name = model.options.files.model = entry.key;
+    HYPS_TRY(const Entries settings, settings_in(entry, settings_of(model.options)));
+    for (const Entry& setting : settings) model.keys.insert(setting.key);
+    return read_settings(entry, settings_of(model.options));
+  }
+
   Status read_accelerator(const Entry& entry, Setup::Accelerator& accelerator) const {
-    HYPS_TRY(const Entries settings, entries_of(entry, {"address", "model", "known"}));
-    std::map<std::string, std::string> texts;
-    for (const Entry& setting : settings) {
-      HYPS_TRY(texts[setting.key], text_of(setting));
-    }
-    if (texts["model"].empty()) return invalid(entry.place + ": " + entry.key + " needs a model");
-    if (!texts["known"].empty()) texts["known"] = std::filesystem::absolute(texts["known"]);
-    accelerator = {{entry.key, texts["address"], texts["model"], texts["known"]}, entry.place};
-    const Status status = check(accelerator.definition);
-    return status ? status : status.error().about(entry.place);
+    auto& [definition, place] = accelerator = {{entry.key, "", ""}, entry.place};
+    HYPS_CHECK(read_settings(entry, settings_of(definition)));
+    const Status status =
+        definition.model.empty() ? invalid(entry.key + " needs a model") : check(definition);
+    return status ? status : status.error().about(place);
   }
 
   // The camera is checked after each step, so that an error names the line that caused it.
-  static Status set(gateway::Camera& camera, const Entry& entry, const std::string& key,
-                    const std::string& prefix, const Secrets& secrets) {
+  static Status set(Camera& camera, const Entry& entry, const Setting& row, Camera before) {
+    const Setting present = row_of(settings_of(before), row.key);
     HYPS_TRY(const std::string text, text_of(entry));
-    const auto expanded = with_secrets(text, secrets);
-    Status status = expanded ? set_setting(camera, key, prefix + *expanded) : expanded.error();
+    // An export of 0.5.0 has not escaped its texts.
+    const auto value =
+        present.texts() == Texts{text} ? text : without_variables(text, present, before);
+    Status status =
+        value ? row.set((row.is_collection() ? entry.key + "=" : "") + *value) : value.error();
     if (status) status = check(camera);
     return status ? status : invalid(entry.place + ": " + status.error().message);
   }
 
   Status read_camera(const Entry& entry, Setup::Camera& camera) const {
-    gateway::Camera& definition = camera.definition = new_camera(entry.key);
-    definition.url = "/";  // It stands in until the address is read.
+    Camera present =
+        present_.cameras.contains(entry.key) ? present_.cameras.at(entry.key) : Camera();
+    Camera& definition = camera.definition = new_camera(entry.key);
+    definition.url = present.url.empty() ? "/" : present.url;  // Until the address is read.
+    definition.asks_for_mjpeg = present.asks_for_mjpeg;
     if (const Status status = check(definition); !status) return status.error().about(entry.place);
-    Secrets secrets;
-    if (const auto known = present_.cameras.find(entry.key); known != present_.cameras.end()) {
-      SettingTexts texts = texts_of(known->second);
-      secrets = hide_secrets(entry.key, texts);
-      definition.url = known->second.url;
-      definition.asks_for_mjpeg = known->second.asks_for_mjpeg;
-    }
-    Texts keys;
-    for (const CameraSetting& setting : camera_settings()) keys.emplace_back(setting.key);
-    HYPS_TRY(const Entries settings, entries_of(entry, keys));
+    const SettingTable table = settings_of(definition);
+    HYPS_TRY(const Entries settings, settings_in(entry, table));
     camera.places[""] = entry.place;
     for (const Entry& setting : settings) {
       camera.places[setting.key] = setting.place;
-      const auto index = std::ranges::find(keys, setting.key) - keys.begin();
-      if (!camera_settings().at(static_cast<std::size_t>(index)).is_collection) {
-        HYPS_CHECK(set(definition, setting, setting.key, "", secrets));
-        continue;
-      }
-      HYPS_TRY(const Entries members, entries_of(setting));
-      for (const Entry& member : members) {
-        HYPS_CHECK(set(definition, member, setting.key, member.key + "=", secrets));
+      const Setting& row = row_of(table, setting.key);
+      HYPS_TRY(const Entries values, row.is_collection() ? entries_of(setting) : Entries{setting});
+      for (const Entry& value : values) {
+        // A zone without area, from 0.4.0, is accepted only while it stays unchanged.
+        if (row.key == "zones") definition.zones.insert(present.zones.extract(value.key));
+        HYPS_CHECK(set(definition, value, row, present));
       }
     }
     if (camera.places.contains("address")) return {};
@@ -171,39 +188,39 @@ class SetupReader {
   }
 
   const std::string name_;
-  const gateway::Records& present_;
+  const Records& present_;
 };
 
-void write_camera(const gateway::Camera& camera, YAML::Emitter& out) {
-  SettingTexts texts = texts_of(camera);
-  hide_secrets(camera.name, texts);
-  SettingTexts usual = texts_of(new_camera(camera.name));
-  usual.erase("motion");  // Its default depends on the model.
+void write_camera(Camera camera, const Records& records, YAML::Emitter& out) {
+  Camera usual = new_camera(camera.name);
+  usual.motion = !camera.motion;  // Its default depends on the model, so it is always written.
+  const SettingTexts defaults = texts_of(settings_of(usual));
   out << YAML::Key << camera.name << YAML::Value << YAML::BeginMap;
-  for (const CameraSetting& setting : camera_settings()) {
-    const std::string key = setting.key;
-    if (!setting.is_collection) {
-      if (texts[key] == usual[key]) continue;
-      out << YAML::Key << key << YAML::Value << texts[key];
-      if (key == "address" && texts[key].starts_with('$')) {
-        out << YAML::Comment(video::redacted(camera.url));
-      }
+  for (const Setting& row : settings_of(camera)) {
+    if (row.texts() == defaults.at(row.key)) continue;
+    out << YAML::Key << row.key << YAML::Value;
+    if (row.is_collection()) {
+      std::map<std::string, std::string> members;
+      for (const std::string& text : row.texts())
+        members[text.substr(0, text.find('='))] = text.substr(text.find('=') + 1);
+      out << members;
       continue;
     }
-    SettingTexts members;
-    for (const auto& [name, text] : texts) {
-      if (name.starts_with(key + ".")) members[name.substr(key.size() + 1)] = text;
-    }
-    if (!members.empty()) out << YAML::Key << key << YAML::Value << members;
+    const std::string text = with_variables(row, row.texts()[0], camera.name, records.cameras);
+    out << text;
+    if (row.key == "address" && text.starts_with('$'))
+      out << YAML::Comment(video::redacted(camera.url));
   }
   out << YAML::EndMap;
 }
 
-void write_model(const std::string& name, const Deployed& model, YAML::Emitter& out) {
+void write_model(const std::string& name, Deployed model, YAML::Emitter& out) {
+  const SettingTexts given = given_settings(model.options);
   out << YAML::Key << name << YAML::Value << YAML::BeginMap;
-  for (const std::string& key : model_keys()) {
-    const auto values = model.settings.find(key);
-    if (values == model.settings.end()) continue;
+  for (const Setting& row : settings_of(model.options)) {
+    const std::string& key = row.key;
+    const auto values = given.find(key);
+    if (values == given.end()) continue;
     out << YAML::Key << key << YAML::Value;
     if (values->second.size() == 1) {
       out << values->second.front();
@@ -223,7 +240,7 @@ void write_model(const std::string& name, const Deployed& model, YAML::Emitter& 
 }  // namespace
 
 Result<Setup> parse_setup(const std::string& text, const std::string& name,
-                          const gateway::Records& present) {
+                          const Records& present) {
   const SetupReader reader(name, present);
   try {
     const std::vector<YAML::Node> documents = YAML::LoadAll(text);
@@ -241,8 +258,7 @@ Result<Setup> parse_setup(const std::string& text, const std::string& name,
   }
 }
 
-std::string setup_text(const std::map<std::string, Deployed>& models,
-                       const Accelerators& accelerators, const gateway::Records& records) {
+std::string setup_text(const std::map<std::string, Deployed>& models, const Records& records) {
   YAML::Emitter out;
   out << YAML::BeginMap << YAML::Key << "models" << YAML::Value << YAML::BeginMap;
   for (const auto& [name, model] : models) write_model(name, model, out);
@@ -250,14 +266,15 @@ std::string setup_text(const std::map<std::string, Deployed>& models,
   if (models.contains(records.default_detector)) {
     out << YAML::Key << "detector" << YAML::Value << records.default_detector;
   }
-  std::map<std::string, SettingTexts> servers;
-  for (const auto& [name, one] : accelerators) {
-    servers[name] = {{"address", one.address}, {"model", one.model}};
-    if (!one.known.empty()) servers[name]["known"] = one.known;
+  std::map<std::string, std::map<std::string, std::string>> servers;
+  for (auto [name, one] : records.accelerators) {
+    for (const Setting& row : settings_of(one)) {
+      if (!row.texts()[0].empty()) servers[name][row.key] = row.texts()[0];
+    }
   }
   if (!servers.empty()) out << YAML::Key << "accelerators" << YAML::Value << servers;
   out << YAML::Key << "cameras" << YAML::Value << YAML::BeginMap;
-  for (const auto& [name, camera] : records.cameras) write_camera(camera, out);
+  for (const auto& [name, camera] : records.cameras) write_camera(camera, records, out);
   out << YAML::EndMap << YAML::EndMap;
   return std::string(out.c_str()) + "\n";
 }

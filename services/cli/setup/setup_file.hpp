@@ -2,8 +2,7 @@
 #pragma once
 
 #include "services/cli/cluster/accelerators.hpp"
-#include "services/cli/cluster/model_settings.hpp"
-#include "services/gateway/records.hpp"
+#include "services/cli/cluster/deployed.hpp"
 
 namespace hyps::cli {
 
@@ -11,10 +10,11 @@ namespace hyps::cli {
 struct Setup {
   struct Model {
     DeployOptions options;
+    std::set<std::string> keys;  // Those that the file has.
     std::string place;
   };
   struct Camera {
-    gateway::Camera definition;
+    hyps::Camera definition;
     std::map<std::string, std::string> places;  // By the keys that it has; "" is its own.
   };
   struct Accelerator {
@@ -29,10 +29,8 @@ struct Setup {
 };
 
 // `name` is for errors. Secrets that the environment lacks come from the `present` cameras.
-Result<Setup> parse_setup(const std::string& text, const std::string& name,
-                          const gateway::Records& present);
+Result<Setup> parse_setup(const std::string& text, const std::string& name, const Records& present);
 
-std::string setup_text(const std::map<std::string, Deployed>& models,
-                       const Accelerators& accelerators, const gateway::Records& records);
+std::string setup_text(const std::map<std::string, Deployed>& models, const Records& records);
 
 }  // namespace hyps::cli

@@ -4,13 +4,13 @@
 
 #include <cmath>
 
+#include "common/api/admin/recheck_job.hpp"
 #include "common/base/random.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/image/shrink.hpp"
 #include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/video/diagnosis.hpp"
-#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -90,8 +90,9 @@ Feed::Feed(client::Client& client, Recorder& recorder, std::shared_ptr<Webhook> 
       monitor_(camera_, options.id, sensors, client::random_name() + "-"),
       sampler_(camera_, client::random_name() + "-"),
       budget_(random_number()) {
-  if (!camera_.is_enabled) return;
-  if (!camera_.gateway.empty() && camera_.gateway != options.id) {
+  if (!camera_.is_enabled) {
+    thread_ = std::jthread(std::bind_front(&Feed::end_stored_scene, this));
+  } else if (!camera_.gateway.empty() && camera_.gateway != options.id) {
     step(Monitor::SourceFailed{"the gateway '" + camera_.gateway +
                                "' is offline; run `sudo hyps join --safe` on that machine, start "
                                "its container, or change --on"});
@@ -151,6 +152,18 @@ void Feed::turn_off() {
   step(Monitor::TurnedOff{});
 }
 
+// The camera may have been turned off while nobody read it.
+void Feed::end_stored_scene(const std::stop_token& stop) {
+  constexpr Milliseconds kHandoverTime{5000};  // For another gateway's last events to be stored.
+  std::unique_lock lock(mutex_);
+  ticked_.wait_for(lock, stop, kHandoverTime, [] { return false; });
+  lock.unlock();
+  const std::string scene = stop.stop_requested() ? "" : recorder_.scene_of(camera_.name, stop);
+  lock.lock();
+  monitor_.restore(scene);
+  if (!scene.empty()) step(Monitor::TurnedOff{});
+}
+
 void Feed::rediscover() {
   const std::lock_guard lock(mutex_);
   step(Monitor::Rediscover{});
@@ -175,7 +188,7 @@ std::optional<std::int64_t> Feed::memory_mb() {
   constexpr std::int64_t kOverheadMb = 2;  // The pipe, the thread and the page tables.
   const std::lock_guard lock(mutex_);
   const bool is_starting = peak_bytes_ == 0 && steady_now() - created_at_ < kMeasuringTime;
-  if (!thread_.joinable() || is_starting) return std::nullopt;
+  if (!camera_.is_enabled || !thread_.joinable() || is_starting) return std::nullopt;
   return (peak_bytes_ >> 20) + kOverheadMb;
 }
 

@@ -50,6 +50,7 @@ class Feed {
     std::size_t frames = 0;
     std::string problem = {};  // It is empty if the next run should start at once.
   };
+  void end_stored_scene(const std::stop_token& stop);
   void supervise(const std::stop_token& stop);
   // Runs ffmpeg once, and adapts `source` for the next run.
   Run decode(video::Source& source, const std::stop_token& stop);

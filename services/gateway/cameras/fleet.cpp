@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include "common/api/admin/recheck_job.hpp"
 #include "common/base/proc_file.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "services/gateway/cameras/recheck_job.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -21,7 +21,7 @@ constexpr Milliseconds kModelCheckPeriod{5000};
 constexpr Milliseconds kHistoryDelay{5000};  // For another gateway's last events to be stored.
 constexpr Milliseconds kHistoryTimeout{2000};
 
-Monitor::Tick tick_for(const Camera& camera, const Model& model,
+Monitor::Tick tick_for(const Camera& camera, const DeployedModel& model,
                        const std::string& watched_labels) {
   std::string wanted = watched_labels;
   for (const auto& threshold : camera.thresholds) wanted += "," + threshold.first;

@@ -1,10 +1,10 @@
 // Runs this gateway's share of the cameras.
 #pragma once
 
+#include "common/api/admin/catalog.hpp"
+#include "common/api/admin/records.hpp"
 #include "services/gateway/cameras/assignment.hpp"
 #include "services/gateway/cameras/feed.hpp"
-#include "services/gateway/catalog.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::gateway {
 

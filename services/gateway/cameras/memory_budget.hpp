@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "services/gateway/cameras/camera.hpp"
+#include "common/api/settings/camera.hpp"
 
 namespace hyps::gateway {
 

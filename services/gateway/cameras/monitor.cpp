@@ -231,22 +231,20 @@ void Monitor::on(const Tick& tick) {
   // A model that has lost a worker is usually back before the timeout.
   const bool may_return = !tick.recheck && tick.recheck.error().kind == ErrorKind::disconnected;
   pipeline_.rechecks().set_problem(may_return ? "" : recheck_problem_);
-  const std::string why = problem();
-  Json state = public_json(camera_);
-  state["runs_on"] = gateway_;
-  state.update(health());
-  state["warnings"] = tick.warnings;
-  if (decoding_ != Decoding::all_frames) state["warnings"].push_back(warning_for(decoding_));
+  auto measured = health().get<reply::CameraState>();
+  measured.runs_on = gateway_;
+  measured.warnings = tick.warnings;
+  if (decoding_ != Decoding::all_frames) measured.warnings.emplace_back(warning_for(decoding_));
   const ImageSize image = pipeline_.tracked().picture.value_or(ImageSize());
-  if (const auto advice = padding_advice(image, tick.letterbox)) state["advice"] = *advice;
-  state["decoding"] = to_string(decoding_);
-  state["motion"] = camera_.motion;
-  state["confirm"] = camera_.confirm;
-  state["asked_fps"] = rounded(asked_fps());
-  state["computed_fps"] = rounded(computed_.per_second(now_));
-  state["reused_fps"] = rounded(reused_.per_second(now_));
-  state["measured_fps"] = why.empty() ? measured_fps() : 0;
-  if (!result_times_.empty()) state["age_ms"] = (now_ - result_times_.back()).count();
+  measured.advice = padding_advice(image, tick.letterbox).value_or("");
+  measured.decoding = to_string(decoding_);
+  measured.asked_fps = rounded(asked_fps());
+  measured.computed_fps = rounded(computed_.per_second(now_));
+  measured.reused_fps = rounded(reused_.per_second(now_));
+  measured.measured_fps = problem().empty() ? measured_fps() : 0;
+  if (!result_times_.empty()) measured.age_ms = (now_ - result_times_.back()).count();
+  Json state = public_json(camera_);
+  state.update(Json(measured));
   effects_.push_back({.topic = camera_topic(camera_.name, "state"),
                       .payload = Blob::of(dump(state)),
                       .is_expendable = true});

@@ -6,11 +6,12 @@
 #include <optional>
 #include <variant>
 
+#include "common/api/replies/replies.hpp"
+#include "common/api/settings/camera.hpp"
 #include "common/base/rate_meter.hpp"
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/transport/bus.hpp"
 #include "common/vision/home_assistant/sensors.hpp"
-#include "services/gateway/cameras/camera.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
 #include "services/gateway/cameras/sampler.hpp"
 #include "services/gateway/cameras/webhook_queue.hpp"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "common/api/settings/camera.hpp"
 #include "common/vision/image/yuv_image.hpp"
-#include "services/gateway/cameras/camera.hpp"
 
 namespace hyps::gateway {
 

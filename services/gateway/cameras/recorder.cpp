@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/api/admin/records.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/image/shrink.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::gateway {
 namespace {

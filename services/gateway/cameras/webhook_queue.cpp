@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <numeric>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/printable.hpp"
 #include "common/vision/types/codec.hpp"
-#include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
 namespace {

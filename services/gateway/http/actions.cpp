@@ -34,12 +34,14 @@ Result<Json> json_object(std::string_view text, const std::string& what) {
 
 struct Operator {
   std::string name;
+  runtime::BrokerConfig broker;
   std::vector<std::string> environment;  // It makes `hyps` connect with this person's rights.
 };
 
 // The gateway's own credentials are never used.
 Result<Operator> operator_with_password(const Json& login, runtime::BrokerConfig broker) {
-  if (!broker.authority.empty()) return not_an_operator();  // The password would travel in clear.
+  // The password would travel in clear.
+  if (!broker.authority.empty() || !broker.certificate.empty()) return not_an_operator();
   broker.username = text_in(login, "name");
   broker.password = text_in(login, "password");
   HYPS_TRY(const auto others,
@@ -48,6 +50,7 @@ Result<Operator> operator_with_password(const Json& login, runtime::BrokerConfig
   for (const auto& other : others) brokers += fmt::format(",{}:{}", other.host, other.port);
   HYPS_CHECK(check_operator(broker));
   return Operator{broker.username,
+                  broker,
                   {"HYPS_BROKER=" + brokers, "HYPS_BROKER_USERNAME=" + broker.username,
                    "HYPS_BROKER_PASSWORD=" + broker.password}};
 }
@@ -59,57 +62,41 @@ Result<Operator> operator_with_session(const Json& login, Sessions& sessions,
   HYPS_TRY(const http::Tunnel way, sessions.way_to_broker(person.role));
   return Operator{
       person.name,
+      {way.server.host, way.server.port, "", "", way.identity.certificate, "", "", sealing, ""},
       {fmt::format("HYPS_BROKER=mqtts://{}:{}", way.server.host, way.server.port),
        "HYPS_BROKER_CERTIFICATE=" + way.identity.certificate, "HYPS_BROKER_SEALING=" + sealing}};
 }
 
-// A field's value follows `--option=` or `--`, so it cannot become another option.
-Result<HypsCommand> command_for(const std::string& action, const Json& fields) {
-  HypsCommand command;
-  auto& words = command.arguments;
-  const auto add_option = [&](const std::string& option) {
-    const Json values = fields.value(option, Json::array());
-    for (const Json& value : values) {  // A single value is its own range.
-      const auto text = value.get<std::string>();
-      if (!text.empty()) words.push_back(fmt::format("--{}={}", option, text));
+// The fields have the names of the options. Empty and other fields are ignored.
+SettingTexts settings_in(const Json& fields) {
+  Camera camera;
+  SettingTexts texts;
+  for (const Setting& row : settings_of(camera)) {
+    if (!row.is(Setting::kDashboard)) continue;
+    for (const Json& value : fields.value(row.option.substr(2), Json())) {  // One value, or a list.
+      if (auto text = value.get<std::string>(); !text.empty()) texts[row.key].push_back(text);
     }
-  };
-  if (action == "add-camera") {
-    words = {"camera", "add", "--no-wait"};
-    for (const char* option : {"model", "fps", "display-name", "on", "only", "recheck"})
-      add_option(option);
-    command.input = text_in(fields, "address");  // It may hold a password.
-  } else if (action == "set-camera") {
-    words = {"camera", "set", "--no-wait"};
-    for (const char* option : {"model", "fps", "display-name", "only", "recheck", "enabled"})
-      add_option(option);
-    command.input = text_in(fields, "address");
-    if (!command.input.empty()) words.emplace_back("--address=-");
-  } else if (action == "edit-camera") {
-    words = {"camera", "edit"};
-    for (const char* option : {"zone", "line", "mask"}) add_option(option);
-  } else if (action == "remove-camera") {
-    words = {"camera", "remove"};
-  } else if (action == "drain") {
-    words = {"drain"};
-  } else if (action == "undrain") {
-    words = {"drain", "--undo"};
-  } else {
-    return Error{ErrorKind::not_found, "there is no action '" + action + "'"};
   }
-  words.insert(words.end(), {"--", fields.at("name").get<std::string>()});
-  if (action == "add-camera") words.emplace_back("-");
-  return command;
+  return texts;
 }
 
 Result<std::string> run_action(const std::string& action, const http::Request& request,
-                               std::vector<std::string> environment) {
+                               const Operator& user) {
   const auto body = request.read_body([](std::size_t bytes) { return bytes <= kMaxFieldsBytes; });
   if (!body) return invalid("the request exceeds " + format_bytes(kMaxFieldsBytes));
   HYPS_TRY(const Json fields, json_object(body->text(), "the body"));
-  HYPS_TRY(HypsCommand command, command_for(action, fields));
-  command.environment = std::move(environment);
-  return run_hyps(std::move(command));
+  const auto name = [&] { return fields.at("name").get<std::string>(); };
+  // The name follows `--`, so it cannot become an option.
+  if (action == "drain") return run_hyps({{"drain", "--", name()}, user.environment});
+  if (action == "undrain") return run_hyps({{"drain", "--undo", "--", name()}, user.environment});
+  const SettingTexts texts = settings_in(fields);
+  const std::map<std::string, CameraChange> changes{
+      {"add-camera", [&](const CameraAdmin& admin) { return admin.add(name(), texts); }},
+      {"set-camera", [&](const CameraAdmin& admin) { return admin.set(name(), texts); }},
+      {"edit-camera", [&](const CameraAdmin& admin) { return admin.edit(name(), texts); }},
+      {"remove-camera", [&](const CameraAdmin& admin) { return admin.remove(name()); }}};
+  if (changes.contains(action)) return change_camera(user.broker, changes.at(action));
+  return Error{ErrorKind::not_found, "there is no action '" + action + "'"};
 }
 
 using FileSizes = std::map<std::string, std::size_t>;
@@ -187,9 +174,8 @@ Result<Json> Actions::perform(const http::Request& request) try {
                ? operator_with_session(login, sessions_, options_.broker.sealing)
                : operator_with_password(login, options_.broker));
   if (action == "check") return Json{{"max_model_bytes", options_.max_model_bytes}};
-  HYPS_TRY(const std::string output, action == "deploy"
-                                         ? deploy(request, user.environment)
-                                         : run_action(action, request, user.environment));
+  HYPS_TRY(const std::string output, action == "deploy" ? deploy(request, user.environment)
+                                                        : run_action(action, request, user));
   runtime::log_info("dashboard.action", {{"action", action}, {"user", user.name}});
   return Json{{"output", output}};
 } catch (const Json::exception&) {

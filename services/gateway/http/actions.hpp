@@ -1,13 +1,13 @@
-// Performs the dashboard's actions by running `hyps` as the user who is logged in. Thread-safe.
+// Performs the dashboard's actions as the user who is logged in. Thread-safe.
 #pragma once
 
 #include <mutex>
 
+#include "common/api/replies/json.hpp"
 #include "common/cluster/http/server.hpp"
 #include "services/gateway/http/command.hpp"
 #include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/http/sessions.hpp"
-#include "services/gateway/json.hpp"
 #include "services/gateway/options.hpp"
 
 namespace hyps::gateway {

@@ -1,15 +1,15 @@
 // The HTTP API. api.cpp admits requests, and routes.cpp serves them. Thread-safe.
 #pragma once
 
+#include "common/api/admin/catalog.hpp"
+#include "common/api/admin/records.hpp"
 #include "common/cluster/http/form.hpp"
 #include "common/cluster/http/server.hpp"
 #include "services/gateway/api_health.hpp"
-#include "services/gateway/catalog.hpp"
 #include "services/gateway/http/actions.hpp"
 #include "services/gateway/http/kserve.hpp"
 #include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/options.hpp"
-#include "services/gateway/records.hpp"
 
 namespace hyps::gateway {
 
@@ -21,12 +21,7 @@ class Api {
         catalog_(catalog),
         options_(options),
         health_(health),
-        sessions_(
-            [&client](const std::string& key, const std::string& record) -> Status {
-              HYPS_CHECK(client.request(protocol::PutRecord{0, key, record}));
-              return {};
-            },
-            options, std::move(leader)) {}
+        sessions_(std::bind_front(put_record, std::ref(client)), options, std::move(leader)) {}
 
   Result<std::unique_ptr<http::Server>> listen();
   // Without current records, a key may have been revoked, so requests are refused.
@@ -40,7 +35,7 @@ class Api {
     http::Form form = {};
     Milliseconds deadline{0};
   };
-  using ModelPtr = std::shared_ptr<const Model>;
+  using ModelPtr = std::shared_ptr<const DeployedModel>;
 
   http::Reply relay_websocket(const http::Request& request);
   http::Reply act(const http::Request& request);
@@ -60,8 +55,8 @@ class Api {
   Result<ModelPtr> model_for(const Call& call, const std::string& name);
   Result<ModelPtr> default_detector(const Call& call);
   Result<std::vector<std::string>> detectors_for(const Call& call);
-  Result<Json> run_job(const Call& call, const Model& model, const Blob& payload);
-  Result<std::vector<cnn::Tensor>> run_tensors(const Call& call, const Model& model,
+  Result<Json> run_job(const Call& call, const DeployedModel& model, const Blob& payload);
+  Result<std::vector<cnn::Tensor>> run_tensors(const Call& call, const DeployedModel& model,
                                                const TensorRequest& request);
 
   client::Client& client_;

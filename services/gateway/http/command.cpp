@@ -50,7 +50,7 @@ Result<std::string> run_hyps(HypsCommand command) {
   // Without it, the command would read further brokers from /tmp, which anyone can write.
   command.environment.emplace_back("HOME=/nonexistent");
 
-  const Descriptor input = Descriptor::in_memory(command.input);
+  const Descriptor input = Descriptor::in_memory();
   const Descriptor output = Descriptor::in_memory();
   HYPS_TRY(auto child,
            ChildProcess::start({.words = std::move(command.arguments),

@@ -12,7 +12,6 @@ namespace hyps::gateway {
 
 struct HypsCommand {
   std::vector<std::string> arguments;
-  std::string input = {};
   std::vector<std::string> environment = {};  // NAME=VALUE. Only LD_LIBRARY_PATH is inherited.
   std::filesystem::path folder = "/";
   Milliseconds timeout{90'000};

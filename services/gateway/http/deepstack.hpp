@@ -1,9 +1,9 @@
 // The messages of the DeepStack and CodeProject.AI API. Pure functions.
 #pragma once
 
+#include "common/api/replies/json.hpp"
 #include "common/cluster/http/form.hpp"
 #include "common/vision/types/image_result.hpp"
-#include "services/gateway/json.hpp"
 
 namespace hyps::gateway {
 

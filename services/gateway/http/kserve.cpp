@@ -92,7 +92,7 @@ Result<cnn::Tensor> read_input(const cnn::Value& value, const Json& input, Blob&
                              cnn::element_count(value.shape), datatype_of(value.type)));
 }
 
-Result<Blob> read_inputs(const Model& model, const Json& inputs, Blob binary) {
+Result<Blob> read_inputs(const DeployedModel& model, const Json& inputs, Blob binary) {
   npz::Arrays arrays;
   for (const Json& input : inputs) {
     HYPS_TRY(const cnn::Value value, value_named(model.inputs, input.at("name")));
@@ -136,7 +136,8 @@ Result<std::string> compact_json(std::string_view text) {
   return compact;
 }
 
-Result<TensorRequest> read_request(const Model& model, const Json& json, const Blob& binary) {
+Result<TensorRequest> read_request(const DeployedModel& model, const Json& json,
+                                   const Blob& binary) {
   TensorRequest request;
   request.id = json.value("id", "");
   HYPS_TRY(request.payload, read_inputs(model, json.at("inputs"), binary));
@@ -172,7 +173,7 @@ std::string values_text(const cnn::Tensor& tensor) {
 
 // Some versions of Ultralytics evaluate this as Python. A JSON string is also a Python literal, and
 // no other text from the model is included.
-std::string ultralytics_metadata(const Model& model) {
+std::string ultralytics_metadata(const DeployedModel& model) {
   const char* fallback = model.layout.empty() ? "classify" : "detect";
   std::string text = fmt::format("{{'task': '{}', 'end2end': {}",
                                  answer::task_named(model.task) ? model.task : fallback,
@@ -204,7 +205,7 @@ Json describe(const std::vector<cnn::Value>& values, const char* type_key, const
 
 }  // namespace
 
-Json model_metadata(const Model& model) {
+Json model_metadata(const DeployedModel& model) {
   return {{"name", model.name},
           {"versions", {"1"}},
           {"platform", "onnx"},
@@ -212,7 +213,7 @@ Json model_metadata(const Model& model) {
           {"outputs", describe(model.outputs, "datatype", "", "shape")}};
 }
 
-Json model_configuration(const Model& model) {
+Json model_configuration(const DeployedModel& model) {
   return {{"name", model.name},
           {"platform", "onnx"},
           {"max_batch_size", 0},
@@ -221,7 +222,7 @@ Json model_configuration(const Model& model) {
           {"parameters", {{"metadata", {{"string_value", ultralytics_metadata(model)}}}}}};
 }
 
-Result<TensorRequest> parse_tensor_request(const Model& model, const Blob& body,
+Result<TensorRequest> parse_tensor_request(const DeployedModel& model, const Blob& body,
                                            const std::string& json_length) {
   std::size_t length = body.size();
   const char* end = json_length.data() + json_length.size();
@@ -236,7 +237,7 @@ Result<TensorRequest> parse_tensor_request(const Model& model, const Blob& body,
   }
 }
 
-http::Reply tensor_reply(const Model& model, const TensorRequest& request,
+http::Reply tensor_reply(const DeployedModel& model, const TensorRequest& request,
                          const std::vector<cnn::Tensor>& tensors) {
   http::Reply reply{200,
                     fmt::format(R"({{"model_name":{},"model_version":"1","id":{},"outputs":[)",

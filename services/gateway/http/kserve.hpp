@@ -1,9 +1,9 @@
 // The messages of the KServe v2 REST protocol, with Triton's binary tensors. Pure functions.
 #pragma once
 
+#include "common/api/admin/deployed_model.hpp"
+#include "common/api/replies/json.hpp"
 #include "common/cluster/http/server.hpp"
-#include "services/gateway/json.hpp"
-#include "services/gateway/model.hpp"
 
 namespace hyps::gateway {
 
@@ -17,14 +17,14 @@ struct TensorRequest {
   std::vector<Output> outputs;
 };
 
-Json model_metadata(const Model& model);
-Json model_configuration(const Model& model);  // Triton's extension.
+Json model_metadata(const DeployedModel& model);
+Json model_configuration(const DeployedModel& model);  // Triton's extension.
 
 // `json_length` is the header Inference-Header-Content-Length, or empty. Errors: invalid.
-Result<TensorRequest> parse_tensor_request(const Model& model, const Blob& body,
+Result<TensorRequest> parse_tensor_request(const DeployedModel& model, const Blob& body,
                                            const std::string& json_length);
 // REQUIRES: one tensor for each of request.outputs.
-http::Reply tensor_reply(const Model& model, const TensorRequest& request,
+http::Reply tensor_reply(const DeployedModel& model, const TensorRequest& request,
                          const std::vector<cnn::Tensor>& tensors);
 
 }  // namespace hyps::gateway

@@ -1,16 +1,13 @@
 #include "services/gateway/http/login.hpp"
 
-#include "common/cluster/client/client.hpp"
+#include "common/cluster/security/certs.hpp"
 #include "common/cluster/service/links.hpp"
 
 namespace hyps::gateway {
+namespace {
 
-Error not_an_operator() {
-  return {ErrorKind::unsupported, "this user may not change the cluster; log in as an operator"};
-}
-
-Status check_operator(const runtime::BrokerConfig& broker) {
-  constexpr Milliseconds kTimeout{10'000};  // Enough for the election of a leader.
+Result<std::unique_ptr<client::Client>> connect_user(const runtime::BrokerConfig& broker,
+                                                     const Texts& watched) {
   client::Client::Options link;
   link.mqtt.host = broker.host;
   link.mqtt.port = static_cast<int>(broker.port);
@@ -18,21 +15,46 @@ Status check_operator(const runtime::BrokerConfig& broker) {
   link.mqtt.username = link.user = broker.username;
   link.mqtt.password = broker.password;
   link.mqtt.report = [](auto&&...) {};
-  HYPS_CHECK(service::follow_leader(link.mqtt, broker));
-  link.make_bus = [](const bus::MqttOptions& mqtt, const bus::Peer&) {
-    return bus::make_mqtt_bus(mqtt);
+  link.watched = watched;
+  if (broker.certificate.empty()) {
+    HYPS_CHECK(service::follow_leader(link.mqtt, broker));
+  } else {  // A session already knows the leader.
+    HYPS_TRY(link.user, certs::name_in(broker.certificate));
+    link.mqtt.tls = bus::tls_of({{}, broker.certificate, {}});
+  }
+  link.make_bus = [&](const bus::MqttOptions& mqtt, const bus::Peer& self) {
+    return service::make_client_bus(mqtt, self.id, broker);
   };
-  HYPS_TRY(const auto client, client::Client::start(std::move(link)));
+  HYPS_TRY(auto client, client::Client::start(std::move(link)));
   // Waiting also after a refusal slows down the guessing of passwords.
-  if (const Status connected = client->wait_for_broker(kTimeout / 2); !connected) {
+  if (const Status connected = client->wait_for_broker(Milliseconds(5000)); !connected) {
     return Error{ErrorKind::disconnected, client::is_login_refusal(connected.error().message)
                                               ? "the broker refuses this user name or password"
                                               : "the broker is offline; see `hyps get status`"};
   }
-  const auto reply = client->request(protocol::Query{0, "models", {}}, kTimeout);
+  return client;
+}
+
+}  // namespace
+
+Error not_an_operator() {
+  return {ErrorKind::unsupported, "this user may not change the cluster; log in as an operator"};
+}
+
+Status check_operator(const runtime::BrokerConfig& broker) {
+  HYPS_TRY(const auto client, connect_user(broker, {}));
+  const auto reply = client->request(protocol::Query{0, "models", {}});
   if (reply) return {};
   if (!client::is_refusal(reply.error())) return reply.error();
   return not_an_operator();
+}
+
+Result<std::string> change_camera(const runtime::BrokerConfig& broker, const CameraChange& change) {
+  HYPS_TRY(const auto client, connect_user(broker, {}));
+  const auto report = change({*client, std::bind_front(connect_user, broker)});
+  if (report) return report->summary + "\n" + report->notes;
+  // The user is an operator, so "upgrade the hub" must not look like a refusal.
+  return client::is_refusal(report.error()) ? invalid(report.error().message) : report.error();
 }
 
 }  // namespace hyps::gateway

@@ -1,7 +1,7 @@
-// Asks the broker what a user of the dashboard may do.
+// Connects to the broker as a user of the dashboard.
 #pragma once
 
-#include "common/base/result.hpp"
+#include "common/api/admin/cameras.hpp"
 #include "common/cluster/runtime/config.hpp"
 
 namespace hyps::gateway {
@@ -11,5 +11,9 @@ Error not_an_operator();
 // Connects with the user's name and password, which `broker` holds, and sends a query on the topic
 // of commands. Errors: unsupported, if the user is no operator; disconnected.
 Status check_operator(const runtime::BrokerConfig& broker);
+
+// Changes a camera with the credentials in `broker`, and returns the report.
+using CameraChange = std::function<Result<CameraAdmin::Report>(const CameraAdmin&)>;
+Result<std::string> change_camera(const runtime::BrokerConfig& broker, const CameraChange& change);
 
 }  // namespace hyps::gateway

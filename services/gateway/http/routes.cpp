@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "common/api/admin/default_detector.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/runtime/process.hpp"
-#include "services/gateway/default_detector.hpp"
 #include "services/gateway/http/api.hpp"
 #include "services/gateway/http/deepstack.hpp"
 #include "services/gateway/jobs.hpp"
@@ -118,7 +118,7 @@ Result<std::vector<std::string>> Api::detectors_for(const Call& call) {
   return names;
 }
 
-Result<Json> Api::run_job(const Call& call, const Model& model, const Blob& payload) {
+Result<Json> Api::run_job(const Call& call, const DeployedModel& model, const Blob& payload) {
   if (payload.size() > client::PictureLine::kMostBytes) return invalid("the input exceeds 16 MB");
   auto outcome = gateway::run_job(client_, model.name, payload, "http", call.deadline);
   if (outcome) return std::move(*outcome);
@@ -128,7 +128,7 @@ Result<Json> Api::run_job(const Call& call, const Model& model, const Blob& payl
                   options_.deadline_ms)};
 }
 
-Result<std::vector<cnn::Tensor>> Api::run_tensors(const Call& call, const Model& model,
+Result<std::vector<cnn::Tensor>> Api::run_tensors(const Call& call, const DeployedModel& model,
                                                   const TensorRequest& request) {
   HYPS_TRY(const Json outcome, run_job(call, model, request.payload));
   HYPS_CHECK(check_outcome(outcome));

@@ -4,12 +4,12 @@
 
 #include <filesystem>
 
+#include "common/api/admin/api_key.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/transport/bus.hpp"
-#include "services/gateway/api_key.hpp"
 #include "services/gateway/http/login.hpp"
 
 namespace hyps::gateway {

@@ -5,9 +5,9 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "common/api/admin/logins.hpp"
 #include "common/cluster/http/server.hpp"
 #include "services/gateway/http/throttle.hpp"
-#include "services/gateway/logins.hpp"
 #include "services/gateway/options.hpp"
 
 namespace hyps::gateway {

@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "common/api/replies/json.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/types/image_result.hpp"
-#include "services/gateway/json.hpp"
 
 namespace hyps::gateway::frigate {
 

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "common/api/admin/default_detector.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/image/to_jpeg.hpp"
-#include "services/gateway/default_detector.hpp"
 #include "services/gateway/jobs.hpp"
 #include "services/gateway/zmq/frigate.hpp"
 

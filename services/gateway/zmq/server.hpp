@@ -4,9 +4,9 @@
 #include <list>
 #include <thread>
 
+#include "common/api/admin/catalog.hpp"
 #include "common/base/bounded_queue.hpp"
 #include "services/gateway/api_health.hpp"
-#include "services/gateway/catalog.hpp"
 #include "services/gateway/http/request_budget.hpp"
 #include "services/gateway/options.hpp"
 #include "services/gateway/zmq/router.hpp"

@@ -13,7 +13,9 @@ namespace {
 
 // Returns an empty string if the worker holds a partition.
 std::string why_unused(const State& s, const Worker& worker) {
-  if (is_accelerator(worker) || !worker.assigned || !worker.assigned->partitions.empty()) return {};
+  if (!abilities_of(worker).holds_partitions || !worker.assigned ||
+      !worker.assigned->partitions.empty())
+    return {};
   if (worker.draining) return "drained. Run `hyps drain --undo WORKER` to use one again.";
   if (s.workers.is_quarantined(worker.info.id)) {
     return "quarantined for wrong results. See `hyps get votes`.";

@@ -5,11 +5,8 @@
 
 #include <algorithm>
 #include <iterator>
-#include <nlohmann/json.hpp>
 #include <utility>
 
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/protocol/file_parts.hpp"
@@ -41,9 +38,7 @@ std::vector<protocol::FileRef> label_files(const State& s, const ClientRecords& 
   std::vector<protocol::FileRef> files;
   for (const auto& [key, text] : records.all()) {
     if (!ClientRecords::camera_in(key)) continue;
-    const nlohmann::json camera = parse_json_or_discard(text);
-    if (!camera.contains("model") || !camera["model"].is_string()) continue;
-    const auto* model = s.models.find(ModelName(camera["model"].get<std::string>()));
+    const auto* model = s.models.find(ModelName(text_in(parse_json_or_discard(text), "model")));
     if (model == nullptr) continue;
     const auto found = std::ranges::find(model->files, "labels.txt", &protocol::FileRef::name);
     const auto file = found == model->files.end() ? protocol::FileRef() : *found;
@@ -114,9 +109,7 @@ void CameraEvents::parse_restored(std::size_t count) const {
 void CameraEvents::add(EventIndex::Entry entry) const {
   if (entry.kind == CameraEvent::Kind::cross && entry.sequence > counts_.stored_through()) {
     const nlohmann::json json = parse_json(entry.record);
-    const auto text = [&](const char* key) {
-      return json.contains(key) && json[key].is_string() ? json[key].get<std::string>() : "";
-    };
+    const auto text = [&](const char* key) { return text_in(json, key); };
     counts_.add(entry.sequence, {entry.camera, text("line"), text("label"), text("direction")},
                 entry.captured_unix_ms);
   }

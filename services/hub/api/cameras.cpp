@@ -1,9 +1,5 @@
 #include "services/hub/api/cameras.hpp"
 
-#include <nlohmann/json.hpp>
-
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
 #include "common/base/text.hpp"
 
 namespace hyps::hub {
@@ -47,16 +43,14 @@ void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
 }
 
 std::string cameras_text(const Api& api) {
-  nlohmann::json list = nlohmann::json::array();
+  std::vector<reply::CameraSummary> list;
   const auto& health = api.state.gateways.health().cameras;
   for (const std::string& name : api.records.cameras()) {
-    const nlohmann::json definition = definition_of(api.records, name);
     const auto found = health.find(name);
-    list.push_back({{"name", name},
-                    {"model", definition.value("model", nlohmann::json(""))},
-                    {"state", found == health.end() ? "starting" : found->second.state}});
+    list.push_back({name, text_in(definition_of(api.records, name), "model"),
+                    found == health.end() ? "starting" : found->second.state});
   }
-  return dump({{"cameras", list}});
+  return list_text(list);
 }
 
 bool is_without_camera(const ClientRecords& records, const JobSummary& job) {

@@ -1,5 +1,6 @@
 #include "services/hub/api/client_records.hpp"
 
+#include "common/api/settings/patch.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -61,19 +62,26 @@ std::set<std::string> ClientRecords::cameras() const {
 }
 
 void ClientRecords::put(const Peer& peer, const protocol::PutRecord& put) {
+  if (!put.key.empty()) return replace(peer, put, /*is_urgent=*/false);
+  const auto patch = Patch::parse(put.value);
+  const auto text = patch ? patch->applied_to(latest(patch->key)) : patch.error();
+  if (!text) return io_.refuse(peer, put.request, text.error());
+  replace(peer, {put.request, patch->key, *text}, patch->turns_off());
+}
+
+void ClientRecords::replace(const Peer& peer, const protocol::PutRecord& put, bool is_urgent) {
   if (put.key.empty() || put.key.size() > 128 || put.value.size() > 8192) {
     return io_.refuse(
         peer, put.request,
         invalid("a record needs a key of 1 to 128 bytes, and holds at most 8192 bytes"));
   }
-  if (!put.value.empty() && !records_.contains(put.key) && records_.size() >= 256) {
+  if (!put.value.empty() && !records_.contains(put.key) && records_.size() >= kMaxRecords) {
     return io_.refuse(
         peer, put.request,
         {ErrorKind::overloaded, "the hub already holds 256 records; remove one first"});
   }
   // A full disk must neither lock the operator out, nor keep anybody else in.
-  const bool is_urgent =
-      put.key.starts_with("session/") || (put.value.empty() && is_credential(put.key));
+  is_urgent |= put.key.starts_with("session/") || (put.value.empty() && is_credential(put.key));
   write(put.key, put.value, is_urgent, [this, peer, request = put.request](const Status& status) {
     if (!status) return io_.refuse(peer, request, status.error());
     io_.confirm(peer, request, "{}");

@@ -1,4 +1,4 @@
-// Opaque records that clients keep in the hub. They may hold secrets, so only clients that may send
+// The records that clients keep in the hub. They may hold secrets, so only clients that may send
 // commands can read them; hyps/query does not offer them.
 #pragma once
 
@@ -15,6 +15,7 @@ class ClientRecords {
   explicit ClientRecords(Io& io) : io_(io) {}
 
   void restore(Records records);
+  // Without a key, the message holds a Patch.
   void put(const Peer& peer, const protocol::PutRecord& put);
   // An empty value deletes the record. An urgent change takes effect even if its write fails, and
   // is then stored as soon as possible.
@@ -32,6 +33,7 @@ class ClientRecords {
   [[nodiscard]] const Digest& digest() const { return digest_; }
 
  private:
+  void replace(const Peer& peer, const protocol::PutRecord& put, bool is_urgent);
   void update_digest();
   void store_later(const std::string& key);
 

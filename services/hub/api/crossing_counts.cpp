@@ -1,10 +1,8 @@
 #include "services/hub/api/crossing_counts.hpp"
 
 #include <cstdlib>
-#include <nlohmann/json.hpp>
 
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
+#include "common/api/replies/replies.hpp"
 #include "common/vision/types/groups.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -23,26 +21,18 @@ constexpr const char* kSequenceKey = "sequence";
 
 CrossingCounts::Day CrossingCounts::parse(const std::string& text) {
   Day day;
-  try {
-    for (const nlohmann::json& row : parse_json(text)) {
-      row.at("quarters")
-          .get_to(day[{row.at("camera"), row.at("line"), row.at("label"), row.at("direction")}]);
-    }
-  } catch (const nlohmann::json::exception&) {
-    return {};  // A damaged day begins again.
-  }
+  const auto rows = reply::read<std::vector<reply::Crossings>>(parse_json_or_discard(text));
+  if (!rows) return day;  // A damaged day begins again.
+  for (const auto& row : *rows)
+    day[{row.camera, row.line, row.label, row.direction}].insert(row.quarters.begin(),
+                                                                 row.quarters.end());
   return day;
 }
 
 std::string CrossingCounts::text_of(const Day& day) {
-  nlohmann::json rows = nlohmann::json::array();
-  for (const auto& [crossing, quarters] : day) {
-    rows.push_back({{"camera", crossing.camera},
-                    {"line", crossing.line},
-                    {"label", crossing.label},
-                    {"direction", crossing.direction},
-                    {"quarters", quarters}});
-  }
+  std::vector<reply::Crossings> rows;
+  for (const auto& [at, counts] : day)
+    rows.push_back({at.camera, at.line, at.label, at.direction, {counts.begin(), counts.end()}});
   return dump(rows);
 }
 

@@ -1,9 +1,5 @@
 #include "services/hub/api/incidents.hpp"
 
-#include <nlohmann/json.hpp>
-
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -19,9 +15,7 @@ void Incidents::restore(const std::string& record) {
   if (record.empty()) return;
   try {
     const nlohmann::json stored = parse_json(record);
-    for (const nlohmann::json& one : stored.at("incidents")) {
-      incidents_.push_back({one.at("unix_ms"), one.at("text"), one.at("failure")});
-    }
+    stored.at(reply::Incident::kList).get_to(incidents_);
     stored.at("troubles").get_to(troubles_);
   } catch (const nlohmann::json::exception&) {
     io_.log(Log::Level::error, "record.damaged", {{"record", kIncidents}});
@@ -46,11 +40,9 @@ void Incidents::compare(const std::string& subject, const std::optional<std::str
 
 void Incidents::update() {
   std::map<std::string, std::string> troubles;
-  for (const auto& [id, worker] : s_.workers) {
-    if (is_accelerator(worker)) continue;
-    const auto reputation = s_.workers.reputations().find(id);
-    const bool is_quarantined =
-        reputation != s_.workers.reputations().end() && reputation->second.quarantined;
+  for (const Worker& worker : s_.workers.devices()) {
+    const WorkerId& id = worker.info.id;
+    const bool is_quarantined = s_.workers.is_quarantined(id);
     const char* trouble = !worker.online ? " is offline" : is_quarantined ? " is quarantined" : "";
     compare(id.text, worker.known ? std::optional<std::string>(trouble) : std::nullopt, troubles);
   }
@@ -86,11 +78,7 @@ void Incidents::update() {
 }
 
 std::string Incidents::text() const {
-  nlohmann::json list = nlohmann::json::array();
-  for (const Incident& one : incidents_) {
-    list.push_back({{"unix_ms", one.unix_ms}, {"text", one.text}, {"failure", one.is_failure}});
-  }
-  return dump({{"incidents", list}, {"troubles", troubles_}});
+  return dump({{reply::Incident::kList, incidents_}, {"troubles", troubles_}});
 }
 
 }  // namespace hyps::hub

@@ -22,11 +22,6 @@ class Incidents {
   [[nodiscard]] std::string text() const;
 
  private:
-  struct Incident {
-    std::int64_t unix_ms = 0;
-    std::string text;
-    bool is_failure = false;
-  };
   void add(std::string text, bool is_failure);
   // `trouble` is empty if the subject works, and absent if that is not known yet.
   void compare(const std::string& subject, const std::optional<std::string>& trouble,
@@ -34,7 +29,7 @@ class Incidents {
 
   const State& s_;
   Io& io_;
-  std::deque<Incident> incidents_;               // Newest first.
+  std::deque<reply::Incident> incidents_;        // Newest first.
   std::map<std::string, std::string> troubles_;  // By subject.
   bool needs_write_ = false;
   std::optional<Milliseconds> writable_at_;  // It is empty until the first write.

@@ -3,18 +3,30 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
 #include "services/hub/jobs/results.hpp"
-#include "services/hub/storage/job_json.hpp"
 
 namespace hyps::hub {
 
-using nlohmann::json;
+reply::Job job_reply(const JobSummary& job) {
+  reply::Job out{{job.id.text, job.model.text, to_string(job.state), job.error, job.recoveries}};
+  out.plan = job.plan.text;
+  out.accepted_unix_ms = job.accepted_unix_ms;
+  out.votes = job.votes;
+  out.stored = job.stored;
+  out.partitions = job.partitions;
+  if (is_finished(job.state)) out.finished_unix_ms = job.finished_unix_ms;
+  if (is_finished(job.state)) out.latency_ms = job.latency_ms;
+  if (!job.is_durable) out.durability = "none";
+  out.source = job.source;
+  out.from_gateway = !job.is_discoverable && !job.source.empty();
+  out.superseded_by = job.superseded_by.text;
+  out.name = job.name;
+  if (!job.best.empty()) out.best = parse_json(job.best);
+  return out;
+}
 
-json jobs_json(const State& s, const Question& question) {
+std::string jobs_text(const State& s, const Question& question) {
   const std::string& model = question.name;
   const std::string& state = question.state;
   const std::size_t limit = question.most;
@@ -41,36 +53,30 @@ json jobs_json(const State& s, const Question& question) {
   };
   std::sort(found.begin(), found.end(), newest_first);
   if (found.size() > limit) found.resize(limit);
-  json list = json::array();
-  for (const JobSummary* job : found) list.push_back(to_json(*job));
-  return {{"jobs", list}};
+  std::vector<reply::Job> list;
+  for (const JobSummary* job : found) list.push_back(job_reply(*job));
+  return list_text(list);
 }
 
 std::string job_text(const JobRecord& job, bool input_kept,
                      const std::vector<std::string>& waits_for) {
-  json out = to_json(job.summary);
-  json timeline = json::array();
+  reply::JobDetails out{job_reply(job.summary), {}, input_kept, waits_for};
   for (const auto& event : job.timeline)
-    timeline.push_back(parse_json(to_line(job.summary, event)));
-  out["timeline"] = std::move(timeline);
-  out["input_kept"] = input_kept;
-  out["waits_for"] = waits_for;
+    parse_json(to_line(job.summary, event)).get_to(out.timeline.emplace_back());
   // The result may have megabytes, so it is copied without being parsed.
   const bool has_result = is_finished(job.summary.state) && is_json_object(job.answer);
   return fmt::format(R"({{"answer":{},{})", has_result ? std::string_view(job.answer) : "null",
                      dump(out).substr(1));
 }
 
-json hour_json(const State& s) {
-  json minutes = json::array();
+std::string hour_text(const State& s) {
+  std::vector<reply::Minute> minutes;
   for (const auto& [age, counted] : s.finished.last_hour(s.now.steady)) {
-    minutes.push_back({{"minutes_ago", age},
-                       {"done", counted.done},
-                       {"failed", counted.failed},
-                       {"mean_ms", counted.done == 0 ? 0 : counted.latency_ms / counted.done},
-                       {"longest_ms", counted.longest_ms}});
+    minutes.push_back({age, counted.done, counted.failed,
+                       counted.done == 0 ? 0 : counted.latency_ms / counted.done,
+                       counted.longest_ms});
   }
-  return {{"minutes", minutes}};
+  return list_text(minutes);
 }
 
 }  // namespace hyps::hub

@@ -221,13 +221,13 @@ constexpr Measure<GatewayTable::Gateway> kOfGateways[] = {
      [](const GatewayTable::Gateway& g) { return number(g.is_online); }},
 };
 
-constexpr Measure<GatewayTable::ZmqCounts> kOfZmq[] = {
+constexpr Measure<reply::ZmqCounts> kOfZmq[] = {
     {"hyps_zmq_requests_total", kCounter, "Detection requests that arrived over ZeroMQ",
-     [](const GatewayTable::ZmqCounts& z) { return number(z.requests); }},
+     [](const reply::ZmqCounts& z) { return number(z.requests); }},
     {"hyps_zmq_late_replies_total", kCounter, "Requests without a reply within zmq_timeout_ms",
-     [](const GatewayTable::ZmqCounts& z) { return number(z.late); }},
+     [](const reply::ZmqCounts& z) { return number(z.late); }},
     {"hyps_zmq_failed_requests_total", kCounter, "Requests that got no result for another reason",
-     [](const GatewayTable::ZmqCounts& z) { return number(z.failed); }},
+     [](const reply::ZmqCounts& z) { return number(z.failed); }},
 };
 
 // ---- all ----------------------------------------------------------------------------------------
@@ -253,7 +253,7 @@ void add_gateways(std::vector<MetricFamily>& families, const GatewayTable::Healt
   }
   add(families, kOfCameras, "camera", cameras);
   add(families, kOfGateways, "gateway", {health.gateways.begin(), health.gateways.end()});
-  std::vector<std::pair<std::string, GatewayTable::ZmqCounts>> counts;
+  std::vector<std::pair<std::string, reply::ZmqCounts>> counts;
   for (const auto& [name, gateway] : health.gateways) {
     if (gateway.zmq) counts.emplace_back(name, *gateway.zmq);
   }

@@ -2,10 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <nlohmann/json.hpp>
 
-#include "common/base/json.hpp"
-#include "common/base/json_text.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
 #include "services/hub/api/status.hpp"
 #include "services/hub/models/models.hpp"
@@ -13,8 +10,6 @@
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
-
-using nlohmann::json;
 
 namespace {
 
@@ -24,16 +19,6 @@ std::string objective_of(const State& s, const protocol::ModelRecord& model) {
   if (plan != nullptr) return partition::to_string(plan->plan.objective);
   return model.wanted_objective.empty() ? to_string(partition::Objective::latency)
                                         : model.wanted_objective;
-}
-
-std::string partition_state(const State& s, const PlanState& plan, const PartitionName& name,
-                            const WorkerId& holder) {
-  const auto* worker = s.workers.find(holder);
-  if (worker == nullptr) return "assigned";
-  const PartitionName full(plan.id.text + "/" + name.text);
-  const auto& loaded = worker->loaded;
-  const bool is_loaded = std::find(loaded.begin(), loaded.end(), full) != loaded.end();
-  return is_loaded ? "loaded" : "assigned";
 }
 
 // What the worker has chosen for a partition of a fast model, or an empty string.
@@ -61,10 +46,6 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
   return counts;
 }
 
-json file_json(const protocol::FileRef& file) {
-  return {{"name", file.name}, {"bytes", file.bytes}, {"digest", file.digest.hex()}};
-}
-
 // It changes whenever the model is deployed with other files.
 std::string revision_of(const protocol::ModelRecord& model) {
   std::string files;
@@ -72,144 +53,116 @@ std::string revision_of(const protocol::ModelRecord& model) {
   return digest_of(files).hex();
 }
 
-json traffic_json(const PlanState& plan) {
-  json list = json::array();
-  for (const auto& [key, traffic] : plan.traffic) {
-    const auto& [partition, tensor, way] = key;
-    list.push_back({{"tensor", tensor},
-                    {"way", way == Way::result ? "result" : "input"},
-                    {"partition", partition.text},
-                    {"worker", traffic.worker.text},
-                    {"bytes", traffic.bytes},
-                    {"wire_bytes", traffic.wire_bytes},
-                    {"compressed", traffic.wire_bytes < traffic.bytes}});
-  }
-  return list;
+void add_files(const std::vector<protocol::FileRef>& files, std::vector<reply::File>& list) {
+  for (const auto& file : files) list.push_back({file.name, file.digest.hex(), file.bytes});
 }
 
-json steps_json(const State& s, const PlanState& plan) {
-  json list = json::array();
-  const protocol::ObservedCosts costs = observed_costs(s.workers, plan);
-  for (const protocol::StepTime& step : costs.steps) {
-    list.push_back({{"worker", step.worker.text},
-                    {"decodes", step.decodes},
-                    {"first_node", step.first_node},
-                    {"end_node", step.end_node},
-                    {"ms", step.seconds * 1000}});
-  }
-  return list;
-}
-
-json ingest_files(const PlanState& plan) {
-  json files = json::array();
+void add_plan(const State& s, const PlanState& plan, reply::ModelDetails& out) {
+  out.plan_json = parse_json_or_discard(plan.json);
   for (const auto& bundle : plan.bundles) {
-    if (bundle.partition != plan.plan.partitions.front().name) continue;
-    for (const auto& file : bundle.files) files.push_back(file_json(file));
+    if (bundle.partition == plan.plan.partitions.front().name)
+      add_files(bundle.files, out.ingest_files);
   }
-  return files;
+  for (const auto& [key, sent] : plan.traffic) {
+    const auto& [partition, tensor, way] = key;
+    out.feature_maps.push_back({tensor, way == Way::result ? "result" : "input", partition.text,
+                                sent.worker.text, sent.bytes, sent.wire_bytes,
+                                sent.wire_bytes < sent.bytes});
+  }
+  for (const protocol::StepTime& step : observed_costs(s.workers, plan).steps) {
+    out.step_times.push_back(
+        {step.worker.text, step.decodes, step.first_node, step.end_node, step.seconds * 1000});
+  }
 }
 
-json partition_json(const PlanState& plan, std::size_t index, int running) {
+reply::Copy unassigned_copy(const PlanState& plan, std::size_t index, int running) {
   const auto& partition = plan.plan.partitions[index];
-  const auto& replication = partition.replication;
-  return {{"model", plan.model.text},
-          {"plan", plan.id.text},
-          {"partition", partition.name.text},
-          {"kind", partition::to_string(partition.kind)},
-          {"safe_zone", partition.safe_zone},
-          {"replicas", replication.replicas},
-          {"quorum", replication.quorum},
-          {"replica_mode", partition::to_string(replication.mode)},
-          {"worker", ""},
-          {"epoch", 0},
-          {"memory_bytes", partition.memory_bytes()},
-          {"runs", plan.runs[index] + (plan.fused ? plan.runs[*plan.fused] : 0)},
-          {"running", running},
-          {"state", "unassigned"}};
+  return {.model = plan.model.text,
+          .plan = plan.id.text,
+          .partition = partition.name.text,
+          .kind = partition::to_string(partition.kind),
+          .replica_mode = partition::to_string(partition.replication.mode),
+          .state = "unassigned",
+          .safe_zone = partition.safe_zone,
+          .replicas = partition.replication.replicas,
+          .quorum = partition.replication.quorum,
+          .running = running,
+          .memory_bytes = partition.memory_bytes(),
+          .runs = plan.runs[index] + (plan.fused ? plan.runs[*plan.fused] : 0)};
 }
 
 }  // namespace
 
-json short_model_json(const State& s, const protocol::ModelRecord& model) {
+reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   const JobCounts jobs = s.jobs.count(model.name);
   const Totals& counted = s.models.usage(model.name).totals;
-  const auto* plan = s.plans.find(model.plan);
   const protocol::ModelRecord& last = last_deployed(s, model);
-  json out = {{"name", model.name.text},
-              {"state", last.state},
-              {"problem", problem_of(s, last)},
-              {"plan", model.plan.text},
-              {"revision", revision_of(model)},
-              {"objective", objective_of(s, model)},
-              {"partitions", plan == nullptr ? 0 : plan->declared().size()},
-              {"jobs_waiting", jobs.waiting},
-              {"jobs_running", jobs.running},
-              {"jobs_done", counted.done},
-              {"jobs_failed", counted.failed},
-              {"jobs_superseded", counted.superseded},
-              {"keep", model.options.keep_newest ? kNewest : "all"},
-              {"weights", model.options.half_weights ? "half" : "full"},
-              {"precision", model.options.fp16   ? "fp16"
-                            : model.options.int8 ? "int8"
-                                                 : "fp32"},
-              {"durability", model.options.durable ? "full" : "none"},
-              {"available", is_available(s, model)},
-              {"submit", true}};
-  if (std::ranges::count(model.files, protocol::kFastFile, &protocol::FileRef::name) > 0) {
-    out["fast"] = true;
-  }
-  if (!model.options.windows.empty()) out["windows"] = model.options.windows;
-  if (!model.options.then.empty()) {
-    out["then"] = model.options.then;
-    out["max_crops"] = model.options.max_crops;
-  }
-  if (fits_nowhere(last)) out["fits_nowhere"] = true;
-  if (&last != &model) out["replaces"] = model.plan.text;
+  reply::Model out{{model.name.text, last.state, problem_of(s, last)}, model.plan.text};
+  out.revision = revision_of(model);
+  out.objective = objective_of(s, model);
+  if (const auto* plan = s.plans.find(model.plan)) out.partitions = std::ssize(plan->declared());
+  out.jobs_waiting = jobs.waiting;
+  out.jobs_running = jobs.running;
+  out.jobs_done = counted.done;
+  out.jobs_failed = counted.failed;
+  out.jobs_superseded = counted.superseded;
+  if (model.options.keep_newest) out.keep = kNewest;
+  if (model.options.half_weights) out.weights = "half";
+  if (model.options.int8) out.precision = "int8";
+  if (model.options.fp16) out.precision = "fp16";
+  if (!model.options.durable) out.durability = "none";
+  out.available = is_available(s, model);
+  out.submit = true;
+  out.fast = std::ranges::count(model.files, protocol::kFastFile, &protocol::FileRef::name) > 0;
+  out.windows = model.options.windows;
+  out.then = model.options.then;
+  if (!out.then.empty()) out.max_crops = model.options.max_crops;
+  out.fits_nowhere = fits_nowhere(last);
+  if (&last != &model) out.replaces = model.plan.text;
   return out;
 }
 
-json model_json(const State& s, const ModelName& name) {
+std::string model_text(const State& s, const ModelName& name) {
   const protocol::ModelRecord& model = s.models.at(name);
-  json out = short_model_json(s, model);
-  const auto* plan = s.plans.find(model.plan);
-  out["plan_json"] = plan == nullptr ? json(nullptr) : parse_json_or_discard(plan->json);
-  json files = json::array();
-  for (const auto& file : model.files) {
-    files.push_back(file_json(file));
-  }
-  out["files"] = std::move(files);
-  out["ingest_files"] = plan == nullptr ? json::array() : ingest_files(*plan);
-  out["image_bytes"] = std::llround(s.models.usage(name).reported_image_bytes);
-  out["feature_maps"] = plan == nullptr ? json::array() : traffic_json(*plan);
-  out["step_times"] = plan == nullptr ? json::array() : steps_json(s, *plan);
-  return out;
+  const protocol::ModelOptions& options = model.options;
+  reply::ModelDetails out{model_reply(s, model)};
+  add_files(model.files, out.files);
+  out.image_bytes = std::llround(s.models.usage(name).reported_image_bytes);
+  if (const auto* plan = s.plans.find(model.plan)) add_plan(s, *plan, out);
+  const bool has_objective = options.fixed_objective || model.wanted_objective != "latency";
+  const Json replication = parse_json_or_discard(model.wanted_replication);
+  out.requested = {has_objective ? model.wanted_objective : "",
+                   options.strategy,
+                   options.pins,
+                   options.forbidden,
+                   options.tiers,
+                   replication.is_object() ? replication : Json(),
+                   !model.wanted_plan_json.empty()};
+  return dump(out);
 }
 
-std::string model_text(const State& s, const ModelName& name) { return dump(model_json(s, name)); }
-
-json partitions_json(const State& s, const std::string& model) {
-  json list = json::array();
+std::vector<reply::Copy> copies_reply(const State& s, const std::string& model) {
+  std::vector<reply::Copy> list;
   for (const auto& [id, plan] : s.plans) {
     if (!model.empty() && plan.model.text != model) continue;
     const std::vector<int> running = count_running(s, id);
     for (std::size_t i = 0; i < plan.declared().size(); ++i) {
-      const json entry = partition_json(plan, i, running[i]);
+      const reply::Copy entry = unassigned_copy(plan, i, running[i]);
       const auto& name = plan.plan.partitions[i].name;
       const auto routes = plan.routes.find(name);
       if (routes == plan.routes.end()) list.push_back(entry);
       if (routes == plan.routes.end()) continue;
       for (const auto& route : routes->second) {
-        json copy = entry;
-        copy["worker"] = route.worker.text;
-        copy["epoch"] = route.epoch;
-        copy["state"] = partition_state(s, plan, name, route.worker);
-        const std::string arithmetic = arithmetic_on(s, plan, name, route.worker);
-        if (!arithmetic.empty()) copy["arithmetic"] = arithmetic;
-        list.push_back(std::move(copy));
+        const Worker* worker = s.workers.find(route.worker);
+        reply::Copy& copy = list.emplace_back(entry);
+        copy.worker = route.worker.text;
+        copy.epoch = route.epoch;
+        copy.state = worker != nullptr && has_loaded(*worker, id, name) ? "loaded" : "assigned";
+        copy.arithmetic = arithmetic_on(s, plan, name, route.worker);
       }
     }
   }
-  return {{"partitions", list}};
+  return list;
 }
 
 }  // namespace hyps::hub

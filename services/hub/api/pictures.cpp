@@ -7,7 +7,7 @@
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
 #include "services/hub/api/cameras.hpp"
-#include "services/hub/storage/job_json.hpp"
+#include "services/hub/api/job_answers.hpp"
 #include "services/hub/storage/job_store.hpp"
 
 namespace hyps::hub {
@@ -71,7 +71,7 @@ void answer_of_pictures(const State& s, const ClientRecords& records, const Ques
     const JobSummary& job = s.finished.at(at->second).summary;
     if (!question.name.empty() && job.model.text != question.name) continue;
     if (seen.emplace(job.model, job.source).second && !is_without_camera(records, job))
-      list.push_back(to_json(job));
+      list.push_back(job_reply(job));
   }
   reply(dump({{"pictures", list}}));
 }

@@ -38,26 +38,16 @@ void answer_of_job(const State& s, Io& io, const Question& question, const Repli
   });
 }
 
-// What `what` lists; null: it asks for no list.
-json list_json(const State& s, const Question& question) {
-  const std::string& what = question.what;
-  if (what == "jobs") return jobs_json(s, question);
-  if (what == "failed_jobs") return jobs_json(s, {what, question.name, "failed", question.most});
-  if (what == "partitions") return partitions_json(s, question.name);
-  if (what == "votes") return votes_json(s);
-  if (what == "hour") return hour_json(s);
-  json list = json::array();
-  if (what == "workers") {
-    for (const auto& [id, worker] : s.workers) {
-      if (!is_accelerator(worker)) list.push_back(worker_json(s, worker));
-    }
-    return {{"workers", list}};
-  }
-  if (what == "models") {
-    for (const auto& [id, model] : s.models) list.push_back(short_model_json(s, model));
-    return {{"models", list}};
-  }
-  return nullptr;
+std::string workers_text(const State& s) {
+  std::vector<reply::Worker> list;
+  for (const Worker& worker : s.workers.devices()) list.push_back(worker_reply(s, worker));
+  return list_text(list);
+}
+
+std::string models_text(const State& s) {
+  std::vector<reply::Model> list;
+  for (const auto& [id, model] : s.models) list.push_back(model_reply(s, model));
+  return list_text(list);
 }
 
 // Gateways name the revision that they already have.
@@ -65,6 +55,7 @@ json records_json(const Api& api, const std::string& known_revision) {
   json reply{{"home_assistant", sensor_settings(api.state.config)},
              {"home_assistant_births", api.home_assistant.births()},
              {"capabilities", protocol::hub_capabilities().names},
+             {"patches", true},
              {"machine", api.state.config.machine},
              {"max_image_bytes", api.state.config.max_image_bytes},
              {"event_pictures", api.state.config.store_event_pictures}};
@@ -82,32 +73,38 @@ json records_json(const Api& api, const std::string& known_revision) {
 
 void answer_question(const Api& api, const Question& question, const Replier& reply) {
   const State& s = api.state;
-  if (question.what == "status") return reply(dump(status_json(api)));
-  if (const json list = list_json(s, question); !list.is_null()) return reply(dump(list));
-  if (question.what == "job") return answer_of_job(s, api.io, question, reply);
-  if (question.what == "profile" || question.what == "samples") {
-    return answer_of_profile(api.io, question, reply);
-  }
-  if (question.what == "events" || question.what == "visits") {
-    return api.events.list(question, api.records, reply);
-  }
-  if (question.what == "counts") return reply(api.events.counts(question));
-  if (question.what == "cameras") return reply(cameras_text(api));
-  if (question.what == "incidents") return reply(api.incidents.text());
-  if (question.what == "event_picture") return api.events.read_picture(question.name, reply);
-  if (question.what == "scene") return api.events.read_scene(question.name, reply);
-  if (question.what == "pictures") return answer_of_pictures(s, api.records, question, reply);
-  if (question.what == "picture") return answer_of_picture(s, api.io, question, reply);
-  if (question.what == "worker") {
-    const Worker* worker = s.workers.find(WorkerId(question.name));
-    return reply(worker == nullptr ? Result<std::string>(unknown(question))
-                                   : dump(worker_json(s, *worker)));
-  }
-  if (question.what == "model") {
-    const ModelName name(question.name);
-    return reply(s.models.find(name) == nullptr ? Result<std::string>(unknown(question))
-                                                : dump(model_json(s, name)));
-  }
+  const std::string& name = question.name;
+  const Worker* worker = s.workers.find(WorkerId(name));
+  const bool is_model = s.models.find(ModelName(name)) != nullptr;
+  const std::map<std::string_view, std::function<void()>> queries{
+      {"status", [&] { reply(dump(status_of(api))); }},
+      {"workers", [&] { reply(workers_text(s)); }},
+      {"worker",
+       [&] { worker ? reply(dump(worker_reply(s, *worker))) : reply(unknown(question)); }},
+      {"profile", [&] { answer_of_profile(api.io, question, reply); }},
+      {"samples", [&] { answer_of_profile(api.io, question, reply); }},
+      {"votes", [&] { reply(dump(votes_reply(s))); }},
+      {"models", [&] { reply(models_text(s)); }},
+      {"model",
+       [&] { is_model ? reply(model_text(s, ModelName(name))) : reply(unknown(question)); }},
+      {"partitions", [&] { reply(list_text(copies_reply(s, name))); }},
+      {"jobs", [&] { reply(jobs_text(s, question)); }},
+      {"failed_jobs",
+       [&] {
+         reply(jobs_text(s, {"jobs", name, "failed", question.most}));
+       }},
+      {"job", [&] { answer_of_job(s, api.io, question, reply); }},
+      {"hour", [&] { reply(hour_text(s)); }},
+      {"pictures", [&] { answer_of_pictures(s, api.records, question, reply); }},
+      {"picture", [&] { answer_of_picture(s, api.io, question, reply); }},
+      {"cameras", [&] { reply(cameras_text(api)); }},
+      {"events", [&] { api.events.list(question, api.records, reply); }},
+      {"visits", [&] { api.events.list(question, api.records, reply); }},
+      {"counts", [&] { reply(api.events.counts(question)); }},
+      {"event_picture", [&] { api.events.read_picture(name, reply); }},
+      {"scene", [&] { api.events.read_scene(name, reply); }},
+      {"incidents", [&] { reply(api.incidents.text()); }}};
+  if (queries.contains(question.what)) return queries.at(question.what)();
   reply(Error{ErrorKind::invalid,
               "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
               "cameras, events, visits, counts, incidents, status, or one worker, profile, model, "
@@ -122,8 +119,8 @@ void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
   // Only clients that may send commands learn the names of logins.
   if (const std::string warning = api.backups.restore_warning(api.state.now.steady);
       query.what == "status" && !warning.empty()) {
-    json status = status_json(api);
-    status["advice"].push_back(warning);
+    reply::ClusterStatus status = status_of(api);
+    status.advice.push_back(warning);
     return io.send(peer, protocol::Reply{query.request, dump(status)});
   }
   answer_question(api, {query.what, query.name},

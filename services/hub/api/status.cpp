@@ -2,9 +2,7 @@
 
 // The summary on hyps/status.
 #include <cmath>
-#include <nlohmann/json.hpp>
 
-#include "common/base/json_text.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/board.hpp"
 #include "services/hub/api/advice.hpp"
@@ -15,8 +13,6 @@
 #include "services/hub/verification/spot_checker.hpp"
 
 namespace hyps::hub {
-
-using nlohmann::json;
 
 namespace {
 
@@ -39,73 +35,61 @@ const char* limit_of(const State& s, const protocol::CameraReport& cameras, doub
   return computed_fps < s.frame_load.steadily_needed_fps(s.now.steady) ? "workers" : "";
 }
 
-json frames_json(const State& s) {
-  const auto rounded = [](double fps) { return std::round(fps * 100) / 100; };
+double hundredths(double value) { return std::round(value * 100) / 100; }
+
+reply::Frames frame_rates(const State& s) {
   const protocol::CameraReport cameras = s.frame_load.totals(s.now.steady);
   const double computed_fps = s.frame_load.computed_fps(s.now.steady);
-  return {{"asked_fps", rounded(cameras.asked_fps)},
-          {"computed_fps", rounded(computed_fps)},
-          {"reused_fps", rounded(cameras.reused_fps)},
-          {"limited_by", limit_of(s, cameras, computed_fps)}};
+  return {hundredths(cameras.asked_fps), hundredths(computed_fps), hundredths(cameras.reused_fps),
+          limit_of(s, cameras, computed_fps)};
 }
 
-json cameras_json(const GatewayTable::Health& health) {
-  std::map<std::string, int> counts{{"starting", 0}, {"online", 0}, {"failed", 0}, {"unknown", 0}};
-  for (const auto& [name, camera] : health.cameras) ++counts[camera.state];
-  return counts;
-}
-
-// It is null if no camera has a recheck.
-json rechecks_json(const GatewayTable::Health& health) {
-  std::optional<GatewayTable::Rechecks> sum;
-  for (const auto& [name, camera] : health.cameras) {
-    if (!camera.rechecks) continue;
-    if (!sum) sum = GatewayTable::Rechecks{};
-    sum->confirmed += camera.rechecks->confirmed;
-    sum->rejected += camera.rechecks->rejected;
-    sum->late += camera.rechecks->late;
-    sum->per_minute += camera.rechecks->per_minute;
-    sum->delay_ms = std::max(sum->delay_ms, camera.rechecks->delay_ms);
-  }
-  if (!sum) return nullptr;
-  return {{"confirmed", sum->confirmed},
-          {"rejected", sum->rejected},
-          {"late", sum->late},
-          {"per_minute", std::round(sum->per_minute * 100) / 100},
-          {"delay_ms", sum->delay_ms}};
-}
-
-json accelerators_json(const State& s) {
-  json list = json::array();
-  for (const auto& [name, accelerator] : s.accelerators) {
-    const Worker* worker = s.workers.find(name);
-    list.push_back({{"name", name.text},
-                    {"address", accelerator.definition.address},
-                    {"model", accelerator.definition.model},
-                    {"state", to_string(accelerator.report.state)},
-                    {"problem", accelerator.report.problem},
-                    {"host", accelerator.host.text},
-                    {"format", accelerator.report.format},
-                    {"compute_ms", std::round(accelerator.compute_ms * 10) / 10},
-                    {"load", std::round(std::min(accelerator.busy_share, 1.0) * 100) / 100},
-                    {"done", worker == nullptr ? 0 : worker->done}});
-  }
-  return list;
-}
-
-json gateways_json(const GatewayTable::Health& health) {
-  json list = json::array();
+void add_gateways(const GatewayTable::Health& health, reply::ClusterStatus& status) {
   for (const auto& [name, gateway] : health.gateways) {
-    list.push_back({{"name", name}, {"online", gateway.is_online}});
-    if (!gateway.id.empty() && gateway.id != name) list.back()["id"] = gateway.id;
-    if (const auto& zmq = gateway.zmq) {
-      list.back()["zmq"] = {{"requests", zmq->requests},
-                            {"late", zmq->late},
-                            {"failed", zmq->failed},
-                            {"last_request_unix_ms", zmq->last_request_unix_ms}};
-    }
+    status.gateways.push_back(
+        {name, gateway.id == name ? "" : gateway.id, gateway.is_online, gateway.zmq});
   }
-  return list;
+  if (health.cameras.empty()) return;
+  status.cameras = {{"starting", 0}, {"online", 0}, {"failed", 0}, {"unknown", 0}};
+  for (const auto& [name, camera] : health.cameras) {
+    ++status.cameras[camera.state];
+    if (!camera.rechecks) continue;
+    reply::Rechecks& sum = status.rechecks ? *status.rechecks : status.rechecks.emplace();
+    sum.confirmed += camera.rechecks->confirmed;
+    sum.rejected += camera.rechecks->rejected;
+    sum.late += camera.rechecks->late;
+    sum.per_minute = hundredths(sum.per_minute + camera.rechecks->per_minute);
+    sum.delay_ms = std::max(sum.delay_ms, camera.rechecks->delay_ms);
+  }
+}
+
+void add_workers(const State& s, reply::ClusterStatus& status) {
+  for (const Worker& worker : s.workers.devices())
+    ++(worker.online ? status.workers_online : status.workers_offline);
+  for (const auto& [id, reputation] : s.workers.reputations()) {
+    if (reputation.quarantined) status.workers_quarantined.push_back(id.text);
+  }
+  for (const auto& [name, one] : s.accelerators) {
+    const Worker* worker = s.workers.find(name);
+    status.accelerators.push_back(
+        {name.text, one.definition.address, one.definition.model, to_string(one.report.state),
+         one.report.problem, one.host.text, one.report.format, std::round(one.compute_ms * 10) / 10,
+         hundredths(std::min(one.busy_share, 1.0)), worker == nullptr ? 0 : worker->done});
+  }
+}
+
+void add_models(const State& s, reply::ClusterStatus& status) {
+  for (const auto& [name, model] : s.models) {
+    const protocol::ModelRecord& last = last_deployed(s, model);
+    status.models.push_back({name.text, last.state, problem_of(s, last)});
+    const Totals& totals = s.models.usage(name).totals;
+    const JobCounts unfinished = s.jobs.count(name);
+    status.jobs_done += totals.done;
+    status.jobs_failed += totals.failed;
+    status.jobs_superseded += totals.superseded;
+    status.jobs_waiting += unfinished.waiting;
+    status.jobs_running += unfinished.running;
+  }
 }
 
 // What the broker has asked of the hub, it asks of every client.
@@ -146,28 +130,8 @@ std::string failure_of(const State& s, const WorkerId& worker) {
   return models.empty() ? "" : "cannot run " + models + ": " + why;
 }
 
-json status_json(const Api& api, bool names_cameras) {
+reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   const State& s = api.state;
-  std::int64_t online = 0;
-  std::int64_t offline = 0;
-  for (const auto& [id, worker] : s.workers) {
-    if (!is_accelerator(worker)) ++(worker.online ? online : offline);
-  }
-  json models = json::array();
-  Totals totals;
-  JobCounts jobs;
-  for (const auto& [name, model] : s.models) {
-    const protocol::ModelRecord& last = last_deployed(s, model);
-    models.push_back(
-        {{"name", name.text}, {"state", last.state}, {"problem", problem_of(s, last)}});
-    const Totals& counted = s.models.usage(name).totals;
-    totals.done += counted.done;
-    totals.failed += counted.failed;
-    totals.superseded += counted.superseded;
-    const JobCounts unfinished = s.jobs.count(name);
-    jobs.waiting += unfinished.waiting;
-    jobs.running += unfinished.running;
-  }
   const std::string problem = problem_of(s);
   const GatewayTable::Health& health = s.gateways.health();
   std::string trouble = health.problem;  // that jobs go on with
@@ -199,38 +163,25 @@ json status_json(const Api& api, bool names_cameras) {
   }
   auto advice = advice_of(s);
   for (const std::string& warning : api.home_assistant.label_warnings()) advice.push_back(warning);
-  json quarantined = json::array();
-  for (const auto& [id, reputation] : s.workers.reputations()) {
-    if (reputation.quarantined) quarantined.push_back(id.text);
-  }
-  json status{{"unix_ms", s.now.unix_ms},
-              {"release", HYPS_VERSION},
-              {"access", access_of(s.config.broker)},
-              {"capabilities", protocol::hub_capabilities().names},
-              {"advice", advice},
-              {"disk_written_bytes_per_day", std::llround(s.io.disk_usage().bytes_per_day())},
-              {"disk_bytes_per_s", std::llround(s.io.disk_usage().sync_rate())},
-              {"link_bytes_per_s", s.config.link_mbit * 125'000},
-              {"workers_online", online},
-              {"workers_quarantined", quarantined},
-              {"votes_open", s.ballots.size()},
-              {"voters", s.ballots.voters().size()},
-              {"workers_offline", offline},
-              {"models", models},
-              {"jobs_waiting", jobs.waiting},
-              {"jobs_running", jobs.running},
-              {"jobs_done", totals.done},
-              {"jobs_failed", totals.failed},
-              {"jobs_superseded", totals.superseded},
-              {"accepting", problem.empty()},
-              {"problem", problem + (problem.empty() || trouble.empty() ? "" : "; ") + trouble},
-              {"dropped_frames", s.tally.dropped_frames}};
-  if (!s.control.nodes.empty()) status["control"] = json_of(s.control);
-  if (!health.cameras.empty()) status["cameras"] = cameras_json(health);
-  if (!health.gateways.empty()) status["gateways"] = gateways_json(health);
-  if (json rechecks = rechecks_json(health); !rechecks.is_null()) status["rechecks"] = rechecks;
-  if (!s.accelerators.empty()) status["accelerators"] = accelerators_json(s);
-  if (has_frames(s)) status["frames"] = frames_json(s);
+  reply::ClusterStatus status{
+      .release = HYPS_VERSION,
+      .access = access_of(s.config.broker),
+      .problem = problem + (problem.empty() || trouble.empty() ? "" : "; ") + trouble,
+      .capabilities = protocol::hub_capabilities().names,
+      .advice = advice,
+      .unix_ms = s.now.unix_ms,
+      .disk_bytes_per_s = std::llround(s.io.disk_usage().sync_rate()),
+      .link_bytes_per_s = s.config.link_mbit * 125'000,
+      .votes_open = std::ssize(s.ballots),
+      .voters = std::ssize(s.ballots.voters()),
+      .dropped_frames = s.tally.dropped_frames,
+      .disk_written_bytes_per_day = std::llround(s.io.disk_usage().bytes_per_day()),
+      .accepting = problem.empty()};
+  add_workers(s, status);
+  add_models(s, status);
+  add_gateways(health, status);
+  if (!s.control.nodes.empty()) json_of(s.control).get_to(status.control.emplace());
+  if (has_frames(s)) status.frames = frame_rates(s);
   return status;
 }
 
@@ -246,7 +197,7 @@ bool publish_status(Api& api) {
   api.status_has_frames = has_frames(api.state);
   // Users read this topic too, and may not see the cameras.
   const bool is_open = access_of(api.state.config.broker) == std::string_view("open");
-  api.io.publish(bus::kClusterStatus, dump(status_json(api, is_open)), true);
+  api.io.publish(bus::kClusterStatus, dump(status_of(api, is_open)), true);
   return true;
 }
 

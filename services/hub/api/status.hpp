@@ -1,8 +1,6 @@
 // How the cluster stands, for people (API.md).
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
-
 #include "services/hub/api/api.hpp"
 
 namespace hyps::hub {
@@ -13,7 +11,7 @@ std::string problem_of(const State& s);
 std::string problem_of(const State& s, const protocol::ModelRecord& model);
 // Names the models for which the worker is avoided, and one reason. It is empty if there are none.
 std::string failure_of(const State& s, const WorkerId& worker);
-nlohmann::json status_json(const Api& api, bool names_cameras = true);
+reply::ClusterStatus status_of(const Api& api, bool names_cameras = true);
 // Publishes on hyps/status, at most twice a second. Returns false if it has to be tried again.
 bool publish_status(Api& api);
 

@@ -1,23 +1,15 @@
 #include "services/hub/api/worker_answers.hpp"
 
-#include <nlohmann/json.hpp>
-
 #include "services/hub/api/status.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
 
-using nlohmann::json;
-
 namespace {
 
-json reputation_json(const State& s, const WorkerId& worker) {
+reply::Reputation reputation_reply(const State& s, const WorkerId& worker) {
   const voting::Reputation& r = s.workers.reputation(worker);
-  return {{"worker", worker.text},
-          {"agreements", r.agreements},
-          {"agreements_in_a_row", r.in_a_row},
-          {"lies", r.lies},
-          {"quarantined", r.quarantined}};
+  return {worker.text, r.agreements, r.in_a_row, r.lies, r.quarantined};
 }
 
 // What it says itself, and what only the hub can see.
@@ -29,92 +21,65 @@ std::string problem_of(const State& s, const Worker& worker) {
          (worker.problem.empty() ? "" : "; " + worker.problem);
 }
 
-json list_of(const std::vector<WorkerId>& workers) {
-  json names = json::array();
+Texts list_of(const std::vector<WorkerId>& workers) {
+  Texts names;
   for (const WorkerId& worker : workers) names.push_back(worker.text);
   return names;
 }
 
-json spot_checks_json(const State& s) {
-  constexpr const char* kOutcomes[] = {"right", "wrong", "unfinished"};
-  json notes = json::array();
-  const auto& all = s.spot_checks.notes;
-  for (auto note = all.rbegin(); note != all.rend(); ++note) {
-    notes.push_back({{"unix_ms", note->unix_ms},
-                     {"model", note->model.text},
-                     {"job", note->job.text},
-                     {"image", note->image},
-                     {"outcome", kOutcomes[static_cast<int>(note->outcome)]},
-                     {"liars", list_of(note->liars)},
-                     {"took_part", list_of(note->took_part)},
-                     {"detail", note->detail}});
-  }
-  return notes;
-}
-
 }  // namespace
 
-json votes_json(const State& s) {
-  json verdicts = json::array();
+reply::Votes votes_reply(const State& s) {
+  constexpr const char* kOutcomes[] = {"right", "wrong", "unfinished"};
+  reply::Votes votes{.voters = Texts(s.ballots.voters().begin(), s.ballots.voters().end())};
   for (auto note = s.ballots.verdicts().rbegin(); note != s.ballots.verdicts().rend(); ++note) {
-    verdicts.push_back({{"unix_ms", note->unix_ms},
-                        {"job", note->task.job.text},
-                        {"partition", note->task.partition.text},
-                        {"agree", list_of(note->agree)},
-                        {"differ", list_of(note->differ)},
-                        {"detail", note->detail}});
+    votes.verdicts.push_back({note->unix_ms, note->task.job.text, note->task.partition.text,
+                              note->detail, list_of(note->agree), list_of(note->differ)});
   }
-  json workers = json::array();
-  for (const auto& [id, worker] : s.workers) {
-    if (!is_accelerator(worker)) workers.push_back(reputation_json(s, id));
+  for (auto note = s.spot_checks.notes.rbegin(); note != s.spot_checks.notes.rend(); ++note) {
+    votes.spot_checks.push_back({note->unix_ms, note->model.text, note->job.text,
+                                 kOutcomes[static_cast<int>(note->outcome)], note->detail,
+                                 note->image, list_of(note->liars), list_of(note->took_part)});
   }
-  return {{"verdicts", verdicts},
-          {"workers", workers},
-          {"voters", s.ballots.voters()},
-          {"spot_checks", spot_checks_json(s)}};
+  for (const Worker& worker : s.workers.devices())
+    votes.workers.push_back(reputation_reply(s, worker.info.id));
+  return votes;
 }
 
-json worker_json(const State& s, const Worker& worker) {
-  json loaded = json::array();
-  for (const auto& name : worker.loaded) {
-    if (name.text.find('=') == std::string::npos) loaded.push_back(name.text);
-  }
-  json assigned = json::array();
-  if (worker.assigned) {
-    for (const auto& partition : worker.assigned->partitions) {
-      assigned.push_back(partition.plan.text + "/" + partition.partition.text);
-    }
-  }
-  json model_gflops = json::object();
-  for (const auto& pace : model_paces_of(worker)) model_gflops[pace.model.text] = pace.gflops;
+reply::Worker worker_reply(const State& s, const Worker& worker) {
   const protocol::Condition condition = condition_of(s.workers, worker);
-  return {{"id", worker.info.id.text},
-          {"online", worker.online},
-          {"draining", worker.draining},
-          {"zone", worker.info.safe_zone ? "safe" : "open"},
-          {"sources", worker.sources},
-          {"capabilities", worker.capabilities.names},
-          {"isa", worker.info.isa},
-          {"arithmetic", worker.info.arithmetic},
-          {"cores", worker.info.cores},
-          {"memory_bytes", worker.info.memory_bytes},
-          {"resident_bytes", worker.resident_bytes},
-          {"arriving_bytes_per_s", worker.arriving_rate},
-          {"link_out_bytes_per_s", condition.sending_rate},
-          {"link_in_bytes_per_s", condition.arriving_rate},
-          {"round_trip_ms", condition.round_trip_s * 1000},
-          {"slowdown", condition.slowdown},
-          {"gflops", worker.device.gflops},
-          {"model_gflops", model_gflops},
-          {"machine", worker.device.machine},
-          {"part_of_machine", worker.device.part_of_machine},
-          {"loaded", loaded},
-          {"assigned", assigned},
-          {"tasks", worker.credits.size()},
-          {"done", worker.done},
-          {"compute_ms", static_cast<double>(worker.compute_us) / 1000.0},
-          {"problem", problem_of(s, worker)},
-          {"reputation", reputation_json(s, worker.info.id)}};
+  reply::Worker out{.id = worker.info.id.text,
+                    .zone = worker.info.safe_zone ? "safe" : "open",
+                    .isa = worker.info.isa,
+                    .arithmetic = worker.info.arithmetic,
+                    .machine = worker.device.machine,
+                    .problem = problem_of(s, worker),
+                    .online = worker.online,
+                    .draining = worker.draining,
+                    .sources = Texts(worker.sources.begin(), worker.sources.end()),
+                    .capabilities = worker.capabilities.names,
+                    .cores = worker.info.cores,
+                    .memory_bytes = worker.info.memory_bytes,
+                    .resident_bytes = worker.resident_bytes,
+                    .arriving_bytes_per_s = worker.arriving_rate,
+                    .tasks = worker.credits.size(),
+                    .link_out_bytes_per_s = condition.sending_rate,
+                    .link_in_bytes_per_s = condition.arriving_rate,
+                    .round_trip_ms = condition.round_trip_s * 1000,
+                    .slowdown = condition.slowdown,
+                    .gflops = worker.device.gflops,
+                    .part_of_machine = worker.device.part_of_machine,
+                    .compute_ms = static_cast<double>(worker.compute_us) / 1000.0,
+                    .done = worker.done,
+                    .reputation = reputation_reply(s, worker.info.id)};
+  for (const auto& name : worker.loaded) {
+    if (name.text.find('=') == std::string::npos) out.loaded.push_back(name.text);
+  }
+  for (const auto& pace : model_paces_of(worker)) out.model_gflops[pace.model.text] = pace.gflops;
+  if (!worker.assigned) return out;
+  for (const auto& part : worker.assigned->partitions)
+    out.assigned.push_back(part.plan.text + "/" + part.partition.text);
+  return out;
 }
 
 }  // namespace hyps::hub

@@ -142,7 +142,7 @@ void Collector::on_task_failed(const WorkerId& worker, const protocol::TaskFaile
   const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
   if (find_running(task, worker, failed.epoch) != nullptr) {
     // A replica cannot fail a job by itself.
-    const bool decides = replica == nullptr && !is_accelerator(workers_.at(worker));
+    const bool decides = replica == nullptr && abilities_of(workers_.at(worker)).is_exact;
     if (!failed.permanent || !decides) return attempts_.fail(*task, worker, why);
     return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + why);
   }
@@ -157,7 +157,7 @@ void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done)
   due_.schedule = true;
   const PlanState* plan = plans_.find(done.task.plan);
   const auto index = plan == nullptr ? std::nullopt : index_of(*plan, done.task.partition);
-  if (!index || is_accelerator(workers_.at(id))) return;
+  if (!index || !abilities_of(workers_.at(id)).is_predictable) return;
   const planning::Device& device = workers_.at(id).device;
   CostModel& costs = plans_.costs(plan->id);
   const double sustained_ms = std::min(ms, costs.compute_ms(*index, device, s_.now.steady));
@@ -223,7 +223,7 @@ void Collector::store_if_complete(Task& task, const Attempt& attempt) {
   const auto is_doubtful = [&](const auto& output) {
     return needs_second_opinion(task.job().summary(), output.second.data);
   };
-  if (is_accelerator(workers_.at(attempt.worker)) &&
+  if (!abilities_of(workers_.at(attempt.worker)).is_exact &&
       std::ranges::any_of(attempt.received, is_doubtful))
     return attempts_.fail(task, WorkerId(attempt.worker),
                           "the accelerator may have missed the object");
@@ -247,7 +247,7 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
   const Worker& worker = workers_.at(attempt.worker);
   const bool is_alone = !s_.ballots.contains(key);
   accelerators_.on_computed(task, attempt);
-  if (is_alone && !is_accelerator(worker)) {
+  if (is_alone && abilities_of(worker).is_predictable) {
     const auto elapsed_ms = static_cast<double>((s_.now.steady - attempt.given).count());
     const double compute_ms = static_cast<double>(attempt.done->compute_us) / 1000;
     plans_.costs(key.plan).add_overhead(task.index(), elapsed_ms - attempt.queued_ms - compute_ms);

@@ -40,8 +40,8 @@ bool may_have_another(const State& s, const PlanState& plan, const partition::Pa
   if (!all_there || static_cast<std::int64_t>(routes->second.size()) <= crowd.wanted) return false;
   return std::any_of(s.workers.begin(), s.workers.end(), [&](const auto& entry) {
     const auto& [id, worker] = entry;
-    return worker.online && !is_accelerator(worker) && worker.credits.empty() && !worker.draining &&
-           !s.workers.is_quarantined(id) && may_run(worker, partition) &&
+    return worker.online && abilities_of(worker).holds_partitions && worker.credits.empty() &&
+           !worker.draining && !s.workers.is_quarantined(id) && may_run(worker, partition) &&
            s.workers.spare_cores(worker, /*only_busy=*/true) > 0 &&
            route_to(plan, partition.name, id) == nullptr;
   });

@@ -33,7 +33,8 @@ void set_result(const State& s, Job& job, json report) {
   std::set<std::string> accelerators;
   for (const Task& task : job.tasks()) {
     const Worker* maker = task.maker() ? s.workers.find(task.maker()->worker) : nullptr;
-    if (maker != nullptr && is_accelerator(*maker)) accelerators.insert(maker->info.id.text);
+    if (maker != nullptr && !abilities_of(*maker).is_exact)
+      accelerators.insert(maker->info.id.text);
   }
   if (!accelerators.empty()) report["accelerators"] = accelerators;
   std::string text = dump(report);

@@ -39,7 +39,7 @@ protocol::Snapshot snapshot_of(const State& s) {
   protocol::Snapshot snapshot;
   snapshot.version = s.managers.snapshot_version;
   for (const auto& [id, worker] : s.workers) {
-    if (is_accelerator(worker)) continue;
+    if (!abilities_of(worker).holds_partitions) continue;
     snapshot.workers.push_back(
         {worker.info, worker.online, worker.known, s.workers.is_quarantined(id)});
   }
@@ -86,7 +86,8 @@ bool is_needed(const State& s, const PlanState& plan) {
 protocol::Paces paces_of(const State& s) {
   protocol::Paces paces;
   for (const auto& [id, worker] : s.workers) {
-    if (worker.pace && !is_accelerator(worker)) paces.workers.push_back({id, *worker.pace});
+    if (worker.pace && abilities_of(worker).is_predictable)
+      paces.workers.push_back({id, *worker.pace});
   }
   return paces;
 }

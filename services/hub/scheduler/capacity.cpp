@@ -50,7 +50,7 @@ bool shares_work(const PlanState& plan) {
 
 std::int64_t batch_of(const Worker& worker, const partition::Partition& partition) {
   const bool gains = cnn::is_worth_sharing(partition.cost.weight_bytes, partition.cost.flops);
-  return gains || is_accelerator(worker) ? max_batch_of(worker) : 1;
+  return gains || abilities_of(worker).queues_tasks ? max_batch_of(worker) : 1;
 }
 
 std::int64_t max_credits(const State& s, const Worker& worker) {
@@ -58,7 +58,7 @@ std::int64_t max_credits(const State& s, const Worker& worker) {
 }
 
 bool is_short(const State& s, const Task& task, const Worker& worker) {
-  return !is_accelerator(worker) && task.plan().costs.is_measured(task.index()) &&
+  return abilities_of(worker).is_predictable && task.plan().costs.is_measured(task.index()) &&
          compute_ms(s, task, worker) * static_cast<double>(s.config.worker_credits) <
              static_cast<double>(s.config.worker_ahead_ms);
 }

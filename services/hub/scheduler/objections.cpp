@@ -85,7 +85,8 @@ Objection objection_to_task(const State& s, const Task& task, const WorkerId& id
   const Objection to_any = objection_to_partition(s, task.plan(), task.partition(), id, as);
   if (to_any != Objection::none) return to_any;
   const Worker& worker = *s.workers.find(id);
-  if (is_accelerator(worker) && !task.job().may_use_accelerators()) return Objection::set_aside;
+  if (!abilities_of(worker).is_exact && !task.job().may_use_accelerators())
+    return Objection::set_aside;
   const auto owed = static_cast<std::int64_t>(worker.late.size());
   if (as == As::replica && owed >= s.config.worker_credits) return Objection::owes_votes;
   for (const protocol::TaskKey& vote : owed_votes(s, task, id)) {

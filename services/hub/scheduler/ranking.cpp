@@ -91,7 +91,7 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
 // The CPUs rest while an accelerator keeps up and is not slower. Returns whether they do.
 bool rest_cpus(const State& s, std::vector<Candidate>& candidates) {
   const auto is_cpu = [&](const Candidate& c) {
-    return !is_accelerator(s.workers.at(c.route->worker));
+    return abilities_of(s.workers.at(c.route->worker)).holds_partitions;
   };
   if (s.accelerators.empty()) return false;
   double cpu_ms = HUGE_VAL;
@@ -125,7 +125,7 @@ std::vector<Candidate> camera_workers(const State& s, const PlanState& plan,
                                       bool may_use_accelerators = true) {
   std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
   const auto is_remote = [&](const Candidate& c) {
-    return is_accelerator(s.workers.at(c.route->worker));
+    return !abilities_of(s.workers.at(c.route->worker)).is_exact;
   };
   if (!may_use_accelerators) std::erase_if(candidates, is_remote);
   if (!rest_cpus(s, candidates) && std::ranges::none_of(candidates, is_remote))
@@ -226,7 +226,7 @@ bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double
                 Milliseconds minimum) {
   const Milliseconds elapsed = s.silence_since(attempt.given);
   if (attempt.done || elapsed <= minimum) return false;
-  if (is_accelerator(s.workers.at(attempt.worker))) return false;  // It has its own timeout.
+  if (abilities_of(s.workers.at(attempt.worker)).queues_tasks) return false;
   const auto turnaround =
       attempt.turnaround_ms ? attempt.turnaround_ms
                             : task.plan().costs.turnaround_ms(
@@ -319,7 +319,9 @@ std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double
     const double lead_ms = ms + worker.credits.round_trip_ms();
     if (!is_free_in(s, plan, worker, lead_ms)) continue;
     const double frames = (lead_ms - worker.credits.backlog_ms(s.now.steady)) / c.compute_ms;
-    count += is_accelerator(worker) ? std::lround(std::clamp(frames, 1.0, kMaxFramesAhead)) : 1;
+    count += abilities_of(worker).queues_tasks
+                 ? std::lround(std::clamp(frames, 1.0, kMaxFramesAhead))
+                 : 1;
   }
   return count;
 }

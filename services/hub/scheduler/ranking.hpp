@@ -10,7 +10,7 @@ namespace hyps::hub {
 inline double compute_ms(const State& s, const PlanState& plan, std::size_t index,
                          const Worker& worker) {
   const Accelerator* accelerator = lookup(s.accelerators, worker.info.id);
-  return accelerator != nullptr && is_accelerator(worker)
+  return accelerator != nullptr && !abilities_of(worker).is_predictable
              ? accelerator->compute_ms
              : plan.costs.compute_ms(index, worker.device, s.now.steady);
 }

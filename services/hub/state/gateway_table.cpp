@@ -4,12 +4,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
 #include "common/base/ids.hpp"
-#include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/messaging/topics.hpp"
@@ -29,14 +27,14 @@ std::string problem_in(const nlohmann::json& report) {
   return printable(report.value("problem", "").substr(0, kMaxProblemBytes));
 }
 
-std::optional<GatewayTable::Rechecks> rechecks_in(const nlohmann::json& report) {
+std::optional<reply::Rechecks> rechecks_in(const nlohmann::json& report) {
   const auto found = report.find("rechecks");
   if (found == report.end()) return std::nullopt;
   const auto count = [&](const char* key) {
     return found->at(key).get_ref<const nlohmann::json::number_unsigned_t&>();
   };
-  return GatewayTable::Rechecks{count("confirmed"),      count("rejected"), count("late"),
-                                found->at("per_minute"), count("delay_ms"), problem_in(*found)};
+  return reply::Rechecks{count("confirmed"), count("rejected"),       count("late"),
+                         count("delay_ms"),  found->at("per_minute"), problem_in(*found)};
 }
 
 std::string first_few(std::vector<std::string> items, std::size_t count, const char* separator) {
@@ -69,8 +67,8 @@ std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
   std::map<std::string, std::vector<std::string>> failed;  // By problem.
   for (const auto& [name, camera] : health.cameras) {
     if (camera.state == "failed") failed[camera.problem].push_back(name);
-    if (camera.state == "online" && camera.rechecks && !camera.rechecks->problem.empty()) {
-      failed["events are not rechecked: " + camera.rechecks->problem].push_back(name);
+    if (camera.state == "online" && camera.rechecks && !camera.rechecks->problem->empty()) {
+      failed["events are not rechecked: " + *camera.rechecks->problem].push_back(name);
     }
   }
   for (const auto& [why, names] : failed) problems.push_back(named("camera", names) + ": " + why);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/time.hpp"
 
 namespace hyps::hub {
@@ -15,36 +16,20 @@ inline constexpr const char* kGatewayHeartbeats = "hyps/gateway/+/beat";
 
 class GatewayTable {
  public:
-  struct Rechecks {  // The counts are since the camera's reader started.
-    std::uint64_t confirmed = 0;
-    std::uint64_t rejected = 0;
-    std::uint64_t late = 0;
-    double per_minute = 0;
-    std::uint64_t delay_ms = 0;
-    std::string problem = {};
-    bool operator==(const Rechecks&) const = default;
-  };
   struct Camera {
     // "starting", "online", "failed" or "off"; or "unknown" if a gateway before 0.4.0 may be
     // reading it.
     std::string state = "starting";
     std::string problem = {};
-    std::optional<Rechecks> rechecks = {};
+    std::optional<reply::Rechecks> rechecks = {};
     bool operator==(const Camera&) const = default;
-  };
-  struct ZmqCounts {  // Since the gateway started.
-    std::uint64_t requests = 0;
-    std::uint64_t late = 0;
-    std::uint64_t failed = 0;
-    std::int64_t last_request_unix_ms = 0;  // It stays 0 with a gateway of 0.4.0.
-    bool operator==(const ZmqCounts&) const = default;
   };
   struct Gateway {
     bool is_online = true;
     bool has_api = true;  // It serves HTTP or ZeroMQ.
     bool reports_cameras = false;
     std::string problem = {};  // Of its API.
-    std::optional<ZmqCounts> zmq = {};
+    std::optional<reply::ZmqCounts> zmq = {};
     std::string id = {};  // For `--on`. In a secured cluster, its name is that of its certificate.
     bool operator==(const Gateway&) const = default;
   };

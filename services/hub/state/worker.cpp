@@ -9,6 +9,11 @@ namespace hyps::hub {
 
 bool is_accelerator(const Worker& worker) { return worker.info.isa == protocol::kAcceleratorIsa; }
 
+Abilities abilities_of(const Worker& worker) {
+  const bool is_device = !is_accelerator(worker);
+  return {is_device, is_device, is_device, !is_device};
+}
+
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
   return worker.safe_zone || !partition.safe_zone;
 }
@@ -25,7 +30,7 @@ bool knows_how(const Worker& worker, const partition::Partition& partition) {
 }
 
 bool may_run(const Worker& worker, const partition::Partition& partition) {
-  if (is_accelerator(worker)) return may_see(worker.info, partition);  // Its server has the model.
+  if (!abilities_of(worker).holds_partitions) return may_see(worker.info, partition);
   return may_see(worker.info, partition) && knows_how(worker, partition) &&
          static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.info.memory_bytes;
 }

@@ -47,6 +47,14 @@ struct Worker {
   std::int64_t compute_us = 0;
 };
 
+struct Abilities {
+  bool holds_partitions;  // The manager plans for it, and it loads bundles into its own memory.
+  bool is_predictable;    // The cost model predicts its times, and learns from them.
+  bool is_exact;      // It runs the deployed network itself, so its results and errors are final.
+  bool queues_tasks;  // It takes several tasks ahead, and times them out itself.
+};
+// A device has the first three, and an accelerator's worker has the last.
+Abilities abilities_of(const Worker& worker);
 bool is_accelerator(const Worker& worker);
 // Only the safe zone sees images and answers.
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);

@@ -185,4 +185,12 @@ bool WorkerRegistry::judge(const WorkerId& id, bool agreed) {
   return reputation.quarantined != was_quarantined;
 }
 
+std::vector<std::reference_wrapper<const Worker>> WorkerRegistry::devices() const {
+  std::vector<std::reference_wrapper<const Worker>> found;
+  for (const auto& [id, worker] : rows_) {
+    if (abilities_of(worker).holds_partitions) found.emplace_back(worker);
+  }
+  return found;
+}
+
 }  // namespace hyps::hub

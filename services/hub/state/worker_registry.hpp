@@ -20,6 +20,9 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   static constexpr std::size_t kMaxText = 200;       // Of any text that a worker sends.
   static constexpr std::size_t kMaxListed = 10'000;  // Of any list.
 
+  // The workers that hold partitions. Managers and the list of workers see only these.
+  [[nodiscard]] std::vector<std::reference_wrapper<const Worker>> devices() const;
+
   // Membership. A worker is online from its Hello until it is found to be gone.
   void restore(Worker worker);
   // Adds the worker if it is new, and forgets what its previous process has reported.

@@ -12,29 +12,6 @@ namespace hyps::hub {
 
 using nlohmann::json;
 
-json to_json(const JobSummary& job) {
-  json out = {{"job", job.id.text},
-              {"model", job.model.text},
-              {"plan", job.plan.text},
-              {"state", to_string(job.state)},
-              {"accepted_unix_ms", job.accepted_unix_ms},
-              {"recoveries", job.recoveries},
-              {"votes", job.votes},
-              {"stored", job.stored},
-              {"partitions", job.partitions}};
-  const bool finished = is_finished(job.state);
-  out["finished_unix_ms"] = finished ? json(job.finished_unix_ms) : json(nullptr);
-  out["latency_ms"] = finished ? json(job.latency_ms) : json(nullptr);
-  out["error"] = job.error;
-  if (!job.is_durable) out["durability"] = "none";
-  if (!job.source.empty()) out["source"] = job.source;
-  if (!job.is_discoverable && !job.source.empty()) out["from_gateway"] = true;
-  if (!job.superseded_by.empty()) out["superseded_by"] = job.superseded_by.text;
-  if (!job.name.empty()) out["name"] = job.name;
-  if (!job.best.empty()) out.update(parse_json(job.best));
-  return out;
-}
-
 namespace {
 
 void add_event(JsonText& out, const TimelineEvent& event) {

@@ -1,14 +1,11 @@
 // A job as JSON: its summary in lists and its record in the store.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 
 #include "services/hub/state/job.hpp"
 
 namespace hyps::hub {
-
-nlohmann::json to_json(const JobSummary& job);  // as in the reply to `jobs`
 
 // The record in the store.
 Blob encode_job(const JobRecord& job);

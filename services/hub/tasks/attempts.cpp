@@ -95,7 +95,7 @@ void Attempts::revoke_all(Task& task, const std::string& why, Cause cause) {
 }
 
 void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) {
-  if (is_accelerator(workers_.at(worker))) {
+  if (!abilities_of(workers_.at(worker)).is_exact) {
     task.job().avoid_accelerators();
     return revoke(task, worker, why, Cause::moved);
   }
@@ -147,7 +147,7 @@ void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
     if (task.running_on(worker) != nullptr) revoke(task, worker, why, Cause::lost);
   });
   for (const auto& key : ballots_.keys()) replicas_.lose(key, worker, why);
-  if (running != nullptr && !is_accelerator(workers_.at(worker)))
+  if (running != nullptr && abilities_of(workers_.at(worker)).is_exact)
     blame(*running, worker, was_isolated);
 }
 

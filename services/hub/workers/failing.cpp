@@ -34,7 +34,7 @@ void update_failing_workers(State& s) {
   for (const auto& [id, worker] : s.workers) {
     // A file that is damaged in the store is not the worker's fault.
     if (worker.problem.empty() || !worker.assigned || worker.problem == worker.excused_problem ||
-        is_accelerator(worker)) {
+        !abilities_of(worker).holds_partitions) {
       continue;
     }
     note_load_failures(s, worker);

@@ -12,7 +12,7 @@ namespace {
 // A rate or round-trip time of 0 is unknown, and keeps its previous value.
 void merge_condition(WorkerRegistry& workers, Io& io, Due& due, const Worker& worker,
                      const protocol::Condition& news) {
-  if (is_accelerator(worker)) return;
+  if (!abilities_of(worker).is_predictable) return;
   const protocol::Condition before = worker.condition.value_or(protocol::Condition());
   protocol::Condition after = before;
   if (news.sending_rate > 0) after.sending_rate = news.sending_rate;
@@ -49,7 +49,7 @@ void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms, Milliseconds now) {
   const Worker* worker = workers.find(id);
-  if (worker == nullptr || is_accelerator(*worker)) return;
+  if (worker == nullptr || !abilities_of(*worker).is_predictable) return;
   planning::ModelSpeed& speed = workers.speed(id, model);
   // The planner accounts for shared cores itself, so they must not lower this speed as well.
   if (!speed.wants_run(partition, compute_ms, now) || workers.spare_cores(*worker) < 0) return;
@@ -61,7 +61,7 @@ void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task
   const PlanState& plan = task.plan();
   const bool is_single = plan.plan.objective == partition::Objective::latency &&
                          !plan.has_regions() && !task.job().is_frame();
-  if (!is_single || is_accelerator(worker) || workers.spare_cores(worker) < 0) return;
+  if (!is_single || !abilities_of(worker).is_predictable || workers.spare_cores(worker) < 0) return;
   plans.timer(plan.id, task.index(), worker.info.id)
       .add(worker.device, task.partition(), compute_s);
 }

@@ -33,7 +33,7 @@ void add_accelerator_work(const PlanState& plan, const Worker& worker, protocol:
 protocol::Assign work_of(const State& s, const Worker& worker) {
   protocol::Assign assign{worker.info.incarnation, {}};
   for (const auto& [id, plan] : s.plans) {
-    if (is_accelerator(worker)) {
+    if (!abilities_of(worker).holds_partitions) {
       add_accelerator_work(plan, worker, assign);
       continue;
     }

@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include "common/api/admin/default_detector.hpp"
 #include "services/gateway/api_health.hpp"
-#include "services/gateway/default_detector.hpp"
 #include "services/gateway/options.hpp"
 
 namespace hyps::gateway::frigate {

@@ -64,7 +64,7 @@ TEST(Camera, RefusesBadDefinitions) {
     Camera zoned = door();
     EXPECT_FALSE(tracking::add_zone(zoned.zones, text) && check(zoned)) << text;
     Camera limited = door();
-    EXPECT_FALSE(add_threshold(limited, text) && check(limited)) << text;
+    EXPECT_FALSE(tracking::add_threshold(limited.thresholds, text) && check(limited)) << text;
   }
   for (const char* url : {"", "-i", "concat:a|b", "http://a/\nfile b"}) {
     Camera camera = door();

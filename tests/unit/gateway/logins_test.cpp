@@ -1,4 +1,4 @@
-#include "services/gateway/logins.hpp"
+#include "common/api/admin/logins.hpp"
 
 #include <gtest/gtest.h>
 

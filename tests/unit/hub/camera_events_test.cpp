@@ -1,6 +1,7 @@
 // The history of camera events.
 #include <gmock/gmock.h>
 
+#include "common/api/settings/camera.hpp"
 #include "common/base/json.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "world.hpp"
@@ -295,6 +296,18 @@ TEST_F(EventHistory, ASwitchAndALogOutTakeEffectOnAFullDiskAndAreStoredLater) {
   w.advance(1000);
   restart(false);
   EXPECT_EQ(w.query("records")["records"], expected);
+}
+
+TEST_F(EventHistory, OnAFullDiskOnlyAPatchThatTurnsACameraOffTakesEffect) {
+  Camera camera = new_camera("door");
+  camera.url = "/video";
+  w.request(protocol::PutRecord{1, "camera/door", dump(camera)});
+  w.disk.full = true;
+  w.request(protocol::PutRecord{2, "", R"({"camera/door": {"fps": 1}})"});
+  w.request(protocol::PutRecord{3, "", R"({"camera/door": {"enabled": false}})"});
+  w.request(protocol::PutRecord{4, "", R"({"camera/gone": {"enabled": false}})"});
+  camera.is_enabled = false;
+  EXPECT_EQ(w.query("records")["records"], (json{{"camera/door", dump(camera)}}));
 }
 
 }  // namespace

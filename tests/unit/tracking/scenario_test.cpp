@@ -86,9 +86,9 @@ class Player {
       } else {
         status = name == "--zone"        ? add_zone(rules.zones, value)
                  : name == "--mask"      ? add_zone(rules.masks, value)
-                 : name == "--only"      ? set_only(rules, value)
+                 : name == "--only"      ? set_only(rules.only, value)
                  : name == "--line"      ? add_line(rules.lines, value)
-                 : name == "--threshold" ? add_threshold(rules, value)
+                 : name == "--threshold" ? add_threshold(rules.thresholds, value)
                                          : invalid("there is no option " + name);
       }
       if (status) status = check(rules);

@@ -48,7 +48,7 @@ TEST(Rules, AnErrorNamesTheZoneOrLine) {
 TEST(Rules, OnlyMustNameWhatTheModelKnows) {
   const auto accepts = [](const char* text, const std::vector<std::string>& labels) {
     Rules rules;
-    return set_only(rules, text) && check_only(rules, labels);
+    return set_only(rules.only, text) && check_only(rules, labels);
   };
   EXPECT_TRUE(accepts("Person, vehicle,animal", {"motorbike"}));
   EXPECT_TRUE(accepts("tabby cat", {"tabby, Tabby Cat"}));

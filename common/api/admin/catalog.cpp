@@ -1,25 +1,14 @@
-#include "services/gateway/catalog.hpp"
+#include "common/api/admin/catalog.hpp"
 
 #include "common/cluster/runtime/process.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/answer/labels.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 namespace {
 
 constexpr Milliseconds kQueryTimeout{3000};
-
-// Empty if the list has no such file.
-Result<std::string> download(client::Client& client, const Json& files, const char* name) {
-  for (const Json& file : files) {
-    if (file.at("name") != name) continue;
-    const auto digest = Digest::from_hex(file.at("digest").get<std::string>());
-    return client.download(
-        {name, file.at("bytes").get<std::uint64_t>(), digest.value_or(Digest())});
-  }
-  return std::string();
-}
 
 // `hyps deploy` generates the file, with one setting per line.
 std::string setting_in(const std::string& yaml, const std::string& key) {
@@ -34,26 +23,26 @@ std::vector<cnn::Value> whole_tensors(std::vector<cnn::Value> values) {
   return partition::joined_bands(values);
 }
 
-Result<std::string> download_settings(client::Client& client, const Json& files) {
+Result<std::string> download_settings(client::Client& client,
+                                      const std::vector<reply::File>& files) {
   HYPS_TRY(std::string yaml, download(client, files, "reading.yaml"));
   if (!yaml.empty()) return yaml;
   return download(client, files, "preprocess.yaml");
 }
 
-Error malformed(const std::string& model) {
-  return {ErrorKind::corrupt, "the description of " + model + " is malformed; deploy it again"};
+// The files include the settings for windows, and the second models' own files.
+std::string deployment_of(const reply::ModelDetails& reply) {
+  return digest_of(dump(reply.files)).hex();
 }
 
-// The files include the settings for windows, and the second models' own files.
-std::string deployment_of(const Json& reply) { return digest_of(dump(reply.at("files"))).hex(); }
-
-Status read_tensors(client::Client& client, const Json& reply, Model& model) {
-  HYPS_TRY(const auto plan, partition::plan_from_json(dump(reply.at("plan_json"))));
+Status read_tensors(client::Client& client, const reply::ModelDetails& reply,
+                    DeployedModel& model) {
+  HYPS_TRY(const auto plan, partition::plan_from_json(dump(reply.plan_json)));
   HYPS_CHECK(partition::check(plan));
   model.inputs = whole_tensors(plan.partitions.front().outputs);
   model.outputs = whole_tensors(plan.partitions.back().inputs);
   if (model.inputs.empty()) {  // Tiles read the image themselves, so the plan omits the input.
-    HYPS_TRY(const auto manifest, download(client, reply.at("ingest_files"), "manifest.json"));
+    HYPS_TRY(const auto manifest, download(client, reply.ingest_files, "manifest.json"));
     const Json input = parse_json(manifest).at("network_input");
     cnn::DType type = cnn::DType::f32;
     for (const cnn::DType integer : {cnn::DType::u8, cnn::DType::i32}) {
@@ -64,18 +53,18 @@ Status read_tensors(client::Client& client, const Json& reply, Model& model) {
   return {};
 }
 
-Result<Model> read_model(client::Client& client, const Json& reply) {
-  Model model;
-  model.name = reply.at("name");
+Result<DeployedModel> read_model(client::Client& client, const reply::ModelDetails& reply) {
+  DeployedModel model;
+  model.name = reply.name;
   model.deployment = deployment_of(reply);
-  model.has_regions = reply.contains("windows") || reply.contains("then");
+  model.has_regions = !reply.windows.empty() || !reply.then.empty();
   if (!model.has_regions) HYPS_CHECK(read_tensors(client, reply, model));
-  const Json& files = reply.at("files");
+  const auto& files = reply.files;
   HYPS_TRY(const std::string labels, download(client, files, "labels.txt"));
   model.labels = answer::parse_labels(labels);
   HYPS_TRY(const std::string yaml, download_settings(client, files));
   model.layout = setting_in(yaml, "detector");
-  model.letterboxes = !model.has_regions && !reply.contains("fast") &&
+  model.letterboxes = !model.has_regions && !reply.fast &&
                       setting_in(yaml, "resize") == "letterbox" &&
                       setting_in(yaml, "layout") == "nchw";
   model.task = setting_in(yaml, "task");
@@ -89,34 +78,54 @@ Result<Model> read_model(client::Client& client, const Json& reply) {
 
 }  // namespace
 
-Result<bool> is_detector(client::Client& client, const std::string& name) {
-  HYPS_TRY(const Json reply, client.query("model", name));
-  try {
-    HYPS_TRY(const std::string yaml, download_settings(client, reply.at("files")));
-    return !setting_in(yaml, "detector").empty();
-  } catch (const Json::exception&) {
-    return malformed(name);
+Result<std::string> choose_model(client::Client& client, const std::string& given) {
+  if (!given.empty()) {
+    const Status known = client.check_model(given);  // Some roles may not ask.
+    return known.ok() || client::is_refusal(known.error()) ? Result(given) : known.error();
   }
+  const auto models = reply::list<reply::Model>(client);
+  if (!models && client::is_refusal(models.error()))
+    return Error{ErrorKind::unsupported, "this role may not list models; name one with --model"};
+  if (!models) return models.error();
+  if (models->size() == 1) return models->front().name;
+  std::string names;
+  for (const reply::Model& model : *models) names += " " + model.name;
+  return invalid(names.empty() ? "no model is deployed; see hyps deploy"
+                               : "several models are deployed; use --model with one of:" + names);
+}
+
+Result<std::string> download(client::Client& client, const std::vector<reply::File>& files,
+                             const char* name) {
+  const auto file = std::ranges::find(files, name, &reply::File::name);
+  if (file == files.end()) return std::string();
+  return client.download({name, file->bytes, Digest::from_hex(file->digest).value_or(Digest())});
+}
+
+Result<bool> is_detector(client::Client& client, const std::string& name) {
+  HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, name));
+  HYPS_TRY(const std::string yaml, download_settings(client, model.files));
+  return !setting_in(yaml, "detector").empty();
 }
 
 Result<Catalog::Entry> Catalog::fetch(const std::string& name, Entry old) {
-  HYPS_TRY(const Json reply, client_.query("model", name, kQueryTimeout));
+  HYPS_TRY(const auto reply, reply::ask<reply::ModelDetails>(client_, name, kQueryTimeout));
   try {
-    Entry entry{text_in(reply, "revision"), nullptr, {}, runtime::now().steady};
+    Entry entry{reply.revision, nullptr, {}, runtime::now().steady};
     if (old.model && old.model->deployment == deployment_of(reply))
       entry.model = std::move(old.model);
-    if (!entry.model && !reply.at("plan_json").is_null()) {
-      HYPS_TRY(Model model, read_model(client_, reply));
-      entry.model = std::make_shared<Model>(std::move(model));
+    if (!entry.model && !reply.plan_json.is_null()) {
+      HYPS_TRY(DeployedModel model, read_model(client_, reply));
+      entry.model = std::make_shared<DeployedModel>(std::move(model));
     }
-    if (entry.model && reply.value("available", false)) return entry;
-    const std::string problem = reply.at("problem");
+    if (entry.model && reply.available) return entry;
+    const std::string& problem = reply.problem;
     entry.availability =
         Error{ErrorKind::disconnected,
               name + " is not available: " + (problem.empty() ? "no worker is online" : problem)};
     return entry;
   } catch (const Json::exception&) {
-    return malformed(name);
+    return Error{ErrorKind::corrupt,
+                 "the description of " + name + " is malformed; deploy it again"};
   }
 }
 
@@ -132,28 +141,28 @@ Result<Catalog::Entry> Catalog::lookup(const std::string& name, Milliseconds max
   return entry;
 }
 
-Result<std::shared_ptr<const Model>> Catalog::available(const std::string& name,
-                                                        Milliseconds max_age) {
+Result<std::shared_ptr<const DeployedModel>> Catalog::available(const std::string& name,
+                                                                Milliseconds max_age) {
   HYPS_TRY(const Entry entry, lookup(name, max_age));
   HYPS_CHECK(entry.availability);
   return entry.model;
 }
 
-Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
+Result<std::vector<std::shared_ptr<const DeployedModel>>> Catalog::all() {
   std::unique_lock lock(mutex_);
   if (runtime::now().steady >= revisions_expire_) {
     lock.unlock();
-    HYPS_TRY(const Json reply, client_.query("models", {}, kQueryTimeout));
+    HYPS_TRY(const auto listed, reply::list<reply::Model>(client_, {}, kQueryTimeout));
     lock.lock();
     revisions_.clear();
-    for (const Json& model : reply.at("models")) {
-      if (!text_in(model, "plan").empty())
-        revisions_[model.at("name")] = text_in(model, "revision");
+    for (const reply::Model& model : listed) {
+      if (!model.plan.empty()) revisions_[model.name] = model.revision;
     }
     revisions_expire_ = runtime::now().steady + kCacheTime;
     std::erase_if(entries_, [&](const auto& one) { return !revisions_.contains(one.first); });
   }
-  std::map<std::string, std::shared_ptr<const Model>> current;  // Null where it may have changed.
+  std::map<std::string, std::shared_ptr<const DeployedModel>>
+      current;  // Null where it may have changed.
   for (const auto& [name, revision] : revisions_) {
     const auto entry = entries_.find(name);
     const bool is_current =
@@ -161,7 +170,7 @@ Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
     current[name] = is_current ? entry->second.model : nullptr;
   }
   lock.unlock();
-  std::vector<std::shared_ptr<const Model>> models;
+  std::vector<std::shared_ptr<const DeployedModel>> models;
   for (const auto& [name, model] : current) {
     if (model) {
       models.push_back(model);
@@ -174,4 +183,4 @@ Result<std::vector<std::shared_ptr<const Model>>> Catalog::all() {
   return models;
 }
 
-}  // namespace hyps::gateway
+}  // namespace hyps

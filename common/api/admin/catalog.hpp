@@ -4,12 +4,17 @@
 #include <memory>
 #include <mutex>
 
+#include "common/api/admin/deployed_model.hpp"
+#include "common/api/replies/replies.hpp"
 #include "common/cluster/client/client.hpp"
-#include "services/gateway/json.hpp"
-#include "services/gateway/model.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
+// The given model if it exists, or else the only one that is deployed.
+Result<std::string> choose_model(client::Client& client, const std::string& given);
+// It is empty if the list has no such file.
+Result<std::string> download(client::Client& client, const std::vector<reply::File>& files,
+                             const char* name);
 // This also works for a model that has no plan yet.
 Result<bool> is_detector(client::Client& client, const std::string& name);
 
@@ -20,15 +25,15 @@ class Catalog {
   explicit Catalog(client::Client& client) : client_(client) {}
 
   // The models that have a plan. This takes one query, unless a model is new or has changed.
-  Result<std::vector<std::shared_ptr<const Model>>> all();
+  Result<std::vector<std::shared_ptr<const DeployedModel>>> all();
   // Errors: not_found; disconnected, if the hub is away or no worker can run the model.
-  Result<std::shared_ptr<const Model>> available(const std::string& name,
-                                                 Milliseconds max_age = kCacheTime);
+  Result<std::shared_ptr<const DeployedModel>> available(const std::string& name,
+                                                         Milliseconds max_age = kCacheTime);
 
  private:
   struct Entry {
     std::string revision;  // It identifies the files in the list of models, since 0.4.0.
-    std::shared_ptr<const Model> model;
+    std::shared_ptr<const DeployedModel> model;
     Status availability;
     Milliseconds fetched_at{0};
   };
@@ -42,4 +47,4 @@ class Catalog {
   Milliseconds revisions_expire_{0};
 };
 
-}  // namespace hyps::gateway
+}  // namespace hyps

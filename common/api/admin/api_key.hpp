@@ -4,10 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "services/gateway/json.hpp"
+#include "common/api/replies/json.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
+inline constexpr std::int64_t kDefaultHttpPort = 32168;
 inline constexpr const char* kKeyRecords = "key/";
 
 struct ApiKey {
@@ -24,4 +25,4 @@ std::string new_secret();
 // Secrets are random and long, so they need no slow hash.
 std::string hash_of_secret(const std::string& secret);
 
-}  // namespace hyps::gateway
+}  // namespace hyps

@@ -1,4 +1,4 @@
-// What the gateway knows about a deployed model.
+// What a client knows about a deployed model.
 #pragma once
 
 #include <string>
@@ -6,9 +6,9 @@
 
 #include "common/model/cnn/graph.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
-struct Model {
+struct DeployedModel {
   std::string name;
   std::vector<cnn::Value> inputs;
   std::vector<cnn::Value> outputs;
@@ -22,4 +22,4 @@ struct Model {
   std::vector<std::string> classes = {};  // If there are any, it reports only these.
 };
 
-}  // namespace hyps::gateway
+}  // namespace hyps

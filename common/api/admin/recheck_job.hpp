@@ -1,13 +1,14 @@
 // The ordinary job behind a recheck, for a camera or a video file.
 #pragma once
 
+#include "common/api/admin/catalog.hpp"
 #include "common/vision/tracking/rechecks.hpp"
-#include "services/gateway/catalog.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 // Errors: invalid, if `large` cannot judge the objects of `small`.
-Result<tracking::SharedLabels> labels_for_recheck(const Model& small, const Model& large);
+Result<tracking::SharedLabels> labels_for_recheck(const DeployedModel& small,
+                                                  const DeployedModel& large);
 // Further errors: not_found; disconnected, while a model is not ready.
 Result<tracking::SharedLabels> labels_for_recheck(Catalog& catalog, const std::string& model,
                                                   const std::string& recheck,
@@ -18,4 +19,4 @@ Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Reques
                                                 const std::string& source);
 Result<ImageResult> recheck_result(const Json& outcome);
 
-}  // namespace hyps::gateway
+}  // namespace hyps

@@ -1,10 +1,10 @@
-#include "services/gateway/api_key.hpp"
+#include "common/api/admin/api_key.hpp"
 
 #include <fmt/format.h>
 
 #include "common/cluster/security/pseudonym.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 std::string new_secret() {
   std::string secret = "hyps_";
@@ -16,4 +16,4 @@ std::string new_secret() {
 
 std::string hash_of_secret(const std::string& secret) { return seal::pseudonym("api key", secret); }
 
-}  // namespace hyps::gateway
+}  // namespace hyps

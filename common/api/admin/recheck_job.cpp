@@ -1,4 +1,4 @@
-#include "services/gateway/cameras/recheck_job.hpp"
+#include "common/api/admin/recheck_job.hpp"
 
 #include <fmt/format.h>
 
@@ -6,9 +6,10 @@
 #include "common/vision/image/cut_out.hpp"
 #include "common/vision/types/codec.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
-Result<tracking::SharedLabels> labels_for_recheck(const Model& small, const Model& large) {
+Result<tracking::SharedLabels> labels_for_recheck(const DeployedModel& small,
+                                                  const DeployedModel& large) {
   if (small.name == large.name) {
     return invalid(small.name + " cannot recheck itself; name a larger detector");
   }
@@ -60,4 +61,4 @@ Result<ImageResult> recheck_result(const Json& outcome) {
   return invalid("the job failed: " + text_in(outcome, "error").substr(0, kMaxReasonBytes));
 }
 
-}  // namespace hyps::gateway
+}  // namespace hyps

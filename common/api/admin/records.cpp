@@ -1,8 +1,8 @@
-#include "services/gateway/records.hpp"
+#include "common/api/admin/records.hpp"
 
 #include "common/cluster/runtime/process.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 namespace {
 
 bool add_record(const std::string& key, const std::string& text, Records& records) {
@@ -12,6 +12,9 @@ bool add_record(const std::string& key, const std::string& text, Records& record
     if (key.starts_with(kKeyRecords)) records.keys.emplace(name, parse_json(text).get<ApiKey>());
     if (key.starts_with(kLoginRecords)) parse_json(text).get_to(records.logins.people[name]);
     if (key.starts_with(kSessionRecords)) parse_json(text).get_to(records.logins.sessions[name]);
+    if (key.starts_with(protocol::kAcceleratorRecords)) {
+      if (const auto one = protocol::parse_accelerator(text)) records.accelerators[name] = *one;
+    }
     if (!key.starts_with(kCameraRecords)) return true;
     auto camera = parse_json(text).get<Camera>();
     return camera.name == name && check(camera) &&
@@ -48,7 +51,8 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
     if (reply->contains("own_cameras"))
       reply->at("own_cameras").get_to(records.own_cameras.emplace());
     records.home_assistant_births = reply->value("home_assistant_births", std::uint64_t{0});
-    for (const auto& [key, text] : reply->at("records").items()) {
+    records.hub_takes_patches = reply->value("patches", false);
+    for (const auto& [key, text] : reply->at("records").get_to(records.texts)) {
       if (!add_record(key, text, records)) records.unreadable.push_back(key);
     }
   } catch (const Json::exception&) {
@@ -57,4 +61,16 @@ Result<Records> fetch_records(client::Client& client, Milliseconds timeout, Reco
   return records;
 }
 
-}  // namespace hyps::gateway
+Status put_record(client::Client& client, const std::string& key, const std::string& value) {
+  HYPS_CHECK(client.request(protocol::PutRecord{0, key, value}));
+  return {};
+}
+
+Status patch_record(client::Client& client, const Patch& patch) {
+  HYPS_TRY(Records records, fetch_records(client));
+  if (records.hub_takes_patches) return put_record(client, "", patch.text());
+  HYPS_TRY(const std::string text, patch.applied_to(records.texts[patch.key]));
+  return put_record(client, patch.key, text);
+}
+
+}  // namespace hyps

@@ -1,13 +1,9 @@
-// A camera's definition. Pure functions.
+// A camera's definition, and the table of its settings.
 #pragma once
 
-#include <string>
+#include "common/api/settings/setting.hpp"
 
-#include "common/base/result.hpp"
-#include "common/vision/tracking/rules.hpp"
-#include "services/gateway/json.hpp"
-
-namespace hyps::gateway {
+namespace hyps {
 
 inline constexpr const char* kCameraRecords = "camera/";
 inline constexpr int kDefaultFrameSide = 1280;
@@ -34,9 +30,18 @@ struct Camera : tracking::Rules {
   std::string webhook = {};
   bool operator==(const Camera&) const = default;
 };
-// The record has `motion` and `sensitivity` only if motion gating is on, and `mjpeg`, `lines`,
-// `confirm`, `only`, `masks`, `fixed_size`, `enabled`, `webhook` and `recheck` only if they differ
-// from the above.
+// What `hyps camera add` makes of only a name.
+Camera new_camera(const std::string& name);
+// A relative path of a video file begins in the working directory.
+SettingTable settings_of(Camera& camera);
+std::set<std::string> differences(Camera a, Camera b);
+// Errors name the option.
+Status change(Camera& camera, const SettingTexts& texts);
+// The same for a camera without zones, lines and masks, each of which may be named only once.
+Status fill(Camera& camera, const SettingTexts& texts);
+
+// The record omits the later releases' keys while they have the values above. This has them all.
+Json full_json(Camera camera);
 void to_json(Json& json, const Camera& camera);
 void from_json(const Json& json, Camera& camera);
 
@@ -45,9 +50,9 @@ Status check(const Camera& camera);
 // The longest side of its frames, if its gateway reads `cameras` with windows or second models.
 int large_frame_side(const Camera& camera, std::size_t cameras, std::int64_t max_image_bytes);
 
-// The definition with redacted URLs.
+// The definition with redacted URLs, for the camera's state.
 Json public_json(const Camera& camera);
 // `what` is "state", "result" or "events".
 std::string camera_topic(const std::string& camera, const char* what);
 
-}  // namespace hyps::gateway
+}  // namespace hyps

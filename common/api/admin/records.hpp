@@ -1,21 +1,25 @@
-// What operators have stored in the hub for the gateways.
+// What operators have stored in the hub.
 #pragma once
 
 #include <optional>
 #include <set>
 
+#include "common/api/admin/api_key.hpp"
+#include "common/api/admin/logins.hpp"
+#include "common/api/settings/camera.hpp"
+#include "common/api/settings/patch.hpp"
 #include "common/cluster/client/client.hpp"
+#include "common/cluster/protocol/accelerators.hpp"
 #include "common/vision/home_assistant/messages.hpp"
-#include "services/gateway/api_key.hpp"
-#include "services/gateway/cameras/camera.hpp"
-#include "services/gateway/logins.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 inline constexpr const char* kDefaultDetectorRecord = "default/detector";
 inline constexpr int kEventPictureSide = 480;  // The longest side of a thumbnail in the history.
 
 struct Records {
+  std::map<std::string, std::string> texts;  // All of them, by key.
+  std::map<std::string, protocol::Accelerator> accelerators;
   std::map<std::string, Camera> cameras;
   std::map<std::string, ApiKey> keys;
   Logins logins;
@@ -25,6 +29,7 @@ struct Records {
   // A hub before 0.4.0 leaves these empty.
   std::string revision;
   std::string hub_machine;
+  bool hub_takes_patches = false;
   bool hub_takes_offers = false;
   bool hub_keeps_events = false;
   bool hub_keeps_event_pictures = false;
@@ -38,4 +43,9 @@ struct Records {
 Result<Records> fetch_records(client::Client& client, Milliseconds timeout = Milliseconds(10'000),
                               Records known = {});
 
-}  // namespace hyps::gateway
+// An empty value removes the record.
+Status put_record(client::Client& client, const std::string& key, const std::string& value);
+// With a hub before 0.6.0, the client applies it, so a simultaneous change can be lost.
+Status patch_record(client::Client& client, const Patch& patch);
+
+}  // namespace hyps

@@ -1,11 +1,11 @@
-#include "services/gateway/default_detector.hpp"
+#include "common/api/admin/default_detector.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "services/gateway/records.hpp"
+#include "common/api/admin/records.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 Result<std::vector<std::string>> list_detectors(Catalog& catalog) {
   HYPS_TRY(const auto models, catalog.all());
@@ -42,10 +42,8 @@ Result<std::string> store_default_detector(client::Client& client, const std::st
   auto name = choose_default_detector(detectors, stored);
   if (name && std::ranges::count(second_models, *name) > 0) name = next;
   if (!name) return std::string();
-  if (*name != stored) {
-    HYPS_CHECK(client.request(protocol::PutRecord{0, kDefaultDetectorRecord, dump(*name)}));
-  }
+  if (*name != stored) HYPS_CHECK(put_record(client, kDefaultDetectorRecord, dump(*name)));
   return name;
 }
 
-}  // namespace hyps::gateway
+}  // namespace hyps

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "common/api/replies/json.hpp"
 #include "common/base/result.hpp"
-#include "services/gateway/json.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 inline constexpr const char* kLoginRecords = "login/";
 inline constexpr const char* kSessionRecords = "session/";
@@ -53,4 +53,4 @@ Result<Login> make_login(const std::string& role, const std::string& password,
                          const std::string& authority);
 bool has_password(const Login& login, const std::string& password);
 
-}  // namespace hyps::gateway
+}  // namespace hyps

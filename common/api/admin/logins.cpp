@@ -1,4 +1,4 @@
-#include "services/gateway/logins.hpp"
+#include "common/api/admin/logins.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <array>
 
+#include "common/api/admin/api_key.hpp"
 #include "common/cluster/security/pseudonym.hpp"
-#include "services/gateway/api_key.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 namespace {
 
 // OWASP recommends these costs for 16 MB of memory.
@@ -75,4 +75,4 @@ bool has_password(const Login& login, const std::string& password) {
          CRYPTO_memcmp(hash.data(), login.hash.data(), hash.size()) == 0;
 }
 
-}  // namespace hyps::gateway
+}  // namespace hyps

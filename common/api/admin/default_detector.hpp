@@ -1,9 +1,9 @@
 // The detector for requests that name no model. Deploying another one does not change it.
 #pragma once
 
-#include "services/gateway/catalog.hpp"
+#include "common/api/admin/catalog.hpp"
 
-namespace hyps::gateway {
+namespace hyps {
 
 // The names of the detectors that have a plan.
 Result<std::vector<std::string>> list_detectors(Catalog& catalog);
@@ -18,4 +18,4 @@ Result<std::string> choose_default_detector(const std::vector<std::string>& dete
 Result<std::string> store_default_detector(client::Client& client, const std::string& next,
                                            const std::vector<std::string>& second_models = {});
 
-}  // namespace hyps::gateway
+}  // namespace hyps

@@ -1,0 +1,158 @@
+#include "common/api/admin/cameras.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "common/api/admin/recheck_job.hpp"
+#include "common/base/printable.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/video/address.hpp"
+
+namespace hyps {
+namespace {
+
+Error no_camera(const std::string& name) {
+  return {ErrorKind::not_found, "no camera is called '" + name + "'"};
+}
+
+std::string joined(const std::set<std::string>& keys) {
+  return printable(fmt::format("{}", fmt::join(keys, ", ")));
+}
+
+// Names the settings that were not the defaults before, and are now.
+std::string dropped_notice(const Camera& before, const Camera& after) {
+  std::set<std::string> keys = differences(before, after);
+  for (const std::string& key : differences(new_camera(after.name), after)) keys.erase(key);
+  keys.erase("motion");  // Its default depends on the model.
+  if (keys.empty()) return "";
+  return "This dropped " + joined(keys) + "; `hyps camera set` changes only what you name\n";
+}
+
+}  // namespace
+
+Result<Patch> patch_for(const Camera& before, Camera after) {
+  after.revision = client::random_name();
+  HYPS_CHECK(check(after));
+  return Patch{
+      kCameraRecords + after.name,
+      before.name.empty() ? Json(after) : Patch::between(full_json(before), full_json(after))};
+}
+
+Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules) {
+  Catalog catalog(client);
+  if (!rules.recheck.empty()) {
+    const auto labels = labels_for_recheck(catalog, name, rules.recheck);
+    if (!labels && labels.error().kind != ErrorKind::disconnected) {
+      return labels.error().about("--recheck");
+    }
+  }
+  if (rules.only.empty()) return {};
+  const auto model = catalog.available(name);
+  return model ? tracking::check_only(rules, (*model)->labels) : Status();
+}
+
+Status CameraAdmin::choose_gateway(Camera& camera) const {
+  const bool needs_pin = video::is_local(camera.url) && camera.gateway.empty();
+  const bool is_socket = *video::kind_of(camera.url) == video::Kind::socket;
+  if (!needs_pin && !is_socket) return {};
+  HYPS_TRY(const auto listener, connect({"hyps/gateway/+/beat"}));
+  std::set<std::string> ids;
+  const Milliseconds start = runtime::now().steady;
+  while (runtime::now().steady - start < Milliseconds(ids.empty() ? 5000 : 2500)) {
+    const auto message = listener->next_message(Milliseconds(100));
+    const auto beat = parse_json_or_discard(message ? message->payload.text() : "");
+    const std::string id = text_in(beat, "id");
+    if (id.empty()) continue;
+    ids.insert(id);
+    // It would ignore the camera, and disagree with the others about who reads which.
+    if (is_socket && !beat.contains("cameras")) {
+      return invalid("tcp:// and udp:// need 0.4.0 on every gateway; upgrade " + printable(id));
+    }
+  }
+  if (!needs_pin) return {};
+  if (ids.size() != 1) {
+    return invalid(fmt::format(
+        "use --on to name the gateway that has this file, device or port; online are [{}]",
+        fmt::join(ids, ", ")));
+  }
+  camera.gateway = *ids.begin();
+  return {};
+}
+
+Result<Camera> CameraAdmin::find(const std::string& name) const {
+  HYPS_TRY(const Records records, fetch_records(client));
+  return records.cameras.contains(name) ? Result(records.cameras.at(name)) : no_camera(name);
+}
+
+Result<CameraAdmin::Report> CameraAdmin::add(const std::string& name,
+                                             const SettingTexts& texts) const {
+  Camera camera = new_camera(name);
+  HYPS_CHECK(fill(camera, texts));
+  HYPS_CHECK(check(camera));
+  // This also fails with an earlier hub, which would not reply to PutRecord.
+  HYPS_TRY(const Records records, fetch_records(client));
+  HYPS_TRY(camera.model, choose_model(client, camera.model));
+  HYPS_CHECK(check_labels(client, camera.model, camera));
+  if (!texts.contains("motion")) {
+    HYPS_TRY(camera.motion, is_detector(client, camera.model));
+  }
+  HYPS_CHECK(choose_gateway(camera));
+  HYPS_TRY(const Patch whole, patch_for({}, camera));
+  HYPS_CHECK(put_record(client, whole.key, dump(whole.changes)));
+  return Report{
+      name + " is added; its results appear on " + camera_topic(name, "result"),
+      records.cameras.contains(name) ? dropped_notice(records.cameras.at(name), camera) : ""};
+}
+
+Result<CameraAdmin::Report> CameraAdmin::set(const std::string& name,
+                                             const SettingTexts& texts) const {
+  HYPS_TRY(const Camera before, find(name));
+  Camera camera = before;
+  HYPS_CHECK(change(camera, texts));
+  HYPS_CHECK(check(camera));
+  const auto keys = differences(before, camera);
+  if (keys.empty()) return Report{name + " is unchanged", "", false};
+  if (camera.model != before.model) HYPS_CHECK(client.check_model(camera.model));
+  if (camera.model != before.model || camera.only != before.only ||
+      camera.recheck != before.recheck)
+    HYPS_CHECK(check_labels(client, camera.model, camera));
+  if (camera.url != before.url || camera.gateway != before.gateway)
+    HYPS_CHECK(choose_gateway(camera));
+  HYPS_TRY(const Patch patch, patch_for(before, camera));
+  HYPS_CHECK(patch_record(client, patch));
+  Report report{name + " is changed: " + joined(keys)};
+  for (const Setting& row : settings_of(camera)) {
+    if (keys.contains(row.key) && !row.prerequisite.empty() &&
+        !Json(camera).contains(row.prerequisite))
+      report.notes += fmt::format("{} has no effect without --{}\n", row.option, row.prerequisite);
+  }
+  return report;
+}
+
+Result<CameraAdmin::Report> CameraAdmin::edit(const std::string& name,
+                                              const SettingTexts& texts) const {
+  HYPS_TRY(const Camera before, find(name));
+  Camera camera = before;
+  Camera shaped;
+  HYPS_CHECK(fill(shaped, texts));
+  std::tie(camera.zones, camera.lines, camera.masks) =
+      std::tie(shaped.zones, shaped.lines, shaped.masks);
+  HYPS_TRY(const Patch patch, patch_for(before, camera));
+  HYPS_CHECK(patch_record(client, patch));
+  const auto counted = [](const auto& shapes, const char* noun) {
+    return fmt::format("{} {}{}", shapes.size(), noun, shapes.size() == 1 ? "" : "s");
+  };
+  return Report{name + " has " + counted(camera.zones, "zone") + " and " +
+                    counted(camera.lines, "line") +
+                    (camera.masks.empty() ? "" : ", and " + counted(camera.masks, "mask")),
+                dropped_notice(before, camera)};
+}
+
+Result<CameraAdmin::Report> CameraAdmin::remove(const std::string& name) const {
+  HYPS_TRY(const Records records, fetch_records(client));
+  if (!records.texts.contains(kCameraRecords + name)) return no_camera(name);
+  HYPS_CHECK(put_record(client, kCameraRecords + name, ""));
+  return Report{name + " is removed"};
+}
+
+}  // namespace hyps

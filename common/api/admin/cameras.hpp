@@ -1,0 +1,37 @@
+// Adds, changes and removes cameras, for the command line and the dashboard.
+#pragma once
+
+#include "common/api/admin/records.hpp"
+
+namespace hyps {
+
+// It acts with the rights of its client.
+struct CameraAdmin {
+  client::Client& client;
+  // Opens another connection with the same rights, which watches these topics.
+  std::function<Result<std::unique_ptr<client::Client>>(const Texts&)> connect;
+
+  struct Report {
+    std::string summary;
+    std::string notes = {};
+    bool is_changed = true;
+  };
+  [[nodiscard]] Result<Camera> find(const std::string& name) const;
+  // Replaces a camera of that name.
+  [[nodiscard]] Result<Report> add(const std::string& name, const SettingTexts& texts) const;
+  [[nodiscard]] Result<Report> set(const std::string& name, const SettingTexts& texts) const;
+  // Replaces all zones, lines and masks.
+  [[nodiscard]] Result<Report> edit(const std::string& name, const SettingTexts& texts) const;
+  [[nodiscard]] Result<Report> remove(const std::string& name) const;
+
+  // Pins a source that exists on one machine only, and checks that the gateways know its kind.
+  Status choose_gateway(Camera& camera) const;
+};
+
+// Checks the camera, and gives it a new revision. `before` has no name if the camera is new.
+Result<Patch> patch_for(const Camera& before, Camera after);
+
+// A misspelt label would silence a camera. This checks only the models that are ready.
+Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules);
+
+}  // namespace hyps

@@ -1,0 +1,308 @@
+// The hub's replies. docs/API.md explains their keys.
+#pragma once
+
+#include "common/api/replies/codec.hpp"
+
+namespace hyps::reply {
+
+struct Reputation {
+  std::string worker{};
+  std::uint64_t agreements = 0, agreements_in_a_row = 0, lies = 0;
+  bool quarantined = false;
+  HYPS_KEYS(worker, agreements, agreements_in_a_row, lies, quarantined)
+};
+
+struct Worker {
+  static constexpr const char* kQuery = "worker";
+  static constexpr const char* kList = "workers";
+  std::string id{}, zone{}, isa{}, arithmetic{}, machine{}, problem{};
+  bool online = false, draining = false;
+  Texts sources{}, capabilities{}, loaded{}, assigned{};
+  std::uint64_t cores = 1, memory_bytes = 0, resident_bytes = 0, arriving_bytes_per_s = 0,
+                tasks = 0;
+  std::uint64_t link_out_bytes_per_s = 0, link_in_bytes_per_s = 0;
+  double round_trip_ms = 0, slowdown = 1;
+  double gflops = 0, part_of_machine = 0, compute_ms = 0;
+  std::map<std::string, double> model_gflops{};
+  std::int64_t done = 0;
+  Reputation reputation{};
+  [[nodiscard]] bool can(const char* what) const {
+    return std::ranges::count(capabilities, what) > 0;
+  }
+  [[nodiscard]] bool is_safe() const { return zone == "safe"; }
+  HYPS_KEYS(id, zone, isa, arithmetic, machine, problem, online, draining, sources, capabilities,
+            loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
+            link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
+            part_of_machine, compute_ms, model_gflops, done, reputation)
+};
+
+struct Verdict {
+  std::int64_t unix_ms = 0;
+  std::string job{}, partition{}, detail{};
+  Texts agree{}, differ{};
+  HYPS_KEYS(unix_ms, job, partition, detail, agree, differ)
+};
+
+struct SpotCheck {
+  std::int64_t unix_ms = 0;
+  std::string model{}, job{}, outcome{}, detail{};
+  std::uint64_t image = 0;
+  Texts liars{}, took_part{};
+  HYPS_KEYS(unix_ms, model, job, outcome, detail, image, liars, took_part)
+};
+
+struct Votes {
+  std::vector<Verdict> verdicts{};
+  std::vector<Reputation> workers{};
+  Texts voters{};
+  std::vector<SpotCheck> spot_checks{};
+  HYPS_KEYS(verdicts, workers, voters, spot_checks)
+};
+
+struct ModelState {
+  std::string name{}, state{}, problem{};
+  HYPS_KEYS(name, state, problem)
+};
+
+struct Model : ModelState {
+  static constexpr const char* kList = "models";
+  std::string plan{}, revision{}, objective{}, windows{}, replaces{};
+  std::string keep = "all", weights = "full", precision = "fp32", durability = "full";
+  std::int64_t partitions = 0, jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
+               jobs_superseded = 0;
+  bool available = false, submit = false, fast = false, fits_nowhere = false;
+  Texts then{};
+  std::optional<int> max_crops{};
+  HYPS_MORE_KEYS(ModelState, plan, revision, objective, keep, weights, precision, durability,
+                 partitions, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
+                 available, submit, kIfSet, windows, replaces, fast, fits_nowhere, then, max_crops)
+};
+
+struct File {
+  std::string name{}, digest{};
+  std::uint64_t bytes = 0;
+  HYPS_KEYS(name, digest, bytes)
+};
+
+struct FeatureMap {
+  std::string tensor{}, way{}, partition{}, worker{};
+  std::uint64_t bytes = 0, wire_bytes = 0;
+  bool compressed = false;
+  HYPS_KEYS(tensor, way, partition, worker, bytes, wire_bytes, compressed)
+};
+
+struct StepTime {
+  std::string worker{};
+  bool decodes = false;
+  std::uint64_t first_node = 0, end_node = 0;
+  double ms = 0;
+  HYPS_KEYS(worker, decodes, first_node, end_node, ms)
+};
+
+// What a deployment asked of the planner.
+struct Requested {
+  std::string objective{}, strategy{}, pin{}, forbid{}, tiers{};
+  Json replication{};
+  bool own_plan = false;
+  HYPS_KEYS(objective, strategy, pin, forbid, tiers, replication, own_plan)
+};
+
+struct ModelDetails : Model {
+  static constexpr const char* kQuery = "model";
+  Json plan_json{};
+  std::vector<File> files{}, ingest_files{};
+  std::int64_t image_bytes = 0;
+  std::vector<FeatureMap> feature_maps{};
+  std::vector<StepTime> step_times{};
+  std::optional<Requested> requested{};  // A hub before 0.6.0 does not say.
+  HYPS_MORE_KEYS(Model, plan_json, files, ingest_files, image_bytes, feature_maps, step_times,
+                 kIfSet, requested)
+};
+
+// A partition on one worker, or on none.
+struct Copy {
+  static constexpr const char* kList = "partitions";
+  std::string model{}, plan{}, partition{}, kind{}, replica_mode{}, worker{}, state{}, arithmetic{};
+  bool safe_zone = false;
+  int replicas = 1, quorum = 1, running = 0;
+  std::int64_t memory_bytes = 0, runs = 0;
+  std::uint64_t epoch = 0;
+  HYPS_KEYS(model, plan, partition, kind, replica_mode, worker, state, safe_zone, replicas, quorum,
+            running, memory_bytes, runs, epoch, kIfSet, arithmetic)
+};
+
+// The keys that a job's summary shares with its published outcome.
+struct Outcome {
+  std::string job{}, model{}, state{}, error{};
+  std::int64_t recoveries = 0;
+  std::optional<std::int64_t> latency_ms{};
+  HYPS_KEYS(job, model, state, error, recoveries, latency_ms)
+};
+
+struct Job : Outcome {
+  static constexpr const char* kList = "jobs";
+  std::string plan{}, durability{}, source{}, superseded_by{}, name{};
+  std::int64_t accepted_unix_ms = 0, votes = 0, stored = 0, partitions = 0;
+  std::optional<std::int64_t> finished_unix_ms{};
+  bool from_gateway = false;
+  Json best{};  // The best findings, with the keys of a result.
+  HYPS_MORE_KEYS(Outcome, plan, accepted_unix_ms, votes, stored, partitions, finished_unix_ms,
+                 kIfSet, durability, source, superseded_by, name, from_gateway, kMerged, best)
+};
+
+// One of a result's `outputs`.
+struct Output {
+  std::string name{}, type{}, digest{};
+  std::vector<std::int64_t> shape{};
+  Json values{};
+  HYPS_KEYS(name, type, digest, shape, kIfSet, values)
+};
+
+struct JobEvent {
+  std::string event{}, id{}, job{}, model{}, partition{}, worker{}, detail{}, durability{};
+  std::int64_t n = 0, ms = 0, unix_ms = 0;
+  std::optional<double> compute_ms{}, load_ms{};
+  std::optional<std::int64_t> sent_at_ms{}, computed_at_ms{};
+  HYPS_KEYS(event, id, job, model, n, ms, unix_ms, kIfSet, partition, worker, detail, durability,
+            compute_ms, load_ms, sent_at_ms, computed_at_ms)
+};
+using Timeline = std::vector<JobEvent>;
+
+struct JobDetails : Job {
+  static constexpr const char* kQuery = "job";
+  Timeline timeline{};
+  bool input_kept = false;
+  Texts waits_for{};
+  Json answer{};
+  HYPS_MORE_KEYS(Job, timeline, input_kept, waits_for, kIfSet, answer)
+};
+
+struct Minute {
+  static constexpr const char* kList = "minutes";
+  std::int64_t minutes_ago = 0, done = 0, failed = 0, mean_ms = 0, longest_ms = 0;
+  HYPS_KEYS(minutes_ago, done, failed, mean_ms, longest_ms)
+};
+
+struct Incident {
+  static constexpr const char* kList = "incidents";
+  std::int64_t unix_ms = 0;
+  std::string text{};
+  bool failure = false;
+  HYPS_KEYS(unix_ms, text, failure)
+};
+
+struct Crossings {
+  std::string camera{}, line{}, label{}, direction{};
+  std::map<int, std::int64_t> quarters{};  // Counts by quarter of an hour.
+  HYPS_KEYS(camera, line, label, direction, quarters)
+};
+
+struct CountedDay {
+  std::int64_t unix_ms = 0;
+  std::vector<Crossings> counts{};
+  HYPS_KEYS(unix_ms, counts)
+};
+
+struct Counts {
+  std::vector<CountedDay> days{};
+  bool more = false;
+  HYPS_KEYS(days, more)
+};
+
+// The counts are since the camera's reader started.
+struct Rechecks {
+  std::uint64_t confirmed = 0, rejected = 0, late = 0, delay_ms = 0;
+  double per_minute = 0;
+  std::optional<std::string> problem{};  // Only a single camera has this.
+  bool operator==(const Rechecks&) const = default;
+  HYPS_KEYS(confirmed, rejected, late, delay_ms, per_minute, kIfSet, problem)
+};
+
+struct CameraSummary {
+  static constexpr const char* kList = "cameras";
+  std::string name{}, model{}, state{};
+  HYPS_KEYS(name, model, state)
+};
+
+// A gateway publishes this together with the camera's definition.
+struct CameraState {
+  std::string state{}, problem{}, runs_on{}, decoding{}, advice{};
+  Texts warnings{};
+  double measured_fps = 0;
+  std::optional<double> asked_fps{}, computed_fps{}, reused_fps{};
+  std::optional<std::int64_t> age_ms{};
+  std::optional<Rechecks> rechecks{};
+  HYPS_KEYS(state, problem, runs_on, warnings, measured_fps, kIfSet, decoding, advice, asked_fps,
+            computed_fps, reused_fps, age_ms, rechecks)
+};
+
+struct ZmqCounts {
+  std::uint64_t requests = 0, late = 0, failed = 0;
+  std::int64_t last_request_unix_ms = 0;  // It stays 0 with a gateway of 0.4.0.
+  bool operator==(const ZmqCounts&) const = default;
+  HYPS_KEYS(requests, late, failed, last_request_unix_ms)
+};
+
+struct Gateway {
+  std::string name{}, id{};
+  bool online = false;
+  std::optional<ZmqCounts> zmq{};
+  HYPS_KEYS(name, online, kIfSet, id, zmq)
+};
+
+struct Accelerator {
+  std::string name{}, address{}, model{}, state{}, problem{}, host{}, format{};
+  double compute_ms = 0, load = 0;
+  std::int64_t done = 0;
+  HYPS_KEYS(name, address, model, state, problem, host, format, compute_ms, load, done)
+};
+
+struct Frames {
+  double asked_fps = 0, computed_fps = 0, reused_fps = 0;
+  std::string limited_by{};
+  HYPS_KEYS(asked_fps, computed_fps, reused_fps, limited_by)
+};
+
+struct ControlNode {
+  std::string name{}, host{}, state{};
+  int port = 0, page_port = 0;
+  HYPS_KEYS(name, host, state, port, page_port)
+};
+
+struct Control {
+  std::string cluster{}, node{}, leader{}, problem{};
+  std::int64_t term = 0;
+  std::vector<ControlNode> nodes{};
+  bool survives_failure = false, retired = false;
+  HYPS_KEYS(cluster, node, leader, problem, term, nodes, survives_failure, retired)
+};
+
+struct ClusterStatus {
+  static constexpr const char* kQuery = "status";
+  std::string release{}, access{}, problem{};
+  Texts capabilities{}, advice{}, workers_quarantined{};
+  std::int64_t unix_ms = 0, disk_bytes_per_s = 0, link_bytes_per_s = 0, workers_online = 0,
+               workers_offline = 0;
+  std::int64_t votes_open = 0, voters = 0, dropped_frames = 0;
+  std::int64_t jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
+               jobs_superseded = 0;
+  std::optional<std::int64_t> disk_written_bytes_per_day{};
+  bool accepting = true;
+  std::vector<ModelState> models{};
+  std::vector<Gateway> gateways{};
+  std::vector<Accelerator> accelerators{};
+  std::map<std::string, int> cameras{};  // By state.
+  std::optional<Control> control{};
+  std::optional<Rechecks> rechecks{};
+  std::optional<Frames> frames{};
+  [[nodiscard]] bool can(const char* what) const {
+    return std::ranges::count(capabilities, what) > 0;
+  }
+  HYPS_KEYS(release, access, problem, capabilities, advice, workers_quarantined, unix_ms,
+            disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
+            dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
+            accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
+            control, rechecks, frames)
+};
+
+}  // namespace hyps::reply

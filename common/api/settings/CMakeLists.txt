@@ -1,0 +1,1 @@
+hyps_component(settings USES replies tracking video LINKS fmt::fmt)

@@ -1,0 +1,176 @@
+#include "services/cli/cluster/deployed.hpp"
+
+#include "common/base/file.hpp"
+#include "common/cluster/protocol/linked_files.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
+
+namespace hyps::cli {
+namespace {
+
+struct DeploymentRecord {
+  SettingTexts settings;
+  std::string fingerprint, revision;
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(DeploymentRecord, settings, fingerprint, revision)
+
+// Applies `change` to the existing file that a value such as FILE or NAME=FILE names.
+std::string with_file(const std::string& value, const auto& change) {
+  std::error_code ignored;
+  const std::size_t begin = std::filesystem::exists(value, ignored) ? 0 : value.find('=') + 1;
+  if (!std::filesystem::exists(value.substr(begin), ignored)) return value;
+  return value.substr(0, begin) + change(value.substr(begin));
+}
+
+SettingTexts settings_with(DeployOptions options, const auto& change_file) {
+  DeployOptions usual;
+  const SettingTexts defaults = texts_of(settings_of(usual));
+  SettingTexts settings;
+  for (const Setting& row : settings_of(options)) {
+    if (row.texts() == defaults.at(row.key)) continue;
+    for (std::string& value : settings[row.key] = row.texts()) {
+      if (row.is(Setting::kPath)) value = with_file(value, change_file);
+      if (row.holds<bool>()) value = dump(row.json());  // 0.5.0 reads only true and false.
+    }
+  }
+  return settings;
+}
+
+std::string digest_of_file(const std::string& path) {
+  const auto bytes = map_file(path);
+  return bytes ? digest_of(bytes->bytes()).hex() : "";
+}
+
+std::string digest_of_file_or_folder(const std::string& path) {
+  std::multiset<std::string> digests;
+  std::error_code is_no_folder;
+  for (const auto& entry : std::filesystem::directory_iterator(path, is_no_folder)) {
+    if (std::error_code ignored; entry.is_regular_file(ignored))
+      digests.insert(digest_of_file(entry.path()));
+  }
+  return is_no_folder ? digest_of_file(path) : dump(digests);
+}
+
+std::string fingerprint_of(const DeployOptions& options, const auto& digest) {
+  std::string text = dump(settings_with(options, digest));
+  std::error_code ignored;
+  if (std::filesystem::exists(options.files.model, ignored)) {
+    for (const std::string& path : options.files.paths()) {
+      if (path != options.files.model) text += digest_of_file(path);
+    }
+  }
+  return digest_of(text).hex();
+}
+
+void put_deployment(Client& client, const std::string& name, const std::string& record) {
+  // A hub before 0.3.0 refuses the query, and would not reply to PutRecord.
+  if (fetch_records(client)) (void)put_record(client, kDeploymentRecords + name, record);
+}
+
+bool has_file(const reply::ModelDetails& model, const char* prefix) {
+  return std::ranges::any_of(model.files,
+                             [=](auto& file) { return file.name.starts_with(prefix); });
+}
+
+// Compares those files that are on this machine, and that were uploaded unchanged.
+bool has_other_files(const reply::ModelDetails& deployed, const DeployOptions& options) {
+  const auto model = load_model(options.files);
+  if (!model) return false;
+  const auto lacks = [&](const std::string& digest) {
+    return std::ranges::count(deployed.files, digest, &reply::File::digest) == 0;
+  };
+  const bool is_converted =
+      model->is_rewritten || model->half_weights || has_file(deployed, "weights.");
+  const bool has_plain_yaml =
+      std::filesystem::exists(model->yaml_path) && !options.pipeline.apply_to(*model);
+  return (!is_converted && lacks(digest_of_file(options.files.model))) ||
+         (std::filesystem::exists(model->labels_path) &&
+          lacks(digest_of(model->labels_text).hex())) ||
+         (has_plain_yaml && lacks(digest_of(uploaded_reading(as_of_0_1_0(*model))).hex()));
+}
+
+Deployed deployed_as(const reply::ModelDetails& model, const std::string& text) {
+  std::string digests;
+  for (const reply::File& file : model.files) {
+    if (!protocol::is_linked(file.name)) digests += file.name + file.digest;
+  }
+  Deployed deployed{{}, model};
+  DeployOptions& options = deployed.options;
+  const auto record = reply::read<DeploymentRecord>(parse_json_or_discard(text));
+  // Meanwhile, the record describes the successor, and the hub the model that still serves.
+  const bool is_replacing = !model.replaces.empty() && model.state != "failed";
+  // An earlier release may have replaced the model without a new record.
+  if (!record || (record->revision != digest_of(digests).hex() && !is_replacing)) {
+    options.files.model = model.name + ".onnx";
+    options.pipeline.windows = model.windows;
+    correct(options, model);
+    return deployed;
+  }
+  for (const Setting& row : settings_of(options)) {
+    if (record->settings.contains(row.key)) (void)set_values(row, record->settings.at(row.key));
+  }
+  const SettingTexts recorded = texts_of(settings_of(options));
+  if (!is_replacing) correct(options, model);
+  if (texts_of(settings_of(options)) == recorded) deployed.fingerprint = record->fingerprint;
+  return deployed;
+}
+
+}  // namespace
+
+SettingTexts given_settings(const DeployOptions& options) {
+  return settings_with(options, [](const std::string& path) {
+    return std::filesystem::absolute(path).lexically_normal().string();
+  });
+}
+
+Result<bool> Deployed::matches(DeployOptions wanted, const std::set<std::string>& keys) const {
+  const std::filesystem::path file = wanted.files.model;
+  if (fingerprint.empty()) {
+    if (has_other_files(model, wanted)) {
+      const bool has_plan = model.requested && model.requested->own_plan;
+      if ((!has_plan || wanted.cut.given()) && (!has_file(model, "known") || !wanted.known.empty()))
+        return false;
+      return invalid(
+          "its files have changed, but this would drop its cuts or known images; add those "
+          "options, or use `hyps deploy`");
+    }
+    // An export of 0.5.0 lacks these, and must not end the voting.
+    SettingTexts actual = given_settings(options);
+    for (const char* key : {"replicas", "quorum", "replica_mode", "objective", "strategy", "pin",
+                            "forbid", "tiers"}) {
+      if (!keys.contains(key) && actual.contains(key))
+        HYPS_CHECK(set_values(row_of(settings_of(wanted), key), actual[key]));
+    }
+    if (file.stem() == model.name || file == model.name) wanted.files.model = options.files.model;
+  } else if (std::filesystem::exists(file)) {
+    if (fingerprint_of(wanted, digest_of_file_or_folder) == fingerprint) return true;
+    if (fingerprint_of(wanted, digest_of_file) != fingerprint) return false;  // As in 0.5.0.
+  }
+  return given_settings(wanted) == given_settings(options);
+}
+
+Result<std::map<std::string, Deployed>> deployed_models(Client& client, const Records& records) {
+  HYPS_TRY(const auto models, reply::list<reply::Model>(client));
+  std::map<std::string, Deployed> deployed;
+  for (const reply::Model& listed : models) {
+    HYPS_TRY(const auto model, reply::ask<reply::ModelDetails>(client, listed.name));
+    const auto record = records.texts.find(kDeploymentRecords + model.name);
+    deployed[model.name] = deployed_as(model, record == records.texts.end() ? "" : record->second);
+  }
+  return deployed;
+}
+
+void remember_deployment(Client& client, const std::string& name, const DeployOptions& options,
+                         const std::vector<protocol::FileRef>& files) {
+  std::string digests;
+  for (const protocol::FileRef& file : files) digests += file.name + file.digest.hex();
+  const DeploymentRecord record{given_settings(options),
+                                fingerprint_of(options, digest_of_file_or_folder),
+                                digest_of(digests).hex()};
+  put_deployment(client, name, dump(record));
+}
+
+void forget_deployment(Client& client, const std::string& name) {
+  put_deployment(client, name, "");
+}
+
+}  // namespace hyps::cli
