@@ -9,6 +9,7 @@ const frame = (source: string, finished_unix_ms: number) => ({model: 'm', state:
 const camera: Camera = {
   name: 'door', display_name: '', model: 'm', state: 'online', problem: '', warnings: [], measured_fps: 2,
   zones: {yard: [[0, 0.5], [1, 0.5], [1, 1], [0, 1]]}, thresholds: {dog: 0.6},
+  runs_on: '', url: '', gateway: '', fps: 5, rotation: 0, max_side: 1280,
 };
 
 test('a detection must reach its threshold and stand in a zone', () => {

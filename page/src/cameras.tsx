@@ -1,11 +1,11 @@
 // Shows a card for each camera, with its latest image, health, frame rate and age.
 import {filtered} from './filter';
 import {CropNotices, Framed, outcome} from './jobs';
-import type {Actions, State} from './main';
+import type {Actions, State} from './state';
 import {ratesOf, type Source} from './sources';
 import {duration, rechecksText} from './words';
 
-const HEALTH = {online: 'Live', starting: 'Starting', failed: 'Failed', off: 'Off', idle: 'Idle', silent: 'Not reporting'};
+const HEALTH: Record<string, string> = {online: 'Live', starting: 'Starting', failed: 'Failed', off: 'Off', idle: 'Idle', silent: 'Not reporting'};
 
 function Card({source: {key, name, model, health, fps, ageMs, camera}, state, actions}: {source: Source; state: State; actions: Actions}) {
   const picture = health === 'off' ? undefined : state.pictures.get(key);

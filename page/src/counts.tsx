@@ -2,7 +2,7 @@
 import {useMemo} from 'preact/hooks';
 
 import {axisLimit} from './hour';
-import type {State} from './main';
+import type {State} from './state';
 import {csvOf, rowsOf, spanOf, timesOf, type Row} from './tally';
 
 const colourOf = (index: number) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;

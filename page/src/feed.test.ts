@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import type {Copy, Model, Worker} from './api';
+import type {Copy, Job, Model, Status, Worker} from './api';
 import {serviceNews, tell, type Cluster} from './feed';
 
 const worker = (id: string, more: Partial<Worker> = {}): Worker => ({
   id, online: true, draining: false, zone: 'safe', cores: 4, memory_bytes: 1, resident_bytes: 1, arriving_bytes_per_s: 0,
   tasks: 0, done: 0, compute_ms: 0, problem: '', reputation: {agreements: 0, lies: 0, quarantined: false}, ...more,
-});
+} as Worker);
 const copy = (partition: string, at: string): Copy => ({
   model: 'm', plan: 'm@1', partition, kind: 'vertical', worker: at, runs: 0, running: 0, replicas: 1, state: 'loaded',
-});
-const model: Model = {
+} as Copy);
+const model = {
   name: 'm', state: 'ready', problem: '', plan: 'm@1', partitions: 3, jobs_waiting: 0, jobs_running: 3, jobs_done: 0, jobs_failed: 0,
-};
+} as Model;
 const cluster = (more: Partial<Cluster> = {}): Cluster => ({
   workers: [worker('w1'), worker('w2')],
   models: [model],
@@ -22,7 +22,7 @@ const cluster = (more: Partial<Cluster> = {}): Cluster => ({
   status: {
     unix_ms: 0, release: '', workers_online: 2, workers_offline: 0, jobs_waiting: 0, jobs_running: 3, jobs_done: 0, jobs_failed: 0,
     accepting: true, problem: '',
-  },
+  } as Status,
   ...more,
 });
 const at = new Date(0);
@@ -37,7 +37,7 @@ test('nothing happened, nothing is told', () => assert.deepEqual(texts(cluster()
 
 test('a new leader is named', () => {
   const led = (leader: string) =>
-    cluster({status: {...cluster().status, control: {cluster: 'f0', node: leader, leader, nodes: [], survives_failure: true, problem: ''}}});
+    cluster({status: {...cluster().status, control: {cluster: 'f0', node: leader, leader, nodes: [], survives_failure: true, problem: '', term: 1, retired: false}}});
   assert.deepEqual(texts(led('c1'), led('c2')), ['c2 was elected as the new leader']);
   assert.deepEqual(texts(led('c1'), led('c1')), []);
 });
@@ -59,14 +59,14 @@ test('what moves between workers that are there is counted', () => {
 });
 
 test('liars, drained workers, models and failed jobs are told', () => {
-  const liar = worker('w2', {reputation: {agreements: 0, lies: 1, quarantined: true}});
+  const liar = worker('w2', {reputation: {worker: 'w2', agreements: 0, agreements_in_a_row: 0, lies: 1, quarantined: true}});
   const failed = {job: 'j', model: 'm', state: 'failed' as const, accepted_unix_ms: 0, finished_unix_ms: 0, latency_ms: 0, recoveries: 0,
                   stored: 0, partitions: 3, error: 'no image'};
   const after = cluster({
     workers: [worker('w1', {draining: true}), liar, worker('w3')],
     models: [{...model, plan: 'm@2'}],
     copies: [],
-    jobs: [failed],
+    jobs: [failed as Job],
   });
   assert.deepEqual(texts(cluster(), after).sort(), [
     'job j failed: no image',

@@ -3,16 +3,11 @@ import {useState} from 'preact/hooks';
 
 import type {Camera} from './api';
 import {deploy, perform} from './gateway';
-import type {Actions, State} from './main';
+import type {Actions, Form, State} from './state';
 import {ActionForm, Panel} from './panel';
 import {keyOf} from './sources';
 import {nameFor} from './words';
 import {ZoneEditor} from './zones';
-
-export type Form =
-  | {kind: 'add-camera' | 'deploy'}
-  | {kind: 'set-camera' | 'switch-camera' | 'edit-camera' | 'remove-camera'; camera: Camera}
-  | {kind: 'drain' | 'undrain'; worker: string};
 
 // The inputs keep what the user has typed while the page is drawn again.
 function ModelChoices({state, camera}: {state: State; camera?: Camera}) {

@@ -2,7 +2,7 @@
 import {useRef} from 'preact/hooks';
 
 import type {Answer, Camera, Job, Point, Result, WholeJob} from './api';
-import type {Actions, State} from './main';
+import type {Actions, State} from './state';
 import {Overlay} from './overlay';
 import {cropNotices, objectText, resultText} from './results';
 import {duration, plural, time} from './words';

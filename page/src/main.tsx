@@ -1,18 +1,18 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Camera, Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, Visit, WholeJob, Worker} from './api';
+import type {Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
 import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
-import type {Form} from './forms';
 import {checkAccess, endSession, startSession, Unavailable, useGatewayAt} from './gateway';
 import {earlierEvents} from './history';
 import {Hub} from './hub';
 import {currentUser, savedUser, saveUser, type User} from './login';
-import {Page, VIEWS, type View} from './page';
-import {keyOf, latestPerSource, type Report} from './sources';
+import {Page} from './page';
+import {keyOf, latestPerSource} from './sources';
+import {VIEWS, type Actions, type Sent, type State} from './state';
 import {spanOf} from './tally';
 import {MAX_FOLLOWED_FPS, Tracks} from './tracks';
-import {coverOf, type VisitFilter, type VisitPage} from './visit';
+import {coverOf, type VisitPage} from './visit';
 import {sentence} from './words';
 
 const LOOK_MS = 500;
@@ -25,43 +25,6 @@ const COUNTS_MS = 15_000;
 const RECENT_JOBS = 100;
 const THUMBNAILS_PER_POLL = 2;
 const THUMBNAIL_PIXELS = 640;
-
-export interface Sent {  // a picture that was dropped here
-  url: string;
-  job: string;
-  refused?: string;
-  whole?: WholeJob;
-}
-
-export interface State {
-  connection: 'connecting' | 'connected' | 'lost' | 'password';
-  problem: string;
-  cluster?: Cluster;
-  previous?: {workers: Worker[]; copies: Copy[]; at: number};  // for rates
-  at: number;
-  gone: Set<string>;  // workers that the broker has just said to be gone
-  feed: Entry[];
-  plans: Map<string, Partition[]>;  // by id
-  shown?: string;                   // the model that was chosen
-  verdicts: Verdict[];
-  minutes: Minute[];
-  pictures: Map<string, Picture>;  // by model and source
-  picturesAllowed?: boolean;
-  reports: Map<string, Report>;  // by camera name
-  latest: Job[];                 // one for each source
-  recent: Job[];
-  sent?: Sent;
-  job?: WholeJob;  // that somebody looks at
-  form?: Form;
-  tracks: Tracks;
-  removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.
-  view?: View;  // It is unknown until the address or the cluster suggests one.
-  visitFilter: VisitFilter;
-  visitPage: VisitPage;
-  visit?: Visit;  // It is open.
-  eventPictures: Map<string, string>;  // The JPEGs of the visits' tiles, by event ID.
-  counts: CountedDay[];
-}
 
 const state: State = {
   connection: 'connecting',
@@ -327,18 +290,6 @@ async function logIn(name: string, password: string) {
     if (error instanceof Unavailable) change({problem});
     else connect({name, password}, problem);
   }
-}
-
-export interface Actions {
-  logIn(name: string, password: string): void;
-  logOut(): void;
-  show(model: string): void;
-  send(model: string, file: File): void;
-  open(job?: string): void;
-  showForm(form?: Form): void;
-  forget(camera: Camera): void;
-  filterVisits(filter: VisitFilter): void;
-  openVisit(visit?: Visit): void;
 }
 
 const actions: Actions = {

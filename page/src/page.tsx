@@ -8,7 +8,7 @@ import {FormPanel} from './forms';
 import {Hour} from './hour';
 import {Framed, Jobs, Outcome, Timeline} from './jobs';
 import {savedUser} from './login';
-import type {Actions, State} from './main';
+import {VIEWS, type Actions, type State} from './state';
 import {Panel} from './panel';
 import {Plan} from './plan';
 import {plainSource, ratesOf, sourcesOf} from './sources';
@@ -16,9 +16,6 @@ import {startOfDay} from './visit';
 import {Filters, VisitPanel, Visits} from './visits';
 import {dateAndTime, list, plural, time} from './words';
 import {Workers} from './workers';
-
-export const VIEWS = ['cameras', 'visits', 'cluster'] as const;
-export type View = typeof VIEWS[number];
 
 interface Props {
   state: State;

@@ -1,6 +1,6 @@
 // A model's plan from left to right: its partitions, what they hold, who runs them, and what flows between.
 import type {Copy, Partition, Value} from './api';
-import type {State} from './main';
+import type {State} from './state';
 import {bytes, plural} from './words';
 
 const bytesOf = (type: string) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;  // float32: 4; bool: 1

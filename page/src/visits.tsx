@@ -3,7 +3,7 @@ import {useState} from 'preact/hooks';
 
 import type {CameraEvent, Point, Visit} from './api';
 import {Framed} from './jobs';
-import type {Actions, State} from './main';
+import type {Actions, State} from './state';
 import {Panel} from './panel';
 import {thenText} from './results';
 import {byDay, coverOf, pathOf, startOfDay, type VisitFilter} from './visit';

@@ -1,6 +1,6 @@
 // Who is there, with memory, load and link.
 import type {Accelerator, Worker} from './api';
-import type {Actions, State} from './main';
+import type {Actions, State} from './state';
 import {bytes} from './words';
 
 // Of its cores, since the last look; a worker counts a partition when it is done.
@@ -41,7 +41,7 @@ function Card({worker, state, actions}: {worker: Worker; state: State; actions: 
   );
 }
 
-const STATES = {starting: 'starting', unreachable: 'unreachable', trial: 'on trial', serving: 'serving', set_aside: 'set aside'};
+const STATES: Record<string, string> = {starting: 'starting', unreachable: 'unreachable', trial: 'on trial', serving: 'serving', set_aside: 'set aside'};
 
 function AcceleratorCard({accelerator: {name, address, model, state, problem, host, compute_ms, load}}: {accelerator: Accelerator}) {
   const look = state === 'serving' ? 'ready' : state === 'unreachable' ? 'offline' : state === 'set_aside' ? 'quarantined' : 'draining';

@@ -1618,6 +1618,9 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
   }
 
+  // src/state.ts
+  var VIEWS = ["cameras", "visits", "cluster"];
+
   // src/plan.tsx
   var bytesOf = (type) => Number(type.match(/\d+/)?.[0] ?? 8) / 8;
   var sizeOf = ({ type, shape }) => shape.reduce((size, n2) => size * n2, bytesOf(type));
@@ -1883,7 +1886,6 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   ] });
 
   // src/page.tsx
-  var VIEWS = ["cameras", "visits", "cluster"];
   function Section({ title, wide, extra, button, children }) {
     const id = title.toLowerCase().replace(/ /g, "-");
     return /* @__PURE__ */ a3("section", { "aria-labelledby": id, class: wide ? "wide" : "", children: [
