@@ -82,6 +82,11 @@ def found_in(pattern, *files):
     return {text for file in files for text in re.findall(pattern, (ROOT / file).read_text())}
 
 
+def cases_in(variable, file):
+    """The texts that the variable is compared with, and the keys of a table of handlers."""
+    return found_in(variable + ' == "(.*?)"', file) | found_in(r'\{"([\w-]+)",\s+\[&\]', file)
+
+
 class Permissions(unittest.TestCase):
     maxDiff = None
 
@@ -182,8 +187,7 @@ class Permissions(unittest.TestCase):
                     "Content-Type": "multipart/form-data; boundary=b"}) for role in ROLES]
 
     def try_actions(self):
-        self.assertEqual(found_in(r'action == "(.*?)"', "services/gateway/http/actions.cpp"),
-                         set(ACTIONS))
+        self.assertEqual(cases_in("action", "services/gateway/http/actions.cpp"), set(ACTIONS))
         model = (self.site.home / "det.onnx").read_bytes()
         upload = json.dumps({"model": "new.onnx", "files": {"new.onnx": len(model)}})
         for action, fields in ACTIONS.items():
@@ -208,7 +212,7 @@ class Permissions(unittest.TestCase):
         return b"ask for workers" not in eventually(lambda: client.payloads(topic))[0]
 
     def try_queries(self):
-        for what in sorted(found_in(r'what == "(.*?)"', "services/hub/api/queries.cpp")):
+        for what in sorted(cases_in("what", "services/hub/api/queries.cpp")):
             yield f"query {what}", [self.may_ask(role, what) for role in self.clients]
 
     def passes(self, writer, reader, pattern, name):
