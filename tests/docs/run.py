@@ -204,7 +204,10 @@ def check_json(out: Path) -> None:
     missing = {key for key in told if not re.search(rf"[`\"]{key}[`\"]", text)}
     assert not missing, f"docs/API.md does not have {missing}"
     source = "".join(file.read_text() for folder in ("services/hub", "common") for file in (ROOT / folder).rglob("*.cpp"))
-    gone = {key for key in re.findall(r'(?<!: )(?<!\[)"(\w+)"(?=[:,}])', text) if f'"{key}"' not in source}
+    source += (ROOT / "common/api/replies/replies.hpp").read_text()
+    lists = re.findall(r"HYPS_\w*KEYS\(([^)]*)\)", source)
+    known = {*re.findall(r'"(\w+)(?=")', source), *re.findall(r"\w+", " ".join(lists))}
+    gone = set(re.findall(r'(?<!: )(?<!\[)"(\w+)"(?=[:,}])', text)) - known
     assert not gone, f"docs/API.md has {gone}, which no answer has"
 
 
