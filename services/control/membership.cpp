@@ -26,24 +26,14 @@ Status make_private_folder(const fs::path& folder) {
 
 }  // namespace
 
-std::string encode(const Membership& membership) {
-  return nlohmann::json{{"cluster", membership.cluster},
-                        {"ledger_secret", membership.ledger_secret},
-                        {"authority_certificate", membership.authority_certificate},
-                        {"authority_key", membership.authority_key},
-                        {"self", membership.self},
-                        {"initial_cluster", membership.initial_cluster},
-                        {"has_etcd_data", membership.has_etcd_data}}
-      .dump();
-}
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Membership, cluster, ledger_secret, authority_certificate,
+                                   authority_key, self, initial_cluster, has_etcd_data)
+
+std::string encode(const Membership& membership) { return nlohmann::json(membership).dump(); }
 
 Result<Membership> decode_membership(std::string_view text) {
   try {
-    const auto json = parse_json(text);
-    return Membership{
-        json.at("cluster"),       json.at("ledger_secret"), json.at("authority_certificate"),
-        json.at("authority_key"), json.at("self"),          json.at("initial_cluster"),
-        json.at("has_etcd_data")};
+    return parse_json(text).get<Membership>();
   } catch (const nlohmann::json::exception&) {
     return Error{ErrorKind::corrupt, "the membership of this control node cannot be read"};
   }

@@ -1,23 +1,10 @@
 #include "services/control/roster.hpp"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "common/base/json.hpp"
 
 namespace hyps::control {
-
-void to_json(nlohmann::json& json, const Peer& peer) {
-  json = {{"name", peer.name},           {"host", peer.host},
-          {"port", peer.port},           {"broker_port", peer.broker_port},
-          {"page_port", peer.page_port}, {"incarnation", peer.incarnation},
-          {"etcd_id", peer.etcd_id}};
-}
-
-void from_json(const nlohmann::json& json, Peer& peer) {
-  peer = {json.at("name"),      json.at("host"),        json.at("port"),   json.at("broker_port"),
-          json.at("page_port"), json.at("incarnation"), json.at("etcd_id")};
-}
 
 std::string encode(const Roster& roster) {
   return nlohmann::json{{"term", roster.term},

@@ -1,6 +1,7 @@
 // The list of control nodes in etcd, and the pure rules for changing it (README.md, "Membership").
 #pragma once
 
+#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,8 +40,9 @@ struct Roster {
   bool operator==(const Roster&) const = default;
 };
 
-void to_json(nlohmann::json& json, const Peer& peer);
-void from_json(const nlohmann::json& json, Peer& peer);
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Peer, name, host, port, broker_port, page_port, incarnation,
+                                   etcd_id)
+
 std::string encode(const Roster& roster);
 Result<Roster> decode_roster(std::string_view text);
 
