@@ -99,12 +99,6 @@ Status read_output_names(const YAML::Node& node, std::vector<std::vector<std::st
   return {};
 }
 
-Result<int> read_count(const char* key, const YAML::Node& node, int limit) {
-  const int count = node.as<int>(0);
-  if (count >= 1 && count <= limit) return count;
-  return image::wrong(key, node, fmt::format("a whole number from 1 to {}", limit));
-}
-
 Status read_counts(const char* key, const YAML::Node& node, int limit, const char* example,
                    std::vector<int>& counts) {
   if (!node.IsDefined()) return {};
@@ -125,15 +119,18 @@ Status read_priors(const YAML::Node& node, std::vector<std::vector<int>>& priors
   priors.clear();
   for (const auto& sides : node) {
     if (!is_short_list(sides)) return bad;
-    priors.emplace_back();
-    for (const auto& side : sides) {
-      HYPS_TRY(priors.back().emplace_back(), read_count("priors", side, kMaxPriorSide));
-    }
+    HYPS_CHECK(read_counts("priors", sides, kMaxPriorSide, "[10, 16]", priors.emplace_back()));
   }
   return {};
 }
 
 }  // namespace
+
+Result<int> read_count(const char* key, const YAML::Node& node, int limit) {
+  const int count = node.as<int>(0);
+  if (count >= 1 && count <= limit) return count;
+  return image::wrong(key, node, fmt::format("a whole number from 1 to {}", limit));
+}
 
 Status read_layout(const YAML::Node& root, Layout& layout) {
   Status status = read_word("box", root["box"], kBoxWords, layout.box);

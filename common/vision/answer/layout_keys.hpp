@@ -8,6 +8,7 @@ namespace hyps::answer {
 
 // Leaves the choices that `root` does not state unchanged.
 Status read_layout(const YAML::Node& root, Layout& layout);
+Result<int> read_count(const char* key, const YAML::Node& node, int limit);  // From 1 to `limit`.
 
 const char* to_string(BoxCoding box);
 std::string yaml_quoted(const std::string& text);

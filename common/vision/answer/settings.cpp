@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 #include "common/vision/answer/answer.hpp"
@@ -26,6 +25,7 @@ constexpr const char* kValidatesFully = "# hyps: validate layout\n";
 
 // A share: more than nothing, at most all.
 Status read_share(const std::string& key, const YAML::Node& node, float& share) {
+  if (!node.IsDefined()) return {};
   const auto value = image::number(node);
   if (!value || *value <= 0 || *value > 1)
     return wrong(key, node, "a number above 0 and at most 1");
@@ -83,21 +83,12 @@ Status read_rest(const YAML::Node& root, Detector& detector) {
     HYPS_CHECK(read_keypoints(node, detector.keypoints));
   }
   HYPS_CHECK(read_layout(root, detector.layout));
-  if (const auto node = root["score"]; node.IsDefined()) {
-    HYPS_CHECK(read_share("score", node, detector.score));
-  }
-  if (const auto node = root["iou"]; node.IsDefined()) {
-    HYPS_CHECK(read_share("iou", node, detector.iou));
-  }
-  if (const auto node = root["iou_across_classes"]; node.IsDefined()) {
-    HYPS_CHECK(read_share("iou_across_classes", node, detector.iou_across_classes));
-  }
+  HYPS_CHECK(read_share("score", root["score"], detector.score));
+  HYPS_CHECK(read_share("iou", root["iou"], detector.iou));
+  HYPS_CHECK(
+      read_share("iou_across_classes", root["iou_across_classes"], detector.iou_across_classes));
   if (const auto node = root["max_detections"]; node.IsDefined()) {
-    detector.max_detections = node.as<int>(0);
-    if (detector.max_detections < 1 || detector.max_detections > kMaxDetections) {
-      return wrong("max_detections", node,
-                   fmt::format("a whole number from 1 to {}", kMaxDetections));
-    }
+    HYPS_TRY(detector.max_detections, read_count("max_detections", node, kMaxDetections));
   }
   if (const auto node = root["anchors"]; node.IsDefined()) {
     HYPS_CHECK(read_anchors(node, detector.anchors));

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/yaml.hpp"
@@ -32,22 +33,10 @@ Status read_size(const std::string& key, const YAML::Node& node, Preprocess& out
   return {};
 }
 
-Status read_center_crop(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string word, choice(key, node, {"true", "false"}));
-  out.center_crop = word == "true";
-  return {};
-}
-
 Status read_channels(const std::string& key, const YAML::Node& node, Preprocess& out) {
   HYPS_TRY(const std::string word, choice(key, node, {"rgb", "bgr", "gray"}));
   out.bgr = word == "bgr";
   out.gray = word == "gray";
-  return {};
-}
-
-Status read_layout(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string word, choice(key, node, {"nchw", "nhwc"}));
-  out.channels_last = word == "nhwc";
   return {};
 }
 
@@ -87,18 +76,6 @@ Status read_pad(const std::string& key, const YAML::Node& node, Preprocess& out)
   return {};
 }
 
-Status read_place(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string word, choice(key, node, {"middle", "corner"}));
-  out.in_corner = word == "corner";
-  return {};
-}
-
-Status read_orientation(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string word, choice(key, node, {"exif", "ignore"}));
-  out.upright = word == "exif";
-  return {};
-}
-
 Status read_rounding(const std::string& key, const YAML::Node& node, Preprocess& out) {
   HYPS_TRY(const std::string word, choice(key, node, {"nearest", "down", "torchvision"}));
   out.rounding = word == "down"          ? Preprocess::Rounding::down
@@ -107,36 +84,39 @@ Status read_rounding(const std::string& key, const YAML::Node& node, Preprocess&
   return {};
 }
 
-Status read_jpeg(const std::string& key, const YAML::Node& node, Preprocess& out) {
-  HYPS_TRY(const std::string word, choice(key, node, {"full", "scaled"}));
-  out.scales_jpeg = word == "scaled";
-  return {};
+// The key takes one of `words`, and `on` is the one that sets the flag.
+auto flag_reader(bool Preprocess::*flag, const std::vector<std::string>& words, const char* on) {
+  return [=](const std::string& key, const YAML::Node& node, Preprocess& out) -> Status {
+    HYPS_TRY(const std::string word, choice(key, node, words));
+    out.*flag = word == on;
+    return {};
+  };
 }
 
 struct Key {
   const char* name;
-  Status (*read)(const std::string&, const YAML::Node&, Preprocess&);
-};
-constexpr Key kKeys[] = {
-    {"resize", read_resize},
-    {"size", read_size},
-    {"center_crop", read_center_crop},
-    {"channels", read_channels},
-    {"scale", read_scale},
-    {"mean", read_mean},
-    {"deviation", read_deviation},
-    {"layout", read_layout},
-    {"pad", read_pad},
-    {"place", read_place},
-    {"orientation", read_orientation},
-    {"rounding", read_rounding},
-    {"jpeg", read_jpeg},
+  std::function<Status(const std::string&, const YAML::Node&, Preprocess&)> read;
 };
 
 Status read_entry(const YAML::Node& name, const YAML::Node& value, Preprocess& out) {
+  static const Key keys[] = {
+      {"resize", read_resize},
+      {"size", read_size},
+      {"center_crop", flag_reader(&Preprocess::center_crop, {"true", "false"}, "true")},
+      {"channels", read_channels},
+      {"scale", read_scale},
+      {"mean", read_mean},
+      {"deviation", read_deviation},
+      {"layout", flag_reader(&Preprocess::channels_last, {"nchw", "nhwc"}, "nhwc")},
+      {"pad", read_pad},
+      {"place", flag_reader(&Preprocess::in_corner, {"middle", "corner"}, "corner")},
+      {"orientation", flag_reader(&Preprocess::upright, {"exif", "ignore"}, "exif")},
+      {"rounding", read_rounding},
+      {"jpeg", flag_reader(&Preprocess::scales_jpeg, {"full", "scaled"}, "scaled")},
+  };
   const std::string key = name.IsScalar() ? name.Scalar() : "";
   std::vector<std::string> known;
-  for (const Key& each : kKeys) {
+  for (const Key& each : keys) {
     if (key == each.name) return each.read(key, value, out);
     known.emplace_back(each.name);
   }
