@@ -11,16 +11,15 @@
 #include <openssl/x509v3.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <ctime>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <utility>
 
+#include "common/base/descriptor.hpp"
 #include "common/base/file.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/json.hpp"
@@ -169,18 +168,11 @@ std::vector<std::string> names_of(const Identity& identity) {
 }
 
 // One process at a time changes what is in the folder.
-class Lock {
- public:
-  explicit Lock(const fs::path& folder) : fd_(::open(folder.c_str(), O_RDONLY | O_CLOEXEC)) {
-    ::flock(fd_, LOCK_EX);
-  }
-  ~Lock() { ::close(fd_); }
-  Lock(const Lock&) = delete;
-  Lock& operator=(const Lock&) = delete;
-
- private:
-  int fd_;
-};
+[[nodiscard]] Descriptor lock_folder(const fs::path& folder) {
+  Descriptor lock(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+  ::flock(lock.number(), LOCK_EX);
+  return lock;
+}
 
 struct Signer {
   Certificate certificate;
@@ -310,7 +302,7 @@ Status Authority::issue(const Identity& identity, int days) {
     return Error{ErrorKind::invalid,
                  "'" + identity.name + "' is not a valid name: use 1 to 64 of A-Z a-z 0-9 . _ -"};
   }
-  const Lock lock(folder_);
+  const Descriptor lock = lock_folder(folder_);
   HYPS_CHECK(load());
   const std::vector<std::string> names = names_of(identity);
   for (const auto& [name, other] : identities_) {
@@ -360,7 +352,7 @@ Status Authority::issue(const Identity& identity, int days) {
 
 Status Authority::add_connection(const std::string& name, const std::string& connection,
                                  const std::string& alias, int days) {
-  const Lock lock(folder_);
+  const Descriptor lock = lock_folder(folder_);
   HYPS_CHECK(load());
   const std::string added = name + "-" + connection;
   if (!identities_.contains(name)) return invalid("no certificate was issued to " + name);
@@ -382,7 +374,7 @@ Status Authority::add_connection(const std::string& name, const std::string& con
 }
 
 Status Authority::revoke(const std::string& name) {
-  const Lock lock(folder_);
+  const Descriptor lock = lock_folder(folder_);
   HYPS_CHECK(load());
   const auto serials = serials_.find(name);
   if (serials == serials_.end()) {

@@ -6,11 +6,11 @@
 #include <filesystem>
 
 #include "common/base/file.hpp"
-#include "common/vision/drawing/drawing.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
 #include "services/cli/cluster/outputs.hpp"
 #include "services/cli/output/findings.hpp"
+#include "services/cli/output/output_files.hpp"
 
 namespace hyps::cli {
 
@@ -101,12 +101,8 @@ std::vector<std::string> drawn_names(const std::vector<std::string>& pictures,
 
 Status write_drawn(const Blob& picture, const ImageResult& result, const std::string& file) {
   HYPS_TRY(const std::string jpeg, drawn(image::without_base64(picture), result));
-  std::error_code error;
   const auto folder = std::filesystem::path(file).parent_path();
-  if (!folder.empty()) std::filesystem::create_directories(folder, error);
-  if (error) {
-    return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
-  }
+  if (!folder.empty()) HYPS_CHECK(make_folder(folder));
   return write_file(file, jpeg);
 }
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <set>
@@ -14,6 +13,7 @@
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
+#include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -61,13 +61,6 @@ Result<cnn::Tensor> fetch(Client& client, const std::string& job, const cnn::Val
   if (data.size() == bytes) return cnn::Tensor{output.type, output.shape, data};
   return Error{ErrorKind::corrupt, fmt::format("'{}' of job {} has {} bytes and should have {}",
                                                output.name, job, data.size(), bytes)};
-}
-
-Status make_folder(const std::string& folder) {
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (!error) return {};
-  return Error{ErrorKind::io, "cannot create " + folder + ": " + error.message()};
 }
 
 }  // namespace

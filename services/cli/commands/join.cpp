@@ -148,11 +148,9 @@ Result<int> join(Cli& cli, JoinOptions options) {
   if (!cluster.ok()) {
     return Error{cluster.error().kind, cluster.error().message + "; nothing was changed here"};
   }
+  Settings settings = {{"broker_host", broker.host}, {"broker_port", broker.port}, {"id", worker}};
   if (options.control) {
-    Settings settings = {{"broker_host", broker.host},
-                         {"broker_port", broker.port},
-                         {"id", worker},
-                         {"zone", "safe"}};
+    settings.emplace_back("zone", "safe");
     add_password(settings);
     if (!options.identity.empty()) add_certificate(worker, settings);
     return join_as_control_node(cli, options, broker, worker, std::move(settings), gateway_name);
@@ -163,7 +161,6 @@ Result<int> join(Cli& cli, JoinOptions options) {
                "router, or join by host name, such as hub.local.\n",
                broker.host);
   }
-  Settings settings = {{"broker_host", broker.host}, {"broker_port", broker.port}, {"id", worker}};
   add_password(settings);
   std::vector<Service> services;
   if (options.safe && (options.identity.empty() || !gateway_name.empty())) {

@@ -45,11 +45,7 @@ Result<int> run(const PartitionOptions& options) {
   if (model.reader.detector) tell_assumed(model);
   HYPS_TRY(partition::Plan plan, plan_with(model, options.cut));
   const std::filesystem::path folder = options.folder;
-  std::error_code error;
-  std::filesystem::create_directories(folder, error);
-  if (error) {
-    return Error{ErrorKind::io, "cannot create " + folder.string() + ": " + error.message()};
-  }
+  HYPS_CHECK(make_folder(folder));
   const bundle::Extras inputs{.labels = model.labels_text,
                               .preprocess = reading_of(model),
                               .half_weights = model.half_weights};

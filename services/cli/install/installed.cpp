@@ -7,7 +7,6 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <thread>
 
@@ -72,10 +71,7 @@ std::vector<std::string> command_of(const std::string& service) {
 }
 
 Result<std::unique_ptr<Children>> start_children(const std::vector<Service>& services) {
-  std::error_code error;
-  fs::create_directories(kLogs, error);
-  if (error)
-    return Error{ErrorKind::io, fmt::format("cannot create {}: {}", kLogs, error.message())};
+  HYPS_CHECK(make_folder(kLogs));
   auto children = std::make_unique<Children>(kLogs);
   for (const Service& service : services) {
     HYPS_CHECK(children->start(service.name, command_of(service.name), true));
@@ -113,10 +109,9 @@ Status wait_for(const Cli& cli, const std::string& worker) {
 
 // Who has called sudo goes on as before, without it.
 Status give_operator_to_user(const fs::path& from) {
-  const char* name =
-      std::getenv("SUDO_USER");  // NOLINT(concurrency-mt-unsafe): nobody calls setenv
+  const std::string name = environment("SUDO_USER");
   const passwd* user =
-      name == nullptr ? nullptr : ::getpwnam(name);  // NOLINT(concurrency-mt-unsafe)
+      name.empty() ? nullptr : ::getpwnam(name.c_str());  // NOLINT(concurrency-mt-unsafe)
   if (user == nullptr) return {};
   const fs::path notes = fs::path(user->pw_dir) / ".hyps";
   const std::vector<std::string> as_user = {"install", "--owner=" + std::to_string(user->pw_uid),
@@ -167,7 +162,7 @@ Result<int> own_broker_port() {
   const fs::path file = fs::path(kSettings) / "mosquitto.conf";
   auto port = listener_port(text_in(file));
   if (port.ok()) return port;
-  return Error{port.error().kind, file.string() + ": " + port.error().message};
+  return port.error().about(file.string());
 }
 
 std::optional<int> own_page_port() {

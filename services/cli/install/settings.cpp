@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "common/base/text.hpp"
 #include "services/cli/local/host_names.hpp"
 
 namespace hyps::cli {
@@ -71,16 +72,14 @@ std::string worker_name(const std::string& host, const std::string& serial) {
 }
 
 Result<int> listener_port(const std::string& text) {
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split(text, '\n')) {
     if (const auto port = port_in(line)) return *port;
   }
   return Error{ErrorKind::invalid, "there is no line 'listener PORT'"};
 }
 
 std::string listener_address(const std::string& text) {
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split(text, '\n')) {
     if (!port_in(line)) continue;
     std::string skipped;
     std::string address = "0.0.0.0";
@@ -94,9 +93,8 @@ std::string listener_address(const std::string& text) {
 }
 
 std::optional<int> page_port(const std::string& text) {
-  std::istringstream in(text);
   std::optional<int> port;
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split(text, '\n')) {
     if (const auto next = port_in(line)) port = next;
     if (line.starts_with("protocol websockets")) return port;
   }
@@ -108,8 +106,7 @@ Result<std::string> secure_listeners(const std::string& text, const std::string&
   HYPS_TRY(const int port, listener_port(text));
   const auto page = page_port(text);
   std::string page_folder;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split(text, '\n')) {
     if (line.starts_with("http_dir ")) page_folder = line;
   }
   const std::string certificates = fmt::format(

@@ -41,6 +41,13 @@ Status check_outputs(const std::vector<std::string>& outputs,
   return {};
 }
 
+Status make_folder(const std::string& folder) {
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (!error) return {};
+  return Error{ErrorKind::io, "cannot create " + folder + ": " + error.message()};
+}
+
 Status write_private_file(const std::filesystem::path& path, std::string_view text) {
   const mode_t before = ::umask(027);
   Status written = write_file(path, text);

@@ -17,4 +17,6 @@ Status check_outputs(const std::vector<std::string>& outputs,
 // Writes a file that only its owner and group can read.
 Status write_private_file(const std::filesystem::path& path, std::string_view text);
 
+Status make_folder(const std::string& folder);  // It also creates the parents.
+
 }  // namespace hyps::cli

@@ -199,7 +199,7 @@ class ChangePlanner {
     }
     for (const auto& [name, accelerator] : surplus) {
       changes_.push_back({"remove the accelerator " + name,
-                          put(std::string(protocol::kAcceleratorRecords) + name, ""), true});
+                          std::bind_front(remove_accelerator, std::ref(client_), name), true});
     }
     return {};
   }

@@ -1,5 +1,6 @@
 #include "services/hub/api/cameras.hpp"
 
+#include "common/api/settings/camera.hpp"
 #include "common/base/text.hpp"
 
 namespace hyps::hub {
@@ -7,7 +8,7 @@ namespace {
 
 // It is an empty object if the camera is unknown or its record is damaged.
 nlohmann::json definition_of(const ClientRecords& records, const std::string& camera) {
-  auto json = parse_json_or_discard(records.latest("camera/" + camera));
+  auto json = parse_json_or_discard(records.latest(kCameraRecords + camera));
   return json.is_object() ? json : nlohmann::json::object();
 }
 
@@ -36,7 +37,7 @@ void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
   if (definition.contains("enabled") == (word == "off")) return;
   definition.erase("enabled");
   if (word == "off") definition["enabled"] = false;
-  api.records.write("camera/" + *camera, dump(definition), /*is_urgent=*/true,
+  api.records.write(kCameraRecords + *camera, dump(definition), /*is_urgent=*/true,
                     [&io = api.io](const Status& status) {
                       if (status) io.sync([](const Status&) {});
                     });

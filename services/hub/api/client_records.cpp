@@ -1,5 +1,6 @@
 #include "services/hub/api/client_records.hpp"
 
+#include "common/api/settings/camera.hpp"
 #include "common/api/settings/patch.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -48,7 +49,7 @@ void ClientRecords::notify_watchers() {
 }
 
 std::optional<std::string> ClientRecords::camera_in(const std::string& key) {
-  constexpr std::string_view kPrefix = "camera/";
+  constexpr std::string_view kPrefix = kCameraRecords;
   if (!key.starts_with(kPrefix) || !is_valid_name(key.substr(kPrefix.size()))) return std::nullopt;
   return key.substr(kPrefix.size());
 }
