@@ -29,6 +29,15 @@ bool has_lied(const hub::State& state, const WorkerId& worker) {
   return known != state.workers.reputations().end() && known->second.lies > 0;
 }
 
+// Whether the task makes the job's result, although a stored output still awaits its verdict.
+bool is_early_report(const hub::State& state, const protocol::TaskKey& task) {
+  const auto* part = unfused_partition_of(task);
+  return part != nullptr && part->kind == partition::Kind::report &&
+         std::ranges::any_of(state.ballots.keys(task.job), [&](const protocol::TaskKey& key) {
+           return key != task && state.ballots.is_undecided(key) && state.ballots.at(key).stored;
+         });
+}
+
 Scrutineer::Made made_of(const std::vector<protocol::TensorRef>& outputs) {
   Scrutineer::Made made;
   for (const auto& output : outputs) made[output.tensor] = output.digest;
@@ -150,7 +159,8 @@ void Scrutineer::on_send(const hub::State& state, const hub::Send& send) {
   const WorkerId worker(send.to.id);
   check_unseen(state, worker, *run);
   check_standby(state, worker, *run);
-  given_.emplace(run->task, worker);
+  if (given_.emplace(run->task, worker).second && is_early_report(state, run->task))
+    world_.violate("the report of job " + run->task.job.text + " begins before all verdicts");
 }
 
 void Scrutineer::check_ballot(const hub::State& state, const hub::Send& send,
