@@ -12,7 +12,7 @@ namespace {
 
 // Rises whenever anything here gives other bits than before: kernels, fusion, pieces, the
 // reference. Workers of one arithmetic that differ in a bit are taken for liars.
-constexpr int kRevision = 11;
+constexpr int kRevision = 12;
 
 // Libraries choose kernels and blocks by it: "AuthenticAMD 26 2", of a Raspberry Pi 4 "0x41 0xd08".
 std::string processor() {

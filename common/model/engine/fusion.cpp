@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "common/model/engine/patterns.hpp"
@@ -16,6 +17,28 @@ struct Uses {
   bool viewed = false;  // shares its bytes with another value
   bool output = false;  // the graph's
 };
+
+using Arithmetic = cnn::BinaryKernel::Function;
+
+// Whether the constant has one value for all of a feature map, or one for each channel.
+bool is_per_channel(const cnn::Tensor& constant, const cnn::Shape& map) {
+  const cnn::Shape& shape = constant.shape;
+  if (constant.type != cnn::DType::f32 || shape.size() > map.size()) return false;
+  const std::int64_t count = cnn::element_count(shape);
+  return count == 1 || (count == map[1] && shape.size() + 1 >= map.size() &&
+                        shape[shape.size() + 1 - map.size()] == count);
+}
+
+// The scale and shift of `x function number`, or else of `number function x`.
+std::optional<std::pair<float, float>> as_affine(Arithmetic function, float number,
+                                                 bool is_x_first) {
+  if (function == Arithmetic::add) return {{1.0F, number}};
+  if (function == Arithmetic::multiply) return {{number, 0.0F}};
+  if (function == Arithmetic::subtract)
+    return is_x_first ? std::pair(1.0F, -number) : std::pair(-1.0F, number);
+  if (function == Arithmetic::divide && is_x_first) return {{1 / number, 0.0F}};
+  return std::nullopt;
+}
 
 class Fuser {
  public:
@@ -54,14 +77,15 @@ class Fuser {
     const auto& op = groups_[i].head;
     if (op.outputs.size() != 1 || op.inputs.empty()) return false;
     if (const auto* affine = std::get_if<cnn::AffineKernel>(&op.kernel)) {
-      return absorb_affine(i, *affine);
+      return absorb_affine(i, op.inputs[0], *affine);
     }
     if (const auto* unary = std::get_if<cnn::UnaryKernel>(&op.kernel)) {
       return absorb_unary(i, *unary);
     }
     const auto* binary = std::get_if<cnn::BinaryKernel>(&op.kernel);
-    return binary != nullptr && binary->function == cnn::BinaryKernel::Function::add &&
-           absorb_add(i);
+    if (binary == nullptr || op.inputs.size() != 2) return false;
+    return absorb_constant(i, binary->function) ||
+           (binary->function == Arithmetic::add && absorb_add(i));
   }
 
   // The group whose result is `value`, if nobody but the asking follower wants that value.
@@ -90,8 +114,29 @@ class Fuser {
     return inputs.size() >= 2;
   }
 
-  bool absorb_affine(std::size_t i, const cnn::AffineKernel& affine) {
-    Group* host = host_of(groups_[i].head.inputs[0]);
+  // Exporters write a frozen batch norm or a bias as arithmetic with constants.
+  bool absorb_constant(std::size_t i, Arithmetic function) {
+    const auto inputs = groups_[i].head.inputs;
+    const bool is_x_first = graph_.is_weight(inputs[1]);
+    const std::string& x = inputs[is_x_first ? 0 : 1];
+    const auto constant = graph_.weights.find(inputs[is_x_first ? 1 : 0]);
+    const Group* host = host_of(x);
+    if (constant == graph_.weights.end() || host == nullptr || !is_conv(*host)) return false;
+    const cnn::Shape& shape = graph_.value(x).shape;
+    if (!is_per_channel(constant->second, shape)) return false;
+    const auto numbers = constant->second.f32();
+    cnn::AffineKernel affine;
+    for (std::size_t c = 0; c < static_cast<std::size_t>(shape[1]); ++c) {
+      const auto line = as_affine(function, numbers[c % numbers.size()], is_x_first);
+      if (!line) return false;
+      affine.scale.push_back(line->first);
+      affine.shift.push_back(line->second);
+    }
+    return absorb_affine(i, x, affine);
+  }
+
+  bool absorb_affine(std::size_t i, const std::string& value, const cnn::AffineKernel& affine) {
+    Group* host = host_of(value);
     if (host == nullptr || !is_conv(*host) || !host->post.empty()) return false;
     if (!host->scaling) {
       host->scaling = affine;
@@ -118,7 +163,7 @@ class Fuser {
 
   bool absorb_add(std::size_t i) {
     const auto inputs = groups_[i].head.inputs;
-    if (inputs.size() != 2 || inputs[0] == inputs[1]) return false;
+    if (inputs[0] == inputs[1]) return false;
     return absorb_add(i, inputs[0], inputs[1]) || absorb_add(i, inputs[1], inputs[0]) ||
            absorb_bias(i, inputs[0], inputs[1]) || absorb_bias(i, inputs[1], inputs[0]);
   }

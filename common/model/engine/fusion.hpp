@@ -11,10 +11,11 @@ namespace hyps::engine {
 enum class Residuals { overwritten, read };
 
 // Finds functions that were written as several nodes (patterns.hpp). Drops what no output of the
-// graph needs. Folds an AffineKernel (BatchNormalization) into the
-// weights of the Conv it alone consumes, and turns unary functions and a residual addition into
-// post-ops; a BatchNormalization that stays takes the Relu after it. The order of operations, and
-// every value still named by a group, stay as they were. REQUIRES: a program as lower() gives it.
+// graph needs. Folds an AffineKernel (BatchNormalization), or arithmetic with per-channel
+// constants, into the weights of the Conv it alone consumes, and turns unary functions and a
+// residual addition into post-ops; a BatchNormalization that stays takes the Relu after it. The
+// order of operations, and every value still named by a group, stay as they were. REQUIRES: a
+// program as lower() gives it.
 Program fuse(const cnn::Graph& graph, Program program,
              Residuals residuals = Residuals::overwritten);
 

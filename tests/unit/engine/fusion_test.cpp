@@ -20,6 +20,42 @@ TEST(Fusion, NormAndReluMoveIntoTheConvolution) {
   EXPECT_EQ(program[0].absorbed.size(), 2U);
 }
 
+TEST(Fusion, ArithmeticWithPerChannelConstantsMovesIntoTheConvolution) {
+  const auto groups_of = [](const std::string& op, const cnn::Shape& shape, bool is_first) {
+    Net net(1);
+    const auto x = net.add(
+        "Add", {net.conv(net.input({1, 3, 4, 4}), {4, 3, 3, 3}, kSame), net.weight({1, 4, 1, 1})});
+    const auto constant = net.weight(shape);
+    net.output(net.add("Relu", {net.add(op, {is_first ? constant : x, is_first ? x : constant})}));
+    const auto graph = *net.graph();
+    if (op != "Div" || !is_first)
+      expect_like_reference(*make_onednn_engine(2), graph, net.inputs());
+    return fused(graph).size();
+  };
+  for (const std::string op : {"Add", "Sub", "Mul", "Div"}) {
+    for (const auto& shape : std::vector<cnn::Shape>{{}, {1}, {4, 1, 1}, {1, 4, 1, 1}}) {
+      EXPECT_EQ(groups_of(op, shape, false), 1U) << op;
+      EXPECT_EQ(groups_of(op, shape, true), op == "Div" ? 3U : 1U) << op;
+    }
+    for (const auto& shape : std::vector<cnn::Shape>{{4}, {4, 1}, {4, 1, 1, 1}, {1, 1, 1, 1, 1}})
+      EXPECT_EQ(groups_of(op, shape, false), 3U) << op;
+  }
+}
+
+// With AVX-512, only maps of this size take the direct convolution.
+TEST(Fusion, AResidualBlockOnLargeMapsMatchesTheReference) {
+  Net net(1);
+  const auto x = net.conv(net.input({1, 20, 131, 127}), {64, 20, 1, 1});
+  const auto narrow = net.add("Relu", {net.conv(x, {8, 64, 1, 1})});
+  const auto sum = net.add("Relu", {net.add("Add", {net.conv(narrow, {64, 8, 1, 1}), x})});
+  net.output(net.conv(sum, {120, 64, 3, 3}, {{"strides", Ints{9, 9}}, {"pads", Ints{1, 1, 1, 1}}}));
+  const auto graph = *net.graph();
+  const auto inputs = net.inputs();
+  expect_like_reference(*make_onednn_engine(2), graph, inputs);
+  EXPECT_TRUE(same_bits(run_with(*make_onednn_engine(1), graph, inputs),
+                        run_with(*make_onednn_engine(3), graph, inputs)));
+}
+
 TEST(Fusion, NormThatStaysTakesTheReluAfterIt) {
   const auto groups_of = [](const std::string& follower) {
     Net net(1);

@@ -24,6 +24,7 @@ Net net_of_all_constants(std::uint64_t seed) {
   x = net.add("PRelu",
               {net.conv(x, {64, 8, 3, 3}, {{"pads", Ints{1, 1, 1, 1}}, {"group", std::int64_t{8}}}),
                net.weight({64, 1, 1})});
+  x = net.add("Mul", {x, net.weight({1, 64, 1, 1})});
   x = net.norm(net.conv(x, {64, 64, 3, 3}, kSame), 64);
   x = net.add("Mul", {x, net.weight({1, 64, 1, 1})});
   x = net.add("ConvTranspose", {x, net.weight({64, 16, 2, 2})}, {{"strides", Ints{2, 2}}});

@@ -10,16 +10,15 @@
 namespace hyps::engine::direct {
 namespace {
 
-using V = VectorOf<kBlock>;
-
-// Six pixels by two blocks of sums fill twelve of the sixteen registers.
+// Six pixels by two blocks of sums fill twelve of the sixteen registers. AVX-512 has twice
+// as many, and takes four blocks.
 constexpr int kTilePixels = 6;
-constexpr int kTileBlocks = 2;
 // The inputs of a run stay in the cache while it computes one pair of blocks after another.
 constexpr int kRunTiles = 9;
 constexpr std::int64_t kRunPixels = kRunTiles * kTilePixels;
 // The weights of one tile and slice take half of the L1 cache.
 constexpr std::int64_t kSliceBlocks = 32;
+constexpr std::int64_t kWideSliceBlocks = 4;
 constexpr std::int64_t kLine = 16;  // Floats in a cache line.
 
 // Where the pixels of a tile read one tap. Pixels in the padding read kZeros and do not advance.
@@ -28,7 +27,7 @@ struct Reads {
   std::array<std::int64_t, kTilePixels> next_block;
   std::int64_t blocks;
 };
-alignas(V) constexpr std::array<float, kBlock> kZeros{};
+alignas(64) constexpr std::array<float, kLine> kZeros{};
 
 struct Tile {
   std::span<const Reads> taps;
@@ -40,21 +39,23 @@ struct Tile {
 };
 
 // Left to itself, GCC reorders the products and then spills sums to the stack.
+template <typename V>
 HYPS_INLINE void multiply_add(V& sum, V a, V b) {
 #if defined(__x86_64__) && !defined(__clang__)
-  asm volatile("vfmadd231ps %2, %1, %0" : "+x"(sum) : "x"(a), "x"(b));
+  asm volatile("vfmadd231ps %2, %1, %0" : "+v"(sum) : "v"(a), "v"(b));
 #else
   sum += a * b;
 #endif
 }
 
-template <int pixels, int blocks>
+template <int kBlock, int pixels, int blocks>
 HYPS_INLINE void multiply(const Tile& tile, const MapView& y) {
+  using V = VectorOf<kBlock>;
   const auto result = [&](int p, int b) { return tile.y + p * y.next_pixel + b * y.next_block; };
   V sums[pixels][blocks];
 #pragma GCC unroll 6
   for (int p = 0; p < pixels; ++p) {
-#pragma GCC unroll 2
+#pragma GCC unroll 4
     for (int b = 0; b < blocks; ++b) {
       sums[p][b] = load<kBlock>(tile.bias != nullptr ? tile.bias + b * kBlock : result(p, b));
     }
@@ -65,16 +66,17 @@ HYPS_INLINE void multiply(const Tile& tile, const MapView& y) {
 #pragma GCC unroll 6
     for (int p = 0; p < pixels; ++p) x[p] = reads.first[p];
     for (std::int64_t left = reads.blocks; left > 0; --left) {
-      __builtin_prefetch(weights + tile.prefetch, 0, 2);
+      for (int line = 0; line < blocks * kBlock * kBlock; line += 8 * kLine)
+        __builtin_prefetch(weights + tile.prefetch + line, 0, 2);
 #pragma GCC unroll 8
       for (int k = 0; k < kBlock; ++k) {
         V w[blocks];
-#pragma GCC unroll 2
+#pragma GCC unroll 4
         for (int b = 0; b < blocks; ++b) w[b] = load<kBlock>(weights + (k * blocks + b) * kBlock);
 #pragma GCC unroll 6
         for (int p = 0; p < pixels; ++p) {
           const V input = x[p][k] - V{};  // This copies the value to every lane.
-#pragma GCC unroll 2
+#pragma GCC unroll 4
           for (int b = 0; b < blocks; ++b) multiply_add(sums[p][b], input, w[b]);
         }
       }
@@ -86,7 +88,7 @@ HYPS_INLINE void multiply(const Tile& tile, const MapView& y) {
 #pragma GCC unroll 6
   for (int p = 0; p < pixels; ++p) {
     if (tile.ending != nullptr) finish<kBlock>(sums[p], *tile.ending);
-#pragma GCC unroll 2
+#pragma GCC unroll 4
     for (int b = 0; b < blocks; ++b) store<kBlock>(result(p, b), sums[p][b]);
   }
 }
@@ -183,51 +185,75 @@ class Run {
 };
 
 // `tile` describes the run's first tile, except for its taps.
-template <int blocks>
-[[gnu::flatten]] HYPS_AVX2 void multiply_run(const Run& run, Tile tile, const MapView y) {
+template <int kBlock, int blocks>
+HYPS_INLINE void multiply_run(const Run& run, Tile tile, const MapView y) {
   for (std::size_t i = 0; i < run.tiles(); ++i) {
     const std::int64_t pixels = run.pixels(i).size();
     tile.taps = run.taps(i);
-    if (pixels == 6) multiply<6, blocks>(tile, y);
-    if (pixels == 5) multiply<5, blocks>(tile, y);
-    if (pixels == 4) multiply<4, blocks>(tile, y);
-    if (pixels == 3) multiply<3, blocks>(tile, y);
-    if (pixels == 2) multiply<2, blocks>(tile, y);
-    if (pixels == 1) multiply<1, blocks>(tile, y);
+    if (pixels == 6) multiply<kBlock, 6, blocks>(tile, y);
+    if (pixels == 5) multiply<kBlock, 5, blocks>(tile, y);
+    if (pixels == 4) multiply<kBlock, 4, blocks>(tile, y);
+    if (pixels == 3) multiply<kBlock, 3, blocks>(tile, y);
+    if (pixels == 2) multiply<kBlock, 2, blocks>(tile, y);
+    if (pixels == 1) multiply<kBlock, 1, blocks>(tile, y);
     tile.y += pixels * y.next_pixel;
     tile.prefetch += kLine;  // Each tile prefetches a different part of the weights that follow.
   }
 }
 
+[[gnu::flatten]] HYPS_AVX2 void multiply_avx2(std::int64_t blocks, const Run& run, const Tile& tile,
+                                              const MapView& y) {
+  if (blocks == 1) multiply_run<8, 1>(run, tile, y);
+  if (blocks == 2) multiply_run<8, 2>(run, tile, y);
+}
+
+#if defined(__x86_64__)
+[[gnu::flatten, gnu::target("avx512f,fma")]] void multiply_avx512(const Run& run, const Tile& tile,
+                                                                  const MapView& y) {
+  multiply_run<16, 4>(run, tile, y);
+}
+#endif
+
+// With AVX-512, the emitter chooses only layers whose tiles all have four blocks.
+void multiply_blocks(std::int64_t blocks, const Run& run, const Tile& tile, const MapView& y) {
+#if defined(__x86_64__)
+  if (blocks == 4) return multiply_avx512(run, tile, y);
+#endif
+  multiply_avx2(blocks, run, tile, y);
+}
+
 }  // namespace
 
-bool Convolution::is_possible() { return widest_vector() == kBlock; }
+bool Convolution::is_preferred() { return widest_vector() == 8; }
 
 Convolution::Convolution(Form form)
     : form_(std::move(form)),
+      block_(widest_vector()),
+      tile_blocks_(block_ / 4),
       taps_(form_.window.kernel[0] * form_.window.kernel[1]),
-      depth_(taps_ * form_.x.blocks),
-      slices_(ranges_of(depth_, 1, (depth_ + kSliceBlocks - 1) / kSliceBlocks)) {
+      depth_(taps_ * form_.x.blocks) {
+  const std::int64_t slice = block_ == 8 ? kSliceBlocks : kWideSliceBlocks;
+  slices_ = ranges_of(depth_, 1, (depth_ + slice - 1) / slice);
   const std::int64_t pixels = form_.y.height * form_.y.width;
   runs_ = ranges_of(pixels, kTilePixels, (pixels + kRunPixels - 1) / kRunPixels);
   // Small maps are also divided by outputs, so that threads can share them.
   constexpr std::int64_t kFewestGroupBlocks = 4;
   const auto pieces = piece_count(2 * static_cast<double>(pixels * packed_floats()));
   const auto groups = std::min(pieces / std::ssize(runs_), form_.y.blocks / kFewestGroupBlocks);
-  groups_ = ranges_of(form_.y.blocks, kTileBlocks, std::max<std::int64_t>(groups, 1));
+  groups_ = ranges_of(form_.y.blocks, tile_blocks_, std::max<std::int64_t>(groups, 1));
 }
 
 // The order is [slice][tile of outputs][depth][output].
 std::vector<float> Convolution::packed(std::span<const float> weights, std::int64_t outputs) const {
   const std::int64_t inputs = std::ssize(weights) / outputs / taps_;
-  const std::int64_t padded_inputs = form_.x.blocks * kBlock;
-  const std::int64_t padded_outputs = form_.y.blocks * kBlock;
+  const std::int64_t padded_inputs = form_.x.blocks * block_;
+  const std::int64_t padded_outputs = form_.y.blocks * block_;
   std::vector<float> result;
   result.reserve(static_cast<std::size_t>(packed_floats()));
   for (const cnn::Range& slice : slices_) {
-    for (std::int64_t first = 0; first < padded_outputs; first += kTileBlocks * kBlock) {
-      const std::int64_t last = std::min(first + kTileBlocks * kBlock, padded_outputs);
-      for (std::int64_t k = slice.begin * kBlock; k < slice.end * kBlock; ++k) {
+    for (std::int64_t first = 0; first < padded_outputs; first += tile_blocks_ * block_) {
+      const std::int64_t last = std::min(first + tile_blocks_ * block_, padded_outputs);
+      for (std::int64_t k = slice.begin * block_; k < slice.end * block_; ++k) {
         const std::int64_t input = k % padded_inputs;
         const std::int64_t tap = k / padded_inputs;
         for (std::int64_t output = first; output < last; ++output) {
@@ -261,22 +287,22 @@ void Convolution::compute(const ConvMemory& memory, std::int64_t image, cnn::Ran
   Run run(pixels);
   for (const cnn::Range& slice : slices_) {
     run.locate(form_, memory.x + image * form_.x.next_image, slice);
-    for (std::int64_t block = blocks.begin; block < blocks.end; block += kTileBlocks) {
-      const std::int64_t count = std::min<std::int64_t>(kTileBlocks, blocks.end - block);
+    for (std::int64_t block = blocks.begin; block < blocks.end; block += tile_blocks_) {
+      const std::int64_t count = std::min<std::int64_t>(tile_blocks_, blocks.end - block);
       const bool is_last = slice.end == depth_;
       const std::int64_t offset =
           image * y.next_image + block * y.next_block + pixels.begin * y.next_pixel;
       const Tile first{.taps = {},
                        .weights = memory.weights +
-                                  (slice.begin * y.blocks + block * slice.size()) * kBlock * kBlock,
-                       .bias = slice.begin == 0 ? memory.bias + block * kBlock : nullptr,
+                                  (slice.begin * y.blocks + block * slice.size()) * block_ * block_,
+                       .bias = slice.begin == 0 ? memory.bias + block * block_ : nullptr,
                        .y = memory.y + offset,
                        .ending = is_last && form_.ending ? &*form_.ending : nullptr,
-                       .prefetch = slice.size() * count * kBlock * kBlock};
-      (count == 1 ? multiply_run<1> : multiply_run<kTileBlocks>)(run, first, y);
+                       .prefetch = slice.size() * count * block_ * block_};
+      multiply_blocks(count, run, first, y);
       if (!is_last || !finish) continue;
-      finish(y.next_pixel == kBlock ? Region{offset, count, pixels.size() * kBlock, y.next_block}
-                                    : Region{offset, pixels.size(), count * kBlock, y.next_pixel});
+      finish(y.next_pixel == block_ ? Region{offset, count, pixels.size() * block_, y.next_block}
+                                    : Region{offset, pixels.size(), count * block_, y.next_pixel});
     }
   }
 }

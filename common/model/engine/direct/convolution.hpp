@@ -1,4 +1,4 @@
-// A dense convolution for AVX2, computed in tiles of a few pixels and outputs. Each
+// A dense convolution for AVX2 and AVX-512, computed in tiles of a few pixels and outputs. Each
 // result is the same sum in the same order, however the work is divided. Pure.
 #pragma once
 
@@ -15,8 +15,6 @@
 #include "common/model/engine/pool.hpp"
 
 namespace hyps::engine::direct {
-
-inline constexpr std::int64_t kBlock = 8;  // Channels that are adjacent in memory.
 
 struct Form {
   cnn::Window window;
@@ -39,13 +37,13 @@ class Convolution {
   // It may be empty.
   using Finish = std::function<void(const Region&)>;
 
-  // Whether AVX2 is this processor's widest instruction set.
-  static bool is_possible();
+  // Whether AVX2 is this processor's widest instruction set. This then beats oneDNN at all sizes.
+  static bool is_preferred();
 
   explicit Convolution(Form form);
 
   [[nodiscard]] std::int64_t packed_floats() const {
-    return depth_ * form_.y.blocks * kBlock * kBlock;
+    return depth_ * form_.y.blocks * block_ * block_;
   }
   // Reorders [output][input][tap] and pads both channel counts to whole blocks.
   [[nodiscard]] std::vector<float> packed(std::span<const float> weights,
@@ -58,6 +56,8 @@ class Convolution {
                const Finish& finish) const;
 
   Form form_;
+  std::int64_t block_;  // Channels that are adjacent in memory, and fill the widest vector.
+  std::int64_t tile_blocks_;
   std::int64_t taps_;
   std::int64_t depth_;  // The length of a sum, in blocks: all input blocks of each tap in turn.
   std::vector<cnn::Range> slices_;  // These divide the depth.

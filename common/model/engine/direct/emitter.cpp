@@ -9,16 +9,16 @@
 #include "common/model/engine/executor/own_convolution.hpp"
 #include "common/model/engine/native/kernels.hpp"
 #include "common/model/engine/onednn/attributes.hpp"
+#include "common/model/engine/vectors.hpp"
 
 namespace hyps::engine {
 namespace {
-
-using direct::kBlock;
 
 // A layer's weights are one constant, which a worker with little memory must hold whole.
 constexpr std::int64_t kMostWeights = 1 << 20;
 // With fewer, reading the weights takes longer than multiplying them.
 constexpr std::int64_t kFewestPixels = 8;
+constexpr std::size_t kCachedMapBytes = 4 << 20;
 
 struct Layer {
   direct::Form form;
@@ -44,11 +44,16 @@ struct Pass {
 };
 
 std::optional<direct::Form> form_of(const cnn::Window& window, const Desc& x, const Desc& y) {
-  const auto from = map_view(x, kBlock);
-  const auto to = map_view(y, kBlock);
-  if (!direct::Convolution::is_possible() || !from || !to) return std::nullopt;
+  const int block = widest_vector();
+  const auto from = map_view(x, block);
+  const auto to = map_view(y, block);
+  if (!from || !to) return std::nullopt;
+  // With AVX-512, oneDNN is slower only if the maps exceed the cache: each piece reads all inputs.
+  const bool suits_avx512 = block == 16 && to->blocks % 4 == 0 && from->next_pixel == block &&
+                            x.get_size() + y.get_size() > kCachedMapBytes;
+  if (!direct::Convolution::is_preferred() && !suits_avx512) return std::nullopt;
   const std::int64_t weights =
-      from->blocks * kBlock * to->blocks * kBlock * window.kernel[0] * window.kernel[1];
+      from->blocks * block * to->blocks * block * window.kernel[0] * window.kernel[1];
   if (weights == 0 || weights > kMostWeights || to->height * to->width < kFewestPixels) {
     return std::nullopt;
   }
@@ -86,7 +91,7 @@ void add_layer(Builder& builder, Layer layer, const Place& x, const Place& y) {
   const Desc packed = plain_desc({convolution.packed_floats()});
   const BufferId weights = builder.packed_of(
       [&] { return convolution.packed(layer.weights(), layer.outputs); }, packed, packed);
-  layer.bias.resize(static_cast<std::size_t>(layer.form.y.blocks * kBlock));
+  layer.bias.resize(static_cast<std::size_t>(layer.form.y.blocks * widest_vector()));
   const auto run = [=](const ConvMemory& memory, const Addresses& addresses, Pool& pool) {
     const auto finish = [&](const direct::Region& region) {
       for (const Pass& pass : passes) pass.run(memory.y, addresses, region);

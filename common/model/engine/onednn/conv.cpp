@@ -51,7 +51,7 @@ struct Shapes {
 
 // With AVX2, oneDNN's swish takes longer than a separate pass with ours.
 std::vector<PostOp> fused_post_ops(std::vector<PostOp> post) {
-  if (direct::Convolution::is_possible() && !post.empty() &&
+  if (direct::Convolution::is_preferred() && !post.empty() &&
       post.back().kind == PostOp::Kind::unary &&
       post.back().unary.function == cnn::UnaryKernel::Function::swish) {
     post.pop_back();

@@ -26,7 +26,7 @@ namespace hyps::engine {
 namespace {
 
 // Rises whenever the same graph is packed otherwise than before.
-constexpr int kLayoutVersion = 11;
+constexpr int kLayoutVersion = 12;
 
 Kernels requested(Kernels kernels) {
   const char* name = std::getenv("HYPS_ENGINE");  // NOLINT(concurrency-mt-unsafe): nobody sets it
