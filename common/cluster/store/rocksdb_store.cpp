@@ -23,6 +23,7 @@
 #include "common/cluster/store/encryption.hpp"
 #include "common/cluster/store/journal_cost.hpp"
 #include "common/cluster/store/log_sync.hpp"
+#include "common/cluster/store/packed_value.hpp"
 #include "common/cluster/store/reclaim.hpp"
 #include "common/cluster/store/rewriting.hpp"
 #include "common/cluster/store/store.hpp"
@@ -39,6 +40,8 @@ constexpr char kHere = '=';
 constexpr const char* kInFiles = ">";  // The value's entry is in the column family of files.
 // Earlier releases print this name when they refuse to open the store.
 constexpr const char* kFilesFamily = "files-since-hyps-0.3.0";
+// This empty family does the same once a store has a compressed value.
+constexpr const char* kPackedFamily = "compressed-since-hyps-0.6.0";
 constexpr std::size_t kSmallBytes = 2048;
 
 std::string entry(char kind, std::string_view key) {
@@ -142,16 +145,30 @@ struct Database {
   std::unique_ptr<rocksdb::DB> rocks;
   std::unique_ptr<rocksdb::ColumnFamilyHandle> records;
   std::unique_ptr<rocksdb::ColumnFamilyHandle> files;
+  std::unique_ptr<rocksdb::ColumnFamilyHandle> packed_marker;
+  std::mutex marker_mutex;
+
+  rocksdb::Status mark_packed() {
+    const std::lock_guard lock(marker_mutex);
+    if (packed_marker) return {};
+    rocksdb::ColumnFamilyHandle* family = nullptr;
+    rocksdb::Status status = rocks->CreateColumnFamily(rocks->GetOptions(), kPackedFamily, &family);
+    packed_marker.reset(family);
+    return status;
+  }
 };
 
 Result<std::shared_ptr<Database>> open_database(const rocksdb::Options& options,
                                                 const std::filesystem::path& folder) {
   rocksdb::DB* rocks = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> families;
-  const rocksdb::Status status = rocksdb::DB::Open(
-      options, folder.string(),
-      {{rocksdb::kDefaultColumnFamilyName, options}, {kFilesFamily, file_options(options)}},
-      &families, &rocks);
+  std::vector<rocksdb::ColumnFamilyDescriptor> wanted{{rocksdb::kDefaultColumnFamilyName, options},
+                                                      {kFilesFamily, file_options(options)}};
+  std::vector<std::string> present;
+  (void)rocksdb::DB::ListColumnFamilies(options, folder.string(), &present);
+  if (std::ranges::count(present, kPackedFamily) > 0) wanted.emplace_back(kPackedFamily, options);
+  const rocksdb::Status status =
+      rocksdb::DB::Open(options, folder.string(), wanted, &families, &rocks);
   if (status.IsNoSpace()) {
     return Error{ErrorKind::overloaded, "the disk of " + folder.string() + " is full"};
   }
@@ -160,6 +177,7 @@ Result<std::shared_ptr<Database>> open_database(const rocksdb::Options& options,
   db->rocks.reset(rocks);
   db->records.reset(families[0]);
   db->files.reset(families[1]);
+  if (families.size() > 2) db->packed_marker.reset(families[2]);
   return db;
 }
 
@@ -319,9 +337,18 @@ class RocksStore final : public Store {
       }
     }
     for (const auto& [key, value] : batch.puts) {
-      if (status.ok()) status = put(db, key, value.text(), changes);
+      if (!status.ok()) break;
+      const auto packed = pack_value(key, value);
+      status = packed ? put_packed(db, key, *packed, changes) : put(db, key, value.text(), changes);
     }
     return status;
+  }
+
+  static rocksdb::Status put_packed(Database& db, const std::string& key, const PackedValue& value,
+                                    rocksdb::WriteBatch& changes) {
+    rocksdb::Status status = db.mark_packed();
+    if (status.ok()) status = changes.Put(entry(kKeyEntry, key), value.header);
+    return status.ok() ? changes.Put(entry(kValueEntry, key), slice(value.bytes.text())) : status;
   }
 
   // A large value that a small one takes the place of stays behind it until the key is deleted.
@@ -383,7 +410,8 @@ class RocksStore final : public Store {
     const auto status =
         db.rocks->Get(rocksdb::ReadOptions(), family.get(), slice(entry(kValueEntry, key)), &value);
     if (!status.ok()) return unreadable(status, key);
-    return Blob::of(std::move(value));
+    if (!held.starts_with(kPacked)) return Blob::of(std::move(value));
+    return unpack_value({std::move(held), Blob::of(std::move(value))});
   }
   static Error unreadable(const rocksdb::Status& status, std::string_view key) {
     Error error = translate(status, fmt::format("cannot read '{}' from the store", key));

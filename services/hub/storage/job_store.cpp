@@ -37,11 +37,9 @@ bool outlives_job(const State& s, const Job& job, const protocol::TensorRef& ref
     return outcome == JobState::failed && ref.tensor == partition::kImageTensor;
   }
   const std::size_t* producer = lookup(job.plan()->producer, ref.tensor);
-  // A late vote may still be compared with a stored output. The decoded image is the largest, so
-  // it stays only if such a vote is outstanding.
+  // A late vote may still be compared with a stored output.
   return producer == nullptr || ref.bytes <= bus::kSmallTensorBytes ||
-         (*producer == 0 ? s.ballots.contains(job.task(0).key())
-                         : job.task(*producer).is_replicated()) ||
+         s.ballots.contains(job.task(*producer).key()) ||
          has_tensor(job.plan()->declared().back().inputs, ref.tensor);
 }
 

@@ -42,7 +42,7 @@ TEST_F(ModelFiles, AreMigratedAndThenNeverRewrittenForFrames) {
   for (int i = 0; i < 200; ++i) {
     ASSERT_TRUE(
         store
-            ->write(Batch{{{"c/" + std::to_string(i), frame}}, {"c/" + std::to_string(i - 20)}, {}})
+            ->write(Batch{{{"g/" + std::to_string(i), frame}}, {"g/" + std::to_string(i - 20)}, {}})
             .ok());
   }
   store.reset();

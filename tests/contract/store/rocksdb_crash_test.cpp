@@ -70,8 +70,8 @@ TEST(RocksDb, DeletedFeatureMapsGiveTheirSpaceBack) {
   auto store = open(folder.path() / "db");
   for (int job = 0; job < 300; ++job) {
     Batch batch;
-    batch.puts = {{"c/" + std::to_string(job) + "/a", Blob::of(std::string(1U << 20U, 'x'))}};
-    if (job >= 4) batch.delete_prefixes = {"c/" + std::to_string(job - 4) + "/"};
+    batch.puts = {{"g/" + std::to_string(job) + "/a", Blob::of(std::string(1U << 20U, 'x'))}};
+    if (job >= 4) batch.delete_prefixes = {"g/" + std::to_string(job - 4) + "/"};
     ASSERT_TRUE(store->write(batch).ok());
   }
   store.reset();
@@ -94,7 +94,7 @@ TEST(RocksDb, ReclaimGivesBackWhatWasDeletedWhileTheStoreIsOpen) {
   put("f/file");
   for (int job = 0; job < 40; ++job) {
     Batch end;
-    end.deletes = {"c/" + std::to_string(job)};
+    end.deletes = {"g/" + std::to_string(job)};
     put(end.deletes.front());
     ASSERT_TRUE(store->write(end).ok());
   }
