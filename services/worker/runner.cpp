@@ -11,6 +11,7 @@
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/image/image.hpp"
+#include "services/worker/fast/part.hpp"
 #include "services/worker/region_runners.hpp"
 
 namespace hyps::worker {
@@ -174,6 +175,7 @@ Result<Network> open_network(const bundle::Bundle& bundle, engine::Engine& engin
                              const engine::Packing& packing, std::int64_t image_bytes,
                              const std::string& arithmetic) {
   const auto& graph = std::get<cnn::Graph>(bundle.content);
+  if (bundle.rounded) return open_fast_part(graph, *bundle.rounded, engine, packing);
   if (bundle.fast && bundle.reading && fits_fast(graph, image_bytes)) {
     return open_fast(graph, *bundle.fast, *bundle.reading, bundle.reader, engine, image_bytes,
                      arithmetic);

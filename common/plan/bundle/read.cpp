@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/file.hpp"
+#include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/regions.hpp"
@@ -124,6 +125,10 @@ Status read_region(const std::filesystem::path& dir, bool keep_fp16, Bundle& bun
 
 Status read_fast_network(const std::filesystem::path& dir, Bundle& bundle) {
   const auto& graph = std::get<cnn::Graph>(bundle.content);
+  if (std::filesystem::exists(dir / "rounded.txt")) {
+    HYPS_TRY(const std::string names, read_text(dir / "rounded.txt"));
+    bundle.rounded = split(names, '\n');
+  }
   HYPS_TRY(bundle.fast, read_fast(dir, graph));
   if (!bundle.fast) return {};
   HYPS_TRY(bundle.reading, read_settings(dir));

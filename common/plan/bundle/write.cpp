@@ -1,5 +1,6 @@
 #include "common/plan/bundle/write.hpp"
 
+#include <algorithm>
 #include <system_error>
 
 #include "common/base/file.hpp"
@@ -66,6 +67,18 @@ Status write_ingest(const std::vector<cnn::Value>& inputs, const Extras& extras,
   return write_file(dir / "preprocess.yaml", image::to_yaml(*settings));
 }
 
+// The outputs that only later layers read, one per line. The text is never empty.
+std::string inner_maps_of(const cnn::Graph& graph, const Partition& part) {
+  std::string names = "\n";
+  for (const cnn::Value& map : part.outputs) {
+    const auto is_result = [&](const cnn::Value& one) {
+      return map.name == one.name || map.name.starts_with(one.name + "#");
+    };
+    if (std::ranges::none_of(graph.outputs, is_result)) names += map.name + "\n";
+  }
+  return names;
+}
+
 Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const Partition& part,
                      const Extras& extras, const std::filesystem::path& dir) {
   switch (part.kind) {
@@ -94,6 +107,8 @@ Status write_content(const cnn::Graph& graph, const partition::Plan& plan, const
     HYPS_CHECK(write_ingest(graph.inputs, extras, dir));
     HYPS_CHECK(write_report(graph, extras, dir));
     HYPS_CHECK(write_fast(*extras.fast, dir));
+  } else if (extras.fast && part.replication.replicas == 1) {
+    HYPS_CHECK(write_file(dir / "rounded.txt", inner_maps_of(graph, part)));
   }
   if (!part.overlaps || part.overlaps->takes.empty()) {
     std::error_code absent;  // `hyps partition` may write into the folder of an earlier plan.

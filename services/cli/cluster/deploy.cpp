@@ -136,7 +136,7 @@ void print_arithmetic(Client& client, const std::string& name, const std::string
     } else if (workers.size() == 1) {
       fmt::print(stderr,
                  "--fast has no effect on {}. It needs hyps 0.5.0 on all machines, and a worker "
-                 "with eight times the weights in memory\n",
+                 "with eight times the weights in memory; a split model needs 0.6.0\n",
                  fmt::join(names, ", "));
     }
   }
@@ -213,7 +213,8 @@ Result<std::string> check_options(const DeployOptions& options, const Model& mod
   if (options.fast.is_on &&
       (options.cut.given() || (!objective.empty() && objective != "throughput"))) {
     return invalid(
-        "with --fast, each worker runs the whole network; omit the options for partitioning and "
+        "with --fast, each worker runs the whole network if it fits; omit the options for "
+        "partitioning and "
         "--objective");
   }
   if (options.pipeline.apply_to(model)) HYPS_CHECK(check_with_pipeline(options, model));

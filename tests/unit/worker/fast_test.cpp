@@ -1,12 +1,14 @@
 // The shapes, the arithmetic and the quantisation of --fast.
 #include <gmock/gmock.h>
 
+#include "common/base/compression/compress.hpp"
 #include "common/base/file.hpp"
 #include "common/model/cnn/input_size.hpp"
 #include "common/model/onnx/quantise.hpp"
 #include "common/model/zoo/builder.hpp"
 #include "services/worker/fast/features.hpp"
 #include "services/worker/fast/network.hpp"
+#include "services/worker/fast/part.hpp"
 #include "tests/unit/worker/small_graph.hpp"
 
 namespace hyps::worker::testing {
@@ -141,6 +143,33 @@ TEST_F(Fast, WhatOverflowsFp16IsComputedInFp32) {
   cnn::Tensor& weights = graph_.weights.at(graph_.nodes.front().inputs[1]);
   weights = cnn::Tensor::floats(weights.shape, std::vector<float>(weights.f32().size(), 60'000));
   EXPECT_EQ(open({}).arithmetic, "fp32");
+}
+
+TEST(FastPart, RoundingHalvesTheCompressedSizeAndKeepsTheRange) {
+  const cnn::Tensor exact = input_of({1, 8, 64, 64});
+  const cnn::Tensor rounded = with_fp16_precision(exact);
+  EXPECT_LT(feature_error({rounded}, {exact}), 1.0 / 2048);
+  EXPECT_LT(compression::compress(rounded.data.bytes()).size(), exact.data.size() / 2);
+  const cnn::Tensor extremes = cnn::Tensor::floats({4}, {0, 0x1p100F, 3.4028234e38F, NAN});
+  EXPECT_EQ(with_fp16_precision(extremes).data.text(), extremes.data.text());
+}
+
+TEST_F(Fast, APartUsesFp16AndRepeatsAnOverflowInFp32) {
+  const TemporaryFolder folder;
+  engine::Packing packing{folder.path() / "packed", digest_of(std::string_view("key")), nullptr};
+  const cnn::Tensor bright =
+      cnn::Tensor::floats({1, 3, 128, 128}, std::vector<float>(std::size_t{3} * 128 * 128, 1e6));
+  const auto expected = engine_->compile(graph_).value()->run({bright}).value();
+  for (int start = 0; start < 2; ++start) {
+    const Network part =
+        open_fast_part(graph_, {graph_.outputs[0].name}, *engine_, packing).value();
+    EXPECT_EQ(part.arithmetic, engine_->has_fp16() ? "fp16" : "fp32");
+    const auto outputs = part.executable->run_many({{input_of(bright.shape)}, {bright}}).value();
+    EXPECT_LT(feature_error(outputs[0], run(graph_)), 0.06);
+    EXPECT_EQ(feature_error(outputs[1], {with_fp16_precision(expected[0])}), 0);
+    packing.ready = std::make_shared<engine::PackedFile>(
+        engine::PackedFile::open(packing.file, packing.key).value());
+  }
 }
 
 TEST_F(Fast, ItsFilesAreChecked) {
