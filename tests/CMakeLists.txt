@@ -105,7 +105,7 @@ if(HYPS_TESTS)
     set_tests_properties(gateway_${part} PROPERTIES LABELS gateway COST 400 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
-  foreach(part publish corrupt weights)
+  foreach(part publish corrupt weights stream)
     add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
     set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900

@@ -10,6 +10,7 @@
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/client.hpp"
 #include "common/cluster/protocol/linked_files.hpp"
+#include "common/cluster/protocol/split_streams.hpp"
 #include "common/plan/bundle/write.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/levels.hpp"
@@ -102,7 +103,8 @@ void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::
     return !device.features.picture && device.safe_zone;
   });
   planning::finish(graph, plan, devices,
-                   {has_picture || all_know, hub.has(protocol::capability::kBands)});
+                   {has_picture || all_know, hub.has(protocol::capability::kBands),
+                    hub.has(protocol::capability::kSplitStreams)});
   if (has_picture || partition::gives_bands(plan.partitions.front()) ||
       partition::has_shortcuts(plan)) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
@@ -119,7 +121,10 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
-    placement.worker_of.emplace(route.partition, route.worker);
+    const partition::Partition* part = now->find(route.partition);
+    const bool is_first = placement.worker_of.emplace(route.partition, route.worker).second;
+    if (!is_first && part != nullptr && part->replication.replicas > 1)
+      placement.copies[route.partition].push_back(route.worker);
   }
   const bool has_copies =
       plan.objective == partition::Objective::throughput && !order.options.has_constraints();

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/cluster/protocol/split_streams.hpp"
+#include "common/cluster/protocol/steps.hpp"
 #include "common/plan/partition/regions.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 
 namespace hyps::manager {
 
@@ -49,6 +52,29 @@ std::vector<protocol::Route> sorted(std::vector<protocol::Route> routes) {
 
 bool same_routes(const std::vector<protocol::Route>& a, const std::vector<protocol::Route>& b) {
   return sorted(a) == sorted(b);
+}
+
+bool is_voted(const protocol::ModelRecord& model) {
+  const auto replication = partition::replication_from_json(model.wanted_replication);
+  return replication && replication->votes();
+}
+
+// Unlike decoders may differ on a damaged file, which only a separate vote on ingest excuses.
+protocol::Capabilities usable_capabilities(const HubView& hub, const protocol::ModelRecord& model) {
+  std::set<std::string_view> decoders;
+  for (const protocol::WorkerState& worker : hub.snapshot().workers) {
+    if (worker.online && worker.info.safe_zone)
+      decoders.insert(protocol::decoders_of(worker.info.arithmetic));
+  }
+  protocol::Capabilities usable = hub.capabilities();
+  if (decoders.size() > 1 && is_voted(model))
+    std::erase(usable.names, protocol::capability::kSplitStreams);
+  return usable;
+}
+
+// An older hub would let every copy vote.
+bool copies_votes(const HubView& hub) {
+  return hub.capabilities().has(protocol::capability::kSplitStreams);
 }
 
 }  // namespace
@@ -280,15 +306,17 @@ void Core::prepare(const ModelRecord& model) {
                                      {},
                                      repair ? model.bundles : std::vector<protocol::BundleRef>(),
                                      model.options,
-                                     hub_.capabilities()});
+                                     usable_capabilities(hub_, model)});
 }
 
 // ---- following the devices --------------------------------------------------------------------
 
 std::string Core::objective_of(const ModelRecord& model) const {
   const std::string wanted = model.wanted_objective.empty() ? "latency" : model.wanted_objective;
+  const bool may_be_copied =
+      model.wanted_replication.empty() || (is_voted(model) && copies_votes(hub_));
   const bool follows_load = wanted == "latency" && !model.options.fixed_objective &&
-                            model.wanted_plan_json.empty() && model.wanted_replication.empty();
+                            model.wanted_plan_json.empty() && may_be_copied;
   return follows_load && hub_.is_streaming(model.name) ? "throughput" : wanted;
 }
 
@@ -357,7 +385,7 @@ void Core::improve(const ModelRecord& model) {
                                      {model.plan_json, model.routes},
                                      {},
                                      model.options,
-                                     hub_.capabilities()});
+                                     usable_capabilities(hub_, model)});
 }
 
 void Core::tell_improvements() {
@@ -477,10 +505,20 @@ void Core::place(const ModelRecord& model, partition::Plan plan, const Usage& ot
   const Routing current = current_routing(model);
   auto devices =
       devices_for(partition::has_picture(plan.partitions.front()), hub_.devices_with(model.name));
-  if (partition::has_regions(plan)) {
+  if (partition::has_regions(plan) || partition::network_decodes(plan)) {
     for (auto& device : devices) device.safe_zone = device.safe_zone && device.features.regions;
   }
   Routing wanted = route(plan, current.routes, devices, others.essential, max_epoch_ + 1);
+  const Held& held = others.with_copies;
+  const bool is_uncut = partition::is_fusable(plan);
+  const bool is_for_stream = plan.objective == partition::Objective::throughput ||
+                             (is_uncut && objective_of(model) == "throughput");
+  const bool has_copies = is_for_stream && !model.options.has_constraints() &&
+                          (partition::first_voted(plan) == nullptr || copies_votes(hub_)) &&
+                          (model.wanted_plan_json.empty() || model.options.copies || is_uncut);
+  // A backlog always waits at a pipeline's first stage, whose helpers would displace later copies.
+  if (has_copies && !is_uncut)
+    add_copies(plan, current.routes, devices, held, epoch_after(wanted), wanted);
   const std::vector<PartitionName> late = late_of(model);
   // The most urgent request in the cluster may displace the helpers of other models.
   const std::size_t urgent =
@@ -489,14 +527,8 @@ void Core::place(const ModelRecord& model, partition::Plan plan, const Usage& ot
               epoch_after(wanted), wanted);
   add_helpers(plan, std::span(late).subspan(urgent), current.routes, devices, others.with_helpers,
               epoch_after(wanted), wanted);
-  const Held& held = others.with_copies;
-  const bool is_for_stream = plan.objective == partition::Objective::throughput ||
-                             (partition::is_fusable(plan) && objective_of(model) == "throughput");
-  if (is_for_stream &&
-      (model.wanted_plan_json.empty() || model.options.copies || partition::is_fusable(plan)) &&
-      !model.options.has_constraints()) {
+  if (has_copies && is_uncut)
     add_copies(plan, current.routes, devices, held, epoch_after(wanted), wanted);
-  }
 
   for (const protocol::SourceWorker& own : hub_.source_workers()) {
     if (own.plan != model.plan) continue;

@@ -6,6 +6,7 @@
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/observed.hpp"
+#include "common/plan/planning/stream.hpp"
 
 namespace hyps::manager {
 
@@ -111,7 +112,8 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
     for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
   }
   if (report_) {
-    const double disk_rate = volatile_.contains(model) ? 0 : report_->disk_rate;
+    const double assumed = report_->disk_rate > 0 ? report_->disk_rate : planning::kCardWriteRate;
+    const double disk_rate = volatile_.contains(model) ? 0 : assumed;
     for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
   }
   for (auto& device : devices)

@@ -295,8 +295,11 @@ std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
   std::map<PartitionName, std::ptrdiff_t> seen;
   std::erase_if(routes, [&](const Route& route) {
     const Partition* part = plan.find(route.partition);
-    return seen[route.partition]++ > std::ranges::count(helpers, route.partition) &&
-           part != nullptr && part->replication.replicas == 1;
+    if (part == nullptr) return false;
+    // Without copies, a further route of a replicated partition belongs to a quarantined worker.
+    const int replicas = part->replication.replicas;
+    return seen[route.partition]++ >= replicas + std::ranges::count(helpers, route.partition) &&
+           (replicas == 1 || plan.objective == partition::Objective::throughput);
   });
   return routes;
 }

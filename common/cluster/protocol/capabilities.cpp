@@ -2,6 +2,7 @@
 
 #include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/large_models.hpp"
+#include "common/cluster/protocol/split_streams.hpp"
 
 namespace hyps::protocol {
 
@@ -15,7 +16,8 @@ Capabilities hub_capabilities() {
   return {{capability::kPalettes, capability::kBands, capability::kLiveReplanning,
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
            capability::kLevels, capability::kOffers, capability::kFp16, capability::kEvents,
-           capability::kRegions, capability::kLargeModels, capability::kAccelerators}};
+           capability::kRegions, capability::kLargeModels, capability::kAccelerators,
+           capability::kSplitStreams}};
 }
 
 }  // namespace hyps::protocol

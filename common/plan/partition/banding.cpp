@@ -80,10 +80,24 @@ Pieces bands_for(const Value& map, const std::vector<Range>& needs) {
   return pieces;
 }
 
+std::string footprint_key(const Partition& part) {
+  std::string key = cnn::to_string(cnn::Shape{part.nodes.begin, part.nodes.end, part.slice.begin,
+                                              part.overlaps ? part.slice_count : 0});
+  for (const auto* values : {&part.inputs, &part.outputs}) {
+    for (const Value& value : *values) key += value.name + cnn::to_string(value.shape);
+  }
+  return key;
+}
+
 class Banding {
  public:
-  Banding(const cnn::Graph& graph, Plan& plan, KnowBands known, std::int64_t bytes_of_message)
-      : graph_(graph), plan_(plan), known_(known), bytes_of_message_(bytes_of_message) {}
+  Banding(const cnn::Graph& graph, Plan& plan, KnowBands known, std::int64_t bytes_of_message,
+          FootprintCache& cache)
+      : graph_(graph),
+        plan_(plan),
+        known_(known),
+        bytes_of_message_(bytes_of_message),
+        cache_(cache) {}
 
   void run() {
     auto& all = plan_.partitions;
@@ -335,6 +349,8 @@ class Banding {
         largest = std::max(largest, value.bytes());
       }
       partition.activation_bytes += largest;
+    } else if (const auto known = cache_.find(footprint_key(partition)); known != cache_.end()) {
+      std::tie(partition.cost, partition.activation_bytes) = known->second;
     } else {
       partition.activation_bytes = cnn::kCountCeiling;  // whatever it needs
       const auto part = extract(graph_, plan_, partition);
@@ -342,6 +358,7 @@ class Banding {
       const Footprint now = whole_footprint(*part);
       partition.cost = now.cost;
       partition.activation_bytes = now.activation_bytes;
+      cache_[footprint_key(partition)] = {now.cost, now.activation_bytes};
     }
     const Threshold& most = plan_.threshold;
     return most.unit != Threshold::Unit::bytes || most.value <= 0 ||
@@ -368,15 +385,17 @@ class Banding {
   Plan& plan_;
   const KnowBands known_;
   const std::int64_t bytes_of_message_;
+  FootprintCache& cache_;
   std::size_t group_ = 0;  // the first tile of the group that is looked at
   std::size_t size_ = 0;
 };
 
 }  // namespace
 
-void add_bands(const cnn::Graph& graph, Plan& plan, KnowBands known,
-               std::int64_t bytes_of_message) {
-  Banding(graph, plan, known, bytes_of_message).run();
+void add_bands(const cnn::Graph& graph, Plan& plan, KnowBands known, std::int64_t bytes_of_message,
+               FootprintCache* cache) {
+  FootprintCache own;
+  Banding(graph, plan, known, bytes_of_message, cache != nullptr ? *cache : own).run();
 }
 
 }  // namespace hyps::partition

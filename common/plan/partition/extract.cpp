@@ -76,7 +76,7 @@ class Extraction {
   // What a tile reads of the picture is an input of its graph like others.
   Status take_rows_read() {
     if (!reads_picture(partition_)) return {};
-    const bool may_read = partition_.kind == Kind::tile && graph_.inputs.size() == 1 &&
+    const bool may_read = partition_.kind != Kind::horizontal && graph_.inputs.size() == 1 &&
                           partition_.inputs[0].name == kImageTensor;
     auto rows = may_read ? rows_read(graph_, partition_) : std::nullopt;
     if (!rows) return foreign(partition_, "it cannot read the image");

@@ -16,6 +16,14 @@ LayerRole role_of(const cnn::Graph& graph, const cnn::Node& node) {
   return op == nullptr ? LayerRole::follows : op->role;
 }
 
+// A pre-norm transformer needs the input of a LayerNormalization again, so two tensors would cross
+// a cut behind it.
+bool is_pre_norm(const cnn::Graph& graph, const Flow& flow, std::int64_t index) {
+  const cnn::Node& node = graph.nodes[static_cast<std::size_t>(index)];
+  return node.op == "LayerNormalization" && flow.is_value(node.inputs[0]) &&
+         flow.tracked(flow.id_of(node.inputs[0])).last_use > index;
+}
+
 // Where each layer begins: at its leading nodes, if any. Nodes before the first start belong to the
 // first layer, leading nodes that no start comes after to the last one. None begins inside an
 // attention, whose scores would then have to be stored.
@@ -26,7 +34,7 @@ std::vector<std::int64_t> beginnings(const cnn::Graph& graph, const Flow& flow) 
     const auto index = static_cast<std::int64_t>(i);
     const LayerRole role = role_of(graph, graph.nodes[i]);
     if (role == LayerRole::starts) begins.push_back(lead >= 0 ? lead : index);
-    if (role == LayerRole::leads) {
+    if (role == LayerRole::leads || is_pre_norm(graph, flow, index)) {
       if (lead < 0) lead = index;
     } else {
       lead = -1;

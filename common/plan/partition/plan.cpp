@@ -68,7 +68,7 @@ const Partition* Plan::find(const PartitionName& name) const {
 
 bool is_fusable(const Plan& plan) {
   return plan.partitions.size() == 3 && plan.partitions[1].kind == Kind::vertical &&
-         !plan.partitions[1].replication.votes();
+         !plan.partitions[1].replication.votes() && !network_decodes(plan);
 }
 
 Partition fuse(const Plan& plan) {

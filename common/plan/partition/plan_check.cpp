@@ -151,8 +151,10 @@ class EdgeCheck {
 
  private:
   Status check_input(const Partition& partition, const cnn::Value& input) const {
-    const bool reads = (partition.kind == Kind::tile || partition.kind == Kind::region) &&
-                       input.name == kImageTensor;
+    const bool is_first_network = partition.kind == Kind::vertical && names_.size() == 2;
+    const bool reads =
+        (partition.kind == Kind::tile || partition.kind == Kind::region || is_first_network) &&
+        input.name == kImageTensor;
     if (partition.kind == Kind::ingest || reads) return {};
     const auto made = made_.find(input.name);
     if (made == made_.end()) {

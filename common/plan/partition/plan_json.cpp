@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "common/plan/partition/plan.hpp"
+#include "common/plan/partition/shortcuts.hpp"
 
 namespace hyps::partition {
 
@@ -339,6 +340,9 @@ std::string to_json(const Plan& plan) {
   if (plan.objective != Objective::latency) json["objective"] = to_string(plan.objective);
   json["partitions"] = Json::array();
   for (const auto& partition : plan.partitions) json["partitions"].push_back(to_json(partition));
+  // Older gateways and clients refuse a V-partition that lists the image (README.md, "Plan JSON").
+  if (network_decodes(plan) && has_picture(plan.partitions[0]))
+    json["partitions"][1]["inputs"][0] = json["partitions"][0]["outputs"].back();
   // check() lets only UTF-8 through; a plan that was never checked must not throw here either.
   return json.dump(1, ' ', false, Json::error_handler_t::replace);
 }
@@ -381,6 +385,9 @@ Result<Plan> plan_from_json(const std::string& text) {
   }
   HYPS_CHECK(reader.finish());
   HYPS_CHECK(check(plan));
+  Partition& first = plan.partitions[1];
+  if (first.kind == Kind::vertical && first.inputs[0].name == kPictureTensor)
+    first.inputs[0] = plan.partitions[0].inputs[0];
   return plan;
 }
 

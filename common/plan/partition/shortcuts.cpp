@@ -87,6 +87,29 @@ bool let_tiles_read(const cnn::Graph& graph, Plan& plan) {
   return true;
 }
 
+bool let_network_decode(const cnn::Graph& graph, Plan& plan) {
+  if (graph.inputs.size() != 1 || graph.inputs[0].shape.size() != 4 || is_fusable(plan))
+    return false;
+  const std::string& input = graph.inputs[0].name;
+  Partition& ingest = plan.partitions[0];
+  Partition& first = plan.partitions[1];
+  const auto reads = [&](const Partition& part) { return has(part.inputs, input); };
+  if (first.kind != Kind::vertical || first.inputs[0].name != input ||
+      std::ranges::count_if(plan.partitions, reads) != 1 ||
+      !(ingest.worker.empty() || ingest.worker == first.worker)) {
+    return false;
+  }
+  first.inputs[0] = kImage;
+  std::erase_if(ingest.outputs, [&](const Value& value) { return value.name == input; });
+  ingest.activation_bytes = 0;
+  return true;
+}
+
+bool network_decodes(const Plan& plan) {
+  return plan.partitions.size() > 1 && plan.partitions[1].kind == Kind::vertical &&
+         reads_picture(plan.partitions[1]);
+}
+
 void let_report_join(Plan& plan) {
   for (std::size_t i = 0; i < plan.partitions.size(); ++i) {
     if (!is_join(plan.partitions[i])) continue;
@@ -103,6 +126,7 @@ bool reads_picture(const Partition& partition) {
 
 std::optional<Value> rows_read(const cnn::Graph& graph, const Partition& partition) {
   const Value& input = graph.inputs[0];
+  if (partition.kind == Kind::vertical) return input;
   const Regions needs = needed_by_tile(graph, partition.nodes, cell_of(partition));
   const auto need = needs.find(input.name);
   if (need == needs.end() || need->second.empty()) return std::nullopt;

@@ -13,6 +13,11 @@ namespace hyps::partition {
 // needs. Ingest has no outputs then until the plan gets add_picture(). False: there are none such.
 bool let_tiles_read(const cnn::Graph& graph, Plan& plan);
 
+// The same for the first V-partition, unless the plan can be fused or ingest is pinned elsewhere.
+bool let_network_decode(const cnn::Graph& graph, Plan& plan);
+// Whether that has been done.
+bool network_decodes(const Plan& plan);
+
 // Report joins the tiles of an answer, where a partition did nothing else.
 void let_report_join(Plan& plan);
 

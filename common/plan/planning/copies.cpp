@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/stream.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -19,17 +20,18 @@ struct CopySet {
   bool can_grow = true;
 
   [[nodiscard]] double work_per_copy() const {
-    return work_of(part) / static_cast<double>(workers.size());
+    return runs_per_image(part) * work_of(part) / static_cast<double>(workers.size());
   }
 };
 
 std::vector<CopySet> copy_sets_of(const partition::Plan& plan, const Placement& placement) {
   std::vector<CopySet> sets;
   for (const auto& part : plan.partitions) {
+    const bool is_voted_network = part.replication.votes() && partition::has_layers(part.kind);
     sets.push_back({part,
                     {part.name},
                     {placement.worker_of.at(part.name)},
-                    part.worker.empty() && part.replication.replicas == 1});
+                    part.worker.empty() && (part.replication.replicas == 1 || is_voted_network)});
     if (const auto given = placement.copies.find(part.name); given != placement.copies.end()) {
       std::ranges::copy(given->second, std::back_inserter(sets.back().workers));
     }
@@ -77,7 +79,7 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
   double total_work = 0;
   for (const CopySet& set : sets) {
     for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);
-    total_work += work_of(set.part);
+    total_work += runs_per_image(set.part) * work_of(set.part);
   }
   const double target_work = total_work / (kOverprovisioning * static_cast<double>(devices.size()));
   for (;;) {
@@ -95,6 +97,7 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
 
 Placement place_automatic(const partition::Plan& plan, const std::vector<Device>& devices) {
   Placement placement = place(plan, devices, {}, {});
+  placement.copies = place_replicas(plan, devices, placement, {}, {}).workers_of;
   if (plan.objective != partition::Objective::throughput) return placement;
   return with_copies(plan, std::move(placement), devices);
 }

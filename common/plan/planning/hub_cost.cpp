@@ -1,9 +1,11 @@
 #include "common/plan/planning/hub_cost.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/stream.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
@@ -13,6 +15,15 @@ namespace {
 // as the fastest worker, and at least as fast as one small core.
 constexpr double kHubFlopsPerByte = 100;
 constexpr double kHubFlopsPerTask = 5e6;
+
+// Everything goes to RocksDB's log. What still exists when the write buffer is full is written
+// again: the image, and about half of the checkpoints of the running jobs.
+double written_bytes_of(double image, double checkpoints, double running_jobs) {
+  constexpr double kWriteBuffer = 16 << 20;
+  constexpr double kRecordsAndJournal = 60e3;
+  const double rewritten = std::min(1.0, running_jobs * (image + checkpoints) / 2 / kWriteBuffer);
+  return kRecordsAndJournal + 2 * image + checkpoints * (1 + rewritten);
+}
 
 }  // namespace
 
@@ -28,13 +39,14 @@ double hub_byte_s(const std::vector<Device>& devices, const Link& link) {
 }
 
 HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
-                    const std::vector<Device>& devices, const Link& link) {
+                    const std::vector<Device>& devices, const Link& link, double running_jobs) {
   const double hub_s = hub_byte_s(devices, link);
   const double image_bytes = devices.front().picture_bytes;
   const bool fused = is_fused(plan, placement);
   double in_s = 0;
   double out_s = 0;
   double stored_bytes = image_bytes;
+  double checkpoint_bytes = 0;
   std::set<std::pair<WorkerId, std::string>> present;  // A worker receives each tensor only once.
   for (const auto& part : plan.partitions) {
     const Device& device =
@@ -49,21 +61,25 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
       return own_s * std::min(1.0, hub_s / byte_s);
     };
     for (const auto& input : part.inputs) {
-      if (present.emplace(device.id, input.name).second) out_s += link_s(input, byte.arriving_s);
+      if (present.emplace(device.id, input.name).second)
+        out_s += runs_per_image(part) * link_s(input, byte.arriving_s);
     }
     if (fused) break;
     for (const auto& output : part.outputs) {
-      if (!placement.copies.contains(part.name)) present.emplace(device.id, output.name);
+      if (!placement.copies.contains(part.name) && !part.replication.votes())
+        present.emplace(device.id, output.name);
       in_s += link_s(output, byte.sending_s);
       stored_bytes += static_cast<double>(output.bytes());
+      checkpoint_bytes += stored_bytes_of(output, device);
     }
   }
   double speed = kAssumedGflopsPerCore * 1e9;
   for (const Device& device : devices) speed = std::max(speed, device.gflops * 1e9);
   const double tasks = fused ? 1 : static_cast<double>(plan.partitions.size());
   const double disk_rate = devices.front().hub.disk_rate;
-  return {std::max(in_s, out_s), disk_rate > 0 ? stored_bytes / disk_rate : 0,
-          (stored_bytes * kHubFlopsPerByte + tasks * kHubFlopsPerTask) / speed};
+  const double written = written_bytes_of(image_bytes, checkpoint_bytes, running_jobs);
+  return {std::max(in_s, out_s), disk_rate > 0 ? written / disk_rate : 0,
+          (stored_bytes * kHubFlopsPerByte + tasks * kHubFlopsPerTask) / speed, written};
 }
 
 }  // namespace hyps::planning

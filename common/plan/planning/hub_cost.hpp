@@ -1,8 +1,6 @@
 // What an image costs the hub, through which all data passes (private to this folder).
 #pragma once
 
-#include <algorithm>
-
 #include "common/plan/planning/planning.hpp"
 
 namespace hyps::planning {
@@ -12,13 +10,12 @@ struct HubCost {
   double link_s = 0;  // The busier direction.
   double disk_s = 0;
   double cpu_s = 0;
-
-  [[nodiscard]] double bottleneck_s() const { return std::max({link_s, disk_s, cpu_s}); }
+  double written_bytes = 0;  // If the model is durable.
 };
 
 // REQUIRES: every partition is placed on one of `devices`.
 HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
-                    const std::vector<Device>& devices, const Link& link);
+                    const std::vector<Device>& devices, const Link& link, double running_jobs = 1);
 
 // Returns the seconds for which a byte occupies the hub's link.
 double hub_byte_s(const std::vector<Device>& devices, const Link& link);

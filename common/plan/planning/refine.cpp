@@ -1,5 +1,6 @@
 #include "common/plan/planning/refine.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/plan/partition/levels.hpp"
@@ -17,14 +18,27 @@ double seconds(const partition::Plan& plan, const std::vector<Device>& devices) 
 }  // namespace
 
 void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
-            partition::KnowBands known) {
-  partition::add_bands(graph, plan, known);
+            partition::KnowBands known, partition::FootprintCache* cache) {
+  partition::add_bands(graph, plan, known, partition::kBytesOfMessage, cache);
   if (!known.ingest || !known.hub) return;
   partition::let_report_join(plan);
   partition::Plan reading = plan;
-  const bool can_read = plan.objective == partition::Objective::latency && !devices.empty() &&
-                        partition::let_tiles_read(graph, reading);
-  if (can_read && seconds(reading, devices) < seconds(plan, devices)) plan = std::move(reading);
+  const bool is_stream = plan.objective == partition::Objective::throughput;
+  if (!is_stream && plan.objective != partition::Objective::latency) return;
+  if (devices.empty() || !partition::let_tiles_read(graph, reading)) return;
+  if (is_stream || seconds(reading, devices) < seconds(plan, devices)) plan = std::move(reading);
+}
+
+void elide_decoded_image(const cnn::Graph& graph, partition::Plan& plan,
+                         const std::vector<Device>& devices) {
+  // A nested cluster cannot decode within a network, which is also why it has no regions.
+  const auto gains = [&](const Device& device) {
+    return (device.features.regions || !device.safe_zone) &&
+           std::max(device.picture_bytes, kUsualPicture) <
+               static_cast<double>(graph.inputs[0].bytes());
+  };
+  if (!devices.empty() && std::ranges::all_of(devices, gains))
+    partition::let_network_decode(graph, plan);
 }
 
 void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<Device>& devices,
@@ -37,6 +51,7 @@ void finish(const cnn::Graph& graph, partition::Plan& plan, const std::vector<De
     return place(any, devices, {}, {}).unplaced.size();
   };
   if (unplaced(refined) <= unplaced(plan)) plan = std::move(refined);
+  if (known.ingest && known.decoding) elide_decoded_image(graph, plan, devices);
   partition::save_memory(graph, plan);
 }
 

@@ -13,14 +13,12 @@
 #include "common/plan/planning/planning.hpp"
 #include "common/plan/planning/runs.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/stream.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
 
 namespace {
-
-// An SD card's: a device that holds more than fits reads weights for each image.
-constexpr double kDiskBytesPerSecond = 40e6;
 
 // A result. The hub passes it on while it arrives.
 struct Sent {
@@ -206,7 +204,7 @@ std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& pl
     slot.end_s =
         slot.begin_s + compute_s(part, device, speed->second) * sharing.slowdown(part, device);
     if (held.room(device) < 0) {
-      slot.end_s += static_cast<double>(part.cost.weight_bytes) / kDiskBytesPerSecond;
+      slot.end_s += static_cast<double>(part.cost.weight_bytes) / kCardReadRate;
     }
     free_at[slot.worker] = slot.end_s;
     const double leaves_s = std::max(slot.end_s, wait.told) + trip_s;

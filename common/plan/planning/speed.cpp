@@ -13,8 +13,6 @@ namespace hyps::planning {
 namespace {
 
 constexpr double kFlopsPerWeightByte = 4;  // that a device does while it reads a byte of weights
-// The CPU time that a worker needs to hash, copy and send a byte, as the flops of its benchmark.
-constexpr double kFlopsPerMovedByte = 300;
 
 // The time of its nodes; of a slice or tile the part that it has of their operations.
 std::optional<double> profiled_s(const partition::Partition& part, const Device& device) {
@@ -79,6 +77,10 @@ double compute_s(const partition::Partition& part, const Device& device, double 
          correction_of(part, device);
 }
 
+double decoding_flops(const Device& device) {
+  return kFlopsPerPicture * device.model_speed * device.picture_bytes / kUsualPicture;
+}
+
 double pipeline_flops(const cnn::Cost& cost) {
   return static_cast<double>(cost.flops) +
          kFlopsPerWeightByte * static_cast<double>(cost.weight_bytes);
@@ -112,9 +114,16 @@ double bytes_moved(const partition::Partition& part) {
 double busy_s(const partition::Partition& part, const Device& device, double flops_per_s,
               const Link& link) {
   const ByteTimes byte = byte_times(device, link);
-  return profiled_s(part, device).value_or(pipeline_flops(part.cost) / flops_per_s) +
-         fetching_s(part, device, byte) + moving_maps_s(part.inputs, device, byte.arriving_s) +
-         moving_maps_s(part.outputs, device, byte.sending_s);
+  const bool decodes = partition::reads_picture(part) ||
+                       (part.kind == partition::Kind::ingest && part.activation_bytes > 0);
+  const double own_s = profiled_s(part, device).value_or(pipeline_flops(part.cost) / flops_per_s) +
+                       (decodes ? decoding_flops(device) / flops_per_s : 0);
+  const double link_s = fetching_s(part, device, byte) +
+                        moving_maps_s(part.inputs, device, byte.arriving_s) +
+                        moving_maps_s(part.outputs, device, byte.sending_s);
+  // Transfers overlap with other images' computation, except for the CPU time that they take.
+  const double bytes = bytes_moved(part) + (decodes ? device.picture_bytes : 0);
+  return std::max(own_s + std::min(link_s, kFlopsPerMovedByte * bytes / flops_per_s), link_s);
 }
 
 }  // namespace hyps::planning

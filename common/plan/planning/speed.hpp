@@ -14,6 +14,9 @@ inline constexpr double kFlopsPerIngestedByte = 1000;
 // The cost of decoding a photo of about a megapixel, in a tile or for a large input.
 inline constexpr double kFlopsPerPicture = 1e9;
 
+// The CPU time that a worker needs to hash, copy and send a byte, as the flops of its benchmark.
+inline constexpr double kFlopsPerMovedByte = 300;
+
 // The times of the device's link, or of its processor if that sends and receives more slowly.
 ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link);
 
@@ -32,6 +35,7 @@ double compute_s(const partition::Partition& part, const Device& device, double 
 double busy_s(const partition::Partition& part, const Device& device, double flops_per_s,
               const Link& link);
 double pipeline_flops(const cnn::Cost& cost);  // the first two of these
+double decoding_flops(const Device& device);   // For one of the model's images.
 double bytes_moved(const partition::Partition& part);
 
 }  // namespace hyps::planning

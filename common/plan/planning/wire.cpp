@@ -81,6 +81,13 @@ double part_on_its_way(const cnn::Value& map, const Device& device) {
   return known == device.map_parts->end() ? 1 : known->second;
 }
 
+double stored_bytes_of(const cnn::Value& map, const Device& device) {
+  const auto bytes = static_cast<double>(map.bytes());
+  if (map.bytes() < kMinCompressedBytes || map.type != cnn::DType::f32) return bytes;
+  if (device.map_parts) return bytes * part_on_its_way(map, device);
+  return bytes * (map.shape.size() == 4 ? kAfterRelu : kDense);
+}
+
 double moving_s(double bytes, double part, double byte_s) {
   return bytes * byte_s * (byte_s * kFastLink > 1 ? part : 1);
 }

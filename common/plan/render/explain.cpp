@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "common/base/units.hpp"
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/stream.hpp"
 
 namespace hyps::planning {
 
@@ -118,6 +120,19 @@ std::vector<std::string> reasons_of_cuts(const partition::Plan& plan,
     lines.push_back(part.name.text + last + ": " + reason_of(plan, i, devices));
   }
   return lines;
+}
+
+std::string stream_text(const partition::Plan& plan, const Placement& placement,
+                        const std::vector<Device>& devices, bool is_durable) {
+  const StreamForecast stream = forecast_stream(plan, placement, devices);
+  if (!std::isfinite(stream.interval_s)) return {};
+  const double written = is_durable ? stream.written_bytes : 0;
+  return fmt::format(
+      "Predicted under load: {:.2f} frames per second\n"
+      "The bottleneck is {}. At that rate, the hub writes {:.0f} GB per day ({:.1f} MB per "
+      "image).\n",
+      1 / stream.interval_s, stream.bottleneck, written / stream.interval_s * 86'400 / 1e9,
+      written / 1e6);
 }
 
 std::vector<Share> shares_of(const partition::Plan& plan, const std::vector<Slot>& slots,

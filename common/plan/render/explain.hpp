@@ -12,6 +12,10 @@ namespace hyps::planning {
 std::vector<std::string> reasons_of_cuts(const partition::Plan& plan,
                                          const std::vector<Device>& devices);
 
+// Two lines on a stream's rate, bottleneck and writes, or none if a partition has no device.
+std::string stream_text(const partition::Plan& plan, const Placement& placement,
+                        const std::vector<Device>& devices, bool is_durable = true);
+
 struct Share {  // of one device, in one image
   WorkerId worker;
   std::int64_t held_bytes = 0;

@@ -5,6 +5,7 @@
 
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/compat.hpp"
+#include "common/plan/planning/stream.hpp"
 #include "common/plan/profile/node_times.hpp"
 
 namespace hyps::cli {
@@ -61,14 +62,21 @@ Status take_profile(const std::string& file, const cnn::Graph& graph,
 
 Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model,
                                                        const cnn::Graph& graph) {
-  HYPS_TRY(auto devices, workers_there(client, model));
+  HYPS_TRY(auto devices, planning_devices(client, model));
   HYPS_CHECK(take_kept_profiles(client, graph, devices));
+  return devices;
+}
+
+Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model) {
+  HYPS_TRY(auto devices, workers_there(client, model));
   HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
   const auto deployed = reply::ask<reply::ModelDetails>(client, model);
   const double image_bytes = deployed ? static_cast<double>(deployed->image_bytes) : 0;
+  auto disk_rate = static_cast<double>(status.disk_bytes_per_s);
+  if (disk_rate == 0) disk_rate = planning::kCardWriteRate;
+  if (deployed && deployed->durability == "none") disk_rate = 0;
   for (planning::Device& device : devices) {
-    device.hub = {static_cast<double>(status.link_bytes_per_s),
-                  static_cast<double>(status.disk_bytes_per_s)};
+    device.hub = {static_cast<double>(status.link_bytes_per_s), disk_rate};
     if (image_bytes > 0) device.picture_bytes = image_bytes;
   }
   return devices;

@@ -22,6 +22,8 @@ Status take_kept_profiles(Client& client, const cnn::Graph& graph,
 // the model's recent images, and the hub's link and disk.
 Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model,
                                                        const cnn::Graph& graph);
+// The same without the profiles, which need the network.
+Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model);
 
 // As if each device were the one of that profile (`hyps profile`).
 Status take_profile(const std::string& file, const cnn::Graph& graph,

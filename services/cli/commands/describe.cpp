@@ -6,9 +6,12 @@
 #include "common/base/file.hpp"
 #include "common/cluster/service/options.hpp"
 #include "common/plan/partition/plan.hpp"
+#include "common/plan/partition/regions.hpp"
+#include "common/plan/render/explain.hpp"
 #include "common/plan/render/plan_views.hpp"
 #include "services/cli/cli.hpp"
 #include "services/cli/cluster/client_connection.hpp"
+#include "services/cli/cluster/devices.hpp"
 #include "services/cli/cluster/job_beside_plan.hpp"
 #include "services/cli/models/cut_options.hpp"
 #include "services/cli/output/described.hpp"
@@ -49,6 +52,16 @@ std::vector<std::string> workers_of(const partition::Plan& plan,
   return workers;
 }
 
+planning::Placement placement_of(const std::string& plan, const std::vector<reply::Copy>& rows) {
+  planning::Placement placement;
+  for (const reply::Copy& row : rows) {
+    const PartitionName name(row.partition);
+    if (row.plan == plan && !placement.worker_of.emplace(name, WorkerId(row.worker)).second)
+      placement.copies[name].emplace_back(row.worker);
+  }
+  return placement;
+}
+
 Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions& options,
                            Json json) {
   HYPS_TRY(const auto model, reply::read<reply::ModelDetails>(json));
@@ -62,6 +75,11 @@ Result<int> describe_model(const Cli& cli, Client& client, const DescribeOptions
   HYPS_TRY(const auto partitions, reply::list<reply::Copy>(client, options.name));
   fmt::print("\n{}\n{}", partition::to_table(plan), shown(partitions));
   if (!model.feature_maps.empty()) fmt::print("\n{}", shown(model.feature_maps));
+  const auto devices = planning_devices(client, options.name);
+  if (devices && !partition::has_regions(plan)) {
+    fmt::print("\n{}", planning::stream_text(plan, placement_of(model.plan, partitions), *devices,
+                                             model.durability != "none"));
+  }
   if (!options.svg.empty()) {
     HYPS_CHECK(write_file(options.svg, partition::to_svg(plan, workers_of(plan, partitions))));
   }

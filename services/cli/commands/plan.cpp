@@ -76,8 +76,7 @@ std::string schedule_text(const std::vector<planning::Slot>& slots) {
 
 std::string throughput_text(const partition::Plan& plan, const planning::Placement& placement,
                             const std::vector<Device>& devices) {
-  std::string text = fmt::format("\nPredicted under load: {:.2f} frames per second\n",
-                                 1 / planning::predict_interval_s(plan, placement, devices, {}));
+  std::string text = "\n" + planning::stream_text(plan, placement, devices);
   for (const auto& part : plan.partitions) {
     const auto copies = placement.copies.find(part.name);
     if (copies == placement.copies.end()) continue;
@@ -238,14 +237,15 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   }
   if (options.explain) return explain(model, options.cut, plan, devices, slots);
   fmt::print("{}", cli.json() ? partition::to_json(plan) + "\n" : partition::to_table(plan));
-  if (!cli.json() && !slots.empty()) fmt::print("{}", schedule_text(slots));
-  if (!cli.json() && !slots.empty() && plan.objective == partition::Objective::throughput) {
-    fmt::print("{}", throughput_text(plan,
-                                     options.cut.is_automatic()
-                                         ? planning::with_copies(plan, placement, devices)
-                                         : placement,
-                                     devices));
-  }
+  if (cli.json() || slots.empty()) return kOk;
+  const bool has_copies =
+      options.cut.is_automatic() &&
+      (plan.objective == partition::Objective::throughput ||
+       (plan.objective == partition::Objective::latency && partition::is_fusable(plan)));
+  fmt::print(
+      "{}{}", schedule_text(slots),
+      throughput_text(
+          plan, has_copies ? planning::with_copies(plan, placement, devices) : placement, devices));
   return kOk;
 }
 

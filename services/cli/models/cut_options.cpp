@@ -4,6 +4,7 @@
 
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
+#include "common/plan/planning/stream.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -91,8 +92,10 @@ Result<std::vector<planning::Device>> devices_for(const CutOptions& options) {
   }
   std::vector<planning::Device> devices;
   for (int i = 1; i <= options.workers; ++i) {
-    devices.push_back(
-        {.id = WorkerId("w" + std::to_string(i)), .memory_bytes = memory, .safe_zone = true});
+    devices.push_back({.id = WorkerId("w" + std::to_string(i)),
+                       .memory_bytes = memory,
+                       .safe_zone = true,
+                       .hub = {.disk_rate = planning::kCardWriteRate}});
   }
   return devices;
 }

@@ -10,6 +10,7 @@
 #include "services/hub/models/successors.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
+#include "services/hub/storage/stored_plan.hpp"
 
 namespace hyps::hub {
 
@@ -96,7 +97,7 @@ void on_set_plan(State& s, Migration& migration, const Peer& manager,
     if (s.models.find(place, set.model) == nullptr) s.models.put(place, model);
   }
   store::Batch batch = batch_of(place, with_plan(model, plan->id));
-  batch.puts.emplace_back(plan_key(plan->id), encode_model(to_record(*plan)));
+  batch.puts.emplace_back(plan_key(plan->id), encode_plan(to_record(*plan), plan->plan));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
   s.io.persist(std::move(batch), [&s, &migration, manager, place, shared,
                                   files = set.model_files](const Status& status) {
@@ -208,7 +209,7 @@ void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
   record.routes = set.routes;
   store::Batch batch;
   batch.sync = true;
-  batch.puts.emplace_back(plan_key(set.plan), encode_model(record));
+  batch.puts.emplace_back(plan_key(set.plan), encode_plan(record, plan->plan));
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
   s.io.persist(std::move(batch), [&s, &attempts, manager, set, updated](const Status& status) {

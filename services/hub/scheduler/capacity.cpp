@@ -18,6 +18,7 @@ constexpr std::int64_t kMaxRunningJobs = 256;
 // declines more. Tasks beyond worker_credits, for batches, may take an eighth.
 constexpr std::int64_t kHeldShare = 4;
 constexpr std::int64_t kBatchShare = 8;
+constexpr double kStepShare = 32;  // For the inputs of a stream's ingest and report.
 
 std::int64_t max_batch_of(const Worker& worker) {
   return std::clamp<std::int64_t>(worker.info.max_batch, 1, kMaxBatch);
@@ -65,6 +66,16 @@ bool is_short(const State& s, const Task& task, const Worker& worker) {
 
 std::size_t max_small_tasks(const State& s, const Task& task, const Worker& worker) {
   if (!is_short(s, task, worker)) return 0;
+  // A vote needs credits on all replicas at once, which a stream's long tasks would never leave.
+  const partition::Partition& step = task.partition();
+  if (task.plan().plan.objective == partition::Objective::throughput &&
+      !task.plan().has_regions() && !partition::has_layers(step.kind) &&
+      std::ranges::all_of(step.outputs, is_small)) {
+    const auto bytes =
+        static_cast<double>(task.job().image_bytes()) + static_cast<double>(bytes_of_task(step));
+    const double share = static_cast<double>(worker.info.memory_bytes) / kStepShare;
+    return static_cast<std::size_t>(std::min(share / bytes, kMaxSmallTasks));
+  }
   // An input that is not stored yet is being relayed, so it takes several chunks.
   const auto is_small_input = [&](const cnn::Value& input) {
     const Tensor* tensor = lookup(task.job().tensors(), input.name);

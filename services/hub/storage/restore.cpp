@@ -6,6 +6,7 @@
 #include "services/hub/storage/job_json.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
+#include "services/hub/storage/stored_plan.hpp"
 
 namespace hyps::hub {
 
@@ -59,6 +60,7 @@ Status read_models(const Store& store, Restored& out) {
   HYPS_CHECK(read_into(kModels, out.models));
   HYPS_CHECK(read_into(kSuccessors, out.successors));
   HYPS_CHECK(read_into(kPlans, out.plans));
+  for (auto& plan : out.plans) unmark_plan(plan);
   HYPS_CHECK(each_record(store, kWorkers, out, [&](const std::string&, const Blob& r) -> Status {
     HYPS_TRY(auto worker, decode_worker(r));
     out.workers.push_back(std::move(worker));

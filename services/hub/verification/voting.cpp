@@ -5,6 +5,7 @@
 #include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/objections.hpp"
+#include "services/hub/scheduler/ranking.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
 
@@ -15,12 +16,39 @@ namespace {
 using Outcome = protocol::Verdict::Outcome;
 using Mode = partition::Replication::Mode;
 
+// Where more workers hold the partition than it has replicas, those that would finish last do not
+// vote. Quarantined workers always do, because that is how they regain trust.
+std::vector<protocol::Route> voting_routes(const State& s, const Task& task) {
+  std::vector<protocol::Route> routes = task.routes();
+  const std::ptrdiff_t replicas = task.partition().replication.replicas;
+  if (std::ssize(routes) <= replicas) return routes;
+  std::vector<std::tuple<bool, bool, double, WorkerId>> ranked;
+  for (const protocol::Route& route : routes) {
+    const Objection objection = objection_to_task(s, task, route.worker, As::replica);
+    if (!passes_by_itself(objection) || s.workers.is_quarantined(route.worker)) continue;
+    const Worker& worker = s.workers.at(route.worker);
+    const bool is_ready = has_loaded(worker, task.plan().id, declared_name(task.key().partition)) &&
+                          owed_votes(s, task, route.worker).empty();
+    ranked.emplace_back(!is_ready, objection != Objection::none,
+                        worker.credits.backlog_ms(s.now.steady) + compute_ms(s, task, worker),
+                        route.worker);
+  }
+  if (std::ssize(ranked) <= replicas) return routes;
+  std::ranges::sort(ranked);
+  // After a disagreement, other workers get their turn.
+  std::rotate(ranked.begin(), ranked.begin() + task.failures() % std::ssize(ranked), ranked.end());
+  for (auto spare = ranked.begin() + replicas; spare != ranked.end(); ++spare)
+    std::erase_if(routes,
+                  [&](const auto& one) { return one.worker == std::get<WorkerId>(*spare); });
+  return routes;
+}
+
 // The replicas to ask now. There are none if they are too few, or if one has no credit yet. A
 // worker that owes a vote on an input is asked only if the others are too few or have disagreed.
 std::vector<protocol::Route> electorate(const State& s, const Task& task) {
   std::vector<protocol::Route> asked;
   std::vector<protocol::Route> reserve;
-  for (const protocol::Route& route : task.routes()) {
+  for (const protocol::Route& route : voting_routes(s, task)) {
     const Objection objection = objection_to_task(s, task, route.worker, As::replica);
     const bool owes_vote = !owed_votes(s, task, route.worker).empty();
     if (objection == Objection::none) {

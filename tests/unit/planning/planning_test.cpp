@@ -128,7 +128,7 @@ TEST(PlanFor, one_image_is_not_passed_around) {
   };
   EXPECT_EQ(verticals(256, partition::Objective::latency), 1U);
   EXPECT_GE(verticals(24, partition::Objective::latency), 2U) << "it has 45 MB of weights";
-  EXPECT_GE(verticals(256, partition::Objective::throughput), 5U);
+  EXPECT_EQ(verticals(256, partition::Objective::throughput), 3U) << "the open zone shares a stage";
 }
 
 TEST(PlanFor, a_small_safe_zone_makes_the_cuts_finer) {

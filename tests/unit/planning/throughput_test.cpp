@@ -131,9 +131,9 @@ TEST(Interval, is_the_work_of_the_busiest_device) {
   Placement placement;
   placement.worker_of = {{PartitionName("p0"), WorkerId("d0")},
                          {PartitionName("p1"), WorkerId("d1")}};
-  EXPECT_DOUBLE_EQ(predict_interval_s(plan, placement, devices, link), 2 + 2);
+  EXPECT_DOUBLE_EQ(predict_interval_s(plan, placement, devices, link), 2 + 2 * kMega * 300 / 1e9);
   placement.worker_of[PartitionName("p1")] = WorkerId("d0");
-  EXPECT_DOUBLE_EQ(predict_interval_s(plan, placement, devices, link), 0.5 + 2 + 1 + 2);
+  EXPECT_DOUBLE_EQ(predict_interval_s(plan, placement, devices, link), 2 + 2);
   placement.worker_of.erase(PartitionName("p1"));
   EXPECT_TRUE(std::isinf(predict_interval_s(plan, placement, devices, link)));
 }
@@ -159,7 +159,8 @@ TEST(Throughput, a_network_that_does_not_fit_runs_on_copies_of_a_pipeline) {
 
 TEST(Throughput, the_link_and_the_disk_of_the_hub_are_limits) {
   const auto graph = network("squeezenet1_1");
-  for (const Hub hub : {Hub{.link_rate = kUsualPicture}, Hub{.disk_rate = kUsualPicture}}) {
+  const double written = 2 * kUsualPicture + 60e3;  // The log, a blob file and the records.
+  for (const Hub hub : {Hub{.link_rate = kUsualPicture}, Hub{.disk_rate = written}}) {
     auto devices = with_speeds({5, 5, 5, 5});
     for (Device& device : devices) device.hub = hub;
     EXPECT_NEAR(planned(graph, devices, Objective::throughput).interval_s, 1, 1e-6);

@@ -6,6 +6,7 @@
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/frugal.hpp"
 #include "common/plan/planning/search/share_out.hpp"
+#include "common/plan/planning/search/shared_stages.hpp"
 #include "common/plan/planning/search/stages.hpp"
 #include "common/plan/planning/search/tiled.hpp"
 
@@ -44,18 +45,22 @@ Result<Plan> plan_for_latency(const Order& order) {
   return cut_for_devices(order, with_tiles(order, std::move(plan), {}));
 }
 
-// One V-partition a device, and several, which may be dealt out more evenly.
 Result<Plan> plan_for_throughput(const Order& order) {
-  const Link link;
+  auto candidates = shared_stage_cuts(order);
+  if (auto cuts = balanced_cuts(order.graph, order.devices, order.budget, {}))
+    candidates.insert(std::move(*cuts));
   std::vector<Plan> plans;
-  if (const auto cuts = balanced_cuts(order.graph, order.devices, order.budget, link)) {
+  for (const auto& cuts : candidates) {
     partition::Request request;
-    request.cut_after = *cuts;
+    request.cut_after = cuts;
+    request.may_tile = false;
     if (auto plan = cut(order, std::move(request))) plans.push_back(std::move(plan).value());
   }
+  std::set<int> counts{1, 2, 3, 4, 5};
+  for (int each = 1; each <= kMaxStagesPerDevice; ++each) counts.insert(stages_for(order, each));
   Error problem;
-  for (int each = 0; each <= kMaxStagesPerDevice; ++each) {
-    auto plan = cut_into(order, stages_for(order, each));
+  for (const int count : counts) {
+    auto plan = cut_into(order, count);
     if (plan.ok()) {
       plans.push_back(std::move(plan).value());
     } else {
@@ -63,7 +68,7 @@ Result<Plan> plan_for_throughput(const Order& order) {
     }
   }
   if (plans.empty()) return problem;
-  return best_for_throughput(std::move(plans), order.devices, link);
+  return best_for_throughput(order, std::move(plans));
 }
 
 // A plan that is cut to fit the smallest devices must beat the uncut network on the larger ones.
@@ -77,7 +82,7 @@ Plan or_uncut(Order order, Plan plan) {
   };
   if (std::ranges::count_if(order.devices, can_hold) < order.wishes.replicas) return plan;
   const auto seconds = [&](Plan any) {
-    refine(order.graph, any, order.devices);
+    any = as_deployed(order, std::move(any));
     return forecast_of(any, place_automatic(any, order.devices), order.devices, {})
         .by(order.objective);
   };

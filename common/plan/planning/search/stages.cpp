@@ -1,10 +1,13 @@
 #include "common/plan/planning/search/stages.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/balance.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/stream.hpp"
 
 namespace hyps::planning {
 
@@ -55,18 +58,27 @@ std::optional<std::vector<std::string>> balanced_cuts(const cnn::Graph& graph,
   return cuts;
 }
 
-partition::Plan best_for_throughput(std::vector<partition::Plan> plans,
-                                    const std::vector<Device>& devices, const Link& link) {
-  std::ranges::stable_sort(plans, {}, [](const auto& plan) { return plan.partitions.size(); });
-  std::vector<double> intervals_s;
+partition::Plan as_deployed(const Order& order, partition::Plan plan) {
+  refine(order.graph, plan, order.devices);
+  if (order.objective != partition::Objective::throughput) return plan;
+  const int replicas = order.wishes.replicas;
+  partition::replicate(plan, {.replicas = replicas, .quorum = replicas / 2 + 1});
+  elide_decoded_image(order.graph, plan, order.devices);
+  return plan;
+}
+
+partition::Plan best_for_throughput(const Order& order, std::vector<partition::Plan> plans) {
+  std::vector<StreamForecast> forecasts;
   for (const auto& plan : plans) {
-    intervals_s.push_back(predict_interval_s(plan, place_automatic(plan, devices), devices, link));
+    const partition::Plan deployed = as_deployed(order, plan);
+    forecasts.push_back(
+        forecast_stream(deployed, place_automatic(deployed, order.devices), order.devices));
   }
-  const double least_s = *std::min_element(intervals_s.begin(), intervals_s.end());
-  const auto chosen = std::find_if(intervals_s.begin(), intervals_s.end(), [&](double interval_s) {
-    return interval_s <= least_s * kNegligible;
+  const double least_s = std::ranges::min(forecasts, {}, &StreamForecast::interval_s).interval_s;
+  const auto chosen = std::ranges::min_element(forecasts, {}, [&](const StreamForecast& one) {
+    return std::tuple(one.interval_s > least_s * kNegligible, one.written_bytes, one.interval_s);
   });
-  return std::move(plans[static_cast<std::size_t>(chosen - intervals_s.begin())]);
+  return std::move(plans[static_cast<std::size_t>(chosen - forecasts.begin())]);
 }
 
 }  // namespace hyps::planning

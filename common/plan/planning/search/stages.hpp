@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/plan/partition/partition.hpp"
-#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/search/order.hpp"
 
 namespace hyps::planning {
 
@@ -17,9 +17,11 @@ std::optional<std::vector<std::string>> balanced_cuts(const cnn::Graph& graph,
                                                       const std::vector<Device>& devices,
                                                       std::int64_t budget_bytes, const Link& link);
 
-// Of these plans the one whose placement has the least predicted interval; of those within 10 % of
-// it the one with the fewest partitions. REQUIRES: one at least.
-partition::Plan best_for_throughput(std::vector<partition::Plan> plans,
-                                    const std::vector<Device>& devices, const Link& link);
+// The plan as it would be deployed, with its shortcuts and replicas.
+partition::Plan as_deployed(const Order& order, partition::Plan plan);
+
+// Among the plans within 10 % of the shortest predicted interval, the one that writes least.
+// REQUIRES: there is a plan.
+partition::Plan best_for_throughput(const Order& order, std::vector<partition::Plan> plans);
 
 }  // namespace hyps::planning

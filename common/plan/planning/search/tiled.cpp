@@ -306,7 +306,7 @@ class Search {
   }
 
   [[nodiscard]] double seconds(Plan plan) const {
-    refine(graph_, plan, devices_, known_);
+    refine(graph_, plan, devices_, known_, &footprints_);
     return predict_latency_s(plan, place(plan, devices_, {}, {}), devices_, Link());
   }
 
@@ -317,6 +317,7 @@ class Search {
   std::vector<std::vector<double>> all_;   // crews
   std::vector<std::vector<double>> safe_;  // for the picture, which only the safe zone may see
   partition::KnowBands known_;
+  mutable partition::FootprintCache footprints_;
 };
 
 }  // namespace

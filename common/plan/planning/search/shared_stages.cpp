@@ -1,0 +1,107 @@
+#include "common/plan/planning/search/shared_stages.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/wire.hpp"
+
+namespace hyps::planning {
+namespace {
+
+class SharedStages {
+ public:
+  explicit SharedStages(const Order& order)
+      : layers_(partition::layers_of(order.graph)),
+        reach_(partition::reach_of(order.graph, layers_,
+                                   {partition::Threshold::Unit::bytes, order.budget})),
+        replicas_(order.wishes.replicas) {
+    for (const Device& device : order.devices) {
+      if (device.quarantined || device.memory_bytes < order.budget) continue;
+      ++devices_;
+      if (device.safe_zone) ++safe_devices_;
+    }
+    const Device& any = order.devices.front();
+    boundaries_.resize(layers_.size() + 1);
+    double work = decoding_flops(any);
+    for (std::size_t i = 0; i < layers_.size(); ++i) {
+      work += pipeline_flops(layers_[i].cost);
+      boundaries_[i + 1].work_before = work;
+    }
+    for (const auto& point : partition::split_points(order.graph, layers_, {})) {
+      Boundary& cut = boundaries_[point.after_layer + 1];
+      for (const cnn::Value& map : point.tensors) cut.bytes += stored_bytes_of(map, any);
+      cut.transfer_work = kFlopsPerMovedByte * static_cast<double>(point.bytes);
+    }
+  }
+
+  [[nodiscard]] std::set<std::vector<std::string>> all_cuts() const {
+    constexpr double kStep = 1.03;
+    constexpr int kSteps = 48;  // They end at a quarter of the ideal rate.
+    std::set<std::vector<std::string>> all;
+    const double ideal = replicas_ * boundaries_.back().work_before / std::max(devices_, 1);
+    for (int step = 1; step <= kSteps; ++step)
+      all.insert(cuts_within(ideal * std::pow(kStep, step)));
+    all.erase(std::vector<std::string>());
+    return all;
+  }
+
+ private:
+  struct Boundary {  // Work is in flops.
+    double work_before = 0;
+    double transfer_work = 0;
+    double bytes = 0;
+  };
+  struct Prefix {
+    double bytes = HUGE_VAL;
+    std::size_t last_begin = 0;
+    std::size_t devices_before = 0;
+  };
+
+  [[nodiscard]] double devices_for(std::size_t begin, std::size_t end, double limit) const {
+    const Boundary& from = boundaries_[begin];
+    const Boundary& to = boundaries_[end];
+    const double work = to.work_before - from.work_before + from.transfer_work + to.transfer_work;
+    return std::max(replicas_, std::ceil(replicas_ * work / limit));
+  }
+
+  // The cheapest cuts with which no device has more work per image than `limit`.
+  [[nodiscard]] std::vector<std::string> cuts_within(double limit) const {
+    const std::size_t size = layers_.size();
+    const auto devices = static_cast<std::size_t>(devices_);
+    // best[end][used] has the layers before `end` on at most `used` devices.
+    std::vector best(size + 1, std::vector<Prefix>(devices + 1));
+    std::ranges::fill(best[0], Prefix{0});
+    for (std::size_t begin = 0; begin < size; ++begin) {
+      for (std::size_t end = begin + 1; end <= reach_[begin]; ++end) {
+        const double needed = devices_for(begin, end, limit);
+        if (needed > (begin == 0 || end == size ? safe_devices_ : devices_)) continue;
+        const auto more = static_cast<std::size_t>(needed);
+        for (std::size_t used = 0; used + more <= devices; ++used) {
+          const double bytes = best[begin][used].bytes + boundaries_[end].bytes;
+          if (bytes < best[end][used + more].bytes) best[end][used + more] = {bytes, begin, used};
+        }
+      }
+    }
+    std::vector<std::string> cuts;
+    for (Prefix at = best[size][devices]; at.last_begin > 0;
+         at = best[at.last_begin][at.devices_before])
+      cuts.push_back(layers_[at.last_begin - 1].name);
+    return cuts;
+  }
+
+  std::vector<partition::Layer> layers_;
+  std::vector<std::size_t> reach_;
+  double replicas_;
+  std::vector<Boundary> boundaries_;  // There is one before each layer, and one at the end.
+  int devices_ = 0;
+  int safe_devices_ = 0;
+};
+
+}  // namespace
+
+std::set<std::vector<std::string>> shared_stage_cuts(const Order& order) {
+  return SharedStages(order).all_cuts();
+}
+
+}  // namespace hyps::planning

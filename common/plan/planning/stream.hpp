@@ -1,0 +1,25 @@
+// Predicts a stream of images: its rate, what limits it, and how much the hub writes.
+#pragma once
+
+#include "common/plan/planning/planning.hpp"
+
+namespace hyps::planning {
+
+// In bytes per second. A hub's disk counts as an SD card until it has been measured.
+inline constexpr double kCardWriteRate = 30e6;
+inline constexpr double kCardReadRate = 40e6;
+
+struct StreamForecast {
+  double interval_s = 0;     // It is infinite if a partition has no device.
+  std::string bottleneck{};  // Such as "worker w2" or "the hub's disk".
+  double written_bytes = 0;  // For each image of a durable model.
+};
+// The placement's copies include the replicas.
+StreamForecast forecast_stream(const partition::Plan& plan, const Placement& placement,
+                               const std::vector<Device>& devices, const Link& link = {});
+
+inline int runs_per_image(const partition::Partition& part) {
+  return part.replication.votes() ? part.replication.replicas : 1;
+}
+
+}  // namespace hyps::planning

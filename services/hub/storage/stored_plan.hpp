@@ -1,0 +1,21 @@
+// An older hub would misread a plan whose first V-partition decodes. Such a plan is stored behind a
+// line that it cannot parse, so that it has the model planned again.
+#pragma once
+
+#include "common/plan/partition/shortcuts.hpp"
+#include "services/hub/storage/records.hpp"
+
+namespace hyps::hub {
+
+inline constexpr std::string_view kNewerPlan = "needs hyps 0.6.0\n";
+
+inline Blob encode_plan(protocol::ModelRecord record, const partition::Plan& plan) {
+  if (partition::network_decodes(plan)) record.plan_json.insert(0, kNewerPlan);
+  return encode_model(record);
+}
+
+inline void unmark_plan(protocol::ModelRecord& record) {
+  if (record.plan_json.starts_with(kNewerPlan)) record.plan_json.erase(0, kNewerPlan.size());
+}
+
+}  // namespace hyps::hub

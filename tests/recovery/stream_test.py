@@ -1,0 +1,106 @@
+"""A stream through a model that no worker can hold, deployed with default options."""
+import collections
+import subprocess
+import sys
+import unittest
+
+import numpy as np
+from sites import ROOT, STAR, Installation, eventually, start, status
+
+sys.path.append(str(ROOT / "tests/material"))
+from releases import releases  # noqa: E402
+
+IN_FLIGHT = 20
+
+
+class Stream(unittest.TestCase):
+    def deploy(self, workers, memory, *options):
+        site = self.site = start(self.enterContext(Installation()), workers, memory,
+                                 data_folder="store")
+        site.service("voter")
+        site.hyps("make-model", "resnet18", "-o", "net.onnx")
+        self.right = site.json("run", "net.onnx", "--input", STAR)["top"]
+        site.hyps("deploy", "net.onnx", *options)
+        self.results = site.subscribe("hyps/net/output")
+
+    def error_of(self, result):
+        scores = [[one["score"] for one in top] for top in (result["top"], self.right)]
+        return np.abs(np.subtract(*scores)).max() / np.abs(scores[1]).max()
+
+    def publish(self, count):
+        for _ in range(count):
+            self.results.client.publish("hyps/net/input", STAR.read_bytes(), 1)
+
+    def receive(self, count):
+        for _ in range(count):
+            self.assertLess(self.error_of(self.results.next()), 1e-5)
+
+    def stream_until(self, condition):
+        def step():
+            done = self.results.messages.qsize()
+            self.receive(done)
+            self.publish(done)
+            return condition()
+        eventually(step, 180)
+
+    def holders(self):
+        """The workers that have loaded each partition of the plan for throughput."""
+        model = self.site.json("describe", "model", "net")
+        workers = collections.defaultdict(set)
+        for row in self.site.json("get", "partitions")["partitions"]:
+            if (model["objective"] == "throughput" and row["plan"] == model["plan"]
+                    and row["state"] == "loaded"):
+                workers[row["partition"]].add(row["worker"])
+        return workers
+
+    def test_it_is_replanned_and_survives_a_worker_and_the_hub(self):
+        self.deploy(4, "40M")
+        site = self.site
+        self.publish(IN_FLIGHT)
+        self.stream_until(lambda: len(self.holders()["v01"]) > 1)
+        self.assertRegex(site.hyps("describe", "model", "net"), r"bottleneck is .* GB per day")
+        ingest = site.json("describe", "model", "net")["plan_json"]["partitions"][0]
+        self.assertEqual([output["name"] for output in ingest["outputs"]], ["@picture"])
+        site.kill("w2")
+        done = status(site)["jobs_done"]
+        self.stream_until(lambda: status(site)["jobs_done"] > done + IN_FLIGHT)
+        site.restart("w2")
+        self.stream_until(lambda: any("w2" in workers for name, workers
+                                      in self.holders().items() if name[0] == "v"))
+        done = site.json("describe", "worker", "w2")["done"]
+        self.stream_until(lambda: site.json("describe", "worker", "w2")["done"] > done)
+        site.restart("hub")
+        self.receive(IN_FLIGHT)
+        self.assertNotIn("damaged", site.log("hub"))
+        self.check_older_release()
+
+    def check_older_release(self):
+        """Its client reads the plan, and its hub refuses the compressed checkpoints."""
+        site = self.site
+        for release in (one for one in releases() if one.version == (0, 5, 0)):
+            self.assertIn(b"v01", subprocess.check_output(
+                [release.bin / "hyps", "describe", "model", "net"], env=site.environment))
+            site.kill("hub")
+            site.service("hub", "old", release.bin, data_folder="store", metrics_port=0)
+            self.assertNotEqual(site.processes["old"].wait(60), 0)
+            self.assertIn("compressed-since-hyps-0.6.0", site.log("old"))
+
+    def test_a_voted_model_gets_copies_and_each_image_three_votes(self):
+        self.deploy(5, "128M", "--replicas", "3")
+        self.publish(IN_FLIGHT)
+        self.stream_until(lambda: len(self.holders()["v01"]) == 5)
+
+        def voters():
+            verdicts = self.site.json("get", "votes")["verdicts"]
+            for one in verdicts:
+                self.assertIn((len(one["agree"]), one["differ"]), [(2, []), (3, [])])
+            return {name for one in verdicts if one["partition"] == "v01" for name in one["agree"]}
+        self.stream_until(lambda: len(voters()) == 5)
+        self.receive(IN_FLIGHT)
+
+    def test_fast_rounds_the_feature_maps(self):
+        self.deploy(2, "40M", "--fast")
+        self.publish(1)
+        self.assertTrue(0 < self.error_of(self.results.next()) < 2e-3)
+        for row in self.site.json("get", "partitions")["partitions"]:
+            self.assertEqual("arithmetic" in row, row["kind"] == "vertical", row)

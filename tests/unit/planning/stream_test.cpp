@@ -1,0 +1,103 @@
+// Streams through a model that no device can hold.
+#include "common/plan/planning/stream.hpp"
+
+#include <gmock/gmock.h>
+
+#include "common/base/random.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/refine.hpp"
+#include "common/vision/image/placement.hpp"
+#include "networks.hpp"
+
+namespace hyps::planning {
+namespace {
+
+class SplitStream : public testing::Test {
+ protected:
+  SplitStream() {
+    for (int i = 1; i <= 6; ++i) {
+      devices_.push_back({.id = WorkerId("w" + std::to_string(i)),
+                          .memory_bytes = 40 * kMega,
+                          .safe_zone = true,
+                          .gflops = 20,
+                          .sending_rate = 117e6,
+                          .hub = {.disk_rate = kCardWriteRate}});
+    }
+  }
+  StreamForecast deploy(int replicas = 1) {
+    Wishes wishes;
+    wishes.replicas = replicas;
+    plan_ = plan_for(graph_, "m", devices_, partition::Objective::throughput, Strategy::automatic,
+                     wishes)
+                .value();
+    partition::replicate(plan_, {.replicas = replicas, .quorum = replicas / 2 + 1});
+    finish(graph_, plan_, devices_);
+    return forecast_stream(plan_, place_automatic(plan_, devices_), devices_);
+  }
+
+  const cnn::Graph& graph_ = network("resnet18");
+  const double alone_s_ = (static_cast<double>(cnn::cost_of(graph_).flops) + 1e9) / 20e9;
+  std::vector<Device> devices_;
+  partition::Plan plan_;
+};
+
+TEST_F(SplitStream, NoiseInTheSpeedsDoesNotChangeTheWrites) {
+  Random random(1);
+  const double usual = deploy().written_bytes;
+  for (int round = 0; round < 5; ++round) {
+    for (Device& device : devices_) device.gflops = random.uniform(17, 23);
+    const StreamForecast stream = deploy();
+    EXPECT_GT(alone_s_ / stream.interval_s, 4.2);
+    EXPECT_NEAR(stream.written_bytes, usual, usual / 4);
+  }
+}
+
+TEST_F(SplitStream, ThreeReplicasUseAllDevices) {
+  EXPECT_THAT(alone_s_ / deploy(3).interval_s, testing::AllOf(testing::Gt(1.4), testing::Le(2.0)));
+}
+
+TEST_F(SplitStream, TheBottleneckIsNamed) {
+  EXPECT_THAT(deploy().bottleneck, testing::StartsWith("worker w"));
+  for (Device& device : devices_) device.hub.disk_rate = 1e6;
+  const StreamForecast slow = deploy();
+  EXPECT_EQ(slow.bottleneck, "the hub's disk");
+  EXPECT_DOUBLE_EQ(slow.interval_s, slow.written_bytes / 1e6);
+  for (Device& device : devices_) device.sending_rate = 1e5;
+  EXPECT_EQ(deploy().bottleneck, "the hub's link");
+}
+
+TEST_F(SplitStream, TheFirstPartitionDecodesUnlessAWorkerCannot) {
+  deploy();
+  partition::add_picture(plan_, image::placement_value(partition::kPictureTensor));
+  const partition::Plan read = partition::plan_from_json(partition::to_json(plan_)).value();
+  EXPECT_EQ(read.id(), plan_.id());
+  EXPECT_TRUE(partition::network_decodes(read));
+  EXPECT_EQ(read.partitions[0].outputs.size(), 1U);
+  EXPECT_EQ(partition::extract(graph_, read, read.partitions[1]).value().inputs[0].shape,
+            graph_.inputs[0].shape);
+  devices_[0].features.regions = false;
+  deploy();
+  EXPECT_FALSE(partition::network_decodes(plan_));
+}
+
+TEST(SplitTransformer, OneTensorCrossesBetweenItsBlocks) {
+  for (const bool is_pre_norm : {true, false}) {
+    cnn::Graph graph;
+    graph.opset = 17;
+    graph.inputs = {{"x", cnn::DType::f32, {1, 3, 2}}};
+    graph.outputs = {{"y", cnn::DType::f32, {}}};
+    graph.weights = {{"w", cnn::Tensor::floats({2, 2}, {1, 2, 3, 4})},
+                     {"s", cnn::Tensor::floats({2}, {1, 1})}};
+    graph.nodes = {{"MatMul", "first", {"x", "w"}, {"a"}, {}},
+                   {"LayerNormalization", "norm", {"a", "s"}, {"n"}, {}},
+                   {"MatMul", "second", {"n", "w"}, {"b"}, {}},
+                   {"Add", "sum", {"b", is_pre_norm ? "a" : "n"}, {"y"}, {}}};
+    ASSERT_TRUE(cnn::infer_shapes(graph).ok());
+    EXPECT_EQ(partition::split_points(graph, partition::layers_of(graph), {}).at(0).tensors.size(),
+              1U);
+  }
+}
+
+}  // namespace
+}  // namespace hyps::planning
