@@ -31,6 +31,7 @@ declare -A commands=(
   [bench_end_edge]='--rounds 7 --predict alexnet --measure alexnet,crnn,googlenet,unet'
   [bench_cuts]=''
   [bench_profile]='--rounds 3 --probes 600'
+  [split]='tests/bench/split.py'
   [accelerators]='tests/gateway/accelerators.sh speed secured faults'
   [accuracy-fast]='tests/bench/accuracy.py --only fast build/release/bin/hyps'
   [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'

@@ -146,5 +146,19 @@ TEST_F(Testbed, nonsense_is_refused_before_anything_is_made) {
   EXPECT_EQ(leftovers(), "");
 }
 
+TEST_F(Testbed, a_profile_slows_the_link_and_the_card_like_the_processor) {
+  const Outcome facts =
+      testbed({"up", "--devices", "1", "--rate", "1gbit", "--cpu", "0.25", "--profile", "pi5:64"});
+  if (facts.code == 77) GTEST_SKIP() << facts.errors;
+  EXPECT_THAT(facts.output, HasSubstr("TESTBED_SLOWDOWN=5\n"));
+  EXPECT_THAT(on("1", "tc qdisc show dev eth0").output, HasSubstr("rate 200Mbit"));
+  const std::string card = "/var/tmp/hyps-" + name_ + "-card";
+  EXPECT_THAT(
+      on("1", "grep -w $(mountpoint -d " + card + ") /sys/fs/cgroup/blkio/*write_bps*").output,
+      HasSubstr(" 6000000\n"));
+  EXPECT_EQ(testbed({"down"}).code, 0);
+  EXPECT_FALSE(std::filesystem::exists(card));
+}
+
 }  // namespace
 }  // namespace hyps::test

@@ -1,0 +1,100 @@
+"""A cluster of emulated Pis, whose first device also runs the broker, the hub and the manager."""
+import contextlib
+import ctypes
+import itertools
+import json
+import os
+import queue
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+import paho.mqtt.client as mqtt
+
+ROOT = Path(__file__).resolve().parents[2]
+BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
+BROKER = "10.77.0.2"
+NAME = f"pis{os.getpid()}"
+TESTBED = [ROOT / "tests/testbed/testbed", "--name", NAME]
+
+
+def output_of(*command):
+    return subprocess.check_output([*map(str, command)], text=True)
+
+
+def enter_network(file):
+    assert ctypes.CDLL(None).setns(file.fileno(), 0) == 0
+
+
+class PiCluster(contextlib.ExitStack):
+    def start(self, devices, memory, profile, cores):
+        """A single device is the baseline, so it gets a fast disk."""
+        self.home = Path(self.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
+        self.processes = []
+        self.callback(lambda: [process.wait() for process in self.processes])
+        self.callback(output_of, *TESTBED, "down")
+        facts = dict(line.split("=") for line in output_of(
+            *TESTBED, "up", "--devices", devices, "--rate", "1gbit", "--cpu", cores,
+            "--profile", profile, "--card", 30_000_000 if devices > 1 else 10**10).split())
+        self.card, self.slowdown = facts["TESTBED_CARD"], float(facts["TESTBED_SLOWDOWN"])
+        self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
+        with open(f"/run/netns/hyps-{NAME}-hub") as network:
+            enter_network(network)
+        settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
+        (self.home / "broker.conf").write_text("user root\n" + settings)
+        self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf")
+        self.service(1, "hub", f"data_folder={self.card}/hub")
+        self.service(1, "manager", "cache_dir=manager")
+        self.service(1, "voter")
+        for i in range(1, devices + 1):
+            self.service(i, "worker", f"id=w{i}", f"memory={memory}", "zone=safe",
+                         f"cache_dir=w{i}")
+        self.connect(devices)
+
+    def spawn(self, device, *command):
+        with open(self.home / "log", "a") as log:
+            self.processes.append(subprocess.Popen([*TESTBED, "run", str(device), "--", *command],
+                                                   cwd=self.home, stdout=log, stderr=log))
+
+    def service(self, device, role, *settings):
+        self.spawn(device, BIN / f"hyps-{role}",
+                   *(word for one in (f"broker_host={BROKER}", *settings)
+                     for word in ("--set", one)))
+
+    def connect(self, devices):
+        self.results, statuses = queue.Queue(), queue.Queue()
+        self.client = mqtt.Client()
+        self.client.on_connect = lambda *_: self.client.subscribe("hyps/status")
+        self.client.on_message = lambda _c, _d, message: (
+            statuses if message.topic == "hyps/status" else self.results).put(
+                (time.monotonic(), json.loads(message.payload)))
+        self.client.connect_async(BROKER)
+        self.client.loop_start()
+        self.callback(self.client.loop_stop)
+        self.callback(self.client.disconnect)
+        while statuses.get(timeout=120)[1].get("workers_online") != devices:
+            pass
+        self.client.unsubscribe("hyps/status")
+        self.client.subscribe("hyps/net/output", 1)
+
+    def hyps(self, *arguments):
+        return output_of(BIN / "hyps", "--broker", f"{BROKER}:1883", *arguments)
+
+    def set_cores(self, device, cores):
+        output_of(*TESTBED, "cpu", device, cores)
+
+    def written_bytes(self):
+        """The card's own count, which includes the file system's journal."""
+        device = os.stat(self.card).st_dev
+        stat = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text()
+        return 512 * int(stat.split()[6])
+
+    def stream(self, images, in_flight):
+        """Yields the time of each result, and replaces its image by the next."""
+        for sent, image in enumerate(itertools.cycle(images), 1):
+            self.client.publish("hyps/net/input", image, 1)
+            if sent >= in_flight:
+                when, result = self.results.get(timeout=600)
+                assert result["state"] == "done", result
+                yield when
