@@ -119,6 +119,12 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
   if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
+  // A worker has come with which the network must not decode.
+  const auto cannot_decode = [](const auto& one) { return one.safe_zone && !one.features.regions; };
+  if (partition::network_decodes(*now) && (!order.hub.has(protocol::capability::kSplitStreams) ||
+                                           std::ranges::any_of(devices, cannot_decode))) {
+    return std::nullopt;
+  }
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
     const partition::Partition* part = now->find(route.partition);

@@ -60,6 +60,7 @@ bool is_voted(const protocol::ModelRecord& model) {
 }
 
 // Unlike decoders may differ on a damaged file, which only a separate vote on ingest excuses.
+// Spot checks also need the decoded image, because their reference may be from another decoder.
 protocol::Capabilities usable_capabilities(const HubView& hub, const protocol::ModelRecord& model) {
   std::set<std::string_view> decoders;
   for (const protocol::WorkerState& worker : hub.snapshot().workers) {
@@ -67,7 +68,8 @@ protocol::Capabilities usable_capabilities(const HubView& hub, const protocol::M
       decoders.insert(protocol::decoders_of(worker.info.arithmetic));
   }
   protocol::Capabilities usable = hub.capabilities();
-  if (decoders.size() > 1 && is_voted(model))
+  const auto is_reference = [](const auto& file) { return file.name.starts_with("known-"); };
+  if ((decoders.size() > 1 && is_voted(model)) || std::ranges::any_of(model.files, is_reference))
     std::erase(usable.names, protocol::capability::kSplitStreams);
   return usable;
 }

@@ -151,7 +151,8 @@ class EdgeCheck {
 
  private:
   Status check_input(const Partition& partition, const cnn::Value& input) const {
-    const bool is_first_network = partition.kind == Kind::vertical && names_.size() == 2;
+    const bool is_first_network =
+        partition.kind == Kind::vertical && names_.size() == 2 && &input == partition.inputs.data();
     const bool reads =
         (partition.kind == Kind::tile || partition.kind == Kind::region || is_first_network) &&
         input.name == kImageTensor;

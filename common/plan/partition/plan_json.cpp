@@ -341,7 +341,8 @@ std::string to_json(const Plan& plan) {
   json["partitions"] = Json::array();
   for (const auto& partition : plan.partitions) json["partitions"].push_back(to_json(partition));
   // Older gateways and clients refuse a V-partition that lists the image (README.md, "Plan JSON").
-  if (network_decodes(plan) && has_picture(plan.partitions[0]))
+  if (network_decodes(plan) && !plan.partitions[0].outputs.empty() &&
+      plan.partitions[0].outputs.back().name == kPictureTensor)
     json["partitions"][1]["inputs"][0] = json["partitions"][0]["outputs"].back();
   // check() lets only UTF-8 through; a plan that was never checked must not throw here either.
   return json.dump(1, ' ', false, Json::error_handler_t::replace);

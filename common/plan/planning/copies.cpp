@@ -43,6 +43,17 @@ std::vector<CopySet> copy_sets_of(const partition::Plan& plan, const Placement& 
            std::ranges::all_of(sets, &CopySet::can_grow)}};
 }
 
+// A machine is faulty as a whole, so a copy must not give it a second vote against other machines.
+bool would_vote_twice(const CopySet& set, const Device& device,
+                      const std::vector<Device>& devices) {
+  const auto is_beside = [&](const Device& other) { return other.machine == device.machine; };
+  return set.part.replication.votes() && !device.machine.empty() &&
+         !std::ranges::all_of(devices, is_beside) &&
+         std::ranges::any_of(devices, [&](const Device& other) {
+           return is_beside(other) && std::ranges::count(set.workers, other.id) > 0;
+         });
+}
+
 const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
                         const WorkersByPartition& previous, const Holdings& held) {
   const auto before = previous.find(set.members.front());
@@ -55,7 +66,8 @@ const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
   for (const Device& device : devices) {
     const bool fits = !device.quarantined && (device.safe_zone || !set.part.safe_zone) &&
                       held.more(set.part, device.id) <= held.room(device) &&
-                      std::ranges::count(set.workers, device.id) == 0;
+                      std::ranges::count(set.workers, device.id) == 0 &&
+                      !would_vote_twice(set, device, devices);
     if (fits && (best == nullptr || rank(device) < rank(*best))) best = &device;
   }
   return best;

@@ -1,5 +1,5 @@
-// An older hub would misread a plan whose first V-partition decodes. Such a plan is stored behind a
-// line that it cannot parse, so that it has the model planned again.
+// An older hub would misread a plan whose first V-partition decodes, or whose votes have copies.
+// Such a plan is stored behind a line that it cannot parse, so that it has the model planned again.
 #pragma once
 
 #include "common/plan/partition/shortcuts.hpp"
@@ -10,7 +10,9 @@ namespace hyps::hub {
 inline constexpr std::string_view kNewerPlan = "needs hyps 0.6.0\n";
 
 inline Blob encode_plan(protocol::ModelRecord record, const partition::Plan& plan) {
-  if (partition::network_decodes(plan)) record.plan_json.insert(0, kNewerPlan);
+  const bool may_copy_votes =
+      plan.objective == partition::Objective::throughput && partition::first_voted(plan) != nullptr;
+  if (may_copy_votes || partition::network_decodes(plan)) record.plan_json.insert(0, kNewerPlan);
   return encode_model(record);
 }
 

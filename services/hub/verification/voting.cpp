@@ -35,8 +35,11 @@ std::vector<protocol::Route> voting_routes(const State& s, const Task& task) {
   }
   if (std::ssize(ranked) <= replicas) return routes;
   std::ranges::sort(ranked);
-  // After a disagreement, other workers get their turn.
-  std::rotate(ranked.begin(), ranked.begin() + task.failures() % std::ssize(ranked), ranked.end());
+  // After a disagreement, the other workers that are free get their turn.
+  const auto free = std::ranges::count_if(
+      ranked, [](const auto& one) { return !std::get<0>(one) && !std::get<1>(one); });
+  if (free > replicas)
+    std::rotate(ranked.begin(), ranked.begin() + task.failures() % free, ranked.begin() + free);
   for (auto spare = ranked.begin() + replicas; spare != ranked.end(); ++spare)
     std::erase_if(routes,
                   [&](const auto& one) { return one.worker == std::get<WorkerId>(*spare); });

@@ -57,6 +57,15 @@ TEST_F(SplitStream, ThreeReplicasUseAllDevices) {
   EXPECT_THAT(alone_s_ / deploy(3).interval_s, testing::AllOf(testing::Gt(1.4), testing::Le(2.0)));
 }
 
+TEST_F(SplitStream, CopiesGiveNoMachineASecondVote) {
+  for (std::size_t i = 0; i < devices_.size(); ++i) {
+    devices_[i].memory_bytes = 256 * kMega;
+    devices_[i].machine = std::to_string(i % 4);
+  }
+  deploy(3);
+  EXPECT_EQ(place_automatic(plan_, devices_).copies.at(PartitionName("v01")).size(), 3U);
+}
+
 TEST_F(SplitStream, TheBottleneckIsNamed) {
   EXPECT_THAT(deploy().bottleneck, testing::StartsWith("worker w"));
   for (Device& device : devices_) device.hub.disk_rate = 1e6;
