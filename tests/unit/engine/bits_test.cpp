@@ -35,12 +35,16 @@ Digest digest_of_results() {
 
 TEST(Bits, AreThoseThatTheArithmeticIsKnownFor) {
   const std::string same = " oneDNN 2.6.3 cc 12.2.0 libc 2.36 cpu ";
+  const std::string pi = "asimd XNNPACK 2024, oneDNN 3.7.2 cc 14.2.0 libc 2.41 cpu 0x41 ";
   // Each row is the output of a run. After raising the revision, replace all rows by those that you
   // can produce, and never relabel one.
   const std::map<std::string, std::string> known{
       {"avx2" + same + "GenuineIntel 6 85 r12", "b84e0b0f530b4fae9cd6633f339a52d4"},
       {"avx512_core" + same + "GenuineIntel 6 85 r12", "59cac0e9171b52a089f125ed0893f592"},
       {"sse41" + same + "GenuineIntel 6 85 r12", "e9c019a6b57f3500ad5efeb7be9e2988"},
+      // tests/arm_digests.sh produces these under emulation.
+      {pi + "0xd08 r12", "da03ef6af31942cbb38d59ab736f638b"},
+      {pi + "0xd0b r12", "da03ef6af31942cbb38d59ab736f638b"},
   };
   const std::string arithmetic = make_onednn_engine(1)->arithmetic();
   const std::string bits = digest_of_results().hex();
