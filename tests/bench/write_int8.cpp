@@ -1,6 +1,7 @@
 // Saves the network that `--fast --calibrate` makes, for accuracy.py and instructions.sh.
 #include <fmt/format.h>
 
+#include "common/base/arguments/arguments.hpp"
 #include "services/cli/models/fast_options.hpp"
 
 namespace {
