@@ -9,7 +9,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace frigate = gateway::frigate;
   const auto [header, tensor] = fuzz::header_and_body(data, size);
   const std::vector frames{Blob::copy_of(header), tensor};
-  const std::string file = gateway::text_in(frigate::header_of(frames), "model_name");
+  const std::string file = text_in(frigate::header_of(frames), "model_name");
   if (fuzz::succeeded(frigate::detector_for(file, {"det"}))) {
     fuzz::require(file.starts_with("det"), "another model");
   }

@@ -15,7 +15,7 @@ Gated replay_gated(const std::string& video, double fps,
   constexpr Milliseconds kLatency{500};
   const auto decoder = video::Decoder::start({.url = video, .fps = fps});
   if (!decoder) fail(decoder.error().message);
-  gateway::Camera camera;
+  Camera camera;
   camera.motion = true;
   Sampler sampler(camera, "");
   std::deque<std::pair<JobId, Milliseconds>> running;

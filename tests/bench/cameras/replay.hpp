@@ -73,8 +73,8 @@ class ReplayedCamera {
     Milliseconds due;
     gateway::Monitor::Outcome outcome;
   };
-  static gateway::Camera camera_with(const tracking::Rules& rules, bool motion) {
-    gateway::Camera camera;
+  static Camera camera_with(const tracking::Rules& rules, bool motion) {
+    Camera camera;
     static_cast<tracking::Rules&>(camera) = rules;
     camera.motion = motion;
     camera.confirm = tracking::kDefaultConfirm;
@@ -93,7 +93,7 @@ class ReplayedCamera {
     monitor_.take_history();
   }
 
-  gateway::Camera camera_;
+  Camera camera_;
   gateway::Sampler sampler_{camera_, ""};
   gateway::Monitor monitor_{camera_, "", {}};
   std::deque<Running> running_;
