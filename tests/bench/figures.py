@@ -482,10 +482,17 @@ def profile():
         "average.\n" + sources("bench_profile"))
 
 
+def split():
+    body = [[name, *cells[:3], *cells[4:]] for name, cells in script_rows("split").items()
+            if " MB, " in name]
+    return (table(["", "Speedup", "Target", "Images/s", "Predicted", "MB written per image"], body)
+            + sources("split"))
+
+
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
     recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn, accelerators, camera_memory)}
+    profile, ncnn, accelerators, camera_memory, split)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:
