@@ -14,8 +14,8 @@ namespace {
 
 struct Holder {
   std::size_t device = 0;
-  double seconds = 0;  // For one run.
-  double share = 0;    // Of the images, from 0 to 1.
+  double seconds = 0;  // The time of one run.
+  double share = 0;    // The fraction of the images that it computes.
 };
 
 struct SharedTask {
