@@ -53,6 +53,12 @@ class PiCluster(contextlib.ExitStack):
         self.connect(devices)
 
     def spawn(self, device, *command):
+        """hyps tells machines apart by their boot IDs, so each device gets its own."""
+        if not (boot_id := self.home / f"boot{device}").exists():
+            boot_id.write_text(f"{NAME}-{device}\n")
+        command = ["unshare", "--mount", "sh", "-c",
+                   'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', boot_id,
+                   *command]
         with open(self.home / "log", "a") as log:
             self.processes.append(subprocess.Popen([*TESTBED, "run", str(device), "--", *command],
                                                    cwd=self.home, stdout=log, stderr=log))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/units.hpp"
+#include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/holdings.hpp"
 
 namespace hyps::planning {
@@ -16,10 +17,16 @@ class Replicator {
  public:
   Replicator(const partition::Plan& plan, const std::vector<Device>& devices,
              const Placement& placement, const std::map<WorkerId, std::int64_t>& held)
-      : devices_(devices), placement_(placement), held_(devices, held) {
+      : devices_(devices),
+        placement_(placement),
+        held_(devices, held),
+        speeds_(speeds_of(devices)),
+        is_stream_(plan.objective == partition::Objective::throughput) {
     for (const Partition& part : plan.partitions) {
       const auto placed = placement.worker_of.find(part.name);
-      if (placed != placement.worker_of.end()) held_.add(part, placed->second);
+      if (placed == placement.worker_of.end()) continue;
+      held_.add(part, placed->second);
+      work_[placed->second] += work_of(part);
     }
   }
 
@@ -76,7 +83,11 @@ class Replicator {
   // On a machine that has no copy yet, if there is one.
   [[nodiscard]] const Device* roomiest(const Partition& part) const {
     const auto rank = [&](const Device& device) {
-      return std::pair(!has_on_machine_of(part, device), held_.room(device));
+      // In a stream, every replica is a stage of the pipeline, so the busiest device is the limit.
+      const bool is_stage = is_stream_ && held_.more(part, device.id) <= held_.room(device);
+      const double work = work_of(part) + (work_.contains(device.id) ? work_.at(device.id) : 0);
+      return std::tuple(!has_on_machine_of(part, device), is_stage,
+                        is_stage ? -work / speeds_.at(device.id) : 0, held_.room(device));
     };
     const Device* best = nullptr;
     for (const Device& device : devices_) {
@@ -88,6 +99,7 @@ class Replicator {
   void put(const Partition& part, const Device& device) {
     replicas_.workers_of[part.name].push_back(device.id);
     held_.add(part, device.id);
+    work_[device.id] += work_of(part);
   }
   void tell_missing(const Partition& part) {
     replicas_.unplaced.push_back(
@@ -100,6 +112,9 @@ class Replicator {
   const std::vector<Device>& devices_;
   const Placement& placement_;
   Holdings held_;
+  const std::map<WorkerId, double> speeds_;
+  const bool is_stream_;
+  std::map<WorkerId, double> work_;
   Replicas replicas_;
 };
 
@@ -115,9 +130,13 @@ Replicas place_replicas(const partition::Plan& plan, const std::vector<Device>& 
     const bool replicated = part.replication.replicas > 1;
     if (replicated && before != previous.end()) replicator.keep(part, before->second);
   }
+  std::multimap<double, const Partition*> heaviest_first;
+  const bool is_stream = plan.objective == partition::Objective::throughput;
   for (const Partition& part : plan.partitions) {
-    if (part.replication.replicas > 1) replicator.add_missing(part);
+    if (part.replication.replicas > 1)
+      heaviest_first.emplace(is_stream ? -work_of(part) : 0, &part);
   }
+  for (const auto& [rank, part] : heaviest_first) replicator.add_missing(*part);
   return std::move(replicator).result();
 }
 

@@ -47,7 +47,9 @@ std::string shown(const reply::Votes& votes) {
 // "1.1/4.6": from the worker and to it.
 std::string link_of(const reply::Worker& w) {
   const auto megabits = [](std::uint64_t rate) {
-    return rate > 0 ? fmt::format("{:.3g}", static_cast<double>(rate) * 8e-6) : "?";
+    return rate > 0 ? fmt::format("{:.{}g}", static_cast<double>(rate) * 8e-6,
+                                  rate < 124'900'000 ? 3 : 4)
+                    : "?";
   };
   const std::string both = megabits(w.link_out_bytes_per_s) + "/" + megabits(w.link_in_bytes_per_s);
   return both == "?/?" ? "-" : both;

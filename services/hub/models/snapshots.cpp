@@ -118,7 +118,7 @@ void send_snapshots(State& s) {
   // Frames cannot gain fields, so later additions precede the snapshot as messages of their own.
   std::vector<protocol::Message> messages{protocol::Damaged{damaged_plans(s)},
                                           paces_of(s),
-                                          conditions_of(s.workers),
+                                          conditions_of(s),
                                           draining(s),
                                           source_workers(s),
                                           picture_sizes(s),

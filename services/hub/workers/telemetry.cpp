@@ -66,20 +66,40 @@ void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task
       .add(worker.device, task.partition(), compute_s);
 }
 
-protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker) {
+protocol::Condition condition_of(const State& s, const Worker& worker) {
   constexpr double kClose = 0.7;
+  constexpr double kBesideHub = 1.2;
+  constexpr std::uint64_t kPeakOverLink = 4;  // A momentary peak can overstate the link.
+  const auto is_beside_hub = [&](const Worker& one) {
+    return !s.config.machine.empty() && one.device.machine == s.config.machine;
+  };
+  // A feature map of a split network costs the hub and the broker far more than a fused task.
+  const bool moves_maps = std::any_of(s.plans.begin(), s.plans.end(), [](const auto& plan) {
+    return !plan.second.is_uncut() && !plan.second.has_regions();
+  });
   protocol::Condition condition = worker.condition.value_or(protocol::Condition());
-  for (const auto& [id, other] : workers) {
+  for (const auto& [id, other] : s.workers) {
     const auto [low, high] = std::minmax(other.device.sending_rate, worker.device.arriving_rate);
     if (&other != &worker && low > high * kClose) condition.arriving_rate = 0;
+    if (moves_maps && is_beside_hub(worker) && !is_beside_hub(other) &&
+        !other.device.machine.empty())
+      condition.slowdown = std::max(condition.slowdown, kBesideHub);
   }
+  // In a stream, transfers also wait for each other in the hub, which says nothing about the link.
+  const bool is_streaming = std::any_of(s.models.begin(), s.models.end(), [&](const auto& model) {
+    return s.models.usage(model.first).demand.is_streaming();
+  });
+  const std::uint64_t assumed =
+      condition.arriving_rate > 0 ? condition.arriving_rate : condition.sending_rate;
+  if (is_streaming && assumed > 0 && assumed < worker.arriving_rate / kPeakOverLink)
+    condition.arriving_rate = worker.arriving_rate / kPeakOverLink;
   return condition;
 }
 
-protocol::Conditions conditions_of(const WorkerRegistry& workers) {
+protocol::Conditions conditions_of(const State& s) {
   protocol::Conditions all;
-  for (const auto& [id, worker] : workers) {
-    if (worker.condition) all.workers.push_back({id, condition_of(workers, worker)});
+  for (const auto& [id, worker] : s.workers) {
+    if (worker.condition) all.workers.push_back({id, condition_of(s, worker)});
   }
   return all;
 }

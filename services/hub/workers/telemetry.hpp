@@ -1,9 +1,7 @@
 // Collects the workers' telemetry for the estimator (common/plan/planning) and for the managers.
 #pragma once
 
-#include "services/hub/state/io.hpp"
-#include "services/hub/state/job.hpp"
-#include "services/hub/state/worker_registry.hpp"
+#include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
 
@@ -21,9 +19,10 @@ void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task
                const Worker& worker, double compute_s);
 
 // Omits a downlink rate that is close to another worker's uplink rate, because that uplink may have
-// limited the measurement.
-protocol::Condition condition_of(const WorkerRegistry& workers, const Worker& worker);
-protocol::Conditions conditions_of(const WorkerRegistry& workers);
+// limited the measurement. While a network is split, a worker on the hub's machine counts as
+// slowed.
+protocol::Condition condition_of(const State& s, const Worker& worker);
+protocol::Conditions conditions_of(const State& s);
 std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);
 protocol::ModelPaces model_paces(const WorkerRegistry& workers);
 protocol::ObservedCosts observed_costs(const WorkerRegistry& workers, const PlanState& plan);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -249,11 +250,14 @@ class Search {
   // Between two groups tiles exchange borders, which then need not be computed twice. So groups are
   // cut in two, or end later, as long as that is faster.
   void improve(const std::vector<Layer>& layers, Tried& chosen) const {
+    std::set<std::string> losses;  // What a change gains hardly depends on the other groups.
     for (bool is_faster = true; is_faster;) {
       is_faster = false;
       const double before_s = chosen.seconds;
-      for (Groups& groups : changed(layers, chosen.groups)) {
+      for (auto& [change, groups] : changed(layers, chosen.groups)) {
+        if (losses.contains(change)) continue;
         const double seconds = seconds_with(groups);
+        if (seconds >= before_s) losses.insert(change);
         if (seconds >= chosen.seconds || seconds >= before_s * kWorthAChange) continue;
         chosen = {seconds, std::move(groups)};
         is_faster = true;
@@ -281,12 +285,14 @@ class Search {
     }
   }
 
-  static std::vector<Groups> changed(const std::vector<Layer>& layers, const Groups& groups) {
-    std::vector<Groups> all;
+  // Each change has a name, which is the same whatever the other groups are.
+  static std::vector<std::pair<std::string, Groups>> changed(const std::vector<Layer>& layers,
+                                                             const Groups& groups) {
+    std::vector<std::pair<std::string, Groups>> all;
     for (std::size_t i = 0; i < groups.size(); ++i) {
       const std::size_t last = index_of(layers, groups[i].last);
       for (std::size_t cut = index_of(layers, groups[i].first); cut < last; ++cut) {
-        Groups& some = all.emplace_back(groups);
+        Groups& some = all.emplace_back("cut after " + layers[cut].name, groups).second;
         some.insert(some.begin() + static_cast<std::ptrdiff_t>(i), groups[i]);
         some[i].last = layers[cut].name;
         some[i + 1].first = layers[cut + 1].name;
@@ -294,7 +300,8 @@ class Search {
       const bool is_last = i + 1 == groups.size();
       const std::size_t next = is_last ? layers.size() : index_of(layers, groups[i + 1].first);
       for (std::size_t end = last + 1; end < next; ++end) {
-        all.emplace_back(groups)[i].last = layers[end].name;
+        all.emplace_back(groups[i].first + ".." + layers[end].name, groups).second[i].last =
+            layers[end].name;
       }
     }
     return all;
