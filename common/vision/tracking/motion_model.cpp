@@ -6,20 +6,25 @@ namespace {
 // Variances of a detector's errors, of a new object's rates, and of their changes per second.
 constexpr double kPositionNoise = 0.02;
 constexpr double kShapeNoise = 0.015;
-constexpr double kFirstVelocity = 2.25;
-constexpr double kFirstGrowth = 0.05;
+constexpr double kFirstVelocity = 5;
+constexpr double kFirstGrowth = 0.3;
 constexpr double kAcceleration = 0.2;
-constexpr double kSwerving = 0.1;  // For each square of the speed in sizes per second.
+constexpr double kSwerving = 0.3;  // For each square of the speed in sizes per second.
 constexpr double kShapeDrift = 0.05;
 constexpr double kGrowthDrift = 0.05;
 // Limbs and partial occlusion change a box's width more than its height.
 constexpr double kWidthWeight = 0.4;
 // An object that enters the image changes its shape abruptly.
-constexpr double kMaxShapeCost = 5;
+constexpr double kMaxShapeCost = 20;
 // The share of its distance from the camera that an object may cover in one prediction.
 constexpr double kMaxApproach = 0.5;
 
 double square(double value) { return value * value; }
+
+// Only a change of both sides is a change of distance.
+double common_change(double wider, double higher) {
+  return std::clamp(0.0, std::min(wider, higher), std::max(wider, higher));
+}
 
 }  // namespace
 
@@ -73,8 +78,12 @@ Box MotionModel::box() const {
 }
 
 double MotionModel::cost(const Measurement& box) const {
-  const double offset = square(box.centre.x - state_.centre.x) * inverse_variance_.x +
-                        square(box.centre.y - state_.centre.y) * inverse_variance_.y;
+  // A box that is larger than expected is nearer, so the same error covers more pixels.
+  const double zoom =
+      std::exp(common_change(box.log_width - state_.log_width, box.log_height - state_.log_height));
+  const double offset = (square(box.centre.x - state_.centre.x) * inverse_variance_.x +
+                         square(box.centre.y - state_.centre.y) * inverse_variance_.y) /
+                        square(zoom);
   const double shape = kWidthWeight * square(box.log_width - state_.log_width) +
                        square(box.log_height - state_.log_height);
   return base_cost_ + offset / 2 +
@@ -93,14 +102,14 @@ void MotionModel::correct(const Measurement& box) {
   const double higher = box.log_height - state_.log_height;
   state_.log_width += shape_gain * wider;
   state_.log_height += shape_gain * higher;
-  // Only a change of both sides is a change of distance. A side that is exactly as expected was not
-  // seen, and says nothing.
+  // A side that is exactly as expected was not seen, and says nothing.
   constexpr double kExact = 1e-9;
-  const double larger = std::abs(wider) < kExact ? higher
-                        : std::abs(higher) < kExact
-                            ? kWidthWeight * wider
-                            : std::clamp(0.0, std::min(wider, higher), std::max(wider, higher));
+  const double larger = std::abs(wider) < kExact    ? higher
+                        : std::abs(higher) < kExact ? kWidthWeight * wider
+                                                    : common_change(wider, higher);
   growth_ += growth_gain * larger;
+  const double zoom = std::exp(shape_gain * larger);  // What is nearer moves faster in the image.
+  velocity_ = {velocity_.x * zoom, velocity_.y * zoom};
   if (std::abs(larger) < kExact) growth_ /= 2;  // Nothing shows that it still grows.
 }
 

@@ -22,6 +22,8 @@ constexpr double kReturnIou = 0.5;  // For a stationary object that was missed.
 // Confirmation.
 constexpr double kSparseGapS = 1.1;  // One frame per second, with jitter.
 constexpr double kConfidentScore = 0.6;
+constexpr double kFarShare = 0.3;  // Of the image's height. A near object cannot move its own size.
+constexpr int kMaxDoubts = 25;
 constexpr std::size_t kMaxLabels = 8;
 constexpr double kMaxMovingVotes = 10;
 
@@ -34,8 +36,14 @@ constexpr double kMovingPatienceS = 2;
 constexpr double kMaxPatienceS = 60;
 constexpr double kMinVisibleShare = 0.2;
 
+// It is probably a part of the scene, and is remembered so that it gets no fresh start.
+bool is_doubted(const Track& track) {
+  return !track.is_confirmed && !track.has_travelled && track.certain_hits < -1;
+}
+
 // A parked car is often hidden or overlooked, and does not vanish without moving.
 double patience_of(const Track& track) {
+  if (is_doubted(track)) return kMaxPatienceS;
   if (!track.is_confirmed) return track.has_travelled ? kMovingPatienceS : kUnconfirmedPatienceS;
   if (!track.is_stationary()) return kMovingPatienceS;
   return std::min(2 * (track.seen_s - track.arrived_s), kMaxPatienceS);
@@ -43,7 +51,7 @@ double patience_of(const Track& track) {
 
 // Such a track is expected where it was. Growing uncertainty would let it capture a passer-by.
 bool is_hidden(const Track& track, double time_s) {
-  return track.is_stationary() &&
+  return (track.is_stationary() || is_doubted(track)) &&
          time_s - track.seen_s > (track.misses == 0 ? kMaxPredictionS : kSparseGapS);
 }
 
@@ -124,6 +132,26 @@ std::vector<std::size_t> originals_of(std::span<const Observation> detections) {
   return originals;
 }
 
+// From above, people resemble animals, so an animal that is faint or disputed needs more frames.
+bool may_be_person(const Track& track, int confirm) {
+  if (track.winner().group != Group::animal || confirm == 1 || track.latest.is_class) return false;
+  const auto is_person = [](const auto& one) { return one.second.group == Group::person; };
+  if (std::ranges::any_of(track.votes, is_person)) return track.age < std::int64_t{4} * confirm;
+  return track.age < std::int64_t{2} * confirm &&
+         track.winner().score < kConfidentScore * static_cast<double>(track.age);
+}
+
+// A faint box of a still object cancels a certain one. A first lapse just before the
+// confirmation is forgiven.
+void weigh(Track& track, const Observation& detection, double time_s, int confirm) {
+  if (!detection.is_doubtful) {
+    track.certain_hits = std::min(track.certain_hits + 1, confirm);
+  } else if (time_s > track.arrived_s &&
+             (std::exchange(track.has_lapsed, true) || track.certain_hits < confirm - 1)) {
+    track.certain_hits = std::max(track.certain_hits - 1, -kMaxDoubts);
+  }
+}
+
 void stay(Track& track, double time_s) {
   if (track.misses > 0) return;
   track.seen_s = std::max(track.seen_s, time_s);
@@ -194,8 +222,7 @@ std::vector<TrackId> Tracker::update(std::span<const Observation> detections, do
     if (detections[i].is_weak || is_part[originals[i]]) continue;
     if (originals[i] == i) {
       track.hits = std::min(track.hits + 1, confirm_);
-      track.certain_hits =
-          std::min(track.certain_hits + (detections[i].is_doubtful ? 0 : 1), confirm_);
+      weigh(track, detections[i], time_s, confirm_);
     }
     vote(track, detections[i]);
   }
@@ -263,7 +290,8 @@ void Tracker::begin_frame(double time_s, double skipped_s) {
   if (gap_s_ <= kSparseGapS) return;
   // These objects may have come and gone before another frame could be computed.
   for (Track& track : tracks_) {
-    if (track.misses == 0 && !track.latest.is_weak && track.latest.score >= kConfidentScore) {
+    if (track.misses == 0 && !is_doubted(track) && !track.latest.is_weak &&
+        track.latest.score >= kConfidentScore) {
       track.is_confirmed = true;
     }
   }
@@ -324,6 +352,7 @@ void Tracker::move(Track& track, const Observation& detection, double time_s) co
   if (detection.is_class || iou(track.place, box) < kSamePlaceIou) {
     track.place = box;
     track.arrived_s = time_s;
+    track.certain_hits = std::max(track.certain_hits, 0);
     // A moving track can pass to another object, which must be able to outvote the label.
     const double scale = kMaxMovingVotes / std::max(track.winner().score, kMaxMovingVotes);
     for (auto& [label, votes] : track.votes) votes.score *= scale;
@@ -333,7 +362,7 @@ void Tracker::move(Track& track, const Observation& detection, double time_s) co
     return std::hypot(p.x - track.origin.x, p.y - track.origin.y);
   };
   const double way = way_to(box.centre());
-  if (track.age > 1 && way > box.size() &&
+  if (track.age > 1 && way > std::min(box.size(), kFarShare * image_.height()) &&
       way - way_to(track.latest.box.centre()) > box.size() / 10) {
     track.has_travelled = true;
   }
@@ -371,6 +400,9 @@ void Tracker::vote(Track& track, const Observation& detection) const {
   for (const auto& [label, votes] : track.votes) {
     const Track::Votes& winner = track.winner();
     if (is_ruled_out(votes)) continue;
+    if (track.is_confirmed && winner.group == Group::person && winner.is_wanted &&
+        votes.group == Group::animal)
+      continue;
     // An announced label changes only for a clear winner.
     const bool is_clear = votes.score > 2 * winner.score && votes.frames == confirm_ &&
                           (votes.is_wanted != winner.is_wanted ||
@@ -380,7 +412,9 @@ void Tracker::vote(Track& track, const Observation& detection) const {
       track.label = label;
     }
   }
-  const bool is_sparse = gap_s_ > kSparseGapS && detection.score >= kConfidentScore;
+  if (may_be_person(track, confirm_)) return;
+  const bool is_sparse =
+      gap_s_ > kSparseGapS && !is_doubted(track) && detection.score >= kConfidentScore;
   if (frames_for(track.label, track.winner().group) == confirm_
           ? track.certain_hits == confirm_ || track.has_travelled
           : is_sparse && track.label == detection.label) {
@@ -392,6 +426,14 @@ void Tracker::hold(double time_s) {
   if (!frame_s_) return;
   for (Track& track : tracks_) stay(track, time_s);
   expire(time_s);
+}
+
+void Tracker::end_all_but_parked() {
+  std::erase_if(tracks_, [](const Track& track) {
+    return track.winner().group != Group::vehicle || track.misses > 0 ||
+           track.arrived_s == track.seen_s;
+  });
+  for (Track& track : tracks_) track.motion.stop();
 }
 
 void Tracker::expire(double time_s) {

@@ -40,7 +40,8 @@ struct Track {
   bool is_confirmed = false;
   Observation latest;    // Its box includes the parts that were hidden.
   int hits = 0;          // The frames that showed it, up to the number that confirms.
-  int certain_hits = 0;  // Likewise, those that were not doubtful.
+  int certain_hits = 0;  // Those that were certain, less the doubtful ones in the same place.
+  bool has_lapsed = false;
   std::int64_t age = 1;  // All frames that showed it.
   int misses = 0;        // Computed frames since the latest detection.
   std::map<std::string, Votes> votes;
@@ -74,6 +75,7 @@ class Tracker {
                               double skipped_s = 0, const std::set<TrackId>& held = {});
   // A frame shows the same scene as the latest computed one.
   void hold(double time_s);
+  void end_all_but_parked();
   // Continues a confirmed track of an earlier tracker. REQUIRES: no frame yet, and skip_past(id).
   void restore(TrackId id, const Observation& latest, bool is_stationary);
   // Another tracker has used this ID, so new tracks get higher ones.
