@@ -99,13 +99,13 @@ if(HYPS_TESTS)
   add_test(NAME tasks_search COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/search.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME tasks_large COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/large.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(tasks tasks_layouts tasks_search tasks_large PROPERTIES LABELS integration TIMEOUT 600)
-  foreach(part accelerator http camera counts dashboard events everyday overload path permissions pipeline recheck secured sensor setup status windows zmq)
+  foreach(part accelerator http camera counts dashboard events everyday notifications overload path permissions pipeline recheck secured sensor setup status windows zmq)
     add_test(NAME gateway_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/gateway)
     set_tests_properties(gateway_${part} PROPERTIES LABELS gateway COST 400 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
-  foreach(part publish corrupt weights stream)
+  foreach(part publish corrupt weights stream checkpoints folder)
     add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
     set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900

@@ -81,6 +81,9 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
                  "applies separately to superseded jobs");
   schema.integer("keep_failed_jobs", &c.keep_failed_jobs, 0, 1'000'000,
                  "Number of failed jobs that are kept with their timeline and input, for replay");
+  schema.integer("keep_events_hours", &c.keep_events_hours, 0, 100'000,
+                 "Maximum age, in hours, of camera events and their pictures. 0 keeps the latest "
+                 "10,000 whatever their age");
   schema.integer("keep_feature_maps", &c.keep_feature_maps, 0, 1'000'000,
                  "Number of successful jobs whose feature maps are kept");
   schema.integer("keep_feature_maps_hours", &c.keep_feature_maps_hours, 1, 100'000,
@@ -158,6 +161,9 @@ void declare(runtime::Schema& schema, Config& config) {
               "IPv4 address that serves /metrics. 0.0.0.0 means all addresses");
   schema.integer("metrics_port", &config.metrics_port, 0, 65535,
                  "Port that serves /metrics. 0 disables metrics");
+  schema.boolean("loopback_only", &config.loopback_only,
+                 "The broker and the gateway listen only on this machine, so the status does not "
+                 "advise securing them. `hyps up` sets this");
   schema.boolean("show_pictures", &config.show_pictures,
                  "Show thumbnails of the latest images on the dashboard, in Home Assistant and to "
                  "every client that may use hyps/query");

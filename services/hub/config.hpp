@@ -32,6 +32,7 @@ struct Config {
   std::string metrics_address = "127.0.0.1";
   std::int64_t metrics_port = 9184;
 
+  bool loopback_only = false;
   bool show_pictures = false;
   bool store_event_pictures = false;
   std::string home_assistant;
@@ -62,6 +63,7 @@ struct Config {
   std::int64_t keep_feature_maps = 16;
   std::int64_t keep_feature_maps_hours = 24;
   std::int64_t keep_feature_maps_percent = 20;
+  std::int64_t keep_events_hours = 0;
 
   std::int64_t trust_after = 0;
   std::int64_t check_one_in = 10;

@@ -117,6 +117,12 @@ class HomeAssistant(unittest.TestCase):
         self.becomes("sensor.street_gate_crossings", r"\d+")
         self.assertGreaterEqual(int(self.state("sensor.street_gate_crossings")), count)
 
+        site.hyps("camera", "set", "street", "--webhook", f"http://127.0.0.1:{site.http_port}/")
+        self.becomes("switch.street_notifications", "on")
+        self.ask(call=["switch", "turn_off", {"entity_id": "switch.street_notifications"}])
+        self.becomes("switch.street_notifications", "off")
+        self.assertTrue(site.json("camera", "list")[0]["mute"])
+
         site.hyps("camera", "set", "street", "--line", "gate=")
         self.becomes("sensor.street_gate_crossings", "None")
         self.becomes("binary_sensor.street_car", "on")
@@ -146,3 +152,12 @@ class Ntfy(unittest.TestCase):
         message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
         self.assertEqual((message["title"], message["message"]), ("Haustür", "Person entered"))
         self.assertEqual(fetch(message["attachment"]["url"])[:2], b"\xff\xd8")
+
+    def test_its_default_settings_get_the_sentence(self):
+        site, address = self.enterContext(Installation()).start(), f"127.0.0.1:{free_port()}"
+        site.spawn("ntfy", PROGRAMS / "ntfy", "serve", "--listen-http", address)
+        site.hyps("camera", "add", "door", start_webcam(site).url + "/stream", "--only", "person",
+                  "--webhook", f"http://{address}/door")
+        message = json.loads(eventually(lambda: fetch(f"http://{address}/door/json?poll=1")))
+        self.assertEqual(message["message"], "Person entered")
+        eventually(lambda: "attachments not allowed" in site.hyps("get", "status"))

@@ -199,7 +199,7 @@ class Subscriber:
         deadline = time.monotonic() + 60
         while True:
             message = self.next()
-            if all(text in str(message[key]) for key, text in texts.items()):
+            if all(text in str(message.get(key)) for key, text in texts.items()):
                 return message
             assert time.monotonic() < deadline, message
 

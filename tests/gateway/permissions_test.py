@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from installation import BIN, ROOT, eventually, jpeg
+from notifications_test import start_service
 from secured import SecuredInstallation
 from servers import FrigateServer
 from sources import start_webcam
@@ -30,7 +31,8 @@ LOCAL = ["up", "init", "join", "leave", "models", "inspect", "partition", "run",
 # Each command's arguments, and a command with which the operator prepares it. ME is the role.
 COMMANDS = {
     **{f"get {what}": "" for what in ("workers", "models", "cameras", "events", "counts", "jobs",
-                                      "partitions", "votes", "status")},
+                                      "partitions", "votes", "status", "incidents")},
+    "get checkpoints": "JOB", "get checkpoints --save": "JOB --dir ME",
     "get output": "JOB --dir ME", "describe worker": "w1", "describe model": "det",
     "describe job": "JOB", "watch": "", "logs": "JOB", "infer": "in.jpg --model det",
     "replay": "JOB", "cancel": "--model idle", "drain": "w1 --undo", "backup": "ME",
@@ -38,6 +40,7 @@ COMMANDS = {
     "deploy": "det.onnx --name m-ME", "remove": ("m-ME", "deploy det.onnx --name m-ME"),
     "camera add": "c-ME URL --model det --no-wait",
     "camera set": ("c-ME --fps 1 --no-wait", "camera add c-ME URL --model det --no-wait"),
+    "camera test": ("c-ME", "camera set c-ME --webhook HOOK --no-wait"), "camera forget": "c-ME",
     "camera edit": "c-ME --line a=0,0,1,1", "camera list": "", "camera remove": "c-ME",
     "export": "", "apply": "empty.yaml",
     "key add": "k-ME", "key list": "", "key remove": ("r-ME", "key add r-ME"),
@@ -73,6 +76,7 @@ ACTIONS = {
     "add-camera": {"name": "new", "address": "http://127.0.0.1:1/", "model": "det"},
     "set-camera": {"name": "new", "fps": "1"},
     "edit-camera": {"name": "new", "line": ["a=0,0,1,1"]},
+    "channels": {}, "forget-visits": {"name": "new", "visit": ""},
     "remove-camera": {"name": "new"}, "drain": {"name": "w2"}, "undrain": {"name": "w2"},
     "log-in": {}, "log-out": {},
 }
@@ -113,6 +117,7 @@ class Permissions(unittest.TestCase):
         (site.home / "empty.yaml").write_text("models: {idle: {file: det.onnx}}\n")
         job = site.json("infer", "in.jpg", "--model", "det", "--keep-outputs")[0]["job"]
         self.words = {"JOB": job, "URL": start_webcam(site).url, "SERVER": FrigateServer(site).url}
+        self.words["HOOK"] = f"http://127.0.0.1:{start_service(site).server_port}/"
         site.hyps("accelerator", "add", "coral", self.words["SERVER"], "--model", "idle",
                   "--known", "in.jpg")
         self.keys = {"user": site.hyps("key", "add", "all").strip(),
@@ -147,7 +152,7 @@ class Permissions(unittest.TestCase):
 
     def try_commands(self):
         self.assertCountEqual([" ".join(words) for words in self.commands_below()],
-                              [*COMMANDS, *LOCAL])
+                              {*(one.split(" --")[0] for one in COMMANDS), *LOCAL})
         with ThreadPoolExecutor(len(ROLES)) as pool:
             for command in COMMANDS:
                 each = map if command.startswith(("backup", "chaos", "profile")) else pool.map
@@ -188,6 +193,8 @@ class Permissions(unittest.TestCase):
 
     def try_actions(self):
         self.assertEqual(cases_in("action", "services/gateway/http/actions.cpp"), set(ACTIONS))
+        job = self.site.json("infer", "in.jpg", "--model", "det", "--keep-outputs")[0]["job"]
+        ACTIONS["channels"]["name"] = f"{job}/output0"
         model = (self.site.home / "det.onnx").read_bytes()
         upload = json.dumps({"model": "new.onnx", "files": {"new.onnx": len(model)}})
         for action, fields in ACTIONS.items():
@@ -209,7 +216,8 @@ class Permissions(unittest.TestCase):
         client.publish("hyps/query", query, topic)
         if len(self.witness.payloads("hyps/query")) == before:
             return False
-        return b"ask for workers" not in eventually(lambda: client.payloads(topic))[0]
+        return not re.search(b"ask for workers|only operators",
+                             eventually(lambda: client.payloads(topic))[0])
 
     def try_queries(self):
         for what in sorted(cases_in("what", "services/hub/api/queries.cpp")):

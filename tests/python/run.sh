@@ -14,6 +14,10 @@ if ! "$python" -c 'import paho.mqtt.client' 2>/dev/null; then
   echo "SKIPPED: the Python client; there is no paho-mqtt for $python: deploy/install.sh test"
   exit 77
 fi
+grep -qxF "__version__ = \"$("$bin/hyps" --version)\"" $client/hyps/__init__.py || {
+  echo "$client/hyps/__init__.py has another version than hyps" >&2
+  exit 1
+}
 grep -qxF "version = \"$("$bin/hyps" --version)\"" $client/pyproject.toml || {
   echo "$client/pyproject.toml has another version than hyps" >&2
   exit 1

@@ -38,7 +38,8 @@ Result<Patch> patch_for(const Camera& before, Camera after) {
       before.name.empty() ? Json(after) : Patch::between(full_json(before), full_json(after))};
 }
 
-Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules) {
+Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules,
+                    const std::set<std::string>& notified) {
   Catalog catalog(client);
   if (!rules.recheck.empty()) {
     const auto labels = labels_for_recheck(catalog, name, rules.recheck);
@@ -46,15 +47,18 @@ Status check_labels(client::Client& client, const std::string& name, const track
       return labels.error().about("--recheck");
     }
   }
-  if (rules.only.empty()) return {};
+  if (rules.only.empty() && rules.applies_to.empty() && notified.empty()) return {};
   const auto model = catalog.available(name);
-  return model ? tracking::check_only(rules, (*model)->labels) : Status();
+  if (!model) return {};
+  HYPS_CHECK(tracking::check_only({.only = notified}, (*model)->labels, "--webhook-labels"));
+  return tracking::check_only(rules, (*model)->labels);
 }
 
 Status CameraAdmin::choose_gateway(Camera& camera) const {
   const bool needs_pin = video::is_local(camera.url) && camera.gateway.empty();
   const bool is_socket = *video::kind_of(camera.url) == video::Kind::socket;
-  if (!needs_pin && !is_socket) return {};
+  const bool is_mqtt = camera.url == video::kMqttAddress;
+  if (!needs_pin && !is_socket && !is_mqtt) return {};
   HYPS_TRY(const auto listener, connect({"hyps/gateway/+/beat"}));
   std::set<std::string> ids;
   const Milliseconds start = runtime::now().steady;
@@ -65,6 +69,8 @@ Status CameraAdmin::choose_gateway(Camera& camera) const {
     if (id.empty()) continue;
     ids.insert(id);
     // It would ignore the camera, and disagree with the others about who reads which.
+    if (is_mqtt && !beat.contains("stills"))
+      return invalid("mqtt needs 0.6.0 on every gateway; upgrade " + printable(id));
     if (is_socket && !beat.contains("cameras")) {
       return invalid("tcp:// and udp:// need 0.4.0 on every gateway; upgrade " + printable(id));
     }
@@ -92,7 +98,7 @@ Result<CameraAdmin::Report> CameraAdmin::add(const std::string& name,
   // This also fails with an earlier hub, which would not reply to PutRecord.
   HYPS_TRY(const Records records, fetch_records(client));
   HYPS_TRY(camera.model, choose_model(client, camera.model));
-  HYPS_CHECK(check_labels(client, camera.model, camera));
+  HYPS_CHECK(check_labels(client, camera.model, camera, camera.notifications.labels));
   if (!texts.contains("motion")) {
     HYPS_TRY(camera.motion, is_detector(client, camera.model));
   }
@@ -114,8 +120,9 @@ Result<CameraAdmin::Report> CameraAdmin::set(const std::string& name,
   if (keys.empty()) return Report{name + " is unchanged", "", false};
   if (camera.model != before.model) HYPS_CHECK(client.check_model(camera.model));
   if (camera.model != before.model || camera.only != before.only ||
-      camera.recheck != before.recheck)
-    HYPS_CHECK(check_labels(client, camera.model, camera));
+      camera.recheck != before.recheck || camera.applies_to != before.applies_to ||
+      keys.contains("webhook_labels"))
+    HYPS_CHECK(check_labels(client, camera.model, camera, camera.notifications.labels));
   if (camera.url != before.url || camera.gateway != before.gateway)
     HYPS_CHECK(choose_gateway(camera));
   HYPS_TRY(const Patch patch, patch_for(before, camera));
@@ -126,6 +133,11 @@ Result<CameraAdmin::Report> CameraAdmin::set(const std::string& name,
         !Json(camera).contains(row.prerequisite))
       report.notes += fmt::format("{} has no effect without --{}\n", row.option, row.prerequisite);
   }
+  if (keys.contains("rotate") &&
+      !(before.zones.empty() && before.lines.empty() && before.masks.empty()))
+    report.notes +=
+        "Zones, lines and masks do not turn with the image, so they now cover another part of the "
+        "scene; draw them again\n";
   return report;
 }
 
@@ -137,6 +149,7 @@ Result<CameraAdmin::Report> CameraAdmin::edit(const std::string& name,
   HYPS_CHECK(fill(shaped, texts));
   std::tie(camera.zones, camera.lines, camera.masks) =
       std::tie(shaped.zones, shaped.lines, shaped.masks);
+  tracking::forget_removed_shapes(before, camera);
   HYPS_TRY(const Patch patch, patch_for(before, camera));
   HYPS_CHECK(patch_record(client, patch));
   const auto counted = [](const auto& shapes, const char* noun) {
@@ -153,6 +166,22 @@ Result<CameraAdmin::Report> CameraAdmin::remove(const std::string& name) const {
   if (!records.texts.contains(kCameraRecords + name)) return no_camera(name);
   HYPS_CHECK(put_record(client, kCameraRecords + name, ""));
   return Report{name + " is removed"};
+}
+
+Result<CameraAdmin::Report> CameraAdmin::forget(const std::string& name,
+                                                const std::string& visit) const {
+  const auto reply = client.request(
+      protocol::Query{0, "delete_visits", visit.empty() ? name : name + "/" + visit});
+  if (!reply)
+    return reply.error().kind == ErrorKind::invalid
+               ? invalid("the hub cannot delete visits; upgrade it to 0.6.0")
+               : reply.error();
+  const auto count = reply->value("deleted", std::size_t{0});
+  if (count == 0 && !visit.empty())
+    return Error{ErrorKind::not_found, name + " has no visit " + visit};
+  if (count == 0) HYPS_CHECK(find(name));
+  return Report{fmt::format("{} {} of {} {} deleted", count, count == 1 ? "visit" : "visits", name,
+                            count == 1 ? "is" : "are")};
 }
 
 }  // namespace hyps

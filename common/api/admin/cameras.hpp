@@ -23,6 +23,8 @@ struct CameraAdmin {
   // Replaces all zones, lines and masks.
   [[nodiscard]] Result<Report> edit(const std::string& name, const SettingTexts& texts) const;
   [[nodiscard]] Result<Report> remove(const std::string& name) const;
+  // Deletes one visit, or all if `visit` is empty. The camera may have been removed.
+  [[nodiscard]] Result<Report> forget(const std::string& name, const std::string& visit) const;
 
   // Pins a source that exists on one machine only, and checks that the gateways know its kind.
   Status choose_gateway(Camera& camera) const;
@@ -32,6 +34,7 @@ struct CameraAdmin {
 Result<Patch> patch_for(const Camera& before, Camera after);
 
 // A misspelt label would silence a camera. This checks only the models that are ready.
-Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules);
+Status check_labels(client::Client& client, const std::string& name, const tracking::Rules& rules,
+                    const std::set<std::string>& notified = {});
 
 }  // namespace hyps

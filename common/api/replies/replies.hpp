@@ -16,7 +16,7 @@ struct Worker {
   static constexpr const char* kQuery = "worker";
   static constexpr const char* kList = "workers";
   std::string id{}, zone{}, isa{}, arithmetic{}, machine{}, problem{};
-  bool online = false, draining = false;
+  bool slow = false, online = false, draining = false;
   Texts sources{}, capabilities{}, loaded{}, assigned{};
   std::uint64_t cores = 1, memory_bytes = 0, resident_bytes = 0, arriving_bytes_per_s = 0,
                 tasks = 0;
@@ -33,7 +33,7 @@ struct Worker {
   HYPS_KEYS(id, zone, isa, arithmetic, machine, problem, online, draining, sources, capabilities,
             loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
             link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
-            part_of_machine, compute_ms, model_gflops, done, reputation)
+            part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow)
 };
 
 struct Verdict {
@@ -52,6 +52,7 @@ struct SpotCheck {
 };
 
 struct Votes {
+  static constexpr const char* kQuery = "votes";
   std::vector<Verdict> verdicts{};
   std::vector<Reputation> workers{};
   Texts voters{};
@@ -61,7 +62,8 @@ struct Votes {
 
 struct ModelState {
   std::string name{}, state{}, problem{};
-  HYPS_KEYS(name, state, problem)
+  bool degraded = false;  // It serves, while it waits for missing replicas.
+  HYPS_KEYS(name, state, problem, kIfSet, degraded)
 };
 
 struct Model : ModelState {
@@ -126,9 +128,10 @@ struct Copy {
   bool safe_zone = false;
   int replicas = 1, quorum = 1, running = 0;
   std::int64_t memory_bytes = 0, runs = 0;
+  std::optional<std::int64_t> own_runs{};
   std::uint64_t epoch = 0;
   HYPS_KEYS(model, plan, partition, kind, replica_mode, worker, state, safe_zone, replicas, quorum,
-            running, memory_bytes, runs, epoch, kIfSet, arithmetic)
+            running, memory_bytes, runs, epoch, kIfSet, arithmetic, own_runs)
 };
 
 // The keys that a job's summary shares with its published outcome.
@@ -168,13 +171,42 @@ struct JobEvent {
 };
 using Timeline = std::vector<JobEvent>;
 
+// One worker's work on a partition, or a downtime of the hub.
+struct Span {
+  std::string partition{}, worker{}, outcome{}, text{};
+  std::int64_t from_ms = 0, to_ms = 0;
+  bool failure = false, saved = false, again = false;
+  HYPS_KEYS(partition, worker, outcome, text, from_ms, to_ms, kIfSet, failure, saved, again)
+};
+
+struct Checkpoint {
+  static constexpr const char* kList = "checkpoints";
+  std::string partition{}, worker{}, tensor{}, type{}, digest{};
+  std::vector<std::int64_t> shape{};
+  std::uint64_t bytes = 0;
+  Texts agree{}, differ{};
+  bool kept = false;
+  std::string file{};  // The command line adds it.
+  HYPS_KEYS(partition, worker, tensor, type, digest, shape, bytes, agree, differ, kept, kIfSet,
+            file)
+};
+
+struct Channel {
+  std::int64_t index = 0, width = 0, height = 0;
+  std::string pixels{};  // Base64, with one byte for each.
+  static constexpr const char* kList = "channels";
+  HYPS_KEYS(index, width, height, pixels)
+};
+
 struct JobDetails : Job {
   static constexpr const char* kQuery = "job";
   Timeline timeline{};
   bool input_kept = false;
   Texts waits_for{};
   Json answer{};
-  HYPS_MORE_KEYS(Job, timeline, input_kept, waits_for, kIfSet, answer)
+  std::vector<Span> spans{};
+  std::string story{};
+  HYPS_MORE_KEYS(Job, timeline, input_kept, waits_for, kIfSet, answer, spans, story)
 };
 
 struct Minute {
@@ -188,7 +220,9 @@ struct Incident {
   std::int64_t unix_ms = 0;
   std::string text{};
   bool failure = false;
-  HYPS_KEYS(unix_ms, text, failure)
+  std::string story{};
+  Texts jobs{};
+  HYPS_KEYS(unix_ms, text, failure, kIfSet, story, jobs)
 };
 
 struct Crossings {
@@ -234,6 +268,15 @@ struct CameraState {
   std::optional<Rechecks> rechecks{};
   HYPS_KEYS(state, problem, runs_on, warnings, measured_fps, kIfSet, decoding, advice, asked_fps,
             computed_fps, reused_fps, age_ms, rechecks)
+};
+
+// An image that an MQTT camera has published. The outcome is null if none is waiting.
+struct Still {
+  static constexpr const char* kQuery = "still";
+  Json outcome{};
+  std::string image{};  // Base64.
+  std::int64_t age_ms = 0;
+  HYPS_KEYS(outcome, image, age_ms)
 };
 
 struct ZmqCounts {
@@ -287,7 +330,7 @@ struct ClusterStatus {
   std::int64_t jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
                jobs_superseded = 0;
   std::optional<std::int64_t> disk_written_bytes_per_day{};
-  bool accepting = true;
+  bool accepting = true, loopback_only = false;
   std::vector<ModelState> models{};
   std::vector<Gateway> gateways{};
   std::vector<Accelerator> accelerators{};
@@ -302,7 +345,20 @@ struct ClusterStatus {
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
-            control, rechecks, frames)
+            control, rechecks, frames, loopback_only)
+};
+
+// What the dashboard polls, in one reply.
+struct Overview {
+  ClusterStatus status{};
+  std::vector<Worker> workers{};
+  std::vector<Model> models{};
+  std::vector<Copy> partitions{};
+  std::vector<Job> jobs{};
+  std::vector<Incident> incidents{};
+  std::vector<Verdict> verdicts{};
+  std::vector<int> results_per_second{};  // Oldest first, without the current second.
+  HYPS_KEYS(status, workers, models, partitions, jobs, incidents, verdicts, results_per_second)
 };
 
 }  // namespace hyps::reply

@@ -17,7 +17,9 @@ Status set_address(Camera& camera, std::string url) {
     url = lower_case(url.substr(0, scheme)) + url.substr(scheme);
   }
   std::error_code ignored;
-  if (std::filesystem::exists(url, ignored)) {
+  if (url == video::kMqttAddress) {
+    if (camera.url != url) camera.confirm = 1;  // A single still may be all that comes.
+  } else if (std::filesystem::exists(url, ignored)) {
     url = std::filesystem::absolute(url);
   } else if (!url.empty() && !url.starts_with('/') &&
              url.find_first_of(":@?") == std::string::npos) {  // It holds no password.
@@ -56,6 +58,7 @@ Json redacted_json(Camera camera) {
 
 SettingTable settings_of(Camera& c) {
   using enum Setting::Trait;
+  Notifications& n = c.notifications;
   const auto set_name = [&c](const std::string& text) {
     c.display_name = text.empty() ? c.name : text;
     return Status();
@@ -69,7 +72,8 @@ SettingTable settings_of(Camera& c) {
   // clang-format off
   return {
       Setting("address", &c.url, "RTSP, MJPEG, snapshot, TCP or UDP URL, V4L2 device or video "
-              "file; - reads it from standard input", kDashboard | kSecret)
+              "file; mqtt takes the images on hyps/MODEL/input/NAME; - reads it from standard input",
+              kDashboard | kSecret)
           .stored_as("url").parsed_by(std::bind_front(set_address, std::ref(c))),
       Setting("enabled", &c.is_enabled, "A camera that is off is not read", kDashboard).since(5),
       Setting("display_name", &c.display_name, "Name on the dashboard and in Home Assistant",
@@ -94,14 +98,35 @@ SettingTable settings_of(Camera& c) {
               "detector]").since(4),
       Setting("sensitivity", &c.sensitivity, "Of --motion. Raise it for small or distant objects")
           .between(0, 1).needs("motion").since(4),
-      Setting("webhook", &c.webhook, "URL that gets each event but leave, with its image", kSecret)
-          .cleared_by("none").since(5),
+      Setting("webhook", &c.webhook, "URL that gets each event but leave, with its image",
+              kDashboard | kSecret).cleared_by("none").since(5),
+      Setting("webhook_format", &n.format, "The service behind the webhook; plain suits ntfy",
+              kDashboard).one_of({"plain", "telegram", "discord", "gotify"}).since(6),
+      Setting("webhook_picture", &n.picture, "A small picture has the object's box drawn",
+              kDashboard).one_of({"full", "small", "none"}).since(6),
+      Setting("webhook_once", &n.once, "Send one message per visit", kDashboard).since(6),
+      Setting("webhook_labels", &n.labels, "Send messages only for these labels and groups",
+              kDashboard).cleared_by("all").since(6),
+      Setting("webhook_zones", &n.zones, "Send messages only for these zones and lines",
+              kDashboard).cleared_by("all").since(6),
+      Setting("webhook_pause", &n.pause_s, "Seconds after a message in which events send none",
+              kDashboard).stored_as("webhook_pause_s").between(0, 86'400).since(6),
+      Setting("webhook_outages", &n.outages, "Also say when the camera fails and returns",
+              kDashboard).since(6),
+      Setting("mute", &n.is_muted, "Silence the webhook; events are still recorded", kDashboard)
+          .since(6),
       Setting("zones", &c.zones, "Report only objects inside this polygon: NAME=X,Y,X,Y,X,Y, from "
               "0 to 1", kDashboard).as_option("--zone"),
       Setting("lines", &c.lines, "Report objects that cross this line: NAME=X,Y,X,Y, from 0 to 1",
               kDashboard).as_option("--line").since(4),
       Setting("masks", &c.masks, "Ignore motion and objects in this polygon: NAME=X,Y,X,Y,X,Y, "
               "from 0 to 1", kDashboard).as_option("--mask").since(5),
+      Setting("applies_to", &c.applies_to, "Limit a zone, line or mask to these labels and groups: "
+              "drive=vehicle").since(6),
+      Setting("min_stay", &c.min_stays, "Seconds in a zone before an object enters it: porch=10")
+          .since(6),
+      Setting("directions", &c.directions, "Names for crossing a line to the left or up, and to "
+              "the right or down: door=in,out", kDashboard).since(6),
       Setting("thresholds", &c.thresholds, "Minimum score of a label: person=0.6")
           .as_option("--threshold")};
   // clang-format on
@@ -119,6 +144,7 @@ std::set<std::string> differences(Camera a, Camera b) {
 }
 
 Status change(Camera& camera, const SettingTexts& texts) {
+  const Camera before = camera;
   for (const Setting& row : settings_of(camera)) {
     for (const std::string& text : texts.contains(row.key) ? texts.at(row.key) : Texts()) {
       const Status status = row.set(text);
@@ -127,6 +153,7 @@ Status change(Camera& camera, const SettingTexts& texts) {
       return is_clear ? status : status.error().about(row.option);
     }
   }
+  tracking::forget_removed_shapes(before, camera);
   return tracking::check(camera);
 }
 
@@ -181,6 +208,16 @@ Status check(const Camera& camera) {
       !url.empty() && (printable(url) != url || url.find(' ') != std::string::npos ||
                        !(url.starts_with("http://") || url.starts_with("https://")))) {
     return invalid("--webhook must be an http:// or https:// URL without spaces");
+  }
+  if (camera.url == video::kMqttAddress && camera.rotation != 0)
+    return invalid(
+        "--rotate cannot turn images that are published over MQTT; rotate them in the camera");
+  for (const std::string& name : camera.notifications.zones) {
+    const auto is_named = [&](const auto& shape) { return lower_case(shape.first) == name; };
+    if (std::ranges::none_of(camera.zones, is_named) &&
+        std::ranges::none_of(camera.lines, is_named))
+      return invalid("--webhook-zones names '" + name +
+                     "', which is not a zone or line; change that option");
   }
   HYPS_CHECK(tracking::check(camera));
   if (dump(redacted_json(camera)).size() <= kMaxPublicBytes) return {};

@@ -9,6 +9,19 @@ inline constexpr const char* kCameraRecords = "camera/";
 inline constexpr int kDefaultFrameSide = 1280;
 inline constexpr int kMaxFrameSide = 4096;
 
+// What a camera's webhook is told, and how. The defaults are those of 0.5.0.
+struct Notifications {
+  std::string format = "plain";
+  std::string picture = "full";
+  bool once = false;
+  std::set<std::string> labels = {};
+  std::set<std::string> zones = {};  // And lines, in lower case.
+  double pause_s = 0;
+  bool outages = false;
+  bool is_muted = false;
+  bool operator==(const Notifications&) const = default;
+};
+
 // Its rules refer to the rotated frame.
 struct Camera : tracking::Rules {
   std::string name;
@@ -28,6 +41,7 @@ struct Camera : tracking::Rules {
   bool has_fixed_size = false;  // `max_side` was asked for, so it holds for every model.
   bool is_enabled = true;
   std::string webhook = {};
+  Notifications notifications = {};
   bool operator==(const Camera&) const = default;
 };
 // What `hyps camera add` makes of only a name.

@@ -60,6 +60,10 @@ Status parse_into(std::map<std::string, Member>& members, const std::string& tex
     return existed ? Status() : invalid("there is no '" + printable(name) + "' to remove");
   if constexpr (std::is_same_v<Member, double>) {
     return tracking::add_threshold(members, text);
+  } else if constexpr (std::is_same_v<Member, std::string>) {
+    if (text == name || printable(text) != text) return invalid("write NAME=VALUE");
+    members[name] = text.substr(name.size() + 1);
+    return {};
   } else if constexpr (std::is_same_v<Member, tracking::Line>) {
     return tracking::add_line(members, text);
   } else {

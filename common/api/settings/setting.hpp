@@ -17,7 +17,8 @@ struct Setting {
     kExisting = 8,   // It must name a file.
   };
   using Place = std::variant<bool*, int*, double*, std::string*, Texts*, std::set<std::string>*,
-                             tracking::Zones*, tracking::Lines*, tracking::Thresholds*>;
+                             tracking::Zones*, tracking::Lines*, tracking::Thresholds*,
+                             tracking::ShapeTexts*>;
   using Parser = std::function<Status(const std::string&)>;
 
   Setting(std::string name, Place member, std::string summary, unsigned flags = 0);
@@ -40,7 +41,7 @@ struct Setting {
   }
   // A collection's texts are NAME=VALUE, and setting NAME= removes that member.
   [[nodiscard]] bool is_collection() const {
-    return holds<tracking::Zones, tracking::Lines, tracking::Thresholds>();
+    return holds<tracking::Zones, tracking::Lines, tracking::Thresholds, tracking::ShapeTexts>();
   }
 
   // Replaces a single value, or adds to a list or collection. Errors: invalid.

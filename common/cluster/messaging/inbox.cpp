@@ -34,6 +34,9 @@ void Inbox::take(Message message, Milliseconds now) {
   if (message.topic == from_hub_) {
     take_packet(kHub, message.payload, now);
   } else if (const auto peer = peer_of_outbox(message.topic)) {
+    if (peer->role == Role::client && message.payload.text().starts_with('{') &&
+        !message.response_topic.empty())
+      return take_query(std::move(message));
     take_packet(*peer, message.payload, now);
   } else if (const auto input = parse_input_topic(message.topic)) {
     take_input(*input, std::move(message));
@@ -131,8 +134,11 @@ void Inbox::take_input(const InputTopic& to, Message message) {
 
 void Inbox::take_query(Message message) {
   if (message.retained) return take_(FrameDropped{kQueries, "queries must not be retained"});
-  take_(UserQuery{std::move(message.payload), std::move(message.response_topic),
-                  std::move(message.correlation)});
+  take_(UserQuery{std::move(message.payload),
+                  std::move(message.response_topic),
+                  std::move(message.correlation),
+                  {},
+                  message.topic != kQueries});
 }
 
 void Inbox::take_status(const StatusTopic& of, const Message& message) {

@@ -65,6 +65,7 @@ struct UserQuery {  // on kQueries
   std::string response_topic;
   std::string correlation;
   std::optional<HistoryRequest> history = {};  // Replaces the text; arrives on an input topic.
+  bool is_from_operator = false;               // It came on a client's topic for commands.
 };
 struct ForeignMessage {  // On a subscribed topic outside hyps/, or under hyps/gateway/.
   std::string topic;

@@ -139,4 +139,35 @@ std::string to_svg(const std::string& title, const std::vector<Lane>& lanes) {
   return Chart(title, lanes).draw();
 }
 
+std::string to_svg(const std::string& title, const std::string& caption,
+                   const std::vector<Bar>& bars) {
+  constexpr int kRow = 22;
+  constexpr int kTextLeft = kWidth - 300;
+  std::string body = partition::text_at(20, 34, "h", title);
+  int y = kTop - 10;
+  for (std::size_t at = 0; at < caption.size(); y += kRow) {
+    const std::size_t end = std::min(caption.find(". ", at), caption.size()) + 2;
+    body += partition::text_at(20, y, "b", caption.substr(at, end - at));
+    at = end;
+  }
+  double longest_s = 1e-3;
+  for (const Bar& bar : bars) longest_s = std::max(longest_s, bar.to_s);
+  const double scale = (kTextLeft - kLeft - 10) / longest_s;
+  for (const auto& [name, text, from_s, to_s, is_failure] : bars) {
+    body += partition::text_at(20, y + 12, "s", name);
+    body += fmt::format("<rect x=\"{:.1f}\" y=\"{}\" width=\"{:.1f}\" height=\"14\" {}/>\n",
+                        kLeft + from_s * scale, y, std::max(3.0, (to_s - from_s) * scale),
+                        is_failure ? R"(fill="#fdecea" stroke="#c0271d" stroke-dasharray="4 2")"
+                                   : R"(fill="#1f69b8")");
+    body += partition::text_at(kTextLeft, y + 12, is_failure ? "b" : "s",
+                               fmt::format("{}, {:.0f} ms", text, (to_s - from_s) * 1000));
+    y += kRow;
+  }
+  body += partition::text_at(kLeft, y + 12, "s", "0");
+  body +=
+      partition::text_at(kTextLeft - 60, y + 12, "s", fmt::format("{:.0f} ms", longest_s * 1000));
+  return fmt::format(fmt::runtime(kHead), kWidth, y + kLine, partition::escaped(title)) + body +
+         "</svg>\n";
+}
+
 }  // namespace hyps::planning

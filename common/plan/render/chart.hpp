@@ -17,4 +17,16 @@ struct Lane {
 // and results travel, dark while it is computed.
 std::string to_svg(const std::string& title, const std::vector<Lane>& lanes);
 
+struct Bar {
+  std::string name;
+  std::string text;
+  double from_s = 0;
+  double to_s = 0;
+  bool is_failure = false;
+};
+
+// SVG with the caption's sentences, and a line for each bar.
+std::string to_svg(const std::string& title, const std::string& caption,
+                   const std::vector<Bar>& bars);
+
 }  // namespace hyps::planning

@@ -56,6 +56,12 @@ void add_camera_controls(const Settings& settings, const Device& device, Json& a
                    {"state_topic", topic_of(settings, device, "enabled")},
                    {"qos", 1},
                    {"availability", availability_of(settings, nullptr)}};
+  if (!device.is_muted) return;
+  all["notify"] = all["switch"];
+  all["notify"].update({{"name", "notifications"},
+                        {"state_topic", topic_of(settings, device, "notify")},
+                        {"payload_on", "UNMUTE"},
+                        {"payload_off", "MUTE"}});
 }
 
 Json components_of(const Settings& settings, const Device& device) {

@@ -31,14 +31,15 @@ struct Device {
   std::optional<std::vector<std::string>> counted_zones = {};
   std::vector<std::string> lines = {};
   bool is_enabled = true;
+  std::optional<bool> is_muted = {};  // If it has a webhook.
 };
 
 std::string camera_key(const std::string& camera);
 // The device of a source that publishes its own images.
 Device source_device(const std::string& model, const std::string& source);
 
-// `what` is "config", "state", "picture", "event_picture", "event", "availability", "enabled", or
-// "switch", which Home Assistant publishes.
+// `what` is "config", "state", "picture", "event_picture", "event", "availability", "enabled",
+// "notify", or "switch", which Home Assistant publishes.
 std::string topic_of(const Settings& settings, const Device& device, const char* what);
 // Matches that topic of every device.
 std::string filter_of(const Settings& settings, const char* what);

@@ -74,6 +74,9 @@ Sensors::Effects Sensors::step(bool is_available, Milliseconds now) {
   if (is_new && is_camera_) {
     effects.announcements.push_back(
         {topic_of(settings_, device_, "enabled"), device_.is_enabled ? "ON" : "OFF", true});
+    if (device_.is_muted)
+      effects.announcements.push_back(
+          {topic_of(settings_, device_, "notify"), *device_.is_muted ? "MUTE" : "UNMUTE", true});
   }
   is_available = is_available && state_ != nullptr;
   if (std::exchange(told_available_, is_available) != is_available) {
@@ -125,7 +128,7 @@ std::vector<Sensors::Message> Sensors::removal(const Settings& settings, const D
 std::vector<Sensors::Message> Sensors::removal(const std::string& config_topic) {
   const std::string folder = config_topic.substr(0, config_topic.rfind('/') + 1);
   std::vector<Message> messages;
-  for (const char* what : {"config", "state", "picture", "availability", "enabled"}) {
+  for (const char* what : {"config", "state", "picture", "availability", "enabled", "notify"}) {
     messages.push_back({folder + what, {}, true});
   }
   return messages;

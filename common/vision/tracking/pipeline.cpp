@@ -59,6 +59,12 @@ CameraEvents Pipeline::finish(double now_s) {
   return pass_on(scene_.finish(), now_s);
 }
 
+CameraEvents Pipeline::sleep(double now_s) {
+  CameraEvents events = scene_.sleep();
+  if (has_recheck()) rechecks_.follow(scene_.tracks());
+  return pass_on(std::move(events), now_s);
+}
+
 CameraEvents Pipeline::stop(double now_s) {
   rechecks_.set_problem("the camera was turned off");
   rechecks_.follow({});
@@ -150,7 +156,10 @@ ImageResult Pipeline::reported() const {
       return false;
     if (rules.zones.empty() || !tracked_.is(ImageResult::Kind::boxes)) return true;
     for (const auto& [name, polygon] : rules.zones) {
-      if (stands_in(polygon, foot_of(found.box, tracked_.sides()))) found.zones.push_back(name);
+      if (stands_in(polygon, foot_of(found.box, tracked_.sides())) &&
+          applies(rules, name, found.track_label.value_or(found.name())) &&
+          (min_stay_s(rules, name) == 0 || scene_.has_entered(found.track, name)))
+        found.zones.push_back(name);
     }
     return !found.zones.empty();
   });

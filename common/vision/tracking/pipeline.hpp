@@ -35,6 +35,7 @@ class Pipeline {
   CameraEvents finish(double now_s);
   // The camera is turned off, so all objects leave, and no event waits any longer.
   CameraEvents stop(double now_s);
+  CameraEvents sleep(double now_s);  // As in Scene.
 
   // The objects that have entered and not left, in one zone or anywhere.
   [[nodiscard]] Counts counts(const std::optional<std::string>& zone = {}) const;

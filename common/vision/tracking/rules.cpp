@@ -49,6 +49,32 @@ bool is_straight(const Polygon& points) {
 bool is_fraction(double value) { return value >= 0 && value <= 1; }
 bool is_in_image(const Point& point) { return is_fraction(point.x) && is_fraction(point.y); }
 
+bool has_shape(const Rules& rules, const std::string& name) {
+  return rules.zones.contains(name) || rules.lines.contains(name) || rules.masks.contains(name);
+}
+
+Status check_shape_texts(const Rules& rules) {
+  constexpr double kMaxStayS = 86'400;
+  const auto refusal = [](const char* option, const auto& entry, const char* form) {
+    return invalid(printable(option + entry.first + "=" + entry.second + ": write " + form));
+  };
+  for (const auto& one : rules.applies_to) {
+    if (!has_shape(rules, one.first) || names_in(one.second).empty())
+      return refusal("--applies-to ", one, "NAME=LABELS, with the name of a zone, line or mask");
+  }
+  for (const auto& one : rules.min_stays) {
+    if (const double seconds = number_or_nan(one.second);
+        rules.zones.contains(one.first) && seconds >= 0 && seconds <= kMaxStayS)
+      continue;
+    return refusal("--min-stay ", one, "ZONE=SECONDS, with the name of a zone and at most a day");
+  }
+  for (const auto& one : rules.directions) {
+    if (!rules.lines.contains(one.first) || split(one.second, ',').size() != 2)
+      return refusal("--directions ", one, "LINE=NAME,NAME, with the name of a line");
+  }
+  return {};
+}
+
 }  // namespace
 
 Status add_zone(Zones& zones, const std::string& text, const std::string& option) {
@@ -103,10 +129,25 @@ Status check(const Rules& rules) {
   for (const auto& [label, score] : rules.thresholds) {
     if (!is_fraction(score)) return invalid("the threshold of '" + label + "' must be from 0 to 1");
   }
-  return {};
+  return check_shape_texts(rules);
 }
 
-Status check_only(const Rules& rules, const std::vector<std::string>& labels) {
+void forget_removed_shapes(const Rules& before, Rules& rules) {
+  std::erase_if(rules.applies_to, [&](auto& one) {
+    return has_shape(before, one.first) && !has_shape(rules, one.first);
+  });
+  std::erase_if(rules.min_stays, [&](auto& one) {
+    return before.zones.contains(one.first) && !rules.zones.contains(one.first);
+  });
+  std::erase_if(rules.directions, [&](auto& one) {
+    return before.lines.contains(one.first) && !rules.lines.contains(one.first);
+  });
+}
+
+Status check_only(const Rules& rules, const std::vector<std::string>& labels,
+                  const std::string& option) {
+  for (const auto& [shape, names] : rules.applies_to)
+    HYPS_CHECK(check_only({.only = names_in(lower_case(names))}, labels, "--applies-to"));
   const auto matches = [&](const std::string& name) {
     if (labels.empty()) return name.find_first_not_of("0123456789") == std::string::npos;
     const Rules one{.only = {name}};
@@ -116,7 +157,7 @@ Status check_only(const Rules& rules, const std::vector<std::string>& labels) {
   for (const std::string& name : rules.only) {
     const bool is_group = group_named(name) != Group::none;
     if (is_group ? std::ranges::any_of(rules.only, matches) : matches(name)) continue;
-    return invalid("--only: the model has no label for '" + name + "'; " +
+    return invalid(option + ": the model has no label for '" + name + "'; " +
                    (labels.empty() ? "deploy it with --labels, or name its classes by number"
                                    : "name its labels, such as '" + printable(labels[0]) +
                                          "', or omit the option"));
@@ -147,9 +188,26 @@ bool is_wanted(const Rules& rules, const std::string& label) {
                              [&](const std::string& name) { return names.contains(name); });
 }
 
-bool is_masked(const Rules& rules, Point point) {
-  return std::ranges::any_of(rules.masks,
-                             [&](const auto& mask) { return encloses(mask.second, point); });
+bool applies(const Rules& rules, const std::string& shape, const std::string& label) {
+  const auto found = rules.applies_to.find(shape);
+  return found == rules.applies_to.end() ||
+         is_chosen_by(names_in(lower_case(found->second)), label);
+}
+
+double min_stay_s(const Rules& rules, const std::string& zone) {
+  return rules.min_stays.contains(zone) ? number_or_nan(rules.min_stays.at(zone)) : 0;
+}
+
+std::string direction_name(const Rules& rules, const std::string& line,
+                           const std::string& direction) {
+  if (!rules.directions.contains(line)) return direction;
+  return split(rules.directions.at(line), ',').at(direction == "left" || direction == "up" ? 0 : 1);
+}
+
+bool is_masked(const Rules& rules, Point point, const std::string& label) {
+  return std::ranges::any_of(rules.masks, [&](const auto& mask) {
+    return encloses(mask.second, point) && applies(rules, mask.first, label);
+  });
 }
 
 bool stands_in(const Polygon& zone, Point foot) {

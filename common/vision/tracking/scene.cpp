@@ -15,6 +15,7 @@ constexpr double kZoneMargin = 0.25;
 constexpr double kLineMargin = 0.15;
 // Most false boxes score less, and so do the objects that a detector sees only now and then.
 constexpr double kCertainScore = 0.5;
+constexpr double kMaxMaskedS = 5;  // An object that passes a mask in this time does not leave.
 constexpr std::size_t kMaxLabelBytes = 200;
 constexpr std::size_t kMaxRecentLeaves = 1000;
 
@@ -79,9 +80,9 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
   std::vector<Detection*> found;
   std::vector<Sighting> sightings;
   std::vector<Observation> observations;
-  std::erase_if(result.detections, [&](const Detection& one) {
-    return has_boxes && is_masked(rules(), foot_of(one.box, result.sides()));
-  });
+  const auto is_in_mask = [&](const Detection& one) {
+    return has_boxes && is_masked(rules(), foot_of(one.box, result.sides()), one.name());
+  };
   for (Detection& one : result.detections) {
     if (one.reused) {
       held.insert(one.track);
@@ -93,7 +94,7 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
       observations.push_back(observation_of(sightings.back(), one.name(), rules()));
       observations.back().is_doubtful = has_boxes && rules().confirm > 1 &&
                                         one.score < kCertainScore && !threshold_of(rules(), one);
-      observations.back().is_weak = !reaches_threshold(rules(), one);
+      observations.back().is_weak = !reaches_threshold(rules(), one) || is_in_mask(one);
     }
   }
   // A restored object that is gone has left by now, and not when the snapshot was taken.
@@ -111,6 +112,9 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
     if (ids[i] == 0) continue;
     const Track& track = *std::ranges::lower_bound(tracker_.tracks(), ids[i], {}, &Track::id);
     Object& object = objects_[track.id];
+    object.masked_s =
+        is_in_mask(*found[i]) ? object.masked_s.value_or(time_s) : std::optional<double>();
+    if (object.masked_s) continue;
     object.latest = sightings[i];
     if (const auto& box = object.latest.box) {
       extend(object.path, *box);
@@ -119,6 +123,7 @@ Scene::Update Scene::update(ImageResult result, double time_s, double skipped_s)
     found[i]->track = track.id;
     if (track.is_confirmed) found[i]->track_label = track.label;
   }
+  std::erase_if(result.detections, is_in_mask);
   for (Detection& one : result.detections) {
     const auto object = objects_.find(one.track);
     if (object == objects_.end()) continue;
@@ -172,6 +177,15 @@ CameraEvents Scene::finish(bool all_leave) {
   return events;
 }
 
+CameraEvents Scene::sleep() {
+  tracker_.end_all_but_parked();
+  return reconcile();
+}
+
+bool Scene::has_entered(TrackId id, const std::string& zone) const {
+  return objects_.contains(id) && objects_.at(id).places.contains(zone);
+}
+
 // A recheck may find that something which travels has a wanted label after all.
 bool Scene::causes_events(const Track& track) const {
   return track.winner().is_wanted || (track.has_travelled && !rules().recheck.empty());
@@ -187,6 +201,11 @@ CameraEvents Scene::reconcile() {
   }
   for (const Track& track : tracker_.tracks()) {
     Object& object = objects_[track.id];
+    if (object.masked_s) {
+      if (track.seen_s - *object.masked_s > kMaxMaskedS) move_to({}, track.id, object, events);
+      object.foot.reset();
+      continue;
+    }
     if (track.is_confirmed) {
       if (object.label != track.label) {
         move_to({}, track.id, object, events);
@@ -212,21 +231,29 @@ CameraEvents Scene::reconcile() {
   return events;
 }
 
-std::set<Scene::Place> Scene::places_of(const Track& track, const Object& object) const {
+std::set<Scene::Place> Scene::places_of(const Track& track, Object& object) const {
   if (rules().zones.empty() || !object.latest.box) return {Place()};
   const Point image = object.latest.picture.sides();
   const Box box = estimate_of(track, image);
   const Point foot = foot_of(box, image);
   std::set<Place> places;
   for (const auto& [name, polygon] : rules().zones) {
-    if (stands_in(polygon, foot)) {
-      places.insert(name);
-    } else if (object.places.contains(name)) {
+    const bool has_entered = object.places.contains(name);
+    bool is_inside = stands_in(polygon, foot);
+    if (!is_inside && (has_entered || object.arrivals.contains(name))) {
       Polygon border = polygon;
       for (Point& point : border) point = in_pixels(point, image);
-      const double distance = distance_to_border(border, in_pixels(foot, image));
-      if (distance < kZoneMargin * box.size()) places.insert(name);
+      is_inside = distance_to_border(border, in_pixels(foot, image)) < kZoneMargin * box.size();
     }
+    if (!is_inside || !applies(rules(), name, track.label)) {
+      object.arrivals.erase(name);
+      continue;
+    }
+    const double arrived_s = object.arrivals.try_emplace(name, track.seen_s).first->second;
+    // A restored object has no path until it is seen again, and may be gone.
+    if (has_entered ||
+        (!object.path.empty() && track.seen_s - arrived_s >= min_stay_s(rules(), name)))
+      places.insert(name);
   }
   return places;
 }
@@ -242,7 +269,8 @@ void Scene::pass_zones(const Track& track, const std::set<Place>& next, Object& 
   if (std::hypot(way.x, way.y) < kZoneMargin * box.size()) return;
   std::set<Place> passed;
   for (const auto& [name, polygon] : rules().zones) {
-    if (!object.places.contains(name) && !next.contains(name) && crosses(polygon, step))
+    if (!object.places.contains(name) && !next.contains(name) && crosses(polygon, step) &&
+        min_stay_s(rules(), name) == 0 && applies(rules(), name, track.label))
       passed.insert(name);
   }
   if (passed.empty()) return;
@@ -293,7 +321,7 @@ void Scene::step_to(Point foot, const std::string& line, TrackId id, Object& obj
                     CameraEvents& events) {
   const Line& ends = rules().lines.at(line);
   const Side before = std::exchange(object.sides.at(line), {foot});
-  if (!intersect(ends, {before.foot, foot})) return;
+  if (!intersect(ends, {before.foot, foot}) || !applies(rules(), line, object.label)) return;
   CameraEvent& event = events.emplace_back(event_of(Kind::cross, id, object));
   event.sighting = before.early.value_or(object.latest);
   event.line = line;

@@ -43,6 +43,9 @@ class Scene {
   void forget_readings();
   // The video has ended. Objects that its last frame shows do not leave, unless `all_leave`.
   CameraEvents finish(bool all_leave = false);
+  // The camera has stopped sending images for now, so all objects but parked vehicles leave.
+  CameraEvents sleep();
+  [[nodiscard]] bool has_entered(TrackId id, const std::string& zone) const;
 
   [[nodiscard]] const std::vector<Track>& tracks() const { return tracker_.tracks(); }
   [[nodiscard]] SceneSnapshot snapshot() const;
@@ -74,13 +77,15 @@ class Scene {
     std::optional<Point> foot = {};
     bool may_cross = false;  // It is confirmed and wanted, and it moves.
     std::vector<Point> path = {};
+    std::optional<double> masked_s = {};          // Since when it has been in a mask.
+    std::map<std::string, double> arrivals = {};  // Since when it has stood in each zone.
   };
 
   [[nodiscard]] std::uint64_t own_number_of(const CameraEvent& event) const;
   [[nodiscard]] bool causes_events(const Track& track) const;
   void stamp_visible(const FrameTimes& times);
   CameraEvents reconcile();
-  [[nodiscard]] std::set<Place> places_of(const Track& track, const Object& object) const;
+  [[nodiscard]] std::set<Place> places_of(const Track& track, Object& object) const;
   void move_to(const std::set<Place>& places, TrackId id, Object& object, CameraEvents& events);
   void pass_zones(const Track& track, const std::set<Place>& next, Object& object,
                   CameraEvents& events);

@@ -45,10 +45,11 @@ Result<Kind> kind_of(const std::string& url) {
   if (url.starts_with("http://") || url.starts_with("https://")) return Kind::http;
   if (url.starts_with("tcp://") || url.starts_with("udp://")) return Kind::socket;
   if (url.starts_with("/dev/video") || url.starts_with("/dev/v4l/")) return Kind::device;
+  if (url == kMqttAddress) return Kind::mqtt;
   if (url.starts_with('/')) return Kind::file;
   return invalid(
       "the address must be an rtsp://, http://, tcp:// or udp:// URL, a device such as "
-      "/dev/video0, or a video file");
+      "/dev/video0, a video file, or the word mqtt");
 }
 
 bool is_local(const std::string& url) {

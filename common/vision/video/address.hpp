@@ -10,7 +10,9 @@
 namespace hyps::video {
 
 // A `socket` is a bare stream over TCP or UDP.
-enum class Kind : std::uint8_t { rtsp, http, snapshots, socket, device, file };
+enum class Kind : std::uint8_t { rtsp, http, snapshots, socket, device, file, mqtt };
+// The camera publishes its images itself, so there is nothing to decode.
+inline constexpr const char* kMqttAddress = "mqtt";
 
 // Never returns `snapshots`: only its behaviour tells such a URL from a stream. Errors: invalid.
 Result<Kind> kind_of(const std::string& url);

@@ -19,6 +19,8 @@ Result<std::vector<Blob>> record_camera(Client& client, const std::string& name,
   if (!camera->second.is_enabled)
     return invalid("the camera is off; turn it on, or pass a recording");
   HYPS_TRY(const video::Kind kind, video::kind_of(camera->second.url));
+  if (kind == video::Kind::mqtt)
+    return invalid("this camera has no stream; pass a folder of its images");
   video::Source source{.url = camera->second.url,
                        .kind = kind,
                        .is_live = true,

@@ -5,8 +5,9 @@
 #include <utility>
 
 #include "common/base/json.hpp"
+#include "common/base/printable.hpp"
+#include "services/cli/local/deferred_signal.hpp"
 #include "services/cli/models/pictures.hpp"
-#include "services/cli/output/progress.hpp"
 
 namespace hyps::cli {
 
@@ -18,45 +19,57 @@ constexpr int kRepeatS = 5;
 
 }  // namespace
 
-Result<Interview::Answers> Interview::run(Frames& frames, int timeout_s) {
-  Progress progress("inferring");
-
+Status Interview::run(Frames& frames, int timeout_s) {
   auto deadline = Clock::now() + std::chrono::seconds(timeout_s);
-  int connections = client_.connections();
-  while (Clock::now() < deadline) {
+  // A restart of the broker or the hub may lose the images that are on their way.
+  const auto count_restarts = [this] { return client_.connections() + client_.record_changes(); };
+  int restarts = count_restarts();
+  while (Clock::now() < deadline && !DeferredSignal::has_arrived()) {
+    const bool was_idle = open_.empty() && !next_;
     for (std::size_t room = room_now(); room > 0 && !has_read_all_; --room) {
       if (bytes_open() >= kBytesInFlight) break;
       HYPS_TRY(const bool is_on_its_way, ask(frames));
       if (!is_on_its_way) break;
     }
-    if (has_read_all_ && open_.empty()) break;
+    HYPS_CHECK(listener_.tick());
+    if (is_complete()) break;
+    if (was_idle) deadline = Clock::now() + std::chrono::seconds(timeout_s);
+    if (open_.empty() && !next_) continue;
     const auto answer = client_.next_message(Milliseconds(1000));
-    if (answer && take(*answer)) deadline = Clock::now() + std::chrono::seconds(timeout_s);
+    HYPS_TRY(const bool is_new, answer ? take(*answer) : false);
+    if (is_new) deadline = Clock::now() + std::chrono::seconds(timeout_s);
     HYPS_CHECK(client_.check_access(ModelName(manner_.model)));
-    const bool was_lost = client_.connections() != connections;
-    if (was_lost || (!answer && ++silent_s_ % kRepeatS == 0)) {
-      connections = client_.connections();
-      HYPS_CHECK(ask_again(was_lost));
-    }
-    progress.show(answers_.size(), frames.expected_count());
+    const int before = std::exchange(restarts, count_restarts());
+    if (restarts != before || (!answer && ++silent_s_ % kRepeatS == 0))
+      HYPS_CHECK(ask_again(restarts != before));
   }
-  return answers_;
+  return {};
 }
 
-std::map<std::string, std::string> Interview::unanswered() const {
-  std::map<std::string, std::string> jobs;
-  for (const auto& [job, question] : open_) jobs.emplace(question.image, job);
-  return jobs;
+Status Interview::give_up(const Frames& frames, const std::string& error) {
+  const nlohmann::json outcome{{"state", "unanswered"}, {"error", error}};
+  for (const auto& [job, question] : open_) {
+    nlohmann::json own = outcome;
+    own["job"] = job;
+    HYPS_CHECK(listener_.take(question.position, question.frame, std::move(own)));
+  }
+  if (next_) HYPS_CHECK(listener_.take(next_->position, next_->frame, outcome));
+  for (const std::string& file : frames.unread()) {
+    if (listener_.wants(file)) HYPS_CHECK(listener_.take(asked_++, {file, 0, 0, Blob()}, outcome));
+  }
+  return {};
 }
 
 std::size_t Interview::room_now() const {
+  constexpr std::size_t kMaxAhead = 1000;  // Results are printed in order, and wait for the oldest.
   if (manner_.batch > 0) return open_.empty() ? manner_.batch : 0;
-  return kInFlight - open_.size();
+  const auto is_behind = [&](const auto& one) { return one.second.position + kMaxAhead < asked_; };
+  return std::ranges::any_of(open_, is_behind) ? 0 : kInFlight - open_.size();
 }
 
 std::size_t Interview::bytes_open() const {
   std::size_t bytes = 0;
-  for (const auto& [job, question] : open_) bytes += question.payload.size();
+  for (const auto& [job, question] : open_) bytes += question.frame.data->size();
   return bytes;
 }
 
@@ -65,16 +78,13 @@ Result<bool> Interview::ask(Frames& frames) {
     auto frame = frames.next();
     has_read_all_ = !frame;
     if (has_read_all_) return false;
-    const std::string key = std::to_string(names_.size());
-    const std::string& image = names_.emplace_back(frame->name);
-    auto& payload = frame->data;
-    if (!payload) {
-      answers_.emplace(key,
-                       nlohmann::json{{"state", "not sent"}, {"error", payload.error().message}});
+    if (!listener_.wants(frame->name)) return true;
+    if (!frame->data) {
+      HYPS_CHECK(listener_.take(asked_++, *frame,
+                                {{"state", "not sent"}, {"error", frame->data.error().message}}));
       return true;
     }
-    next_ = Question{key, std::filesystem::path(image).filename().string(), random_name(),
-                     std::move(*payload)};
+    next_ = Question{asked_++, random_name(), std::move(*frame)};
   }
   HYPS_TRY(const bool is_on_its_way, publish(*next_));
   if (!is_on_its_way) return false;
@@ -85,6 +95,7 @@ Result<bool> Interview::ask(Frames& frames) {
 
 Status Interview::ask_again(bool all) {
   for (const auto& [job, question] : open_) {
+    if (DeferredSignal::has_arrived()) break;
     if (!all) {
       const auto known = client_.query("job", job, Milliseconds(1000));
       if (!known && known.error().kind == ErrorKind::disconnected) break;
@@ -106,16 +117,16 @@ Result<bool> Interview::publish(const Question& question) {
                          manner_.source,
                          manner_.keep,
                          {},
-                         question.payload,
-                         question.name},
+                         *question.frame.data,
+                         printable(std::filesystem::path(question.frame.name).filename().string())},
                         properties);
 }
 
-bool Interview::take(const bus::Message& message) {
+Result<bool> Interview::take(const bus::Message& message) {
   auto json = parse_json_or_discard(message.payload.text());
   const auto question = open_.find(message.correlation);
-  if (json.is_discarded() || question == open_.end()) return false;
-  answers_.emplace(question->second.image, std::move(json));
+  if (!json.is_object() || question == open_.end()) return false;
+  HYPS_CHECK(listener_.take(question->second.position, question->second.frame, std::move(json)));
   open_.erase(question);
   return true;
 }

@@ -18,7 +18,13 @@ namespace hyps::cli {
 class Interview {
  public:
   static constexpr std::size_t kInFlight = 64;
-  using Answers = std::map<std::string, nlohmann::json>;  // by position in the list
+
+  struct Listener {
+    std::function<bool(const std::string& name)> wants;
+    // Results come in any order. Positions count the wanted frames.
+    std::function<Status(std::size_t position, const Frames::Frame&, nlohmann::json)> take;
+    std::function<Status()> tick;  // It is called at least once a second.
+  };
 
   struct Manner {
     std::string model;
@@ -29,21 +35,20 @@ class Interview {
     bool keep_outputs = false;
   };
 
-  Interview(Client& client, Manner manner) : client_(client), manner_(std::move(manner)) {}
+  Interview(Client& client, Manner manner, Listener listener)
+      : client_(client), manner_(std::move(manner)), listener_(std::move(listener)) {}
 
-  // Until all are answered, or none is for so long.
-  Result<Answers> run(Frames& frames, int timeout_s);
-  // The frames that were read, in order.
-  [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
-  // By position in the list: the jobs that are not answered.
-  [[nodiscard]] std::map<std::string, std::string> unanswered() const;
+  // Runs until all frames have a result, none has come for so long, or a signal asks it to stop.
+  Status run(Frames& frames, int timeout_s);
+  [[nodiscard]] bool is_complete() const { return has_read_all_ && open_.empty(); }
+  // Gives the state "unanswered" to the frames that remain.
+  Status give_up(const Frames& frames, const std::string& error);
 
  private:
   struct Question {
-    std::string image;  // its position in the list
-    std::string name;   // for people
+    std::size_t position;
     std::string job;
-    Blob payload;
+    Frames::Frame frame;
   };
 
   [[nodiscard]] std::size_t room_now() const;
@@ -53,14 +58,14 @@ class Interview {
   // After a broken connection all of them, else those that the hub does not have.
   Status ask_again(bool all);
   Result<bool> publish(const Question& question);
-  bool take(const bus::Message& message);
+  Result<bool> take(const bus::Message& message);
 
   Client& client_;
   const Manner manner_;
+  const Listener listener_;
   std::optional<Question> next_;          // read, and there was no room for it
   std::map<std::string, Question> open_;  // by job
-  Answers answers_;
-  std::vector<std::string> names_;
+  std::size_t asked_ = 0;
   bool has_read_all_ = false;
   int silent_s_ = 0;
 };

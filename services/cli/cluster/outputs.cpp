@@ -13,6 +13,7 @@
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/cluster/drawn.hpp"
+#include "services/cli/output/lists.hpp"
 #include "services/cli/output/output_files.hpp"
 #include "services/cli/output/table.hpp"
 
@@ -24,7 +25,8 @@ using nlohmann::json;
 
 Result<cnn::DType> type_named(const std::string& name) {
   using cnn::DType;
-  for (const DType type : {DType::f32, DType::i64, DType::i32, DType::u8, DType::boolean}) {
+  for (const DType type :
+       {DType::f32, DType::i64, DType::i32, DType::u8, DType::boolean, DType::f16, DType::i8}) {
     if (name == cnn::to_string(type)) return type;
   }
   return Error{ErrorKind::unsupported,
@@ -120,6 +122,44 @@ Result<int> get_outputs(const Cli& cli, Client& client, const std::string& job,
   }
   fmt::print("{}", cli.json() ? written.dump(2) + "\n" : table.text());
   return kOk;
+}
+
+Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& job,
+                            const std::string& folder) {
+  auto all = reply::list<reply::Checkpoint>(client, job);
+  if (!all) {
+    return all.error().kind == ErrorKind::invalid
+               ? invalid("the hub cannot list checkpoints; upgrade it to 0.6.0")
+               : all.error();
+  }
+  Texts stems;
+  for (const reply::Checkpoint& one : *all) stems.push_back(one.partition + "-" + one.tensor);
+  stems = file_names(stems);
+  for (std::size_t i = 0; !folder.empty() && i < all->size(); ++i) {
+    reply::Checkpoint& one = (*all)[i];
+    if (!one.kept) continue;
+    HYPS_CHECK(make_folder(folder));
+    HYPS_TRY(const cnn::DType type, type_named(one.type));
+    HYPS_TRY(const Blob data, client.output(job, one.tensor, one.bytes));
+    // An output of variable length arrives without its padding.
+    const cnn::Shape flat{static_cast<std::int64_t>(data.size() / cnn::size_of(type))};
+    one.file = std::filesystem::path(folder) / (stems[i] + ".npy");
+    HYPS_CHECK(write_file(one.file,
+                          cnn::to_npy({type, data.size() == one.bytes ? one.shape : flat, data})));
+  }
+  fmt::print("{}",
+             cli.json() ? json{{reply::Checkpoint::kList, *all}}.dump(2) + "\n" : shown(*all));
+  flush_output();
+  if (all->empty()) {
+    fmt::print(stderr,
+               "The job has stored no feature map. That needs durability, and either a split model "
+               "or `hyps infer --keep-outputs`.\n");
+  } else if (!folder.empty() && !std::ranges::all_of(*all, &reply::Checkpoint::kept)) {
+    fmt::print(stderr,
+               "Some data has been deleted. `hyps infer --keep-outputs` keeps all of it for the "
+               "latest jobs (keep_feature_maps).\n");
+  }
+  return folder.empty() || std::ranges::any_of(*all, &reply::Checkpoint::kept) ? kOk : kNotFound;
 }
 
 Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,

@@ -19,4 +19,8 @@ Result<int> draw_output(const Cli& cli, Client& client, const std::string& job,
 // same name as one before it gets _2, _3, ….
 std::vector<std::string> file_names(const std::vector<std::string>& tensors);
 
+// Lists them. Unless the folder is empty, it also writes those whose data is kept.
+Result<int> get_checkpoints(const Cli& cli, Client& client, const std::string& job,
+                            const std::string& folder);
+
 }  // namespace hyps::cli

@@ -7,7 +7,9 @@
 
 #include "common/base/printable.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/vision/webhook/curl.hpp"
 #include "services/cli/commands/options.hpp"
+#include "services/cli/models/pictures.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -17,6 +19,7 @@ struct CameraOptions {
   std::string name;
   SettingTexts texts;
   bool no_wait = false;
+  std::size_t visit = 0;
 };
 
 struct ListedCamera {
@@ -132,6 +135,35 @@ Result<int> edit_or_remove(const Cli& cli, const CameraOptions& options, bool re
   return kOk;
 }
 
+Result<int> forget_visits(const Cli& cli, const CameraOptions& options) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const auto report,
+           camera_admin(cli, *client)
+               .forget(options.name, options.visit == 0 ? "" : std::to_string(options.visit)));
+  fmt::print("{}\n", report.summary);
+  return kOk;
+}
+
+Result<int> test_webhook(const Cli& cli, const CameraOptions& options) {
+  HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  HYPS_TRY(const Camera camera, camera_admin(cli, *client).find(options.name));
+  if (camera.webhook.empty())
+    return invalid(camera.name + " has no webhook; set one with --webhook");
+  webhook::Message message{camera.display_name, "this is a test", "test",
+                           dump({{"event", "test"}, {"camera", camera.name}})};
+  if (camera.notifications.picture != "none")
+    message.jpeg = webhook::small_picture({.label = "test", .jpeg = noise_pictures(1)[0]});
+  const webhook::Post post = post_of(message, camera.notifications.format, camera.webhook);
+  const Status sent = webhook::send(post);
+  if (!sent && (!post.without_picture || sent.error().kind != ErrorKind::invalid))
+    return sent.error();
+  if (!sent) HYPS_CHECK(webhook::send(*post.without_picture));
+  fmt::print("The server accepted the message{}\n",
+             sent ? "" : ", but not its picture: " + sent.error().message);
+  if (camera.notifications.is_muted) fmt::print("The camera is muted, so its events send none\n");
+  return kOk;
+}
+
 }  // namespace
 
 Result<int> list_cameras(const Cli& cli) {
@@ -157,10 +189,10 @@ void add_camera(Cli& cli) {
   const Arguments verb = cli.add_verb("camera", "Manage the cameras that the cluster reads", true);
   verb.require_verb();
   verb.global_options();
-  const auto add_verb = [&](const char* name, const char* summary, auto run, bool flag) {
+  const auto add_verb = [&](const char* name, const char* summary, auto run, auto... flag) {
     Arguments one = verb.verb(name, summary);
     one.option("name", &options->name, "Name in topics and results").required();
-    cli.when_given(one, [&cli, options, run, flag] { return run(cli, *options, flag); });
+    cli.when_given(one, [&cli, options, run, flag...] { return run(cli, *options, flag...); });
     return one;
   };
   for (const bool is_new : {true, false}) {
@@ -178,6 +210,12 @@ void add_camera(Cli& cli) {
   cli.when_given(verb.verb("list", "Show the cameras and their problems"),
                  [&cli] { return list_cameras(cli); });
   add_verb("remove", "Remove a camera", edit_or_remove, true);
+  add_verb("test", "Send a test message from this machine to a camera's webhook", test_webhook);
+  add_verb("forget", "Delete a camera's visits and their pictures, and keep its counts",
+           forget_visits)
+      .option("--visit", &options->visit,
+              "Only this visit: its number on the dashboard, or the sequence of one of its events")
+      .between(std::size_t{1}, std::size_t{1} << 53U);
 }
 
 }  // namespace hyps::cli

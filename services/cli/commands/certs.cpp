@@ -118,7 +118,7 @@ Result<int> apply_policy(const CertsOptions& options) {
 Result<int> upgrade(const CertsOptions& options) {
   const fs::path folder = options.folder;
   std::vector<fs::path> lists{folder / "acl"};
-  if (folder == kCertificates) lists.push_back(folder.parent_path() / "acl");  // docs/password.md
+  if (folder == kCertificates) lists.push_back(folder.parent_path() / "acl");  // docs/security.md
   std::error_code error;
   std::erase_if(lists, [&](const fs::path& list) { return !fs::exists(list, error) && !error; });
   if (lists.empty())

@@ -23,6 +23,7 @@ struct GetOptions {
   std::string name;
   bool failed = false;
   bool draw = false;
+  bool save = false;
   EventFilter events;
   std::string by;
 };
@@ -47,9 +48,13 @@ std::string problem_of(const Cli& cli, const GetOptions& options) {
   }
   if ((wants_events || wants_counts) && !options.name.empty())
     return options.what + " have no --model; use --camera";
-  if (wants_output != options.job.empty()) return "";
-  return wants_output ? "a job ID is required: hyps get output JOB"
-                      : "only `hyps get output JOB` takes a name; for details, use `hyps describe`";
+  const bool wants_checkpoints = options.what == "checkpoints";
+  if (options.save && !wants_checkpoints)
+    return "--save applies only to checkpoints: hyps get checkpoints JOB --save";
+  if ((wants_output || wants_checkpoints) != options.job.empty()) return "";
+  return options.job.empty() ? "a job ID is required: hyps get " + options.what + " JOB"
+                             : "only `hyps get output JOB` and `hyps get checkpoints JOB` take a "
+                               "name; for details, use `hyps describe`";
 }
 
 Result<int> run(const Cli& cli, const GetOptions& options) {
@@ -60,6 +65,8 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
     return get_events(cli, *client, options.events, options.draw ? options.folder : "");
   }
   if (options.what == "counts") return get_counts(cli, *client, options.events, options.by);
+  if (options.what == "checkpoints")
+    return get_checkpoints(cli, *client, options.job, options.save ? options.folder : "");
   if (options.draw) return draw_output(cli, *client, options.job, options.folder);
   if (wants_output) return get_outputs(cli, *client, options.job, options.folder);
   const std::string what = options.failed ? "failed_jobs" : options.what;
@@ -77,20 +84,23 @@ Result<int> run(const Cli& cli, const GetOptions& options) {
 
 void add_get(Cli& cli) {
   auto options = std::make_shared<GetOptions>();
-  const Arguments verb = cli.add_verb("get",
-                                      "List workers, models, cameras, events, counts, jobs, "
-                                      "partitions or votes; fetch a job's output",
-                                      false);
+  const Arguments verb =
+      cli.add_verb("get",
+                   "List workers, models, cameras, events, counts, jobs, "
+                   "partitions, votes or incidents; fetch a job's output or checkpoints",
+                   false);
   verb.option("-o,--output-format", &cli.format, "Output format")
       .one_of({"table", "json", "csv"})
       .show_default();
   verb.option("what", &options->what, "What to list or fetch")
       .required()
       .one_of({"workers", "models", "cameras", "events", "counts", "jobs", "partitions", "votes",
-               "status", "output"});
-  verb.option("job", &options->job, "For `get output`: the ID of a finished job");
+               "incidents", "status", "output", "checkpoints"});
+  verb.option("job", &options->job, "For `get output` and `get checkpoints`: the job's ID");
+  verb.flag("--save", &options->save,
+            "For `get checkpoints`: write those that are kept as .npy files");
   verb.option("--dir", &options->folder,
-              "The folder for the NAME.npy files of `get output`, and for --draw")
+              "The folder for the NAME.npy files of `get output`, and for --draw and --save")
       .show_default();
   verb.flag("--draw", &options->draw,
             "For `get output`: write the annotated image as JOB.jpg instead. For `get events`: "

@@ -146,6 +146,8 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
     if (index > 0) hub.insert(hub.end(), {"--set", "control_join=" + broker_list(nodes)});
     gateway.insert(gateway.end(), {"--set", fmt::format("id=c{}", index + 1)});
   }
+  if (std::getenv("HYPS_LOOPBACK_ONLY") == nullptr)  // A proxy may expose the cluster.
+    hub.insert(hub.end(), {"--set", "loopback_only=true"});
   HYPS_CHECK(start("hub", std::move(hub)));
   std::vector<std::string> manager{program("hyps-manager"), "--set", broker, "--set",
                                    setting("cache_dir", path("manager"))};
@@ -261,6 +263,8 @@ Result<int> run(Cli& cli, const UpOptions& options) {
   cli.broker = broker_list(nodes);
   ClusterNote note(cli.broker, children.pids());  // a command that is typed now waits for it
   HYPS_CHECK(wait_until_up(cli, children, options, ports));
+  print_dashboards(nodes);
+  fmt::print("\n");
   if (!page_folder().empty()) fmt::print("page     http://127.0.0.1:{}\n", ports.page);
   fmt::print("http     http://127.0.0.1:{}\n", ports.http);
   fmt::print("metrics  http://127.0.0.1:{}/metrics\n", ports.metrics);
@@ -286,8 +290,7 @@ Result<int> run(Cli& cli, const UpOptions& options) {
     fmt::print(", w{} {}", i, children.pid_of(fmt::format("w{}", i)));
   }
   print_pids({"gateway"});
-  fmt::print("\n\n");
-  print_dashboards(nodes);
+  fmt::print("\n");
   fmt::print(
       "\nThe cluster is up; Ctrl-C ends it. In another terminal:\n"
       "  hyps deploy MODEL.onnx\n  hyps infer IMAGE\n  hyps watch\n");

@@ -30,7 +30,9 @@ struct CutOptions {
   }
   // Whether its partitions are for certain workers.
   [[nodiscard]] bool names_workers() const {
-    return strategy != "auto" || !pins.empty() || !forbidden.empty() || !tiers.empty();
+    // With a threshold, the strategy hyps is what the threshold means anyway: Algorithm 1.
+    return (strategy != "auto" && (strategy != "hyps" || threshold.empty())) || !pins.empty() ||
+           !forbidden.empty() || !tiers.empty();
   }
 };
 // The model as the options' plan file knows it, which an earlier release may have written.

@@ -34,7 +34,7 @@ std::optional<Frames::Frame> Frames::next() {
     if (data) ++count_;
     if (decoder_ && data && data->ok()) {
       ++number_;
-      return Frame{path + "#" + std::to_string(number_), file_, number_, *data};
+      return Frame{path + "#" + std::to_string(number_), file_, number_, *data, time_s_};
     }
     decoder_.reset();
     number_ = video_length_ = 0;
@@ -52,7 +52,7 @@ std::optional<Result<Blob>> Frames::next_of_video() {
   if (auto frame = decoder_->next(std::chrono::minutes(5))) {
     if (number_ == 0) video_length_ = video::expected_frames(decoder_->log(), fps_);
     HYPS_TRY(std::string jpeg, image::to_jpeg(frame->image));
-    times_[count_] = frame->time_s;
+    time_s_ = frame->time_s;
     return Blob::of(std::move(jpeg));
   }
   if (number_ == 0 || !decoder_->has_ended() || decoder_->has_failed()) {
@@ -60,11 +60,6 @@ std::optional<Result<Blob>> Frames::next_of_video() {
   }
   if (decoder_->has_seen_damage()) damaged_.push_back(source.url);
   return std::nullopt;
-}
-
-std::optional<double> Frames::time_of(std::size_t position) const {
-  const auto found = times_.find(position);
-  return found == times_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::size_t Frames::expected_count() const {

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <filesystem>
-#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,6 +21,7 @@ class Frames {
     std::size_t file;    // Its index in the list.
     std::size_t number;  // From 1 in a video; 0 for an image.
     Result<Blob> data;
+    std::optional<double> time_s = {};  // Within its video.
   };
 
   // An `fps` of 0 takes every frame of a video.
@@ -30,11 +31,9 @@ class Frames {
   // For a progress bar. A video that has not been opened counts as one.
   [[nodiscard]] std::size_t expected_count() const;
   // The files of which frames remain.
-  [[nodiscard]] std::vector<std::string> unread() const {
-    return {paths_.begin() + static_cast<std::ptrdiff_t>(file_), paths_.end()};
+  [[nodiscard]] std::span<const std::string> unread() const {
+    return std::span(paths_).subspan(file_);
   }
-  // Where in its video the frame that next() returned at this position is, in seconds.
-  [[nodiscard]] std::optional<double> time_of(std::size_t position) const;
   // The videos that have been read in spite of damage.
   [[nodiscard]] const std::vector<std::string>& damaged() const { return damaged_; }
 
@@ -48,7 +47,7 @@ class Frames {
   std::unique_ptr<video::Decoder> decoder_;
   std::size_t number_ = 0;
   std::size_t video_length_ = 0;
-  std::map<std::size_t, double> times_;  // By position.
+  double time_s_ = 0;
   std::vector<std::string> damaged_;
 };
 

@@ -8,12 +8,14 @@
 #include <fstream>
 #include <iostream>
 #include <iterator>
+#include <set>
 
 #include "common/base/file.hpp"
 #include "common/base/random.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/image/image.hpp"
 #include "common/vision/image/payload.hpp"
+#include "services/cli/output/some_names.hpp"
 
 namespace hyps::cli {
 
@@ -26,37 +28,71 @@ constexpr const char* kStandardInput = "-";
 constexpr const char* kFramePrefix = "stdin#";
 
 bool is_meant(const fs::path& file) {
+  if (file.filename().string().starts_with("._")) return false;  // Metadata from macOS.
   const std::string ending = lower_case(file.extension().string());
   if (ending == ".npy" || ending == ".npz" || ending == ".pb") return true;
   std::array<char, 256> head{};
-  std::ifstream(file).read(head.data(), head.size());
+  std::ifstream stream(file);
+  if (!stream || stream.read(head.data(), head.size()).bad()) return true;  // It gets an error.
   return image::looks_like_image(Blob::copy_of(std::string_view(head.data(), head.size())));
 }
 
-Result<std::vector<std::string>> pictures_in(const fs::path& folder) {
-  std::vector<std::string> pictures;
-  std::size_t others = 0;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(folder, error)) {
-    std::error_code unknown;
-    if (!entry.is_regular_file(unknown)) continue;
-    if (is_meant(entry.path())) {
-      pictures.push_back(entry.path().string());
-    } else {
-      ++others;
+class FolderWalk {
+ public:
+  FolderWalk(const FolderSearch& search, std::vector<std::string>& found)
+      : search_(search), found_(found) {}
+
+  Status run(const std::string& folder) {
+    const std::ptrdiff_t before = std::ssize(found_);
+    HYPS_CHECK(read(folder));
+    while (search_.is_recursive && !subfolders_.empty()) {
+      const std::string next = subfolders_.extract(subfolders_.begin()).value().second;
+      if (!read(next)) found_.push_back(next);  // It gets a row with its error.
     }
+    std::sort(found_.begin() + before, found_.end());
+    const std::string left_out =
+        fmt::format("{} subfolder{} left out; `hyps infer --recursive` reads subfolders",
+                    subfolders_.size(), subfolders_.size() == 1 ? " was" : "s were");
+    if (std::ssize(found_) == before && !has_done_files_) {
+      return Error{ErrorKind::not_found, folder + ": the folder contains no images" +
+                                             (subfolders_.empty() ? "" : ", and " + left_out)};
+    }
+    if (!subfolders_.empty()) fmt::print(stderr, "{}: {}\n", printable(folder), left_out);
+    if (skipped_.count() == 0) return {};
+    fmt::print(stderr, "{}: {} file{} not in an image format and skipped\n{}", printable(folder),
+               skipped_.count(), skipped_.count() == 1 ? " is" : "s are", skipped_.lines());
+    return {};
   }
-  if (error) return Error{ErrorKind::io, folder.string() + ": " + error.message()};
-  if (pictures.empty()) {
-    return Error{ErrorKind::not_found, folder.string() + ": the folder contains no images"};
+
+ private:
+  Status read(const std::string& folder) {
+    std::error_code error;
+    if (!visited_.insert(fs::canonical(folder, error)).second && !error) return {};
+    for (fs::directory_iterator entry(folder, error), end; !error && entry != end;
+         entry.increment(error)) {
+      std::error_code unknown;
+      const std::string& path = entry->path().native();
+      if (entry->is_directory(unknown)) {
+        subfolders_.emplace(entry->is_symlink(unknown), path);
+      } else if (search_.is_done && search_.is_done(path)) {
+        has_done_files_ = true;
+      } else if (entry->is_regular_file(unknown) && is_meant(entry->path())) {
+        found_.push_back(path);
+      } else {
+        skipped_.add(path);
+      }
+    }
+    return error ? Error{ErrorKind::io, folder + ": " + error.message()} : Status();
   }
-  if (others > 0) {
-    fmt::print(stderr, "{}: {} file{} not in an image format and skipped\n", folder.string(),
-               others, others == 1 ? " is" : "s are");
-  }
-  std::sort(pictures.begin(), pictures.end());
-  return pictures;
-}
+
+  const FolderSearch& search_;
+  std::vector<std::string>& found_;
+  // Links come last, so that a folder with several names has the same one in every run.
+  std::set<std::pair<bool, std::string>> subfolders_;
+  std::set<std::string> visited_;
+  SomeNames skipped_;
+  bool has_done_files_ = false;
+};
 
 Result<std::vector<Blob>> read_frames() {
   std::string bytes;
@@ -82,13 +118,13 @@ std::string frame_name(std::size_t index, std::size_t count) {
 
 }  // namespace
 
-Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths) {
+Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths,
+                                             const FolderSearch& search) {
   std::vector<std::string> all;
   for (const std::string& path : paths) {
     std::error_code unknown;
     if (fs::is_directory(path, unknown)) {
-      HYPS_TRY(const auto pictures, pictures_in(path));
-      all.insert(all.end(), pictures.begin(), pictures.end());
+      HYPS_CHECK(FolderWalk(search, all).run(path));
     } else if (path == kStandardInput) {
       const std::size_t count = standard_input() ? standard_input()->size() : 1;
       for (std::size_t i = 0; i < count; ++i) all.push_back(frame_name(i, count));

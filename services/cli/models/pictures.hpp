@@ -1,6 +1,7 @@
 // What a user wants answered: files, folders and standard input.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -9,10 +10,17 @@
 
 namespace hyps::cli {
 
+struct FolderSearch {
+  bool is_recursive = false;
+  // A file for which this is true is left out without being opened.
+  std::function<bool(const std::string&)> is_done = {};
+};
+
 // Each picture and tensor that is meant, by path. Of a folder those in it, by name; what else is
 // there is left out, and told. "-" stands for standard input; several JPEGs there become
 // "stdin#1", "stdin#2" and so on. Errors: not_found.
-Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths);
+Result<std::vector<std::string>> pictures_of(const std::vector<std::string>& paths,
+                                             const FolderSearch& search = {});
 
 Result<Blob> read_picture(const std::string& path);
 

@@ -37,11 +37,6 @@ void CountPrinter::begin() const {
   if (format_ == "json") fmt::print("{{\n  \"counts\": [");
 }
 
-void CountPrinter::print_table() {
-  const std::string text = std::exchange(table_, empty_count_table()).text();
-  fmt::print("{}", text.substr(std::exchange(has_printed_header_, true) ? text.find('\n') + 1 : 0));
-}
-
 void CountPrinter::add(const Cells& cells, const std::string& utc_offset, std::int64_t count) {
   const auto& [time, camera, line, label, direction] = cells;
   if (rows_++ == 0) begin();
@@ -56,7 +51,7 @@ void CountPrinter::add(const Cells& cells, const std::string& utc_offset, std::i
     for (const std::string& text : split(row.dump(2), '\n')) fmt::print("\n    {}", text);
   } else {
     table_.add({time, camera, line, label, direction, std::to_string(count)});
-    if (rows_ % kAlignedRows == 0) print_table();
+    if (rows_ % kAlignedRows == 0) fmt::print("{}", table_.take_text());
   }
 }
 
@@ -65,7 +60,7 @@ void CountPrinter::finish() {
   if (format_ == "json") {
     fmt::print("{}]\n}}\n", empty() ? "" : "\n  ");
   } else if (format_ != "csv") {
-    print_table();
+    fmt::print("{}", table_.take_text());
   }
 }
 

@@ -21,12 +21,10 @@ class CountPrinter {
 
  private:
   void begin() const;
-  void print_table();
 
   const std::string format_;
   Table table_;
   std::size_t rows_ = 0;
-  bool has_printed_header_ = false;
 };
 
 }  // namespace hyps::cli

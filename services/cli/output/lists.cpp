@@ -3,7 +3,9 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "common/api/replies/story.hpp"
 #include "common/base/printable.hpp"
+#include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/output/findings.hpp"
@@ -28,9 +30,6 @@ std::string worker_state(const reply::Worker& worker) {
 }
 
 std::string shown(const reply::Votes& votes) {
-  Table verdicts({"JOB", "PARTITION", "AGREE", "DIFFER", "DETAIL"});
-  for (const auto& v : votes.verdicts)
-    verdicts.add({v.job, v.partition, names(v.agree), names(v.differ), v.detail});
   Table workers({"WORKER", "AGREEMENTS", "IN A ROW", "LIES", "QUARANTINED"});
   for (const auto& w : votes.workers) {
     workers.add({w.worker, to_string(w.agreements), to_string(w.agreements_in_a_row),
@@ -41,7 +40,7 @@ std::string shown(const reply::Votes& votes) {
     checks.add(
         {c.model, to_string(c.image), c.outcome, names(c.liars), names(c.took_part), c.detail});
   }
-  return verdicts.text() + "\n" + workers.text() + "\n" + checks.text();
+  return cli::shown(votes.verdicts) + "\n" + workers.text() + "\n" + checks.text();
 }
 
 // "1.1/4.6": from the worker and to it.
@@ -59,8 +58,9 @@ std::string shown(const std::vector<reply::Model>& models) {
   Table table(
       {"MODEL", "STATE", "FOR", "PARTITIONS", "WAITING", "RUNNING", "DONE", "FAILED", "PROBLEM"});
   for (const auto& m : models) {
-    table.add({m.name, m.state, m.objective, to_string(m.partitions), to_string(m.jobs_waiting),
-               to_string(m.jobs_running), to_string(m.jobs_done), to_string(m.jobs_failed),
+    table.add({m.name, m.degraded ? "degraded" : m.state, m.objective, to_string(m.partitions),
+               to_string(m.jobs_waiting), to_string(m.jobs_running), to_string(m.jobs_done),
+               to_string(m.jobs_failed),
                m.problem + (m.replaces.empty() ? "" : "; the previous version is serving")});
   }
   return table.text();
@@ -175,10 +175,47 @@ std::string shown(const std::vector<reply::Copy>& copies) {
       {"MODEL", "PARTITION", "KIND", "WORKER", "STATE", "EPOCH", "MEMORY", "RUNS", "ARITHMETIC"});
   for (const auto& p : copies) {
     table.add({p.model, p.partition, p.kind, or_dash(p.worker), p.state, std::to_string(p.epoch),
-               format_bytes(p.memory_bytes), std::to_string(p.runs), p.arithmetic});
+               format_bytes(p.memory_bytes), std::to_string(p.own_runs.value_or(p.runs)),
+               p.arithmetic});
   }
   table.drop_if_empty("ARITHMETIC");
   return table.text();
+}
+
+std::string shown(const std::vector<reply::Verdict>& verdicts) {
+  Table table({"JOB", "PARTITION", "AGREE", "DIFFER", "DETAIL"});
+  for (const auto& v : verdicts)
+    table.add({v.job, v.partition, names(v.agree), names(v.differ), v.detail});
+  return table.text();
+}
+
+std::string shown(const std::vector<reply::Checkpoint>& checkpoints) {
+  Table table(
+      {"PARTITION", "WORKER", "SHAPE", "BYTES", "DIGEST", "VOTES", "DATA", "TENSOR", "FILE"});
+  for (const auto& c : checkpoints) {
+    table.add({c.partition, c.worker, fmt::format("{}", fmt::join(c.shape, "x")),
+               std::to_string(c.bytes), c.digest.substr(0, 8),
+               c.agree.empty() ? "-" : reply::vote_detail({.agree = c.agree, .differ = c.differ}),
+               c.kept ? "kept" : "deleted", c.tensor, c.file});
+  }
+  table.drop_if_empty("FILE");
+  return table.text();
+}
+
+std::string shown(const std::vector<reply::Incident>& incidents) {
+  constexpr std::size_t kWidth = 79;
+  std::string out = incidents.empty() ? "No incidents.\n" : "";
+  for (const auto& one : incidents) {
+    std::string line = fmt::format("{:%m-%d %T} ", fmt::localtime(one.unix_ms / 1000));
+    const std::string indent(line.size(), ' ');
+    const std::string job = one.jobs.empty() ? "" : " See job " + one.jobs[0] + ".";
+    for (const std::string& word : split((one.story.empty() ? one.text : one.story) + job, ' ')) {
+      if (line.size() + word.size() >= kWidth) out += row_text("{}", std::exchange(line, indent));
+      line += " " + word;
+    }
+    out += row_text("{}", line);
+  }
+  return out;
 }
 
 // As they travelled last.
@@ -194,14 +231,18 @@ std::string shown(const std::vector<reply::FeatureMap>& maps) {
 }
 
 std::string shown(const reply::ClusterStatus& status) {
-  std::string out = fmt::format(
-      "workers  {} online, {} offline\njobs     {} running, {} waiting, {} done, {} failed\n",
-      status.workers_online, status.workers_offline, status.jobs_running, status.jobs_waiting,
-      status.jobs_done, status.jobs_failed);
+  std::string out =
+      row_text("workers  {} online, {} offline", status.workers_online, status.workers_offline);
+  if (!status.workers_quarantined.empty())
+    out += row_text("         quarantined for wrong results: {}; see `hyps get votes`",
+                    names(status.workers_quarantined));
+  out += row_text("jobs     {} running, {} waiting, {} done, {} failed", status.jobs_running,
+                  status.jobs_waiting, status.jobs_done, status.jobs_failed);
   if (const auto count = status.jobs_superseded; count > 0)
     out += row_text("         {} superseded by a newer image from the same source", count);
-  for (const auto& [name, state, problem] : status.models)
-    out += row_text("model    {}: {}{}", name, state, problem.empty() ? "" : ", " + problem);
+  for (const auto& [name, state, problem, degraded] : status.models)
+    out += row_text("model    {}: {}{}", name, degraded ? "degraded" : state,
+                    problem.empty() ? "" : ", " + problem);
   for (const auto& one : status.accelerators) out += accelerator_text(one);
   if (!status.gateways.empty()) out += gateways_text(status.gateways);
   if (!status.cameras.empty()) out += cameras_text(status.cameras);
@@ -209,8 +250,11 @@ std::string shown(const reply::ClusterStatus& status) {
   if (status.rechecks) out += rechecks_text(*status.rechecks);
   if (status.control) out += control_text(*status.control);
   if (const auto bytes = status.disk_written_bytes_per_day)
-    out += row_text("disk     {:.1f} GB written per day", static_cast<double>(*bytes) / 1e9);
-  if (status.access == "open") {
+    out += row_text("disk     {:.1f} GB written per day, at the rate of the last minutes",
+                    static_cast<double>(*bytes) / 1e9);
+  if (status.access == "open" && status.loopback_only) {
+    out += "access   open to programs on this machine\n";
+  } else if (status.access == "open") {
     out +=
         "access   open: anyone who can reach the cluster can watch its cameras and control it\n"
         "         to secure it: `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with "
@@ -231,6 +275,7 @@ Result<std::string> shown(const std::string& what, const Json& json) {
   if (what == "models") return show(reply::read<std::vector<reply::Model>>(json, key));
   if (what == "jobs") return show(reply::read<std::vector<reply::Job>>(json, key));
   if (what == "partitions") return show(reply::read<std::vector<reply::Copy>>(json, key));
+  if (what == "incidents") return show(reply::read<std::vector<reply::Incident>>(json, key));
   if (what == "votes") return show(reply::read<reply::Votes>(json));
   return show(reply::read<reply::ClusterStatus>(json));
 }

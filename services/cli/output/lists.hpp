@@ -7,6 +7,9 @@ namespace hyps::cli {
 
 // `what` is a word of `hyps get`.
 Result<std::string> shown(const std::string& what, const Json& json);
+std::string shown(const std::vector<reply::Verdict>& verdicts);
+std::string shown(const std::vector<reply::Checkpoint>& checkpoints);
+std::string shown(const std::vector<reply::Incident>& incidents);
 std::string shown(const reply::ClusterStatus& status);
 std::string shown(const std::vector<reply::Worker>& workers);
 std::string shown(const std::vector<reply::Job>& jobs);

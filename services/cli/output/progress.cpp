@@ -12,8 +12,10 @@ namespace hyps::cli {
 
 Progress::Progress(std::string what) : what_(std::move(what)), terminal_(::isatty(2) == 1) {}
 
-Progress::~Progress() {
-  if (terminal_ && !last_.empty()) std::fputs("\r\x1b[K", stderr);
+Progress::~Progress() { clear(); }
+
+void Progress::clear() {
+  if (terminal_ && !std::exchange(last_, "").empty()) std::fputs("\r\x1b[K", stderr);
 }
 
 void Progress::show(std::uint64_t done, std::uint64_t total) {

@@ -14,6 +14,7 @@ class Progress {
   Progress& operator=(const Progress&) = delete;
   void show(std::uint64_t done, std::uint64_t total);  // a bar with per cent
   void note(const std::string& state);                 // a line that says what is waited for
+  void clear();                                        // Other output can then follow.
 
  private:
   void draw(const std::string& line);

@@ -39,9 +39,28 @@ void Table::drop_if_empty(const std::string& column) {
   for (auto& row : rows_) row.erase(row.begin() + at);
 }
 
+std::string Table::take_text(const std::vector<std::string>& optional) {
+  Table part = *this;
+  rows_.resize(1);
+  for (const std::string& column : optional) {
+    if (!widths_.contains(column)) part.drop_if_empty(column);
+  }
+  const bool has_header = widths_.size() == part.rows_[0].size();
+  for (const auto& row : part.rows_) {
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      std::size_t& known = widths_[part.rows_[0][i]];
+      known = std::max(known, width(row[i]));
+    }
+  }
+  const std::string all = part.text();
+  return all.substr(has_header ? all.find('\n') + 1 : 0);
+}
+
 std::string Table::text() const {
   const std::size_t columns = rows_.front().size();
-  std::vector<std::size_t> widths(columns, 0);
+  std::vector<std::size_t> widths;
+  for (const std::string& name : rows_.front())
+    widths.push_back(widths_.contains(name) ? widths_.at(name) : 0);
   std::vector<bool> right(columns, rows_.size() > 1);
   for (std::size_t row = 0; row < rows_.size(); ++row) {
     for (std::size_t column = 0; column < columns; ++column) {

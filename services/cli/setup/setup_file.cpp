@@ -167,13 +167,22 @@ class SetupReader {
     Camera present =
         present_.cameras.contains(entry.key) ? present_.cameras.at(entry.key) : Camera();
     Camera& definition = camera.definition = new_camera(entry.key);
-    definition.url = present.url.empty() ? "/" : present.url;  // Until the address is read.
+    // This stands until the address is read.
+    definition.url = present.url.empty() || present.url == video::kMqttAddress ? "/" : present.url;
     definition.asks_for_mjpeg = present.asks_for_mjpeg;
     if (const Status status = check(definition); !status) return status.error().about(entry.place);
     const SettingTable table = settings_of(definition);
     HYPS_TRY(const Entries settings, settings_in(entry, table));
+    // Other settings name the shapes, or override a default that the address has set.
+    std::vector<const Entry*> ordered;
+    for (const Entry& setting : settings) ordered.push_back(&setting);
+    std::stable_partition(ordered.begin(), ordered.end(), [](const Entry* one) {
+      return one->key == "address" || one->key == "zones" || one->key == "lines" ||
+             one->key == "masks";
+    });
     camera.places[""] = entry.place;
-    for (const Entry& setting : settings) {
+    for (const Entry* next : ordered) {
+      const Entry& setting = *next;
       camera.places[setting.key] = setting.place;
       const Setting& row = row_of(table, setting.key);
       HYPS_TRY(const Entries values, row.is_collection() ? entries_of(setting) : Entries{setting});
@@ -194,6 +203,7 @@ class SetupReader {
 void write_camera(Camera camera, const Records& records, YAML::Emitter& out) {
   Camera usual = new_camera(camera.name);
   usual.motion = !camera.motion;  // Its default depends on the model, so it is always written.
+  if (camera.url == video::kMqttAddress) usual.confirm = 1;
   const SettingTexts defaults = texts_of(settings_of(usual));
   out << YAML::Key << camera.name << YAML::Value << YAML::BeginMap;
   for (const Setting& row : settings_of(camera)) {

@@ -1,4 +1,4 @@
-// The YAML file of `hyps export` and `hyps apply` (docs/setup.md).
+// The YAML file of `hyps export` and `hyps apply` (docs/operate.md).
 #pragma once
 
 #include "services/cli/cluster/accelerators.hpp"

@@ -11,6 +11,7 @@
 #include "common/vision/image/shrink.hpp"
 #include "common/vision/regions/jpeg_hints.hpp"
 #include "common/vision/video/diagnosis.hpp"
+#include "services/gateway/cameras/still_reader.hpp"
 
 namespace hyps::gateway {
 namespace {
@@ -175,13 +176,15 @@ void Feed::tick(Monitor::Tick tick, int max_side, protocol::CameraReport& report
   ticked_.notify_all();
   if (!tick.cluster_problem.empty()) budget_.on_outage();
   tick.decoding = budget_.decoding();
+  if (webhook_ && !webhook_->problem().empty()) tick.warnings.push_back(webhook_->problem());
   step(tick);
+  if (webhook_) webhook_->on_health(camera_, monitor_.health().get<reply::CameraState>());
   monitor_.add_to(report);
 }
 
 int Feed::cost() {
   const std::lock_guard lock(mutex_);
-  return camera_.is_enabled ? budget_.cost() : 1;
+  return camera_.is_enabled && camera_.url != video::kMqttAddress ? budget_.cost() : 1;
 }
 
 std::optional<std::int64_t> Feed::memory_mb() {
@@ -200,7 +203,9 @@ Json Feed::health() {
 void Feed::step(const Monitor::Event& event) {
   Monitor::Effects messages = monitor_.step(event, steady_now());
   if (auto batch = monitor_.take_history()) recorder_.add(std::move(*batch));
-  for (Post& post : monitor_.take_posts()) webhook_->add(std::move(post));
+  for (const CameraEvent& post : monitor_.take_posts()) {
+    if (webhook_) webhook_->on_event(camera_, post);
+  }
   for (bus::Message& message : messages) {
     if (message.topic.ends_with("picture")) message.payload = fit_for_bridge(message.payload);
     // Messages must not pile up during an outage. Rediscover restores the retained ones.
@@ -236,6 +241,7 @@ void Feed::supervise(const std::stop_token& stop) {
     monitor_.restore(scene);
     if (!ticked_.wait(lock, stop, [this] { return max_side_ > 0; })) return;
   }
+  if (camera_.url == video::kMqttAddress) return follow_stills(stop);
   video::Source source = source_of(camera_);
   Milliseconds delay = kFirstRetry;
   std::string logged;
@@ -254,6 +260,18 @@ void Feed::supervise(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     step(Monitor::SourceFailed{run.problem});
     std::condition_variable_any().wait_for(lock, stop, delay, [] { return false; });
+  }
+}
+
+void Feed::follow_stills(const std::stop_token& stop) {
+  constexpr Milliseconds kPollPeriod{500};
+  StillReader reader(client_, camera_);
+  while (!stop.stop_requested()) {
+    const auto still = reader.next();
+    std::unique_lock lock(mutex_);
+    if (still) step(*still);
+    if (!still || std::holds_alternative<Monitor::SourceFailed>(*still))
+      std::condition_variable_any().wait_for(lock, stop, kPollPeriod, [] { return false; });
   }
 }
 

@@ -52,6 +52,7 @@ class Feed {
   };
   void end_stored_scene(const std::stop_token& stop);
   void supervise(const std::stop_token& stop);
+  void follow_stills(const std::stop_token& stop);
   // Runs ffmpeg once, and adapts `source` for the next run.
   Run decode(video::Source& source, const std::stop_token& stop);
 

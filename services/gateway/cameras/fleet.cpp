@@ -134,6 +134,7 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
                  {"hub", !machine.empty() && records.hub_machine == machine},
                  {"cameras", cameras},
                  {"memory", memory},
+                 {"stills", true},
                  {"health", {{"cameras", health}}}};
   const Milliseconds now = runtime::now().steady;
   if (heartbeat == sent_heartbeat_ && now < heartbeat_due_) return std::nullopt;
@@ -144,9 +145,16 @@ std::optional<Json> Fleet::due_heartbeat(const Records& records) {
 std::vector<std::string> Fleet::problems() const {
   std::vector<std::string> problems;
   if (std::string loss = recorder_.problem(); !loss.empty()) problems.push_back(std::move(loss));
+  Texts failing;
   for (const auto& [name, feed] : feeds_) {
     const std::string why = feed.webhook() ? feed.webhook()->problem() : "";
     if (!why.empty()) problems.push_back(fmt::format("camera {}: {}", name, why));
+    if (!why.empty()) failing.push_back(name);
+  }
+  if (failing.size() > 2) {  // The hub cuts a long text.
+    problems.insert(problems.begin(),
+                    fmt::format("the webhooks of {} have problems, which `hyps get cameras` lists",
+                                fmt::join(failing, ", ")));
   }
   const bool is_blocked = std::ranges::any_of(feeds_, [this](const auto& feed) {
     return client_.was_refused(camera_topic(feed.first, "events"));
@@ -249,8 +257,9 @@ void Fleet::reconcile(const Records& records) {
                                            {"limit_mb", std::to_string(memory_.limit_mb())}});
     }
     std::shared_ptr<Webhook>& webhook = webhooks[name];
-    if (!webhook || webhook->url() != camera.webhook) {
-      webhook = camera.webhook.empty() ? nullptr : std::make_shared<Webhook>(camera.webhook);
+    const std::string url = camera.notifications.is_muted ? "" : camera.webhook;
+    if (!webhook || webhook->url() != url) {
+      webhook = url.empty() ? nullptr : std::make_shared<Webhook>(url);
     }
     feeds_.try_emplace(name, client_, recorder_, webhook, options_, camera, admission,
                        records.sensors, hub_takes_offers_);

@@ -21,6 +21,7 @@ home_assistant::Device device_of(const Camera& camera) {
   for (const auto& [name, polygon] : camera.zones) zones.push_back(name);
   for (const auto& [name, line] : camera.lines) device.lines.push_back(name);
   device.is_enabled = camera.is_enabled;
+  if (!camera.webhook.empty()) device.is_muted = camera.notifications.is_muted;
   return device;
 }
 
@@ -91,6 +92,7 @@ Monitor::Effects Monitor::step(const Event& event, Milliseconds now) {
 // The objects of a malformed snapshot are announced again.
 void Monitor::restore(const std::string& snapshot) {
   if (const auto scene = parse_snapshot(snapshot)) pipeline_.restore(*scene);
+  if (camera_.url == video::kMqttAddress) awake_at_ = now_;
 }
 
 const std::optional<tracking::Rechecks::Request>& Monitor::recheck_request(Milliseconds now) {
@@ -108,7 +110,8 @@ Monitor::Effects Monitor::change(const Camera& before, const Camera& after,
   const auto is_kept = [&](const auto& zone) { return after.zones.contains(zone.first); };
   const auto stays = [&](const auto& line) { return after.lines.contains(line.first); };
   if (sensors.prefix.empty() ||
-      (std::ranges::all_of(before.zones, is_kept) && std::ranges::all_of(before.lines, stays)))
+      ((before.webhook.empty() || !after.webhook.empty()) &&
+       std::ranges::all_of(before.zones, is_kept) && std::ranges::all_of(before.lines, stays)))
     return {};
   return {{topic_of(sensors, device_of(after), "config"),
            Blob::of(discovery_of(sensors, device_of(after), device_of(before))), true}};
@@ -162,6 +165,7 @@ void Monitor::take_result(ImageResult result, const Sampler::Sent& sent) {
   job_problem_.clear();
   waiting_since_.reset();
   computed_.add(now_);
+  if (camera_.url == video::kMqttAddress) awake_at_ = now_;
   publish_result();
   publish_events(std::move(events));
 }
@@ -177,7 +181,7 @@ void Monitor::publish_events(CameraEvents events) {
     effects_.push_back({camera_topic(camera_.name, "events"), Blob::of(to_json_text(event))});
     if (!settings_.prefix.empty()) sensor_events_.push_back(home_assistant::event_message(event));
     if (!camera_.webhook.empty() && event.kind != CameraEvent::Kind::leave) {
-      posts_.push_back(post_of(event, camera_.display_name));
+      posts_.push_back(event);
     }
     if (event.kind == CameraEvent::Kind::update) sensors_.note_change();
     if (frame.empty()) continue;
@@ -220,6 +224,12 @@ void Monitor::on(const Rediscover& /*event*/) {
 }
 
 void Monitor::on(const Tick& tick) {
+  constexpr Milliseconds kSleepAfter{30'000};
+  if (awake_at_ && now_ - *awake_at_ > kSleepAfter) {
+    awake_at_.reset();
+    while (result_times_.size() > 1) result_times_.pop_front();
+    publish_events(pipeline_.sleep(in_seconds(now_)));
+  }
   cluster_problem_ = tick.cluster_problem;
   decoding_ = tick.decoding;
   if (!tick.deployment.empty()) {
@@ -252,7 +262,8 @@ void Monitor::on(const Tick& tick) {
 
 Json Monitor::health() const {
   const std::string why = problem();
-  const char* working = result_times_.empty() ? "starting" : "online";
+  const char* working =
+      result_times_.empty() && camera_.url != video::kMqttAddress ? "starting" : "online";
   if (!camera_.is_enabled) return {{"state", "off"}, {"problem", ""}};
   Json health{{"state", why.empty() ? working : "failed"}, {"problem", why}};
   if (camera_.recheck.empty()) return health;

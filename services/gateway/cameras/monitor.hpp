@@ -14,7 +14,6 @@
 #include "common/vision/home_assistant/sensors.hpp"
 #include "services/gateway/cameras/decode_budget.hpp"
 #include "services/gateway/cameras/sampler.hpp"
-#include "services/gateway/cameras/webhook_queue.hpp"
 
 namespace hyps::gateway {
 
@@ -62,7 +61,7 @@ class Monitor {
   // What the steps since the last call have added to the history. Events have their whole frames.
   std::optional<protocol::PutEvents> take_history();
   // Likewise for the webhook.
-  std::vector<Post> take_posts() { return std::exchange(posts_, {}); }
+  CameraEvents take_posts() { return std::exchange(posts_, {}); }
   [[nodiscard]] bool needs_frames() const { return pipeline_.scene().needs_frames(); }
   [[nodiscard]] Sampler::Focus focus(double captured_s) const {
     return pipeline_.focus(captured_s);
@@ -108,6 +107,7 @@ class Monitor {
   std::string recheck_problem_;
   std::optional<Milliseconds> waiting_since_;  // The first frame after the latest result.
   std::deque<Milliseconds> result_times_;
+  std::optional<Milliseconds> awake_at_;  // The latest still of an MQTT camera, unless it sleeps.
   std::string deployment_;
   RateMeter frames_;
   RateMeter computed_;
@@ -118,7 +118,7 @@ class Monitor {
   std::vector<protocol::PutEvents::Event> unrecorded_;
   Blob event_frame_;  // That of the latest event with a picture.
   bool is_event_frame_new_ = false;
-  std::vector<Post> posts_;
+  CameraEvents posts_;
   std::vector<std::string> sensor_events_;  // They follow the picture.
   Json sensor_state_;
   home_assistant::Sensors sensors_;

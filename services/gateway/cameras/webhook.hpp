@@ -5,6 +5,7 @@
 #include <mutex>
 #include <thread>
 
+#include "services/gateway/cameras/notifier.hpp"
 #include "services/gateway/cameras/webhook_queue.hpp"
 
 namespace hyps::gateway {
@@ -15,14 +16,17 @@ class Webhook {
   explicit Webhook(std::string url);
 
   [[nodiscard]] const std::string& url() const { return url_; }
-  void add(Post post);
+  void on_event(const Camera& camera, const CameraEvent& event);
+  void on_health(const Camera& camera, const reply::CameraState& health);
   [[nodiscard]] std::string problem() const;
 
  private:
+  void add(const Camera& camera, std::optional<webhook::Message> message);
   void run(const std::stop_token& stop);
 
   const std::string url_;
-  mutable std::mutex mutex_;  // Guards the queue.
+  mutable std::mutex mutex_;  // Guards the next two.
+  Notifier notifier_;
   WebhookQueue queue_;
   std::condition_variable_any changed_;
   std::jthread thread_;

@@ -6,17 +6,11 @@
 
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
-#include "common/vision/types/camera_event.hpp"
+#include "common/vision/webhook/post.hpp"
 
 namespace hyps::gateway {
 
-struct Post {
-  std::vector<std::string> headers;  // "Name: value", in ASCII.
-  Blob body;
-};
-
-// The body is the event's JPEG, or else a sentence.
-Post post_of(const CameraEvent& event, const std::string& camera_name);
+using webhook::Post;
 
 class WebhookQueue {
  public:
@@ -24,7 +18,8 @@ class WebhookQueue {
   void push(Post post, Milliseconds now);
   // The oldest event, if it is due. REQUIRES: finish() follows before the next call.
   std::optional<Post> next(Milliseconds now);
-  // An error of kind `invalid` would only be repeated.
+  // An error of kind `invalid` would only be repeated, so the event is then sent without its
+  // picture, or dropped.
   void finish(const Status& status, Milliseconds now);
   // It is empty unless the latest attempt failed, or an event was lost in the last ten minutes.
   [[nodiscard]] std::string problem(Milliseconds now) const;
@@ -33,6 +28,7 @@ class WebhookQueue {
   struct Entry {
     Post post;
     Milliseconds at{0};
+    std::string refusal = {};  // Of its picture.
   };
   void lose(Milliseconds now);
 
@@ -41,6 +37,7 @@ class WebhookQueue {
   Milliseconds pause_{0};
   Milliseconds retry_at_{0};
   std::string failure_;
+  std::string picture_refusal_;  // Of the latest event that arrived.
   std::size_t lost_ = 0;
   Milliseconds report_until_{0};
 };

@@ -89,11 +89,14 @@ Result<std::string> run_action(const std::string& action, const http::Request& r
   // The name follows `--`, so it cannot become an option.
   if (action == "drain") return run_hyps({{"drain", "--", name()}, user.environment});
   if (action == "undrain") return run_hyps({{"drain", "--undo", "--", name()}, user.environment});
+  if (action == "channels") return request_as(user.broker, protocol::Query{0, action, name()});
   const SettingTexts texts = settings_in(fields);
   const std::map<std::string, CameraChange> changes{
       {"add-camera", [&](const CameraAdmin& admin) { return admin.add(name(), texts); }},
       {"set-camera", [&](const CameraAdmin& admin) { return admin.set(name(), texts); }},
       {"edit-camera", [&](const CameraAdmin& admin) { return admin.edit(name(), texts); }},
+      {"forget-visits",
+       [&](const CameraAdmin& admin) { return admin.forget(name(), fields.at("visit")); }},
       {"remove-camera", [&](const CameraAdmin& admin) { return admin.remove(name()); }}};
   if (changes.contains(action)) return change_camera(user.broker, changes.at(action));
   return Error{ErrorKind::not_found, "there is no action '" + action + "'"};

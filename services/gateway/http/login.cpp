@@ -49,6 +49,13 @@ Status check_operator(const runtime::BrokerConfig& broker) {
   return not_an_operator();
 }
 
+Result<std::string> request_as(const runtime::BrokerConfig& broker,
+                               const protocol::Message& message) {
+  HYPS_TRY(const auto client, connect_user(broker, {}));
+  HYPS_TRY(const Json reply, client->request(message));
+  return dump(reply);
+}
+
 Result<std::string> change_camera(const runtime::BrokerConfig& broker, const CameraChange& change) {
   HYPS_TRY(const auto client, connect_user(broker, {}));
   const auto report = change({*client, std::bind_front(connect_user, broker)});

@@ -12,6 +12,10 @@ Error not_an_operator();
 // of commands. Errors: unsupported, if the user is no operator; disconnected.
 Status check_operator(const runtime::BrokerConfig& broker);
 
+// Sends a request with the credentials in `broker`, and returns the reply's JSON.
+Result<std::string> request_as(const runtime::BrokerConfig& broker,
+                               const protocol::Message& message);
+
 // Changes a camera with the credentials in `broker`, and returns the report.
 using CameraChange = std::function<Result<CameraAdmin::Report>(const CameraAdmin&)>;
 Result<std::string> change_camera(const runtime::BrokerConfig& broker, const CameraChange& change);

@@ -88,13 +88,15 @@ Status Sessions::put_session(const std::string& hash, const std::string& record)
   return Error{ErrorKind::disconnected, "the hub is not responding; try again"};
 }
 
-Result<Json> Sessions::log_in(const std::string& name, const std::string& password,
+Result<Json> Sessions::log_in(const std::string& typed_name, const std::string& password,
                               const std::string& address) {
   if (!are_required()) return Error{ErrorKind::not_found, "this cluster has no logins of its own"};
   HYPS_CHECK(logins());
   HYPS_CHECK(count_attempt(login_attempts_, address));
   const std::lock_guard one_at_a_time(login_mutex_);
   HYPS_TRY(const auto known, logins());
+  // Phones capitalise the first letter.
+  const std::string name = known->people.contains(typed_name) ? typed_name : lower_case(typed_name);
   // An unknown name takes as long as a wrong password.
   const Login login = known->people.contains(name) ? known->people.at(name) : Login();
   if (!has_password(login, password)) {

@@ -30,7 +30,7 @@ class Sessions {
 
   // The reply has `role`, and the token in `session`. Errors: unsupported, for a wrong name or
   // password.
-  Result<Json> log_in(const std::string& name, const std::string& password,
+  Result<Json> log_in(const std::string& typed_name, const std::string& password,
                       const std::string& address);
   Result<Json> log_out(const std::string& token);
   // Errors: unsupported, unless the session is valid; disconnected, while the gateway starts.

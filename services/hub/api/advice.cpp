@@ -62,11 +62,12 @@ std::vector<std::string> advice_of(const State& s) {
       advice.push_back(fmt::format("The accelerator {} serves, but {}.", name.text, text));
   }
   if (!s.session.advice.empty()) advice.push_back(s.session.advice);
-  if (const double bytes = s.io.disk_usage().bytes_per_day(); bytes > DiskUsage::kCardBytesPerDay) {
-    advice.push_back(fmt::format(
-        "The hub writes {:.0f} GB per day, which can wear out an SD card within a year. Deploy "
-        "camera models with `--durability none`, or keep the store on an SSD.",
-        bytes / 1e9));
+  if (const double bytes = s.io.disk_usage().bytes_per_day(); s.io.disk_usage().wears_card()) {
+    advice.push_back(
+        fmt::format("The hub has written heavily for over an hour, now at {:.0f} GB per day. If "
+                    "that continues, it can wear out an SD card within a year. Deploy "
+                    "camera models with `--durability none`, or keep the store on an SSD.",
+                    bytes / 1e9));
   }
   if (!s.violations.empty()) {
     advice.push_back(

@@ -6,6 +6,7 @@
 #include "services/hub/api/client_records.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/incidents.hpp"
+#include "services/hub/api/stills.hpp"
 
 namespace hyps::hub {
 
@@ -17,6 +18,7 @@ struct Api {
   ClientRecords records{io};
   CameraEvents events{state, io};
   Incidents incidents{state, io};
+  Stills stills{state, io};
   Milliseconds next_status{0};
   bool status_has_frames = false;
 };

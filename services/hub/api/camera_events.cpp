@@ -80,6 +80,48 @@ void CameraEvents::restore(std::map<std::string, std::string> records,
 void CameraEvents::tick() {
   constexpr std::size_t kRecordsPerTick = 250;
   parse_restored(kRecordsPerTick);
+  if (s_.config.keep_events_hours == 0 || !unparsed_.empty() || s_.now.steady < next_expiry_)
+    return;
+  next_expiry_ = s_.now.steady + std::chrono::minutes(10);
+  const std::int64_t oldest = s_.now.unix_ms - s_.config.keep_events_hours * 3'600'000;
+  erase_if([&](const auto& entry) { return entry.captured_unix_ms < oldest; }, [](const auto&) {});
+}
+
+// The events are the log of the counts, so those are written in the same batch.
+void CameraEvents::erase_if(const std::function<bool(const EventIndex::Entry&)>& matches,
+                            const Replier& reply) {
+  std::set<std::uint64_t> sequences;
+  std::set<std::uint64_t> visits;
+  for (const EventIndex::Entry& entry : index_.entries()) {
+    if (!matches(entry)) continue;
+    sequences.insert(entry.sequence);
+    visits.insert(entry.visit);
+  }
+  const std::string text = dump({{"deleted", visits.size()}});
+  if (visits.empty()) return reply(text);
+  const std::uint64_t counted = std::max(counted_sequence_, counts_.stored_through());
+  store::Batch batch = counts_.begin_early_write(counted);
+  for (const std::uint64_t sequence : sequences)
+    batch.deletes.insert(batch.deletes.end(),
+                         {camera_event_key(sequence), event_picture_key(sequence)});
+  io_.persist(std::move(batch), [this, sequences, counted, text, reply](const Status& status) {
+    counts_.end_write(counted, status.ok());
+    if (!status) return reply(status.error());
+    index_.erase(sequences);
+    reply(text);
+  });
+}
+
+void CameraEvents::delete_visits(const Peer& peer, const protocol::Query& query) {
+  parse_restored();
+  std::uint64_t visit = 0;
+  for (const EventIndex::Entry& entry : index_.entries()) {
+    if (fmt::format("{}/{}", entry.camera, entry.sequence) == query.name) visit = entry.visit;
+  }
+  erase_if([&](const auto& entry) { return entry.camera == query.name || entry.visit == visit; },
+           [this, peer, request = query.request](const Result<std::string>& reply) {
+             reply ? io_.confirm(peer, request, *reply) : io_.refuse(peer, request, reply.error());
+           });
 }
 
 // If a deletion is lost, here or after a put, the next start repeats it.

@@ -25,6 +25,8 @@ class CameraEvents {
   // Only the scenes of the `defined` cameras are stored.
   void put(const Peer& peer, const protocol::PutEvents& put, const std::set<std::string>& defined);
   void forget_scene(const std::string& camera);
+  // The query's name is CAMERA, or CAMERA/VISIT with the sequence of any of the visit's events.
+  void delete_visits(const Peer& peer, const protocol::Query& query);
 
   // The queries `events` or `visits`, `counts`, `event_picture` and `scene`. The first fails for a
   // camera or label that neither the stored events nor the cameras in `records` have.
@@ -37,9 +39,11 @@ class CameraEvents {
   void parse_restored(std::size_t count = SIZE_MAX) const;
   void add(EventIndex::Entry entry) const;
   void store_counts() const;
+  void erase_if(const std::function<bool(const EventIndex::Entry&)>& matches, const Replier& reply);
 
   const State& s_;
   Io& io_;
+  Milliseconds next_expiry_{0};
   // Queries complete the restoration, so these are mutable.
   mutable std::map<std::string, std::string> unparsed_;
   mutable std::set<std::string> unclaimed_pictures_;  // The keys that no parsed record has named.

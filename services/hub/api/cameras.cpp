@@ -2,6 +2,7 @@
 
 #include "common/api/settings/camera.hpp"
 #include "common/base/text.hpp"
+#include "common/vision/video/address.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -28,15 +29,20 @@ std::optional<std::string> camera_of_switch(const Api& api, const std::string& t
 void on_camera_switch(Api& api, const std::string& topic, const Blob& payload) {
   if (!topic.ends_with("/switch") || payload.empty()) return;
   const auto camera = camera_of_switch(api, topic);
-  const std::string word = lower_case(payload.text().substr(0, 4));
+  const std::string word = lower_case(payload.text().substr(0, 7));
+  const bool is_about_webhook = word == "mute" || word == "unmute";
   nlohmann::json definition = definition_of(api.records, camera.value_or(""));
-  if (!camera || definition.empty() || (word != "on" && word != "off")) {
-    return api.io.log(Log::Level::warn, "switch.ignored",
-                      {{"topic", topic}, {"why", "name a camera, and send ON or OFF"}});
+  if (!camera || definition.empty() || (word != "on" && word != "off" && !is_about_webhook)) {
+    return api.io.log(
+        Log::Level::warn, "switch.ignored",
+        {{"topic", topic}, {"why", "name a camera, and send ON, OFF, MUTE or UNMUTE"}});
   }
-  if (definition.contains("enabled") == (word == "off")) return;
-  definition.erase("enabled");
-  if (word == "off") definition["enabled"] = false;
+  // The record has a key only while it differs from the default.
+  const char* key = is_about_webhook ? "mute" : "enabled";
+  const bool needs_key = word == "off" || word == "mute";
+  if (definition.contains(key) == needs_key) return;
+  definition.erase(key);
+  if (needs_key) definition[key] = is_about_webhook;
   api.records.write(kCameraRecords + *camera, dump(definition), /*is_urgent=*/true,
                     [&io = api.io](const Status& status) {
                       if (status) io.sync([](const Status&) {});
@@ -57,6 +63,13 @@ std::string cameras_text(const Api& api) {
 bool is_without_camera(const ClientRecords& records, const JobSummary& job) {
   return !job.is_discoverable && !job.source.empty() &&
          definition_of(records, job.source).value("model", nlohmann::json()) != job.model.text;
+}
+
+bool is_of_mqtt_camera(const ClientRecords& records, const JobSummary& job) {
+  if (!job.is_discoverable || !records.all().contains(kCameraRecords + job.source)) return false;
+  const nlohmann::json camera = definition_of(records, job.source);
+  return text_in(camera, "url") == video::kMqttAddress &&
+         text_in(camera, "model") == job.model.text && !camera.contains("enabled");
 }
 
 }  // namespace hyps::hub

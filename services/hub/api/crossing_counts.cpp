@@ -63,6 +63,10 @@ void CrossingCounts::add(std::uint64_t sequence, const Crossing& crossing, std::
 
 std::optional<store::Batch> CrossingCounts::begin_write(std::uint64_t sequence) {
   if (is_writing_ || open_.empty() || sequence < stored_through_ + kEventsPerWrite) return {};
+  return begin_early_write(sequence);
+}
+
+store::Batch CrossingCounts::begin_early_write(std::uint64_t sequence) {
   is_writing_ = true;
   store::Batch batch;
   batch.puts.emplace_back(std::string(kCounts) + kSequenceKey, Blob::of(std::to_string(sequence)));

@@ -29,6 +29,7 @@ class CrossingCounts {
 
   // The write that is due once the events up to `sequence` have been added, if there is one.
   std::optional<store::Batch> begin_write(std::uint64_t sequence);
+  store::Batch begin_early_write(std::uint64_t sequence);  // Before events are deleted.
   void end_write(std::uint64_t sequence, bool has_succeeded);
 
   // The reply to the query `counts`, oldest day first.

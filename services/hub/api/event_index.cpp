@@ -106,14 +106,25 @@ std::vector<std::string> EventIndex::trim() {
   for (; entries_.size() > kMaxStoredEvents; entries_.pop_front()) {
     drop_picture(entries_.front());
     keys.push_back(camera_event_key(entries_.front().sequence));
-    const Entry& oldest = entries_.front();
-    ids_.erase(oldest.id);
-    if (--labels_[oldest.label] == 0) labels_.erase(oldest.label);
-    const auto visit = visits_.find({oldest.camera, oldest.track, oldest.label});
-    if (visit != visits_.end() && visit->second.latest == oldest.sequence) visits_.erase(visit);
+    unlist(entries_.front());
   }
   for (auto at = entries_.begin(); picture_bytes_ > kMaxStoredPictureBytes; ++at) drop_picture(*at);
   return keys;
+}
+
+void EventIndex::unlist(const Entry& entry) {
+  picture_bytes_ -= entry.picture_bytes;
+  ids_.erase(entry.id);
+  if (--labels_[entry.label] == 0) labels_.erase(entry.label);
+  const auto visit = visits_.find({entry.camera, entry.track, entry.label});
+  if (visit != visits_.end() && visit->second.latest == entry.sequence) visits_.erase(visit);
+}
+
+void EventIndex::erase(const std::set<std::uint64_t>& sequences) {
+  for (const Entry& entry : entries_) {
+    if (sequences.contains(entry.sequence)) unlist(entry);
+  }
+  std::erase_if(entries_, [&](const Entry& entry) { return sequences.contains(entry.sequence); });
 }
 
 const EventIndex::Entry* EventIndex::find(const std::string& id) const {

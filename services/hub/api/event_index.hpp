@@ -40,6 +40,8 @@ class EventIndex {
   void add(Entry entry);  // REQUIRES: its sequence is the highest.
   // Drops the oldest events and pictures beyond the limits, and returns their keys in the store.
   std::vector<std::string> trim();
+  void erase(const std::set<std::uint64_t>& sequences);
+  [[nodiscard]] const std::deque<Entry>& entries() const { return entries_; }
 
   [[nodiscard]] bool contains(const std::string& id) const { return ids_.contains(id); }
   [[nodiscard]] const Entry* find(const std::string& id) const;
@@ -59,6 +61,8 @@ class EventIndex {
     int places = 0;  // That it has entered and not left.
   };
   using Object = std::tuple<std::string, TrackId, std::string>;  // With its camera and label.
+
+  void unlist(const Entry& entry);
 
   std::map<Object, Visit> visits_;  // The latest of each object.
   std::deque<Entry> entries_;       // By sequence.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/api/replies/story.hpp"
 #include "services/hub/jobs/results.hpp"
 
 namespace hyps::hub {
@@ -26,7 +27,7 @@ reply::Job job_reply(const JobSummary& job) {
   return out;
 }
 
-std::string jobs_text(const State& s, const Question& question) {
+std::vector<reply::Job> jobs_reply(const State& s, const Question& question) {
   const std::string& model = question.name;
   const std::string& state = question.state;
   const std::size_t limit = question.most;
@@ -47,22 +48,43 @@ std::string jobs_text(const State& s, const Question& question) {
   for (const auto& [name, record] : s.models) {  // thousands, maybe
     if (wants_waiting && (model.empty() || name.text == model)) add_newest(s.jobs.waiting(name));
   }
-  for (const auto& [id, job] : s.finished) add(job.summary);
+  const bool wants_finished =
+      state != "running" && state != "waiting" &&
+      (state != "failed" || !s.finished.kept(JobState::failed).jobs.empty());
+  for (auto job = s.finished.begin(); wants_finished && job != s.finished.end(); ++job)
+    add(job->second.summary);
   const auto newest_first = [](const JobSummary* a, const JobSummary* b) {
     return a->sequence > b->sequence;
   };
-  std::sort(found.begin(), found.end(), newest_first);
-  if (found.size() > limit) found.resize(limit);
+  const auto last = found.begin() + static_cast<std::ptrdiff_t>(std::min(limit, found.size()));
+  std::partial_sort(found.begin(), last, found.end(), newest_first);
+  found.erase(last, found.end());
   std::vector<reply::Job> list;
   for (const JobSummary* job : found) list.push_back(job_reply(*job));
-  return list_text(list);
+  return list;
 }
 
-std::string job_text(const JobRecord& job, bool input_kept,
+reply::Timeline late_votes(const State& s, const JobSummary& job) {
+  reply::Timeline votes;
+  for (const VerdictNote& note : s.ballots.verdicts()) {
+    if (note.task.job != job.id || !is_finished(job.state)) continue;
+    votes.push_back({.event = "vote",
+                     .partition = note.task.partition.text,
+                     .detail = reply::vote_detail(
+                         {.agree = list_of(note.agree), .differ = list_of(note.differ)}),
+                     .ms = job.latency_ms});
+  }
+  return votes;
+}
+
+std::string job_text(const State& s, const JobRecord& job, bool input_kept,
                      const std::vector<std::string>& waits_for) {
   reply::JobDetails out{job_reply(job.summary), {}, input_kept, waits_for};
   for (const auto& event : job.timeline)
     parse_json(to_line(job.summary, event)).get_to(out.timeline.emplace_back());
+  reply::Timeline events = out.timeline;
+  std::ranges::move(late_votes(s, job.summary), std::back_inserter(events));
+  reply::explain(out, events);
   // The result may have megabytes, so it is copied without being parsed.
   const bool has_result = is_finished(job.summary.state) && is_json_object(job.answer);
   return fmt::format(R"({{"answer":{},{})", has_result ? std::string_view(job.answer) : "null",

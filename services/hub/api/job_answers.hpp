@@ -8,9 +8,11 @@ namespace hyps::hub {
 
 reply::Job job_reply(const JobSummary& job);
 // The newest, as the question has it: of a model, in a state, so many.
-std::string jobs_text(const State& s, const Question& question);
+std::vector<reply::Job> jobs_reply(const State& s, const Question& question);
+// The recent verdicts on a finished job. Its record lacks those that came after its result.
+reply::Timeline late_votes(const State& s, const JobSummary& job);
 // With its timeline and answer.
-std::string job_text(const JobRecord& job, bool input_kept,
+std::string job_text(const State& s, const JobRecord& job, bool input_kept,
                      const std::vector<std::string>& waits_for);
 
 // How many jobs ended in each minute of the last hour, and how long they took.

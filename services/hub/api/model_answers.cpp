@@ -75,6 +75,12 @@ void add_plan(const State& s, const PlanState& plan, reply::ModelDetails& out) {
   }
 }
 
+std::int64_t own_runs(const PlanState& plan, std::optional<std::size_t> index,
+                      const WorkerId& worker) {
+  const std::int64_t* runs = index ? lookup(plan.own_runs, std::pair(*index, worker)) : nullptr;
+  return runs == nullptr ? 0 : *runs;
+}
+
 reply::Copy unassigned_copy(const PlanState& plan, std::size_t index, int running) {
   const auto& partition = plan.plan.partitions[index];
   return {.model = plan.model.text,
@@ -97,7 +103,7 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   const JobCounts jobs = s.jobs.count(model.name);
   const Totals& counted = s.models.usage(model.name).totals;
   const protocol::ModelRecord& last = last_deployed(s, model);
-  reply::Model out{{model.name.text, last.state, problem_of(s, last)}, model.plan.text};
+  reply::Model out{state_of(s, last), model.plan.text};
   out.revision = revision_of(model);
   out.objective = objective_of(s, model);
   if (const auto* plan = s.plans.find(model.plan)) out.partitions = std::ssize(plan->declared());
@@ -157,6 +163,7 @@ std::vector<reply::Copy> copies_reply(const State& s, const std::string& model) 
         reply::Copy& copy = list.emplace_back(entry);
         copy.worker = route.worker.text;
         copy.epoch = route.epoch;
+        copy.own_runs = own_runs(plan, i, route.worker) + own_runs(plan, plan.fused, route.worker);
         copy.state = worker != nullptr && has_loaded(*worker, id, name) ? "loaded" : "assigned";
         copy.arithmetic = arithmetic_on(s, plan, name, route.worker);
       }

@@ -49,7 +49,8 @@ Result<ParsedQuestion> parse_question(const Blob& text) {
                                                   {"label", &question.label}};
   const std::map<std::string, std::size_t*> bounds{{"since_unix_ms", &question.since_unix_ms},
                                                    {"until_unix_ms", &question.until_unix_ms},
-                                                   {"before", &question.before}};
+                                                   {"before", &question.before},
+                                                   {"offset", &question.offset}};
   for (const auto& [key, value] : query.items()) {
     if (key == "most" || key == "pixels" || key == "piece_bytes") continue;
     if (const auto bound = bounds.find(key); bound != bounds.end()) {

@@ -2,9 +2,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/api/replies/story.hpp"
 #include "common/base/json_text.hpp"
 #include "services/hub/api/api.hpp"
 #include "services/hub/api/cameras.hpp"
+#include "services/hub/api/checkpoints.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/job_answers.hpp"
 #include "services/hub/api/model_answers.hpp"
@@ -29,25 +31,37 @@ Error unknown(const Question& question) {
 void answer_of_job(const State& s, Io& io, const Question& question, const Replier& reply) {
   const JobId id(question.name);
   if (const Job* job = s.jobs.find(id)) {
-    return reply(job_text(job->record(), true, hindrances(s, *job)));
+    return reply(job_text(s, job->record(), true, hindrances(s, *job)));
   }
   if (!s.finished.contains(id)) return reply(unknown(question));
   read_job(s, io, id, [&s, reply](const Result<JobRecord>& job) {
     if (!job.ok()) return reply(job.error());
-    reply(job_text(*job, s.finished.has_feature_maps(job->summary.id), {}));
+    reply(job_text(s, *job, s.finished.has_feature_maps(job->summary.id), {}));
   });
 }
 
-std::string workers_text(const State& s) {
+std::vector<reply::Worker> workers_reply(const State& s) {
   std::vector<reply::Worker> list;
   for (const Worker& worker : s.workers.devices()) list.push_back(worker_reply(s, worker));
-  return list_text(list);
+  return list;
 }
 
-std::string models_text(const State& s) {
+std::vector<reply::Model> models_reply(const State& s) {
   std::vector<reply::Model> list;
   for (const auto& [id, model] : s.models) list.push_back(model_reply(s, model));
-  return list_text(list);
+  return list;
+}
+
+reply::Overview overview_of(const Api& api) {
+  constexpr std::size_t kRows = 5;
+  const State& s = api.state;
+  reply::Overview all{status_of(api), workers_reply(s), models_reply(s), copies_reply(s, "")};
+  for (const char* state : {"running", "failed", "done"})
+    std::ranges::move(jobs_reply(s, {"jobs", "", state, kRows}), std::back_inserter(all.jobs));
+  all.incidents = api.incidents.latest(kRows);
+  all.verdicts = reply::notable_verdicts(votes_reply(s).verdicts);
+  all.results_per_second = s.finished.last_seconds(s.now.steady);
+  return all;
 }
 
 // Gateways name the revision that they already have.
@@ -78,22 +92,26 @@ void answer_question(const Api& api, const Question& question, const Replier& re
   const bool is_model = s.models.find(ModelName(name)) != nullptr;
   const std::map<std::string_view, std::function<void()>> queries{
       {"status", [&] { reply(dump(status_of(api))); }},
-      {"workers", [&] { reply(workers_text(s)); }},
+      {"workers", [&] { reply(list_text(workers_reply(s))); }},
       {"worker",
        [&] { worker ? reply(dump(worker_reply(s, *worker))) : reply(unknown(question)); }},
       {"profile", [&] { answer_of_profile(api.io, question, reply); }},
       {"samples", [&] { answer_of_profile(api.io, question, reply); }},
       {"votes", [&] { reply(dump(votes_reply(s))); }},
-      {"models", [&] { reply(models_text(s)); }},
+      {"models", [&] { reply(list_text(models_reply(s))); }},
       {"model",
        [&] { is_model ? reply(model_text(s, ModelName(name))) : reply(unknown(question)); }},
       {"partitions", [&] { reply(list_text(copies_reply(s, name))); }},
-      {"jobs", [&] { reply(jobs_text(s, question)); }},
+      {"jobs", [&] { reply(list_text(jobs_reply(s, question))); }},
       {"failed_jobs",
        [&] {
-         reply(jobs_text(s, {"jobs", name, "failed", question.most}));
+         reply(list_text(jobs_reply(s, {"jobs", name, "failed", question.most})));
        }},
       {"job", [&] { answer_of_job(s, api.io, question, reply); }},
+      {"checkpoints", [&] { list_checkpoints(s, api.io, question, reply); }},
+      {"checkpoint", [&] { answer_of_checkpoint(s, api.io, question, reply); }},
+      {"channels", [&] { answer_of_checkpoint(s, api.io, question, reply); }},
+      {"overview", [&] { reply(dump(overview_of(api))); }},
       {"hour", [&] { reply(hour_text(s)); }},
       {"pictures", [&] { answer_of_pictures(s, api.records, question, reply); }},
       {"picture", [&] { answer_of_picture(s, api.io, question, reply); }},
@@ -108,11 +126,14 @@ void answer_question(const Api& api, const Question& question, const Replier& re
   reply(Error{ErrorKind::invalid,
               "ask for workers, models, jobs, failed_jobs, partitions, votes, hour, pictures, "
               "cameras, events, visits, counts, incidents, status, or one worker, profile, model, "
-              "job, picture or event_picture by name"});
+              "job, checkpoints, picture or event_picture by name"});
 }
 
-void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
+void on_query(Api& api, const Peer& peer, const protocol::Query& query) {
   Io& io = api.io;
+  if (query.what == reply::Still::kQuery)
+    return io.send(peer, protocol::Reply{query.request, api.stills.next(query.name)});
+  if (query.what == "delete_visits") return api.events.delete_visits(peer, query);
   if (query.what == "records") {
     return io.send(peer, protocol::Reply{query.request, dump(records_json(api, query.name))});
   }
@@ -123,7 +144,7 @@ void on_query(const Api& api, const Peer& peer, const protocol::Query& query) {
     status.advice.push_back(warning);
     return io.send(peer, protocol::Reply{query.request, dump(status)});
   }
-  answer_question(api, {query.what, query.name},
+  answer_question(api, {.what = query.what, .name = query.name, .is_from_operator = true},
                   [&io, peer, request = query.request](const Result<std::string>& reply) {
                     if (reply.ok()) return io.send(peer, protocol::Reply{request, *reply});
                     // Clients ask for things that need not exist, such as a worker's profile.

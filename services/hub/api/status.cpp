@@ -1,6 +1,8 @@
 #include "services/hub/api/status.hpp"
 
 // The summary on hyps/status.
+#include <fmt/format.h>
+
 #include <cmath>
 
 #include "common/cluster/messaging/topics.hpp"
@@ -80,8 +82,7 @@ void add_workers(const State& s, reply::ClusterStatus& status) {
 
 void add_models(const State& s, reply::ClusterStatus& status) {
   for (const auto& [name, model] : s.models) {
-    const protocol::ModelRecord& last = last_deployed(s, model);
-    status.models.push_back({name.text, last.state, problem_of(s, last)});
+    status.models.push_back(state_of(s, last_deployed(s, model)));
     const Totals& totals = s.models.usage(name).totals;
     const JobCounts unfinished = s.jobs.count(name);
     status.jobs_done += totals.done;
@@ -117,6 +118,40 @@ std::string problem_of(const State& s, const protocol::ModelRecord& model) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
   }
   return problem;
+}
+
+std::set<WorkerId> ready_holders(const State& s, const PlanState& plan, const PartitionName& name) {
+  std::set<WorkerId> holders;
+  for (const protocol::Route& route : plan.routes_of(name)) {
+    const Worker* worker = s.workers.find(route.worker);
+    if (worker != nullptr && worker->online && !s.workers.is_quarantined(route.worker) &&
+        has_loaded(*worker, plan.id, name))
+      holders.insert(route.worker);
+  }
+  return holders;
+}
+
+int holders_needed(const partition::Partition& part) {
+  return partition::has_layers(part.kind) && part.replication.votes() ? part.replication.quorum : 1;
+}
+
+reply::ModelState state_of(const State& s, const protocol::ModelRecord& model) {
+  reply::ModelState state{model.name.text, model.state, problem_of(s, model)};
+  const PlanState* plan = s.plans.find(model.plan);
+  if (plan == nullptr || model.state != "waiting" || &model != s.models.find(model.name))
+    return state;
+  std::set<std::pair<std::ptrdiff_t, int>> shortages;
+  for (const partition::Partition& part : plan->declared()) {
+    const std::ptrdiff_t count = std::ssize(ready_holders(s, *plan, part.name));
+    if (count < holders_needed(part)) return state;
+    if (partition::has_layers(part.kind) && count < part.replication.replicas)
+      shortages.emplace(count, part.replication.replicas);
+  }
+  if (shortages.empty()) return state;
+  state.degraded = true;
+  state.problem = fmt::format("it serves with {} of {} replicas; {}", shortages.begin()->first,
+                              shortages.begin()->second, state.problem);
+  return state;
 }
 
 std::string failure_of(const State& s, const WorkerId& worker) {
@@ -176,7 +211,8 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .voters = std::ssize(s.ballots.voters()),
       .dropped_frames = s.tally.dropped_frames,
       .disk_written_bytes_per_day = std::llround(s.io.disk_usage().bytes_per_day()),
-      .accepting = problem.empty()};
+      .accepting = problem.empty(),
+      .loopback_only = s.config.loopback_only};
   add_workers(s, status);
   add_models(s, status);
   add_gateways(health, status);

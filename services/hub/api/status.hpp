@@ -9,6 +9,10 @@ namespace hyps::hub {
 std::string problem_of(const State& s);
 // Of a model; empty: all is well.
 std::string problem_of(const State& s, const protocol::ModelRecord& model);
+reply::ModelState state_of(const State& s, const protocol::ModelRecord& model);
+// The trusted workers that have loaded the partition, and how many a job needs.
+std::set<WorkerId> ready_holders(const State& s, const PlanState& plan, const PartitionName& name);
+int holders_needed(const partition::Partition& part);
 // Names the models for which the worker is avoided, and one reason. It is empty if there are none.
 std::string failure_of(const State& s, const WorkerId& worker);
 reply::ClusterStatus status_of(const Api& api, bool names_cameras = true);

@@ -73,7 +73,7 @@ std::optional<Publish> refuse_query(const Config& config, const UserQuery& query
 Status on_user_query(const Api& api, const UserQuery& query) {
   if (const std::string fault = fault_of(api.state.config, query); !fault.empty())
     return invalid(fault);
-  const auto parsed = query.history ? ParsedQuestion() : parse_question(query.text);
+  auto parsed = query.history ? ParsedQuestion() : parse_question(query.text);
   const std::size_t piece_bytes = parsed.ok() ? parsed->piece_bytes : 0;
   UserQuery asker{{}, query.response_topic, query.correlation};
   const Replier reply = [&io = api.io, asker, piece_bytes](const Result<std::string>& answer) {
@@ -84,6 +84,7 @@ Status on_user_query(const Api& api, const UserQuery& query) {
   if (query.history) {
     read_history(api.state, api.io, *query.history, reply);
   } else if (parsed.ok()) {
+    parsed->question.is_from_operator = query.is_from_operator;
     answer_question(api, parsed->question, reply);
   } else {
     reply(parsed.error());

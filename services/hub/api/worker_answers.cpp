@@ -21,10 +21,10 @@ std::string problem_of(const State& s, const Worker& worker) {
          (worker.problem.empty() ? "" : "; " + worker.problem);
 }
 
-Texts list_of(const std::vector<WorkerId>& workers) {
-  Texts names;
-  for (const WorkerId& worker : workers) names.push_back(worker.text);
-  return names;
+bool is_slow(const State& s, const Worker& worker) {
+  constexpr Milliseconds kMemory{10'000};
+  return worker.online &&
+         (worker.straggles_with || (worker.slow_at && s.now.steady - *worker.slow_at < kMemory));
 }
 
 }  // namespace
@@ -54,6 +54,7 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
                     .arithmetic = worker.info.arithmetic,
                     .machine = worker.device.machine,
                     .problem = problem_of(s, worker),
+                    .slow = is_slow(s, worker),
                     .online = worker.online,
                     .draining = worker.draining,
                     .sources = Texts(worker.sources.begin(), worker.sources.end()),

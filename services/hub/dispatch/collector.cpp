@@ -41,6 +41,19 @@ bool are_the_outputs(const partition::Partition& partition,
          });
 }
 
+std::vector<CheckpointNote> checkpoint_notes(const Task& task) {
+  std::vector<CheckpointNote> notes;
+  for (const protocol::TensorRef& ref : task.attempts().front().done->outputs) {
+    if (!task.job().is_durable() || ref.tensor == partition::kAnswerTensor) continue;
+    cnn::Value value = *std::ranges::find(task.partition().outputs, ref.tensor, &cnn::Value::name);
+    // The plan knows no shape for encoded data, such as a list of regions.
+    if (const auto bytes = static_cast<std::int64_t>(ref.bytes); value.bytes() != bytes)
+      value = {ref.tensor, cnn::DType::u8, {bytes}};
+    notes.push_back({std::move(value), ref.digest});
+  }
+  return notes;
+}
+
 // A fused task gives one event for each stage. Its times are attributed to the network.
 std::vector<TimelineEvent> stored_events(const Task& task) {
   const Attempt& attempt = task.attempts().front();
@@ -58,6 +71,7 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
     if (task.job().is_fused()) event.detail = "fused";
     events.push_back(std::move(event));
   }
+  events.back().checkpoints = checkpoint_notes(task);
   return events;
 }
 
@@ -89,8 +103,12 @@ void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& d
     return adopt_chained(task->job());
   }
   Attempt* attempt = find_running(task, worker, done.epoch);
-  if (attempt == nullptr)
-    return voting_.on_vote(worker, done) ? void() : drop_stale(worker, done.task);
+  if (attempt == nullptr) {
+    const Attempt* replica = s_.ballots.find_replica(done.task, worker);
+    const bool is_new = replica != nullptr && replica->is_awaited();
+    if (!voting_.on_vote(worker, done)) return drop_stale(worker, done.task);
+    return is_new ? plans_.count_own_run(done.task, worker) : void();
+  }
   if (done.made_of != attempt->made_of) {
     // The worker renews its lease with an older assignment, so the current one may have been lost.
     if (attempt->may_ask_again(s_.now.steady)) delivery_.send(*task, *attempt, Inputs::all);
@@ -166,8 +184,9 @@ void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done)
   // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
   const double limit_ms =
       static_cast<double>(s_.config.straggler_factor) * costs.healthy_ms(*index, device);
-  if (s_.config.help_after_ms > 0 && sustained_ms > limit_ms + kNoticeableMs)
-    attempts_.request_backup(done.task);
+  if (sustained_ms <= limit_ms + kNoticeableMs) return;
+  workers_.note_slow(id, s_.now.steady);
+  if (s_.config.help_after_ms > 0) attempts_.request_backup(done.task);
 }
 
 void Collector::drop_stale(const WorkerId& worker, const protocol::TaskKey& key) {
@@ -292,6 +311,7 @@ void Collector::on_stored(Task& task, const std::vector<TimelineEvent>& events) 
   task.become_stored();
   suspects_.clear(key);
   plans_.count_run(key.plan, task.index());
+  if (task.maker()->alone) plans_.count_own_run(key, id);
   tally_.models[job.model()].computed += std::ssize(events);
   for (const cnn::Value& output : task.partition().outputs) {
     if (!job.is_durable()) break;

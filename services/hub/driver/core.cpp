@@ -284,8 +284,9 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
   if (state_.config.starts_from_backup) api_.backups.note_restore(api_.records, now.steady);
   api_.events.restore(std::move(restored.camera_events), std::move(restored.event_pictures),
                       restored.counts);
-  api_.incidents.restore(restored.incidents);
+  const std::string incidents = std::move(restored.incidents);
   begin(path_, std::move(restored));
+  api_.incidents.restore(incidents);
 }
 
 std::vector<Effect> Core::step(const Event& event, Now now) {
@@ -305,7 +306,8 @@ std::vector<Effect> Core::settle(Now now) {
   path_.attempts.redo_work_of_quarantined();
   path_.lifecycle.release_held_results();
   deliver_notices();
-  if (std::exchange(s.due.prune, false)) prune(s, s.finished, path_.store);
+  if (std::exchange(s.due.prune, false))
+    prune(s, api_.incidents.named_jobs(), s.finished, path_.store);
   path_.store.flush();  // A job's record must name its new plan before the old one is deleted.
   if (s.due.plans || s.due.snapshot) replicate_steps(s);
   if (std::exchange(s.due.plans, false)) {
@@ -315,6 +317,7 @@ std::vector<Effect> Core::settle(Now now) {
   }
   path_.delivery.abort_stale_relays();  // they take credits
   if (std::exchange(s.due.schedule, false)) path_.dispatcher.schedule();
+  api_.incidents.time_recoveries();
   s.io.end_round();
   if (s.disk.begin_reclaim(now.steady)) s.io.emit(ReclaimSpace{});
   send_snapshots(s);
@@ -368,12 +371,16 @@ void Core::tick() {
 void Core::deliver_notices() {
   State& s = state_;
   for (; !s.notices.empty(); s.notices.pop_front()) {
-    const auto& [kind, id, result] = s.notices.front();
+    const auto& [kind, id, result, worker, what] = s.notices.front();
+    api_.incidents.take(s.notices.front());
     const JobSummary* job = s.find_summary(id);
     if (job == nullptr) continue;  // It has been refused or dropped since.
     if (kind == Notice::Kind::accepted) path_.spot_checker.maybe_start(job->model);
     if (kind == Notice::Kind::answered) api_.home_assistant.on_answered(*job, *result);
     if (kind == Notice::Kind::finished && result) api_.home_assistant.on_finished(*job, *result);
+    if (kind == Notice::Kind::finished && s.finished.contains(id) &&
+        is_of_mqtt_camera(api_.records, *job))
+      api_.stills.add(s.finished.at(id));
     if (kind != Notice::Kind::internal_job_ended) continue;
     Job& ended = *s.jobs.find(id);
     if (job->known_image) {

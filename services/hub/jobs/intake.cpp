@@ -170,7 +170,6 @@ Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& l
       offers_(state.offers),
       frame_load_(state.frame_load),
       random_(state.random),
-      notices_(state.notices),
       store_(store),
       publisher_(publisher),
       lifecycle_(lifecycle) {}
@@ -276,6 +275,7 @@ void Intake::accept(const UserInput& input, const Digest& image, const std::stri
       input.keep.empty() ? models_.at(input.model).options.keep_newest : input.keep == kNewest;
   job.is_durable = is_durable(s_, input);
   job.keeps_outputs = wants_outputs(input);
+  job.keeps_checkpoints = job.is_durable && input.outputs == "keep";
   job.may_be_heic = !image::looks_like_image(input.payload) ||
                     input.payload.text().substr(0, 8).ends_with("ftyp");
   job.is_discoverable = input.is_discoverable;

@@ -54,7 +54,6 @@ class Intake : Rules {
   OfferTable& offers_;
   FrameLoad& frame_load_;
   Random& random_;
-  std::deque<Notice>& notices_;
   JobStore& store_;
   Publisher& publisher_;
   Lifecycle& lifecycle_;

@@ -18,7 +18,6 @@ Lifecycle::Lifecycle(State& state, JobStore& store, Publisher& publisher)
       suspects_(state.suspects),
       models_(state.models),
       frame_load_(state.frame_load),
-      notices_(state.notices),
       store_(store),
       publisher_(publisher) {}
 
@@ -34,6 +33,7 @@ void Lifecycle::record(Job& job, TimelineEvent event) {
 void Lifecycle::record_recovery(Job& job, const std::string& partition, const WorkerId& worker,
                                 std::string why) {
   job.count_recovery();
+  notices_.push_back({Notice::Kind::task_lost, job.id(), {}, worker});
   ++tally_.models[job.model()].recovered;
   due_.schedule = true;
   record(job, {.event = "recovered",

@@ -73,7 +73,6 @@ class Lifecycle : Rules {
   SuspectTable& suspects_;
   ModelCatalog& models_;
   FrameLoad& frame_load_;
-  std::deque<Notice>& notices_;
   JobStore& store_;
   Publisher& publisher_;
 };

@@ -95,6 +95,17 @@ void send_output(const State& s, Io& io, const Peer& peer, const protocol::Outpu
   io.emit(std::move(send));
 }
 
+void send_checkpoint(Io& io, const Peer& peer, const protocol::OutputGet& get,
+                     const JobRecord& job) {
+  read_checkpoint(
+      io, job, get.tensor,
+      [&io, peer, get, plan = job.summary.plan](const Result<cnn::Tensor>& tensor) {
+        if (!tensor) return io.refuse(peer, get.request, tensor.error());
+        io.emit(SendValue{peer,
+                          {{get.job, plan, PartitionName(kReport)}, 0, get.tensor, tensor->data}});
+      });
+}
+
 // An output that report joined is stored in bands, and under its own name their names, one a line.
 struct InBands {
   JobId holder;
@@ -172,6 +183,9 @@ Result<Output> recomputed_output(const State& s, const JobRecord& original,
 }  // namespace
 
 void OutputServer::on_output_get(const Peer& peer, const protocol::OutputGet& get) {
+  const Job* running = s_.jobs.find(get.job);
+  if (running != nullptr && find_checkpoint(running->record(), get.tensor) != nullptr)
+    return send_checkpoint(io_, peer, get, running->record());
   if (const Status status = check(s_, get.job); !status.ok()) {
     return io_.refuse(peer, get.request, status.error());
   }
@@ -185,6 +199,8 @@ void OutputServer::on_record(const Peer& peer, const protocol::OutputGet& get,
   const auto output = get.tensor == partition::kImageTensor
                           ? std::optional(Output{job.summary.image.hex()})
                           : output_in(job.answer, get.tensor);
+  if (!output && find_checkpoint(job, get.tensor) != nullptr)
+    return send_checkpoint(io_, peer, get, job);
   if (!output) {
     return io_.refuse(
         peer, get.request,

@@ -20,10 +20,13 @@ std::set<JobId> latest_of_each_source(const State& s) {
   return latest;
 }
 
+constexpr std::int64_t kMinLimitForNotable = 500;  // A lower limit is kept exactly.
+
 struct Pruned {
   FinishedJobs& finished;
   JobStore& store;
   std::set<JobId> spared;  // From the limits on counts, but not from those on age and size.
+  const std::set<JobId>& notable;
 };
 
 void drop_feature_maps_of(const Finished& job, Pruned& pruned) {
@@ -43,6 +46,7 @@ void forget_above(const State& s, JobState outcome, std::int64_t most, Pruned& p
     const JobId id = (at++)->second;
     if (s.finished.unannounced().contains(id)) continue;  // its answer is still needed
     if (pruned.spared.contains(id)) continue;
+    if (most >= kMinLimitForNotable && pruned.notable.contains(id)) continue;
     forget(s.finished.at(id), pruned);
   }
 }
@@ -114,8 +118,9 @@ void drop_feature_maps(const State& s, Pruned& pruned) {
 
 }  // namespace
 
-void prune(const State& s, FinishedJobs& finished, JobStore& store) {
-  Pruned pruned{finished, store, latest_of_each_source(s)};
+void prune(const State& s, const std::set<JobId>& notable, FinishedJobs& finished,
+           JobStore& store) {
+  Pruned pruned{finished, store, latest_of_each_source(s), notable};
   forget_above(s, JobState::done, s.config.keep_finished_jobs, pruned);
   forget_above(s, JobState::failed, s.config.keep_failed_jobs, pruned);
   forget_above(s, JobState::superseded, s.config.keep_finished_jobs, pruned);

@@ -10,6 +10,7 @@ namespace hyps::hub {
 // than keep_feature_maps_hours or beyond keep_feature_maps_percent of the disk; all of them when
 // the disk reserve is reached. Of a failed job only the input is there; it goes for want of disk
 // only. Jobs without durability are also limited by max_volatile_bytes.
-void prune(const State& s, FinishedJobs& finished, JobStore& store);
+// The records of the `notable` jobs stay, because incidents link to them.
+void prune(const State& s, const std::set<JobId>& notable, FinishedJobs& finished, JobStore& store);
 
 }  // namespace hyps::hub

@@ -15,6 +15,7 @@ void DiskUsage::sample(std::int64_t written, bool is_uploading, Milliseconds now
   const double decay = std::exp(-seconds / kWindowSeconds);
   recent_bytes_ = recent_bytes_ * decay + bytes;
   recent_seconds_ = recent_seconds_ * decay + seconds;
+  heavy_seconds_ = bytes_per_day() > kCardBytesPerDay ? heavy_seconds_ + seconds : 0;
 }
 
 double DiskUsage::bytes_per_day() const {

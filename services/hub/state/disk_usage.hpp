@@ -19,6 +19,8 @@ class DiskUsage {
   [[nodiscard]] std::int64_t written() const { return written_; }
   // Extrapolated from about the last ten minutes.
   [[nodiscard]] double bytes_per_day() const;
+  // Whether that has exceeded a card's limit for an hour. A short run does no harm.
+  [[nodiscard]] bool wears_card() const { return heavy_seconds_ >= 3600; }
 
   void add_unsynced(std::size_t bytes) { unsynced_ += static_cast<double>(bytes); }
   void begin_sync(Milliseconds now);
@@ -31,6 +33,7 @@ class DiskUsage {
   std::optional<Milliseconds> sampled_;
   double recent_bytes_ = 0;  // These two decay exponentially.
   double recent_seconds_ = 0;
+  double heavy_seconds_ = 0;
 
   double unsynced_ = 0;
   double syncing_ = 0;

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::int64_t kMinuteMs = 60'000;
 constexpr std::int64_t kMinutes = 60;
+constexpr std::int64_t kSeconds = 120;
 
 // A job of before the machine's start is in a negative one.
 std::int64_t minute_of(Milliseconds time) {
@@ -99,6 +100,8 @@ void FinishedJobs::count_minute(const Finished& job, Milliseconds now) {
     return;
   }
   ++counted.done;
+  ++seconds_[job.since.count() / 1000];
+  seconds_.erase(seconds_.begin(), seconds_.lower_bound(now.count() / 1000 - kSeconds));
   counted.latency_ms += job.summary.latency_ms;
   counted.longest_ms = std::max(counted.longest_ms, job.summary.latency_ms);
 }
@@ -109,6 +112,15 @@ std::vector<std::pair<std::int64_t, Minute>> FinishedJobs::last_hour(Millisecond
     hour.emplace_back(minute_of(now) - at->first, at->second);
   }
   return hour;
+}
+
+std::vector<int> FinishedJobs::last_seconds(Milliseconds now) const {
+  std::vector<int> counts;
+  for (std::int64_t age = kSeconds; age > 0; --age) {
+    const int* count = lookup(seconds_, now.count() / 1000 - age);
+    counts.push_back(count == nullptr ? 0 : *count);
+  }
+  return counts;
 }
 
 }  // namespace hyps::hub

@@ -54,6 +54,8 @@ class FinishedJobs : public Table<JobId, Finished> {
   [[nodiscard]] const std::set<JobId>& unannounced() const { return unannounced_; }
   // The last hour, oldest first. Each minute comes with its age in minutes.
   [[nodiscard]] std::vector<std::pair<std::int64_t, Minute>> last_hour(Milliseconds now) const;
+  // The results in each of the last 120 whole seconds, oldest first.
+  [[nodiscard]] std::vector<int> last_seconds(Milliseconds now) const;
 
   void add(Finished job, bool is_announced, Milliseconds now);
   // Returns false if they were dropped before.
@@ -76,6 +78,7 @@ class FinishedJobs : public Table<JobId, Finished> {
   std::array<Kept, 3> kept_;
   std::set<JobId> unannounced_;
   std::map<std::int64_t, Minute> minutes_;  // On the steady clock.
+  std::map<std::int64_t, int> seconds_;
   std::int64_t bytes_ = 0;
   std::int64_t volatile_bytes_ = 0;
   std::set<Kept::Place> volatile_jobs_;

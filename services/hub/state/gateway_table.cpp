@@ -22,9 +22,8 @@ constexpr std::size_t kMaxHeartbeatBytes = 256U << 10U;
 constexpr Milliseconds kGatewaySilence{15'000};
 constexpr Milliseconds kGatewayMemory = std::chrono::hours(24);
 
-std::string problem_in(const nlohmann::json& report) {
-  constexpr std::size_t kMaxProblemBytes = 300;
-  return printable(report.value("problem", "").substr(0, kMaxProblemBytes));
+std::string problem_in(const nlohmann::json& report, std::size_t max_bytes = 300) {
+  return printable(report.value("problem", "").substr(0, max_bytes));
 }
 
 std::optional<reply::Rechecks> rechecks_in(const nlohmann::json& report) {
@@ -59,6 +58,7 @@ std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
     if (!gateway.is_online && gateway.has_api) stopped.push_back(name);
     if (!gateway.problem.empty()) problems.push_back("gateway " + name + ": " + gateway.problem);
   }
+  const std::size_t shown = std::clamp<std::size_t>(problems.size(), 3, 6);
   if (has_settled && !is_served && !stopped.empty()) {
     problems.push_back(
         named("gateway", stopped) +
@@ -72,7 +72,7 @@ std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
     }
   }
   for (const auto& [why, names] : failed) problems.push_back(named("camera", names) + ": " + why);
-  return first_few(problems, 3, "; ");
+  return first_few(problems, shown, "; ");
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
     const nlohmann::json health = heartbeat.value("health", nlohmann::json());
     if (health.is_null()) return;
     gateway.has_api = health.at("api");
-    gateway.problem = problem_in(health);
+    gateway.problem = problem_in(health, 600);
     if (const auto zmq = health.find("zmq"); zmq != health.end()) {
       gateway.zmq = {zmq->at("requests"), zmq->at("late"), zmq->at("failed"),
                      zmq->value("last_request_unix_ms", std::int64_t{0})};

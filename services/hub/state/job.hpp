@@ -25,6 +25,12 @@ struct ImageResult;
 
 namespace hyps::hub {
 
+// Describes a checkpoint, and outlives its data.
+struct CheckpointNote {
+  cnn::Value value;
+  Digest digest;
+};
+
 // One step in the life of a job (API.md, "Event").
 struct TimelineEvent {
   std::uint64_t n = 0;
@@ -40,6 +46,7 @@ struct TimelineEvent {
   // when its outputs had come. Milliseconds since acceptance, as seen here.
   std::optional<std::int64_t> sent_at = {};
   std::optional<std::int64_t> computed_at = {};
+  std::vector<CheckpointNote> checkpoints = {};
 };
 
 inline bool is_outcome(const TimelineEvent& event) {
@@ -93,11 +100,12 @@ struct JobSummary {
   std::string source;                      // whose picture it is; empty: nobody said
   bool keeps_newest = false;               // --keep newest
   bool is_durable = true;                  // If false, nothing of it is written.
-  bool keeps_outputs = false;   // Its raw outputs must reach the hub, so it is not fused.
-  bool is_discoverable = true;  // The hub announces its source to Home Assistant. Not stored.
-  bool may_be_heic = true;      // Not stored.
-  JobId recomputes;             // The job whose outputs it computes again (jobs/outputs.hpp).
-  std::string sample_for;       // The accelerator that its result tests (workers/accelerators.hpp).
+  bool keeps_outputs = false;      // Its raw outputs must reach the hub, so it is not fused.
+  bool keeps_checkpoints = false;  // Even the large ones outlive it.
+  bool is_discoverable = true;     // The hub announces its source to Home Assistant. Not stored.
+  bool may_be_heic = true;         // Not stored.
+  JobId recomputes;                // The job whose outputs it computes again (jobs/outputs.hpp).
+  std::string sample_for;  // The accelerator that its result tests (workers/accelerators.hpp).
   bool is_known_sample = false;  // Its image is that accelerator's known image.
   JobId superseded_by;
   std::string name;  // of the picture, for people; empty: nobody said

@@ -206,4 +206,10 @@ void PlanTable::note_traffic(const protocol::TaskKey& task, const std::string& t
   plan->traffic[{task.partition, tensor, way}] = traffic;
 }
 
+void PlanTable::count_own_run(const protocol::TaskKey& task, const WorkerId& worker) {
+  PlanState* plan = lookup(rows_, task.plan);
+  const auto index = plan == nullptr ? std::nullopt : index_of(*plan, task.partition);
+  if (index) ++plan->own_runs[{plan->declared_index(*index), worker}];
+}
+
 }  // namespace hyps::hub

@@ -48,6 +48,7 @@ struct PlanState {
   std::vector<std::size_t> order;  // The partitions' indices, in the order of dispatch.
   std::map<std::size_t, partition::Partition> reusing;  // Tiles as they run with their overlaps.
   std::vector<std::int64_t> runs;                       // by partition, since the hub started
+  std::map<std::pair<std::size_t, WorkerId>, std::int64_t> own_runs;  // Votes count too.
   CostModel costs;
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
@@ -122,6 +123,7 @@ class PlanTable : public Table<PlanId, PlanState> {
     PlanState& plan = rows_.at(id);
     ++plan.runs[plan.declared_index(index)];
   }
+  void count_own_run(const protocol::TaskKey& task, const WorkerId& worker);
   planning::StepTimer& timer(const PlanId& id, std::size_t index, const WorkerId& worker) {
     return rows_.at(id).timers[{index, worker}];
   }

@@ -29,17 +29,22 @@
 
 namespace hyps::hub {
 
-// Tells higher layers about a job. The core delivers notices after each event.
+// Tells higher layers about a job or a worker. The core delivers notices after each event.
 struct Notice {
   enum class Kind {
     accepted,
     answered,  // Its result is being written.
     finished,
     internal_job_ended,
+    worker_lost,
+    worker_wrong,  // In this job.
+    task_lost,     // The job has lost this worker's attempt.
   };
   Kind kind;
   JobId job;
   std::shared_ptr<const ImageResult> result = {};  // Once the job has succeeded.
+  WorkerId worker = {};
+  std::string what = {};  // What the worker did, such as "stopped responding".
 };
 
 struct Managers {
@@ -103,11 +108,13 @@ struct State {
 // and count, but change only the owners that they have as members.
 class Rules {
  protected:
-  explicit Rules(State& state) : s_(state), io_(state.io), due_(state.due), tally_(state.tally) {}
+  explicit Rules(State& state)
+      : s_(state), io_(state.io), due_(state.due), tally_(state.tally), notices_(state.notices) {}
   const State& s_;
   Io& io_;
   Due& due_;
   Tally& tally_;
+  std::deque<Notice>& notices_;
 };
 
 }  // namespace hyps::hub

@@ -43,6 +43,7 @@ struct Worker {
   std::map<PartitionKey, Milliseconds> failed_at;   // when last
   std::set<Digest> lacks;                    // missing files of bundles that it has asked for
   std::optional<protocol::Assign> assigned;  // as last sent to this incarnation
+  std::optional<Milliseconds> slow_at;       // When a task last took far longer than it should.
   std::int64_t done = 0;
   std::int64_t compute_us = 0;
 };
@@ -78,6 +79,12 @@ template <typename Workers>
 std::string names_of(const Workers& workers) {
   std::string names;
   for (const WorkerId& worker : workers) names += (names.empty() ? "" : ", ") + worker.text;
+  return names;
+}
+
+std::vector<std::string> list_of(const auto& workers) {
+  std::vector<std::string> names;
+  for (const WorkerId& worker : workers) names.push_back(worker.text);
   return names;
 }
 

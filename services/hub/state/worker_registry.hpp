@@ -48,6 +48,7 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   // Returns whether the task was still queued or late, so that its time is a new sample.
   bool note_computed(const WorkerId& id, const protocol::TaskKey& task, double compute_ms,
                      Milliseconds now);
+  void note_slow(const WorkerId& id, Milliseconds now) { rows_.at(id).slow_at = now; }
   void note_stored(const WorkerId& id, std::int64_t compute_us);
   void note_failure(const WorkerId& id, const protocol::TaskKey& task, Milliseconds now);
   void note_success(const WorkerId& id, const protocol::TaskKey& task);

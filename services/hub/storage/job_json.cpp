@@ -6,6 +6,7 @@
 
 #include "common/base/json.hpp"
 #include "common/base/json_text.hpp"
+#include "common/model/cnn/limits.hpp"
 #include "services/hub/storage/hex.hpp"
 
 namespace hyps::hub {
@@ -18,7 +19,13 @@ void add_event(JsonText& out, const TimelineEvent& event) {
   out.open('[').add(event.n).add(event.unix_ms).add(event.ms).add(event.event);
   out.add(event.partition).add(event.worker).add(event.compute_ms).add(event.load_ms);
   out.add(event.detail);
-  if (event.computed_at) out.add(event.sent_at).add(event.computed_at);
+  if (event.computed_at || !event.checkpoints.empty())
+    out.add(event.sent_at).add(event.computed_at);
+  for (const auto& [value, digest] : event.checkpoints) {
+    out.open('[').add(value.name).add(static_cast<int>(value.type)).open('[');
+    for (const std::int64_t extent : value.shape) out.add(extent);
+    out.close(']').add(digest.hex()).close(']');
+  }
   out.close(']');
 }
 
@@ -42,6 +49,14 @@ TimelineEvent timeline_event(const json& in) {
   if (in.size() < 11) return event;
   event.sent_at = number_or_nothing<std::int64_t>(in.at(9));
   event.computed_at = number_or_nothing<std::int64_t>(in.at(10));
+  for (std::size_t i = 11; i < in.size(); ++i) {
+    const json& note = in[i];
+    const auto type = std::min(note.at(1).get<cnn::DType>(), cnn::DType::i8);
+    const cnn::Value value{note.at(0).get<std::string>(), type, note.at(2).get<cnn::Shape>()};
+    const auto digest = Digest::from_hex(note.at(3).get<std::string>());
+    if (digest && cnn::shape_fault(value.shape, type).empty())
+      event.checkpoints.push_back({value, *digest});
+  }
   return event;
 }
 
@@ -83,6 +98,7 @@ JobRecord job_from_json(const json& in) {
   summary.name = in.value("name", "");
   summary.is_durable = in.value("durability", "") != "none";
   summary.keeps_outputs = in.value("outputs", "") == "keep";
+  summary.keeps_checkpoints = in.value("checkpoints", "") == "keep";
   job.fused_deployment = in.value("fused", "");
   if (in.contains("best")) summary.best = dump(in.at("best"));
   job.next_event = in.at("next_event").get<std::uint64_t>();
@@ -112,6 +128,7 @@ Blob encode_job(const JobRecord& job) {
   }
   out.close(']');
   if (!summary.best.empty()) out.key("best").raw(summary.best);
+  if (summary.keeps_checkpoints) out.key("checkpoints").add("keep");
   if (!summary.is_durable) out.key("durability").add("none");
   out.key("ended").add(summary.ended);
   out.key("error").add(summary.error);

@@ -38,8 +38,8 @@ bool outlives_job(const State& s, const Job& job, const protocol::TensorRef& ref
   }
   const std::size_t* producer = lookup(job.plan()->producer, ref.tensor);
   // A late vote may still be compared with a stored output.
-  return producer == nullptr || ref.bytes <= bus::kSmallTensorBytes ||
-         s.ballots.contains(job.task(*producer).key()) ||
+  return producer == nullptr || job.summary().keeps_checkpoints ||
+         ref.bytes <= bus::kSmallTensorBytes || s.ballots.contains(job.task(*producer).key()) ||
          has_tensor(job.plan()->declared().back().inputs, ref.tensor);
 }
 
@@ -83,6 +83,34 @@ void read_tensor(const State& s, Io& io, const JobId& id, const std::string& nam
                  const Io::OnRead& then) {
   if (const auto data = s.tensors.data(id, name)) return then(*data);
   io.read(feature_map_key(id, name), then);
+}
+
+const CheckpointNote* find_checkpoint(const JobRecord& job, const std::string& name) {
+  const CheckpointNote* found = nullptr;
+  for (const TimelineEvent& event : job.timeline) {
+    for (const CheckpointNote& note : event.checkpoints)
+      found = note.value.name == name ? &note : found;
+  }
+  return found;
+}
+
+void read_checkpoint(Io& io, const JobRecord& job, const std::string& name,
+                     const std::function<void(const Result<cnn::Tensor>&)>& then) {
+  const std::string which = "checkpoint '" + name + "' of job " + job.summary.id.text;
+  const CheckpointNote* found = find_checkpoint(job, name);
+  if (found == nullptr) return then(Error{ErrorKind::not_found, "there is no " + which});
+  io.read(feature_map_key(job.summary.id, name), [note = *found, which,
+                                                  then](const Result<Blob>& data) {
+    if (!data && data.error().kind == ErrorKind::not_found) {
+      return then(
+          Error{ErrorKind::not_found,
+                "the " + which + " has been deleted; send the image again with --keep-outputs"});
+    }
+    if (!data) return then(data.error());
+    if (digest_of(data->bytes()) != note.digest || std::ssize(data->bytes()) != note.value.bytes())
+      return then(Error{ErrorKind::corrupt, "the " + which + " is damaged; send the image again"});
+    then(cnn::Tensor{note.value.type, note.value.shape, *data});
+  });
 }
 
 Job& JobStore::add(JobRecord record, const Blob& image, Io::OnStatus on_written) {

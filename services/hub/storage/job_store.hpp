@@ -11,6 +11,11 @@ void read_job(const State& s, Io& io, const JobId& id,
               const std::function<void(const Result<JobRecord>&)>& then);
 void read_tensor(const State& s, Io& io, const JobId& id, const std::string& name,
                  const Io::OnRead& then);
+// The latest note about this tensor in the job's timeline, or null.
+const CheckpointNote* find_checkpoint(const JobRecord& job, const std::string& name);
+// Errors: not_found, corrupt.
+void read_checkpoint(Io& io, const JobRecord& job, const std::string& name,
+                     const std::function<void(const Result<cnn::Tensor>&)>& then);
 
 // The outputs of an attempt. A resident one has no data.
 using Outputs = std::vector<std::pair<protocol::TensorRef, std::optional<Blob>>>;

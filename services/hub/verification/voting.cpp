@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/api/replies/story.hpp"
 #include "common/cluster/protocol/steps.hpp"
 #include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/objections.hpp"
@@ -353,8 +354,8 @@ void Voting::record_verdict(const protocol::Verdict& verdict, bool is_first) {
   Task* task = jobs_.find_task(verdict.task);
   if (task == nullptr) return;
   if (is_first) task->job().count_verdict();
-  std::string detail = names_of(verdict.members) + " agree";
-  if (!verdict.liars.empty()) detail += "; " + names_of(verdict.liars) + " differs";
+  const std::string detail =
+      reply::vote_detail({.agree = list_of(verdict.members), .differ = list_of(verdict.liars)});
   lifecycle_.record(task->job(),
                     {.event = "vote", .partition = verdict.task.partition.text, .detail = detail});
 }
@@ -382,6 +383,11 @@ void Voting::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
            {"job", task.job.text},
            {"partition", task.partition.text},
            {"why", why}});
+  notices_.push_back({Notice::Kind::worker_wrong,
+                      task.job,
+                      {},
+                      worker,
+                      "computed " + task.partition.text + " wrongly, and was quarantined"});
   wrong_at_[worker] = {task.plan, declared_name(task.partition)};
   update_reputation(worker, /*agreed=*/false);
 }

@@ -14,6 +14,7 @@ namespace {
 constexpr Milliseconds kLately{600};  // three heartbeats
 // Workers move to a new leader immediately, but its broker has no last will of those that failed.
 constexpr Milliseconds kTimeToFollow{700};
+constexpr const char* kGone = "the worker is gone";
 constexpr std::size_t kMaxText = WorkerRegistry::kMaxText;
 
 // An accelerator's worker needs only what precedes and follows the network, and no memory for it.
@@ -76,6 +77,11 @@ void Membership::assign(const Worker& worker) {
 
 void Membership::set_offline(const Worker& worker, const std::string& why) {
   const bool was_online = worker.online;
+  notices_.push_back({Notice::Kind::worker_lost,
+                      {},
+                      {},
+                      worker.info.id,
+                      why == kGone ? "crashed or was stopped" : "stopped responding"});
   if (!worker.known) due_.snapshot = true;  // it may be replaced at once
   workers_.set_offline(worker.info.id);
   if (!was_online) return;
@@ -90,6 +96,7 @@ void Membership::settle_previous_process(const Worker& worker, std::uint64_t inc
     suspects_.absolve(worker.info.id);
     return;
   }
+  notices_.push_back({Notice::Kind::worker_lost, {}, {}, worker.info.id, "restarted"});
   attempts_.lose_worker(worker.info.id, "the worker restarted");
   if (incarnation != worker.replaced) return;
   io_.log(Log::Level::warn, "worker.twins",
@@ -197,7 +204,7 @@ void Membership::on_worker_status(const WorkerId& id, bool online) {
   // "online" says little: whether it is the process we know its next heartbeat tells.
   const Worker* const worker = workers_.find(id);
   if (worker == nullptr || online) return;
-  set_offline(*worker, "the worker is gone");
+  set_offline(*worker, kGone);
 }
 
 void Membership::on_bus_connected_again() {

@@ -97,8 +97,9 @@ class TypeScript {
 TEST(Replies, AreTheDashboardsTypes) {
   TypeScript types;
   types.add_camera();
-  const std::string text = types.text<ClusterStatus, Worker, Model, Copy, Job, JobDetails, Verdict,
-                                      Minute, Incident, CountedDay, CameraState>();
+  const std::string text =
+      types.text<ClusterStatus, Worker, Model, Copy, Job, JobDetails, Verdict, Minute, Overview,
+                 Checkpoint, Channel, CountedDay, CameraState>();
   const std::string file = test::source_dir() / "page/src/replies.ts";
   if (!environment("HYPS_UPDATE").empty()) {
     ASSERT_TRUE(write_file(file, text));

@@ -46,6 +46,8 @@ std::string random_text_for(const Setting& row, std::mt19937& random) {
   if (row.holds<double>()) return fmt::format("{}", number(random));
   if (row.holds<int>())
     return row.range ? fmt::format("{:.0f}", number(random)) : one_of({"2", "90"});
+  if (row.holds<tracking::ShapeTexts>()) return "first=" + one_of({"2", "in,out"});
+  if (row.key == "webhook_zones") return "first";
   std::string text = one_of(kWords);
   if (!row.is_collection()) return text;
   const int count = row.holds<tracking::Zones>() ? 6 : row.holds<tracking::Lines>() ? 4 : 1;
@@ -84,6 +86,7 @@ TEST(SetupFile, AnySettingsSurviveExportAndApply) {
     std::mt19937 random(seed);
     Records records;
     Camera& camera = records.cameras["door"] = camera_at("/v");
+    ASSERT_TRUE(change(camera, {{"zones", {"first=0,0,1,0,1,1"}}, {"lines", {"first=0,0,1,1"}}}));
     auto& accelerator = records.accelerators["coral"] = {"coral", "http://a:1", "m"};
     Deployed model;
     model.options.files.model = "m.onnx";

@@ -130,6 +130,25 @@ TEST_F(EventHistory, AVisitHasAllEventsOfItsObject) {
   EXPECT_THAT(ids({{"label", "car, person"}}), ElementsAre(6, 5, 3, 2, 1));
 }
 
+TEST_F(EventHistory, DeletedAndExpiredVisitsStayGoneAndKeepTheirCounts) {
+  const std::int64_t now = ask({{"what", "status"}}).at("unix_ms");
+  put({sighting(1, "cross", 1, now - 7'200'000), sighting(2, "enter", 2, now),
+       sighting(3, "cross", 3, now), sighting(4, "cross", 2, now)});
+  const json counts = ask({{"what", "counts"}});
+  ASSERT_FALSE(counts.at("days").empty());
+  const json newest = ask({{"what", "events"}}).at("events").at(0);
+  w.request(protocol::Query{1, "delete_visits", "door/" + newest.at("sequence").dump()});
+  EXPECT_THAT(ids(), ElementsAre(3, 1));
+  w.config.keep_events_hours = 1;
+  restart(false);
+  w.advance(2000);
+  EXPECT_THAT(ids(), ElementsAre(3));
+  w.request(protocol::Query{2, "delete_visits", "door"});
+  restart(false);
+  EXPECT_THAT(ids(), IsEmpty());
+  EXPECT_EQ(ask({{"what", "counts"}}), counts);
+}
+
 TEST_F(EventHistory, CountsOutlastTheEventsAndRestarts) {
   constexpr std::int64_t kDayMs = 86'400'000;
   constexpr int kPerDay = 31;

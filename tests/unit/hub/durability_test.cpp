@@ -90,9 +90,10 @@ TEST_F(Durability, AResultWithoutItWaitsUntilAnOlderDurableFrameIsSupersededOnDi
 }
 
 TEST_F(Durability, HeavyWritesBringAWarning) {
-  for (std::int64_t second = 0; second < 300; ++second) {
-    pass(1000);
+  for (std::int64_t second = 0; second < 4000; second += 100) {
+    pass(100'000);
     w.step(DiskFree{1LL << 34, 1LL << 35, second * 1'000'000});
+    EXPECT_EQ(w.query("status")["advice"].dump().find("GB") != std::string::npos, second >= 3600);
   }
   EXPECT_THAT(w.query("status")["advice"].dump(),
               testing::ContainsRegex("86 GB per day.*--durability none"));

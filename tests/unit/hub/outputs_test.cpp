@@ -53,14 +53,14 @@ TEST_F(Outputs, AreSentAsTheyAreStored) {
   EXPECT_EQ(sent.data, *stored);
 }
 
-TEST_F(Outputs, AreAllThatIsSent) {
+TEST_F(Outputs, AndCheckpointsAreAllThatIsSent) {
   run("job");
   for (const char* other : {"@answer", "nothing", ""}) {
     ask("job", other);
     EXPECT_THAT(refusal(), HasSubstr("job job has no output"));
   }
   ask("job", w_.plan.partitions.front().outputs[0].name);
-  EXPECT_THAT(refusal(), HasSubstr("has no output"));
+  EXPECT_EQ(w_.values.size(), 1U);
 }
 
 // For `hyps get output --draw`.

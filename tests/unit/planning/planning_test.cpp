@@ -425,6 +425,18 @@ TEST(Replicas, go_to_different_machines_while_there_is_room) {
   EXPECT_EQ(workers[1].text, "a2") << "then the roomiest of all";
 }
 
+TEST(Replicas, of_a_stream_avoid_a_device_with_a_heavy_stage) {
+  Plan plan = chain({part("a", 10, 1000), part("b", 10, 1000)});
+  plan.objective = partition::Objective::throughput;
+  plan.partitions[0].replication.replicas = 2;
+  const std::vector<Device> devices{device("first", 64, true), device("roomy", 512, true),
+                                    device("idle", 64, true)};
+  const Placement placement{
+      {{PartitionName("a"), WorkerId("first")}, {PartitionName("b"), WorkerId("roomy")}}, {}};
+  EXPECT_EQ(place_replicas(plan, devices, placement, {}, {}).workers_of.at(PartitionName("a")),
+            std::vector{WorkerId("idle")});
+}
+
 TEST(Place, does_not_depend_on_the_order_of_the_devices) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     RandomCase test = random_placing(seed);

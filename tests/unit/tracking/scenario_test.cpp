@@ -83,6 +83,10 @@ class Player {
         rules.recheck_timeout_s = std::stod(value);
       } else if (name == "--confirm") {
         rules.confirm = std::stoi(value);
+      } else if (name == "--applies-to" || name == "--min-stay") {
+        (name == "--min-stay" ? rules.min_stays
+                              : rules.applies_to)[value.substr(0, value.find('='))] =
+            value.substr(value.find('=') + 1);
       } else {
         status = name == "--zone"        ? add_zone(rules.zones, value)
                  : name == "--mask"      ? add_zone(rules.masks, value)

@@ -1,0 +1,261 @@
+#include "services/cli/cluster/infer_run.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "common/api/admin/recheck_job.hpp"
+#include "common/cluster/runtime/process.hpp"
+#include "common/vision/image/image.hpp"
+#include "common/vision/types/codec.hpp"
+#include "services/cli/cluster/drawn.hpp"
+#include "services/cli/cluster/old_cluster.hpp"
+#include "services/cli/local/deferred_signal.hpp"
+#include "services/cli/models/pictures.hpp"
+#include "services/cli/output/coco.hpp"
+#include "services/cli/output/output_files.hpp"
+#include "services/cli/output/progress.hpp"
+#include "services/cli/output/result_file.hpp"
+#include "services/cli/output/result_printer.hpp"
+#include "services/cli/output/run_summary.hpp"
+
+namespace hyps::cli {
+namespace {
+
+// Whether sending the file again would end the same way. Other outcomes are not saved, so that
+// the next run retries them.
+bool is_final(const reply::Outcome& outcome, const Frames::Frame& frame) {
+  const auto says = [&](const char* text) { return outcome.error.find(text) != std::string::npos; };
+  std::error_code unknown;  // A file that is missing may be on a disk that returns.
+  if (!frame.data) return std::filesystem::exists(frame.name, unknown);
+  if (outcome.state == "refused") return says("the input is empty") || says("the input has ");
+  const auto of_cluster = {"workers were lost", "did not succeed in", "cancelled", " again",
+                           "was removed"};
+  return outcome.state == "done" ||
+         (outcome.state == "failed" && std::ranges::none_of(of_cluster, says));
+}
+
+class Inference {
+ public:
+  Inference(const Cli& cli, InferRun options) : cli_(cli), options_(std::move(options)) {}
+
+  Result<int> run() {
+    HYPS_TRY(const CocoIds ids, CocoIds::read(options_.annotations));
+    HYPS_TRY(Texts files, prepare());
+    frames_.emplace(std::move(files), options_.fps);
+    HYPS_CHECK(send_all());
+    if (events_) HYPS_CHECK(events_->print(cli_, *client_, frame_names_, frame_results_));
+    if (events_ && !options_.draw.empty()) HYPS_CHECK(events_->draw(frame_results_));
+    if (!options_.coco.empty() && unsaved_ == 0)
+      HYPS_CHECK(write_coco(options_.save, ids, options_.coco));
+    HYPS_CHECK(drawing_);
+    return code_;
+  }
+
+ private:
+  // Returns the files to send. Mistakes in the arguments need no cluster to be found.
+  Result<Texts> prepare() {
+    FolderSearch search{options_.recursive};
+    if (!options_.save.empty()) {
+      HYPS_CHECK(connect());
+      HYPS_CHECK(open_file());
+      // The names of drawn images depend on the whole list.
+      if (options_.draw.empty())
+        search.is_done = [this](const std::string& path) { return saved_->contains(path); };
+    }
+    HYPS_TRY(Texts files, pictures_of(options_.images, search));
+    if (!options_.coco.empty())
+      HYPS_CHECK(check_outputs({options_.coco}, {options_.save, options_.annotations}));
+    if (options_.events) {
+      events_ = {files, options_.fps, options_.draw, *options_.events,
+                 std::chrono::seconds(options_.timeout_s)};
+      HYPS_CHECK(events_->check());
+    } else if (!options_.draw.empty()) {
+      drawn_ = drawn_names(files, options_.draw);
+      HYPS_CHECK(check_outputs(drawn_, files));
+      inputs_ = files;
+    }
+    if (!client_) HYPS_CHECK(connect());
+    return files;
+  }
+
+  Status connect() {
+    HYPS_TRY(client_, connect_client(cli_, Milliseconds(5000)));
+    std::string& model = options_.manner.model;
+    HYPS_TRY(model, choose_model(*client_, model));
+    if (events_) HYPS_CHECK(check_labels(*client_, model, events_->rules));
+    if (events_ && !events_->rules.recheck.empty()) {
+      Catalog catalog(*client_);
+      HYPS_TRY(events_->labels, labels_for_recheck(catalog, model, events_->rules.recheck));
+    }
+    if (options_.manner.durability != "none") return {};
+    const auto peers = Peers::of(*client_);  // A role that may not query the hub cannot find out.
+    return peers ? peers->check_durability("none") : Status();
+  }
+
+  // What determines the results. A role that may not query the hub knows only the model's name.
+  Result<std::string> ask_settings(Milliseconds timeout) {
+    auto model = reply::ask<reply::ModelDetails>(*client_, options_.manner.model, timeout);
+    if (!model && !is_refusal(model.error())) return model.error();
+    if (!model) model = reply::ModelDetails();
+    return dump({options_.manner.model, options_.fps, model->fast && options_.manner.keep_outputs,
+                 model->revision, model->weights, model->precision, model->windows, model->then,
+                 model->max_crops.value_or(0)});
+  }
+
+  Status open_file() {
+    HYPS_TRY(settings_, ask_settings(reply::kTimeout));
+    HYPS_TRY(saved_, ResultFile::open(options_.save, settings_));
+    if (saved_->earlier_failures() > 0) code_ = kBadResult;
+    if (saved_->earlier() == 0) return {};
+    fmt::print(stderr, "{} already has {} results, of which {} are failures\n", options_.save,
+               saved_->earlier(), saved_->earlier_failures());
+    return {};
+  }
+
+  Status send_all() {
+    const DeferredSignal signal;
+    Interview interview(*client_, options_.manner,
+                        {std::bind_front(&Inference::wants, this),
+                         std::bind_front(&Inference::take, this), [this] { return tick(); }});
+    Status status = interview.run(*frames_, options_.timeout_s);
+    if (status && !interview.is_complete() && !DeferredSignal::has_arrived()) {
+      const std::string& name = options_.manner.model;
+      const auto model = reply::ask<reply::ModelDetails>(*client_, name, Milliseconds(2000));
+      status = interview.give_up(
+          *frames_,
+          fmt::format("no result for {} s{}", options_.timeout_s,
+                      model && !model->problem.empty() ? "; " + name + ": " + model->problem : ""));
+      code_ = kDisconnected;
+    }
+    progress_.clear();
+    for (const auto& [position, result] : early_) printer_.add(result.first, result.second);
+    if (prints() && (status || printed_ + early_.size() > 0)) printer_.finish();
+    print_summary(interview.is_complete());
+    return status && saved_ ? saved_->sync() : status;
+  }
+
+  [[nodiscard]] bool prints() const { return !events_ && (!saved_ || cli_.json()); }
+
+  bool wants(const std::string& name) {
+    if (!saved_ || saved_->claim(name)) return true;
+    ++unwanted_;
+    return false;
+  }
+
+  Status take(std::size_t position, const Frames::Frame& frame, Json json) {
+    if (!frame.data && DeferredSignal::has_arrived())
+      return {};  // The signal has ended ffmpeg too.
+    HYPS_TRY(const auto outcome, reply::read<reply::Outcome>(json));
+    const auto result = outcome.state == "done"
+                            ? read_result(json)
+                            : invalid(outcome.error.empty() ? "no result" : outcome.error);
+    if (result) {
+      if (!options_.coco.empty() && !result->is(ImageResult::Kind::boxes))
+        return invalid("--coco needs a detector");
+      summary_.add(*result);
+      draw(frame, *result);
+    } else if (outcome.state != "superseded") {
+      summary_.add_failure(frame.name, result.error().message);
+      code_ = kBadResult;
+    }
+    if (events_) keep_for_events(position, frame, result);
+    json["image"] = frame.name;
+    if (frame.time_s) json["time_s"] = *frame.time_s;
+    if (!is_final(outcome, frame)) {
+      ++unsaved_;
+    } else if (saved_) {
+      HYPS_CHECK(saved_->append(json, outcome));
+    }
+    if (prints()) early_.try_emplace(position, std::move(json), outcome);
+    for (; early_.contains(printed_); early_.erase(printed_++))
+      printer_.add(early_[printed_].first, early_[printed_].second);
+    return {};
+  }
+
+  void keep_for_events(std::size_t position, const Frames::Frame& frame,
+                       const Result<ImageResult>& result) {
+    frame_names_.resize(std::max(frame_names_.size(), position + 1));
+    frame_results_.resize(frame_names_.size());
+    frame_names_[position] = frame.name;
+    if (result) frame_results_[position] = *result;
+    if (!result)
+      fmt::print(stderr, "{}: {}\n", printable(frame.name), printable(result.error().message));
+    frame_results_[position].times.time_s = frame.time_s;
+  }
+
+  // A failure is reported at the end, so that it costs no results.
+  void draw(const Frames::Frame& frame, const ImageResult& result) {
+    if (drawn_.empty() || !image::looks_like_image(*frame.data)) return;
+    std::string name = drawn_[frame.file];
+    if (frame.number > 0) name.insert(name.rfind('.'), fmt::format("-{:06}", frame.number));
+    Status status = frame.number > 0 ? check_outputs({name}, inputs_) : Status();
+    if (status) status = write_drawn(*frame.data, result, name);
+    if (drawing_) drawing_ = status;
+  }
+
+  Status tick() {
+    constexpr Milliseconds kPrintPeriod{1000};
+    constexpr Milliseconds kSyncPeriod{10'000};
+    const Milliseconds now = runtime::now().steady;
+    if (now - printed_at_ < kPrintPeriod) return {};
+    printed_at_ = now;
+    progress_.clear();
+    printer_.flush();
+    if (!cli_.json() || ::isatty(STDOUT_FILENO) == 0)
+      progress_.note(summary_.progress(saved_ ? saved_->earlier() : 0,
+                                       frames_->expected_count() - unwanted_, now));
+    if (!saved_ || now - synced_at_ < kSyncPeriod) return {};
+    synced_at_ = now;
+    if (const auto settings = ask_settings(kPrintPeriod); settings && *settings != settings_)
+      return invalid("the model was replaced, so the last seconds of " + options_.save +
+                     " may be from the new one; choose another file");
+    return saved_->sync();
+  }
+
+  void print_summary(bool is_complete) {
+    const auto is_folder = [](const std::string& path) {
+      std::error_code unknown;
+      return std::filesystem::is_directory(path, unknown);
+    };
+    if (saved_ || std::ranges::any_of(options_.images, is_folder))
+      fmt::print(stderr, "{}", summary_.text(runtime::now().steady));
+    fmt::print(stderr, "{}", summary_.crops_notice());
+    for (const std::string& video : frames_->damaged()) {
+      fmt::print(stderr,
+                 "{}: the video is damaged; some frames may be missing or have wrong results\n",
+                 printable(video));
+    }
+    if (saved_ && (!is_complete || unsaved_ > 0))
+      fmt::print(stderr, "{} is incomplete. Repeat the command to continue.\n", options_.save);
+  }
+
+  const Cli& cli_;
+  InferRun options_;
+  std::unique_ptr<Client> client_;
+  std::optional<Frames> frames_;
+  int code_ = kOk;
+
+  ResultPrinter printer_{cli_.json(), options_.top};
+  std::map<std::size_t, std::pair<Json, reply::Outcome>>
+      early_;  // They wait for earlier positions.
+  std::size_t printed_ = 0;
+  Progress progress_{"inferring"};
+  Milliseconds printed_at_ = runtime::now().steady, synced_at_ = printed_at_;
+  RunSummary summary_{printed_at_};
+
+  std::optional<ResultFile> saved_;
+  std::string settings_;
+  std::size_t unwanted_ = 0, unsaved_ = 0;
+
+  Texts drawn_, inputs_;  // By file.
+  Status drawing_;
+  std::optional<VideoEvents> events_;
+  Texts frame_names_;
+  std::vector<ImageResult> frame_results_;
+};
+
+}  // namespace
+
+Result<int> infer(const Cli& cli, const InferRun& options) { return Inference(cli, options).run(); }
+
+}  // namespace hyps::cli

@@ -1,0 +1,51 @@
+#include "services/cli/output/result_printer.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "common/base/text.hpp"
+#include "services/cli/cli.hpp"
+#include "services/cli/output/findings.hpp"
+
+namespace hyps::cli {
+
+void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
+  ++count_;
+  if (is_json_) {
+    const Texts lines = split(result.dump(2, ' ', false, Json::error_handler_t::replace), '\n');
+    fmt::print("{}\n  {}", count_ == 1 ? "[" : ",", fmt::join(lines, "\n  "));
+    return flush_output();
+  }
+  const auto& [job, model, state, error, recoveries, latency_ms] = outcome;
+  std::string image = result.at("image");
+  const std::string time =
+      result.contains("time_s") ? fmt::format("{:.3f} s", result.value("time_s", 0.0)) : "";
+  if (state != "done") return table_.add({image, state, "", "", "", "", job, time, error});
+  const std::vector<Finding> findings = findings_in(result, top_);
+  Texts notes;
+  if (recoveries > 0) notes.push_back(fmt::format("{} recoveries", recoveries));
+  for (const auto& [key, noun] : {std::pair("detections", "boxes"), {"segments", "segments"}}) {
+    if (result.contains(key) && result[key].size() > findings.size())
+      notes.push_back(
+          fmt::format("{} of {} {}; see --top", findings.size(), result[key].size(), noun));
+  }
+  Texts rest{fmt::format("{}.0", latency_ms.value_or(0)), job, time,
+             fmt::format("{}", fmt::join(notes, "; "))};
+  for (const Finding& found : findings) {
+    table_.add({std::exchange(image, ""), found.what, found.score, found.box, found.then, rest[0],
+                rest[1], rest[2], rest[3]});
+    rest.assign(rest.size(), "");
+  }
+}
+
+void ResultPrinter::flush() {
+  if (!is_json_ && count_ > 0) fmt::print("{}", table_.take_text({"TIME", "BOX", "THEN"}));
+  flush_output();
+}
+
+void ResultPrinter::finish() {
+  if (is_json_) fmt::print("{}]\n", count_ == 0 ? "[" : "\n");
+  flush();
+}
+
+}  // namespace hyps::cli

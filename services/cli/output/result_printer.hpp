@@ -1,0 +1,25 @@
+// Prints the results of `hyps infer` while they arrive, as a table or as one JSON array.
+#pragma once
+
+#include "common/api/replies/replies.hpp"
+#include "services/cli/output/table.hpp"
+
+namespace hyps::cli {
+
+class ResultPrinter {
+ public:
+  ResultPrinter(bool is_json, int top) : is_json_(is_json), top_(top) {}
+
+  // REQUIRES: the result has its "image".
+  void add(const Json& result, const reply::Outcome& outcome);
+  void flush();  // Rows wait for this, so that their columns are aligned.
+  void finish();
+
+ private:
+  const bool is_json_;
+  const int top_;
+  Table table_{{"IMAGE", "ANSWER", "SCORE", "BOX", "THEN", "MS", "JOB", "TIME", ""}};
+  std::size_t count_ = 0;
+};
+
+}  // namespace hyps::cli

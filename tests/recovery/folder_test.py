@@ -1,0 +1,93 @@
+"""`hyps infer FOLDER`. With HYPS_LONG=1, 10,000 photos see ten kills of each kind."""
+import csv
+import json
+import os
+import random
+import signal
+import subprocess
+import unittest
+
+from publisher import IMAGES
+from sites import BIN, ROOT, SHAPES, Installation, eventually, save_street, start
+
+PHOTOS, KILLS = (10_000, 10) if os.environ.get("HYPS_LONG") else (900, 2)
+
+
+class Folder(unittest.TestCase):
+    def start(self, count, *workers):
+        site = self.site = start(self.enterContext(Installation()), *workers)
+        site.hyps("deploy", SHAPES)
+        self.photos = site.home / "photos"
+        self.photos.mkdir()
+        for i in range(count):
+            (self.photos / f"{i:05}.jpg").write_bytes(IMAGES[i % len(IMAGES)][0])
+        return site
+
+    def test_each_photo_is_saved_once_while_everything_is_killed(self):
+        site = self.start(PHOTOS, 3, "4M")
+        undisturbed = site.json("infer", *sorted(self.photos.iterdir())[:len(IMAGES)])
+        command, file = ["infer", "photos", "--save", "all.jsonl"], site.home / "all.jsonl"
+        file.touch()
+        site.spawn("infer", BIN / "hyps", *command)
+        victims = [one for i in range(KILLS) for one in ("infer", "hub", f"w{i % 3 + 1}")]
+        random.Random(1).shuffle(victims)
+        for number, victim in enumerate(victims, 1):
+            target = 0.8 * PHOTOS * number / len(victims)
+            eventually(lambda target=target: file.read_bytes().count(b"\n") >= target, 180)
+            if number == 1:
+                self.assertIn("another command is writing", site.hyps(*command, code=4))
+            site.restart(victim)
+        self.assertEqual(site.processes["infer"].wait(600), 0, site.log("infer"))
+        results = sorted(map(json.loads, file.read_text().splitlines()), key=lambda r: r["image"])
+        self.assertEqual([one["image"] for one in results],
+                         [f"photos/{i:05}.jpg" for i in range(PHOTOS)])
+        for i, result in enumerate(results):
+            best, right = result["top"][0], undisturbed[i % len(IMAGES)]["top"][0]
+            self.assertEqual(best["label"], right["label"])
+            self.assertAlmostEqual(best["score"], right["score"], delta=1e-5)
+
+    def test_ctrl_c_leaves_one_ordered_array(self):
+        site = self.start(500)
+        with subprocess.Popen([BIN / "hyps", "infer", self.photos, "-o", "json"],
+                              env=site.environment, stdout=subprocess.PIPE,
+                              preexec_fn=lambda: signal.signal(2, signal.SIG_DFL)) as command:
+            text = command.stdout.read(20_000)
+            command.send_signal(signal.SIGINT)
+            names = [one["image"] for one in json.loads(text + command.stdout.read())]
+        self.assertEqual((names, command.returncode), (sorted(names), -signal.SIGINT))
+        self.assertLess(len(names), 500)
+
+    def test_awkward_files_cost_only_themselves(self):
+        site, image = self.start(1), IMAGES[0][0]
+        (inner := self.photos / "inner").mkdir()
+        (inner / "loop").symlink_to(self.photos)
+        for name in 'a,"b\n.jpg', os.fsdecode(b"\xff.jpg"), "._0.npy", "../../=1.jpg":
+            (inner / name).write_bytes(image)
+        (self.photos / "cut.jpg").write_bytes(image[:40])
+        command = ["infer", "photos", "=1.jpg", "--save", "all.csv"]
+        self.assertRegex(site.hyps(*command, code=1), "(?s)1 subfolder was left.*1 failed.*cut.jpg")
+        self.assertRegex(site.hyps(*command, "-r", code=1),
+                         f"(?s)._0.npy.*2 images done in .*: 2 {IMAGES[0][1]}")
+        self.assertIn("0 images done", site.hyps(*command, "-r", code=1))
+        site.hyps("deploy", ROOT / "models/traffic.onnx", "--name", "shapes")
+        self.assertIn("another model", site.hyps(*command, code=4))
+        with (site.home / "all.csv").open(newline="") as file:
+            self.assertCountEqual([(row["image"], row["state"]) for row in csv.DictReader(file)], [
+                ("photos/00000.jpg", "done"), ("'=1.jpg", "done"), ("photos/cut.jpg", "failed"),
+                ('photos/inner/a,"b\n.jpg', "done"), ("photos/inner/\\xff.jpg", "done")])
+
+    def test_boxes_get_the_ids_of_a_coco_data_set(self):
+        site = self.start(0)
+        site.hyps("deploy", ROOT / "models/traffic.onnx", "--name", "shapes")
+        save_street(self.photos / "street.jpg")
+        self.assertIn("1 of 2 boxes", site.hyps("infer", "photos", "--top", "1"))
+        (site.home / "set.json").write_text(json.dumps({
+            "images": [{"id": 7, "file_name": "street.jpg"}], "annotations": [{"id": 1}],
+            "categories": [{"id": 3, "name": "Car"}]}))
+        [result] = site.json("infer", "photos", "--save", "all.jsonl", "--coco", "coco.json",
+                             "--annotations", "set.json")
+        car = next(one for one in result["detections"] if one["label"] == "car")
+        x1, y1, x2, y2 = car["box"]
+        self.assertEqual(json.loads((site.home / "coco.json").read_text()), [{
+            "image_id": 7, "category_id": 3, "score": car["score"],
+            "bbox": [x1, y1, round(x2 - x1, 2), round(y2 - y1, 2)]}])
