@@ -2,6 +2,8 @@
 # Builds hyps, starts a cluster on this machine, and publishes images to it with mosquitto_pub. It then kills a worker and
 # the hub during a job, and finally lets replicas catch a worker that computes wrongly. It leaves nothing running.
 # The exit code is 0 only if every image got the right result, and no stored partition was computed again.
+#
+# With --watch, it keeps the cluster running with a stream of images instead, so that you can cause the faults yourself.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -28,16 +30,19 @@ clean_up() {
 }
 trap clean_up EXIT
 
+[[ $# == 0 || $* == --watch ]] || fail "usage: deploy/demo.sh [--watch]"
+
 say "1. Installing dependencies and building (this takes minutes the first time)"
 deploy/install.sh dev
 deploy/compiler/build.sh dev
 
-export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alone
+[[ $* == --watch ]] || export HOME=$scratch # so that `hyps up` of this user, if one runs, is left alone
 begin=$SECONDS
 
 say "2. Starting a broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
 # Step 5 freezes a worker. With the default threshold, the hub would replace it within a second.
-HYPS_WORKER_SILENCE_PHI=100 "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
+[[ $* == --watch ]] || export HYPS_WORKER_SILENCE_PHI=100
+HYPS_SHOW_PICTURES=true "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
 cluster=$!
 for _ in $(seq 700); do
   grep -q 'The cluster is up' "$scratch/up.log" && break
@@ -48,13 +53,39 @@ grep -q 'The cluster is up' "$scratch/up.log" || fail "the cluster did not start
 grep -E '^(broker|workers|pids)' "$scratch/up.log"
 pid_of() { grep '^pids' "$scratch/up.log" | grep -oE "\b$1 [0-9]+" | cut -d' ' -f2; }
 
+HYPS_BROKER=$(awk '$1 == "broker" { print $2 }' "$scratch/up.log")
+export HYPS_BROKER
+port=${HYPS_BROKER#*:}
+
 say "3. Deploying the model: the manager splits it and places the partitions"
 "$bin/hyps" deploy models/shapes.onnx
 "$bin/hyps" get partitions
 
+if [[ $* == --watch ]]; then
+  say "4. Publishing five images per second until you press Ctrl-C"
+  cat <<END
+$(grep '^Dashboard' "$scratch/up.log")
+
+Open that address, or run \`$bin/hyps watch\`. Then try these in another terminal:
+
+  $bin/hyps chaos kill w2       # Its partitions move, and its jobs resume from their checkpoints.
+  $bin/hyps chaos kill hub      # The hub restarts from RocksDB, and no image is lost.
+  $bin/hyps chaos heal
+  $bin/hyps deploy models/shapes.onnx --replicas 3
+  $bin/hyps chaos corrupt w3    # The others outvote it, and it is quarantined.
+END
+  trap 'exit 0' INT TERM
+  while kill -0 "$cluster"; do
+    for file in models/images/*.jpg; do
+      mosquitto_pub -p "$port" -q 1 -t hyps/shapes/input -f "$file" 2>/dev/null || true # You may have killed the broker.
+      sleep 0.2
+    done
+  done
+  fail "the cluster has stopped"
+fi
+
 exec {events}< <(exec "$bin/hyps" logs --follow)
 watchers+=($!)
-port=$(cut -d: -f2 "$HOME/.hyps/broker")
 # The retained status arrives once the subscription is in force.
 exec {results}< <(exec mosquitto_sub -p "$port" -q 1 -t hyps/shapes/output -t hyps/hub/hub/status)
 watchers+=($!)

@@ -12,6 +12,7 @@ function Card({source: {key, name, model, health, fps, ageMs, camera}, state, ac
   const answer = picture && camera ? state.tracks.of(picture) ?? filtered(picture, camera) : picture;
   const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === 'online' && 'rate unknown';
   const age = health === 'off' ? '' : ageMs === undefined ? 'no frames yet' : `last frame ${ageMs < 1000 ? '< 1 s' : duration(ageMs)} ago`;
+  const mute = camera?.mute ? 'Unmute' : 'Mute';
   const turn = camera?.enabled === false ? 'Turn on' : 'Turn off';
   return (
     <li class={`camera ${health}`}>
@@ -32,6 +33,7 @@ function Card({source: {key, name, model, health, fps, ageMs, camera}, state, ac
             <button class="link" aria-label={`Zones and lines of ${name}`} onClick={() => actions.showForm({kind: 'edit-camera', camera})}>Zones and lines</button>
             <button class="link" aria-label={`Settings of ${name}`} onClick={() => actions.showForm({kind: 'set-camera', camera})}>Settings</button>
             <button class="link" aria-label={`${turn} ${name}`} onClick={() => actions.showForm({kind: 'switch-camera', camera})}>{turn}</button>
+            {camera.webhook && <button class="link" aria-label={`${mute} ${name}`} onClick={() => actions.showForm({kind: 'mute-camera', camera})}>{mute}</button>}
             <button class="link" aria-label={`Remove ${name}`} onClick={() => actions.showForm({kind: 'remove-camera', camera})}>Remove</button>
           </p>
         )}

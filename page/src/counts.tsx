@@ -4,6 +4,7 @@ import {useMemo} from 'preact/hooks';
 import {axisLimit} from './hour';
 import type {State} from './state';
 import {csvOf, rowsOf, spanOf, timesOf, type Row} from './tally';
+import {directionName} from './words';
 
 const colourOf = (index: number) => `hsl(${(210 + index * 137) % 360} 60% 52%)`;
 
@@ -56,11 +57,12 @@ function chartsOf(state: State) {
   const rows = rowsOf(state.counts, span, state.visitFilter);
   if (rows.length === 0) return <p class="dim">No object has crossed a line in this period.</p>;
   const titleOf = ({camera, line}: Row) => `${line} at ${state.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
+  const named = rows.map(row => ({...row, direction: directionName(state.reports.get(row.camera)?.camera, row.line, row.direction)}));
   const labels = [...new Set(rows.map(({label}) => label))].sort();
   return (
     <div class="charts">
       {[...new Set(rows.map(titleOf))].sort().map(title => (
-        <Chart key={title} title={title} rows={rows.filter(row => titleOf(row) === title)} times={timesOf(span)} labels={labels} />
+        <Chart key={title} title={title} rows={named.filter(row => titleOf(row) === title)} times={timesOf(span)} labels={labels} />
       ))}
     </div>
   );

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import type {Copy, Job, Model, Status, Worker} from './api';
-import {serviceNews, tell, type Cluster} from './feed';
+import {movesBetween, serviceNews, tell, type Cluster} from './feed';
 
 const worker = (id: string, more: Partial<Worker> = {}): Worker => ({
   id, online: true, draining: false, zone: 'safe', cores: 4, memory_bytes: 1, resident_bytes: 1, arriving_bytes_per_s: 0,
@@ -42,15 +42,9 @@ test('a new leader is named', () => {
   assert.deepEqual(texts(led('c1'), led('c1')), []);
 });
 
-test('a loss is one sentence, which grows while its partitions move', () => {
-  const gone = {workers: [worker('w1'), worker('w2', {online: false})]};
-  const first = cluster(gone);
-  let feed = tell([], cluster(), first, at);
-  assert.equal(feed[0]?.text, 'w2 is offline, 2 partitions without a worker, 3 jobs continue');
-  const moved = cluster({...gone, copies: [copy('a', 'w1'), copy('b', 'w1'), copy('c', 'w1')]});
-  feed = tell(feed, first, moved, at);
-  assert.deepEqual(feed.map(({text}) => text), ['w2 is offline, 2 partitions moved to w1, 3 jobs continue']);
-  assert.deepEqual(texts(moved, cluster({copies: moved.copies})), ['w2 is back']);
+test('a partition moves to the worker that has newly got it', () => {
+  const moves = movesBetween([copy('a', 'w1'), copy('a', 'w2'), copy('b', 'w1'), copy('b', 'w2')], [copy('a', 'w1'), copy('a', 'w3'), copy('b', 'w1')], 0);
+  assert.deepEqual(moves.map(({partition, from, to}) => [partition, from, to]), [['a', 'w2', 'w3'], ['b', 'w2', undefined]]);
 });
 
 test('what moves between workers that are there is counted', () => {
@@ -58,12 +52,11 @@ test('what moves between workers that are there is counted', () => {
   assert.deepEqual(texts(cluster(), after), ['2 partitions moved from w2 to w1']);
 });
 
-test('liars, drained workers, models and failed jobs are told', () => {
-  const liar = worker('w2', {reputation: {worker: 'w2', agreements: 0, agreements_in_a_row: 0, lies: 1, quarantined: true}});
+test('drained workers, models and failed jobs are told', () => {
   const failed = {job: 'j', model: 'm', state: 'failed' as const, accepted_unix_ms: 0, finished_unix_ms: 0, latency_ms: 0, recoveries: 0,
                   stored: 0, partitions: 3, error: 'no image'};
   const after = cluster({
-    workers: [worker('w1', {draining: true}), liar, worker('w3')],
+    workers: [worker('w1', {draining: true}), worker('w2'), worker('w3')],
     models: [{...model, plan: 'm@2'}],
     copies: [],
     jobs: [failed as Job],
@@ -72,7 +65,6 @@ test('liars, drained workers, models and failed jobs are told', () => {
     'job j failed: no image',
     'm runs in 3 partitions',
     'w1 is being drained: its partitions move to others',
-    'w2 returned an incorrect result and is quarantined',
     'w3 has joined',
   ]);
 });

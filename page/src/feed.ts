@@ -1,6 +1,6 @@
 // What happened, in sentences: what differs between two looks at the cluster. Pure.
 import type {Copy, Job, Model, Status, Worker} from './api';
-import {list, plural} from './words';
+import {plural} from './words';
 
 export interface Cluster {
   workers: Worker[];
@@ -15,45 +15,20 @@ export interface Entry {
   text: string;
   bad?: boolean;
   undated?: boolean;  // It happened at an unknown time before the page was opened.
-  // Of a worker that is gone: its partitions, which move while people read.
-  loss?: {worker: string; had: string[]; jobs: number};
+  job?: string;
 }
 
 export const MOST_ENTRIES = 100;
-const MOVING_MS = 10_000;
 
-const key = ({model, partition}: Copy) => `${model}/${partition}`;
-const held = (copies: Copy[], worker: string) => copies.filter(copy => copy.worker === worker).map(key);
-
-// "w2 is offline, 2 partitions moved to w1, 3 jobs continue"
-export function loss(worker: string, had: string[], jobs: number, copies: Copy[]): string {
-  const left = held(copies, worker).filter(name => had.includes(name));
-  const moved = had.filter(name => !left.includes(name));
-  const takers = [...new Set(copies.filter(copy => copy.worker && moved.includes(key(copy))).map(copy => copy.worker))];
-  return [
-    `${worker} is offline`,
-    moved.length > 0 && takers.length > 0 && `${plural(moved.length, 'partition')} moved to ${list(takers.slice(0, 5))}`,
-    left.length > 0 && `${plural(left.length, 'partition')} without a worker`,
-    jobs > 0 && `${plural(jobs, 'job')} ${jobs === 1 ? 'continues' : 'continue'}`,
-  ].filter(Boolean).join(', ');
-}
-
+// Failures are the hub's incidents.
 function workersNews(before: Cluster, after: Cluster): Omit<Entry, 'at'>[] {
   const entries: Omit<Entry, 'at'>[] = [];
   const known = new Map(before.workers.map(worker => [worker.id, worker]));
   for (const worker of after.workers) {
     const old = known.get(worker.id);
     const {id} = worker;
-    if (old?.online && !worker.online) {
-      const had = held(before.copies, id);
-      const jobs = after.status.jobs_running;
-      entries.push({text: loss(id, had, jobs, after.copies), bad: true, loss: {worker: id, had, jobs}});
-    }
-    if (!old?.online && worker.online) entries.push({text: old ? `${id} is back` : `${id} has joined`});
+    if (!old && worker.online) entries.push({text: `${id} has joined`});
     if (!old?.draining && worker.draining) entries.push({text: `${id} is being drained: its partitions move to others`});
-    const suspect = worker.reputation.quarantined;
-    if (suspect && !old?.reputation.quarantined) entries.push({text: `${id} returned an incorrect result and is quarantined`, bad: true});
-    if (!suspect && old?.reputation.quarantined) entries.push({text: `${id} has left quarantine`});
     if (worker.problem && worker.problem !== old?.problem) entries.push({text: `${id}: ${worker.problem}`, bad: true});
   }
   return entries;
@@ -118,10 +93,27 @@ export function serviceNews(service: string, id: string, online: boolean): Omit<
 // Newest first.
 export function tell(feed: Entry[], before: Cluster, after: Cluster, at: Date): Entry[] {
   const entries = [controlNews, workersNews, moves, modelsNews, jobsNews].flatMap(news => news(before, after));
-  const old = feed.map(entry => {
-    if (!entry.loss || at.getTime() - entry.at.getTime() > MOVING_MS) return entry;
-    const {worker, had, jobs} = entry.loss;
-    return {...entry, text: loss(worker, had, jobs, after.copies)};
-  });
-  return [...entries.map(entry => ({...entry, at})).reverse(), ...old].slice(0, MOST_ENTRIES);
+  return [...entries.map(entry => ({...entry, at})).reverse(), ...feed].slice(0, MOST_ENTRIES);
+}
+
+/** The failures of models and jobs from before the page was opened. */
+export const earlierEvents = ({models, jobs}: Cluster, at: Date): Entry[] => [
+  ...models.filter(({state}) => state === 'failed').map(({name, problem}) => ({at, text: `${name}: ${problem}`, bad: true, undated: true})),
+  ...jobs.filter(({state}) => state === 'failed').map(({job, name, source, error, finished_unix_ms}) => (
+    {at: new Date(finished_unix_ms), text: `${name || (source ? `a frame from ${source}` : `job ${job}`)} failed: ${error}`, bad: true, job})),
+];
+
+export interface Move {
+  plan: string;
+  partition: string;
+  from: string;
+  to?: string;  // It is absent if the other copies carry on alone.
+  at: number;
+}
+
+export function movesBetween(before: Copy[], after: Copy[], at: number): Move[] {
+  const keyOf = ({plan, partition, worker}: Copy) => `${plan}/${partition}/${worker}`;
+  const [old, current] = [new Set(before.map(keyOf)), new Set(after.map(keyOf))];
+  return before.filter(copy => copy.worker && !current.has(keyOf(copy))).map(({plan, partition, worker}) => (
+    {plan, partition, from: worker, to: after.find(copy => copy.plan === plan && copy.partition === partition && !old.has(keyOf(copy)))?.worker, at}));
 }

@@ -20,13 +20,15 @@ function encloses(polygon: Point[], [x, y]: Point): boolean {
 
 const namesOf = ({label, id}: Finding) => (label || String(id)).replace(/[A-Z]/g, letter => letter.toLowerCase()).split(',').map(name => name.trim());
 
-export function filtered(answer: Answer, {zones, thresholds, only, masks = {}}: Pick<Camera, 'zones' | 'thresholds' | 'only' | 'masks'>): Answer {
+export function filtered(answer: Answer, {zones, thresholds, only, masks = {}, applies_to = {}}: Pick<Camera, 'zones' | 'thresholds' | 'only' | 'masks' | 'applies_to'>): Answer {
   const {picture, top, detections} = answer;
-  const wanted = only?.flatMap(name => [name, ...GROUPS.get(name)?.split(',') ?? []]);
-  const counts = (found: Finding) =>
-    namesOf(found).every(name => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some(name => wanted.includes(name)));
-  const isIn = (polygons: Record<string, Point[]>, {box}: Finding, lowest = 1) => box && picture && Object.values(polygons).some(
-    polygon => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))]));
+  const isAmong = (found: Finding, wanted?: string[]) =>
+    !wanted || wanted.flatMap(name => [name, ...GROUPS.get(name)?.split(',') ?? []]).some(name => namesOf(found).includes(name));
+  const counts = (found: Finding) => namesOf(found).every(name => (found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
+  const labelsOf = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({id: 0, label})]));
+  const isIn = (polygons: Record<string, Point[]>, found: Finding, lowest = 1, {box} = found) => box && picture && Object.entries(polygons).some(
+    ([name, polygon]) => isAmong(found, labelsOf.get(name)) &&
+      encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))]));
   const isWatched = (found: Finding) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
   return {...answer, top: top?.[0] && !counts(top[0]) ? [] : top, detections: detections?.filter(found => counts(found) && isWatched(found))};
 }

@@ -27,15 +27,26 @@ function ModelChoices({state, camera}: {state: State; camera?: Camera}) {
   );
 }
 
+function Choice({text, name, of, values}: {text: string; name: string; of: string[]; values: Record<string, string>}) {
+  const [value, setValue] = useState(values[name]);
+  return <label>{text} <select name={name} value={value} onChange={event => setValue(event.currentTarget.value)}>{of.map(one => <option key={one}>{one}</option>)}</select></label>;
+}
+
 // It sends only what the user has changed.
 function Settings({state, camera}: {state: State; camera: Camera}) {
   const before: Record<string, string> = {
     'address': '', 'display-name': camera.display_name, 'model': camera.model, 'recheck': camera.recheck ?? '', 'only': camera.only?.join() ?? '', 'fps': String(camera.fps),
+    'webhook': '', 'webhook-format': camera.webhook_format ?? 'plain', 'webhook-picture': camera.webhook_picture ?? 'full', 'webhook-pause': String(camera.webhook_pause_s ?? 0),
+    'webhook-labels': camera.webhook_labels?.join() ?? '', 'webhook-zones': camera.webhook_zones?.join() ?? '',
+    'webhook-once': camera.webhook_once ? 'on' : 'off', 'webhook-outages': camera.webhook_outages ? 'on' : 'off',
   };
-  const cleared: Record<string, string> = {'display-name': camera.name, 'recheck': 'none', 'only': 'all'};
+  const cleared: Record<string, string> = {'display-name': camera.name, 'recheck': 'none', 'only': 'all', 'webhook-labels': 'all', 'webhook-zones': 'all'};
+  const lines = Object.keys(camera.lines ?? {});
   const run = (fields: FormData) => {
     const changed = [...fields].filter(([key, value]) => value !== before[key]).map(([key, value]) => [key, value || cleared[key]]);
-    return perform('set-camera', {name: camera.name, ...Object.fromEntries(changed)});
+    const names = fields.getAll('directions');
+    const directions = lines.flatMap((line, i) => (names[i] === (camera.directions?.[line] ?? '') ? [] : [`${line}=${names[i]}`]));
+    return perform('set-camera', {name: camera.name, ...Object.fromEntries(changed), directions});
   };
   return (
     <ActionForm submit="Save" command={['camera', 'set', camera.name, '--address', 'ADDRESS']} run={run}>
@@ -44,6 +55,22 @@ function Settings({state, camera}: {state: State; camera: Camera}) {
       <ModelChoices state={state} camera={camera} />
       <label>Report only <input name="only" defaultValue={before['only']} placeholder="all labels" spellcheck={false} /></label>
       <label>Frames per second <input name="fps" type="number" required min="0.01" max="60" step="any" defaultValue={before['fps']} /></label>
+      {lines.map(line => (
+        <label key={line}>Directions of {line}: left or up, then right or down <input name="directions" defaultValue={camera.directions?.[line]} placeholder="in,out" /></label>
+      ))}
+      <details>
+        <summary>Notifications</summary>
+        <div class="action">
+          <label>New webhook, or none <input name="webhook" autocomplete="off" spellcheck={false} placeholder={camera.webhook ?? 'https://ntfy.example.org/door'} /></label>
+          <Choice text="Service; plain suits ntfy" name="webhook-format" of={['plain', 'telegram', 'discord', 'gotify']} values={before} />
+          <Choice text="Picture" name="webhook-picture" of={['full', 'small', 'none']} values={before} />
+          <Choice text="One message per visit" name="webhook-once" of={['on', 'off']} values={before} />
+          <Choice text="Report outages" name="webhook-outages" of={['on', 'off']} values={before} />
+          <label>For these labels <input name="webhook-labels" defaultValue={before['webhook-labels']} placeholder="all" /></label>
+          <label>For these zones and lines <input name="webhook-zones" defaultValue={before['webhook-zones']} placeholder="all" /></label>
+          <label>Pause in seconds <input name="webhook-pause" type="number" min="0" step="any" defaultValue={before['webhook-pause']} /></label>
+        </div>
+      </details>
     </ActionForm>
   );
 }
@@ -116,6 +143,17 @@ function contentOf(form: Form, state: State, actions: Actions) {
         title: `Turn ${enabled} ${form.camera.display_name || name}`,
         body: <ActionForm submit={`Turn ${enabled}`} command={['camera', 'set', name, '--enabled', enabled]} run={run}><p>{text}</p></ActionForm>,
       };
+    }
+    case 'mute-camera': {
+      const {name} = form.camera;
+      const [verb, mute, text] = form.camera.mute ? ['Unmute', 'off', 'The webhook gets messages again.'] : ['Mute', 'on', 'The webhook gets no messages. Events are still recorded.'];
+      const run = () => perform('set-camera', {name, mute});
+      return {title: `${verb} ${name}`, body: <ActionForm submit={verb} command={['camera', 'set', name, '--mute', mute]} run={run}><p>{text}</p></ActionForm>};
+    }
+    case 'forget-visits': {
+      const {kind, name, visit} = form;
+      const text = <p>This deletes its events and pictures. The counts stay.</p>;
+      return {title: `Delete visit ${visit}`, body: <ActionForm submit="Delete" command={['camera', 'forget', name, '--visit', visit]} run={() => perform(kind, {name, visit})}>{text}</ActionForm>};
     }
     case 'edit-camera': {
       const {camera} = form;

@@ -1,7 +1,7 @@
 // The hub, over MQTT on websockets: asks it, and hears who comes and goes.
 import type {IClientOptions, IPublishPacket, MqttClient} from 'mqtt';
 
-import type {Answer, Camera} from './api';
+import type {Answer, Camera, Status} from './api';
 import {Brokers} from './leader';
 import type {User} from './login';
 
@@ -20,6 +20,7 @@ interface Asked {
   left: number;  // pieces after the last one; -1: none has come
   resolve(reply: unknown): void;
   reject(reason: Error): void;
+  send(): void;
 }
 
 export interface Listener {
@@ -29,7 +30,7 @@ export interface Listener {
   status(service: string, id: string, online: boolean): void;
   camera(camera: Camera): void;
   result(result: Answer): void;  // of a camera
-  changed(): void;  // something in the cluster
+  changed(): void;  // Something has failed or recovered.
 }
 
 const randomName = () => crypto.getRandomValues(new Uint32Array(2)).reduce((text, n) => text + n.toString(36), '');
@@ -42,6 +43,7 @@ export class Hub {
   private readonly refusals = new Map<string, (why: string) => void>();
   private readonly own: string;  // below it replies and answers come
   private requests = 0;
+  private health = '';
   private followsResults = false;
 
   constructor(url: string, private readonly listener: Listener, user?: User) {
@@ -116,8 +118,18 @@ export class Hub {
     if (topic.endsWith('/state')) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
     if (topic.endsWith('/result')) return this.listener.result(JSON.parse(new TextDecoder().decode(payload)));
     const [, service, id] = topic.split('/');
-    if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === 'online');
+    const text = new TextDecoder().decode(payload);
+    if (!service || !id) return this.takeStatus(text ? JSON.parse(text) : {});
+    this.listener.status(service, id, text === 'online');
+    if (service === 'hub' && text === 'online') [...this.asked.values()].forEach(({send}) => send());  // They went to a dead hub.
     this.listener.changed();
+  }
+
+  // The status also changes with every job, which is no reason to poll early.
+  private takeStatus({workers_online, workers_quarantined, models, voters}: Partial<Status>) {
+    const health = JSON.stringify([workers_online, workers_quarantined, models, voters]);
+    if (health !== this.health) this.listener.changed();
+    this.health = health;
   }
 
   private takePiece(about: string, piece: Uint8Array, packet: IPublishPacket) {
@@ -142,7 +154,11 @@ export class Hub {
       const end = (reason: string) => {
         if (this.asked.delete(about)) reject(new Error(reason));
       };
-      this.asked.set(about, {pieces: [], left: -1, resolve: reply => resolve(reply as Reply), reject});
+      const send = () => {  // Another number keeps the pieces of two replies apart.
+        this.asked.delete(about);
+        this.ask<Reply>(what, more).then(resolve, reject);
+      };
+      this.asked.set(about, {pieces: [], left: -1, resolve: reply => resolve(reply as Reply), reject, send});
       setTimeout(() => end('the hub is not responding'), PATIENCE_MS);
       const query = JSON.stringify({what, ...more, piece_bytes: PIECE_BYTES});
       const properties = {responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) as never};
@@ -153,13 +169,13 @@ export class Hub {
   }
 
   // The name of its job. Its answer may be large, so who wants it asks for the job.
-  send(model: string, picture: Uint8Array, name: string, refused: (why: string) => void): string {
+  send(model: string, picture: Uint8Array, name: string, keepsOutputs: boolean, refused: (why: string) => void): string {
     const job = `page-${randomName()}`;
     this.refusals.set(job, refused);
     const properties = {
       responseTopic: `${this.own}/answer`,
       correlationData: new TextEncoder().encode(job) as never,
-      userProperties: {'job-id': job, name, keep: 'all'},
+      userProperties: {'job-id': job, name, keep: 'all', ...keepsOutputs && {outputs: 'keep'}},
     };
     this.client.publish(`hyps/${model}/input`, picture as never, {qos: 1, properties}, error => {
       if (error) refused(`the broker does not let this user send images: ${error.message}`);

@@ -1,4 +1,4 @@
-// Jobs: what is stored of them, what they were answered, and when what was computed.
+// Jobs and their results.
 import {useRef} from 'preact/hooks';
 
 import type {Answer, Camera, Job, Point, Result, WholeJob} from './api';
@@ -33,7 +33,7 @@ export function Jobs({state, actions}: {state: State; actions: Actions}) {
   const list = useRef<HTMLUListElement>(null);
   const shown = useRef<Job[]>([]);
   const latest = state.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
-  const isHeld = state.job || list.current?.querySelector(':focus-visible');
+  const isHeld = state.opened || list.current?.querySelector(':focus-visible');
   shown.current = isHeld ? shown.current.map(old => latest.find(({job}) => job === old.job) ?? old) : latest;
   return (
     <ul class="jobs" ref={list}>
@@ -44,73 +44,11 @@ export function Jobs({state, actions}: {state: State; actions: Actions}) {
           </button>
           <progress value={job.stored} max={Math.max(1, job.partitions)}
                     aria-label={`${job.stored} of ${plural(job.partitions, 'partition')} stored`} />
-          <span class="outcome">{outcome(job)}</span>
+          <span class="outcome">{job.recoveries > 0 && <b>↻ recovered: </b>}{outcome(job)}</span>
           <span class="number">{job.state === 'done' ? duration(job.latency_ms) : ''}</span>
         </li>
       ))}
     </ul>
-  );
-}
-
-interface Span {
-  partition: string;
-  worker: string;
-  from: number;
-  to?: number;
-  lost?: string;  // why it was taken back
-}
-
-// Each time that a partition was given to a worker.
-function spansOf({timeline}: WholeJob): Span[] {
-  const spans: Span[] = [];
-  for (const {event, ms, partition, worker = '', detail = ''} of timeline) {
-    if (!partition) continue;
-    const open = spans.filter(span => span.partition === partition && span.to === undefined);
-    const own = open.findLast(span => !worker || span.worker === worker);
-    const queued = open.find(span => detail.startsWith(`taken from ${span.worker},`));  // A stolen task never ran there.
-    if (event === 'started' && queued) spans.splice(spans.indexOf(queued), 1);
-    if (event === 'started') spans.push({partition, worker, from: ms});
-    if (event === 'stored') open.forEach(span => (span.to = ms));
-    if (event === 'recovered' && own) Object.assign(own, {to: ms, lost: detail || 'reassigned'});
-  }
-  return spans;
-}
-
-// A job can have hundreds of numbered tasks, such as windows[3]. Those of one partition share a row on each worker, unless they were lost.
-export function rowsOf(job: WholeJob) {
-  const rows = new Map<string | number, Span & {name: string; spans: Span[]}>();
-  for (const [i, span] of spansOf(job).entries()) {
-    const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
-    const key = stem && !span.lost ? `${stem} ${span.worker}` : i;
-    const row = rows.get(key);
-    if (row) row.name = `${stem} ×${row.spans.push(span)}`;
-    else rows.set(key, {...span, name: span.partition, spans: [span]});
-  }
-  return [...rows.values()];
-}
-
-export function Timeline({job}: {job: WholeJob}) {
-  const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ms}) => ms));
-  const percent = (ms: number) => `${(100 * ms) / end}%`;
-  return (
-    <div class="timeline">
-      <ol>
-        {rowsOf(job).map(({name, worker, from: start, lost, spans}, i) => (
-          <li key={i} class={lost ? 'lost' : ''} title={lost}>
-            <span>{name} <span class="dim">{worker}</span></span>
-            <span class="track">
-              {spans.map(({partition, from, to = end}, n) => (
-                <span key={n} title={lost ?? `${partition}: ${duration(to - from)}`} style={{left: percent(from), width: `max(3px, ${percent(to - from)})`}} />
-              ))}
-            </span>
-            <span class="number">{duration(Math.max(...spans.map(({to = end}) => to)) - start)}</span>
-          </li>
-        ))}
-      </ol>
-      <p class="axis"><span>0</span><span>{duration(end)}</span></p>
-      <p class="legend"><span>On a worker</span><span class="reassigned">Lost and reassigned</span></p>
-      {job.waits_for.length > 0 && <p class="warning">Waiting for {job.waits_for.join('; ')}</p>}
-    </div>
   );
 }
 

@@ -1,4 +1,4 @@
-// Keeps the credentials in the tab's sessionStorage, so that a reload does not log out.
+// Keeps the credentials in the tab's sessionStorage, so that a reload does not log out. Other tabs share a session, but never a password.
 export interface User {
   name: string;
   password?: string;  // For the broker.
@@ -13,7 +13,7 @@ export const currentUser = () => current;
 
 export function savedUser(): User | undefined {
   try {
-    return (JSON.parse(sessionStorage.getItem(KEY) ?? 'null') as User | null) ?? undefined;
+    return (JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? 'null') as User | null) ?? undefined;
   } catch {
     return undefined;
   }
@@ -24,6 +24,8 @@ export function saveUser(user?: User) {
   try {
     if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
     else sessionStorage.removeItem(KEY);
+    if (user?.session) localStorage.setItem(KEY, JSON.stringify(user));
+    else localStorage.removeItem(KEY);
   } catch {
     // If the browser blocks storage, the login lasts until the next reload.
   }

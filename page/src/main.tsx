@@ -1,24 +1,26 @@
 // The page: looks at the cluster again and again, and shows it.
 import {render} from 'preact';
 
-import type {Copy, CountedDay, Incident, Job, Minute, Model, Partition, Picture, Status, Verdict, WholeJob, Worker} from './api';
-import {MOST_ENTRIES, serviceNews, tell, type Cluster, type Entry} from './feed';
+import type {Checkpoint, CountedDay, Incident, Job, Minute, Overview, Partition, Picture, Status, WholeJob} from './api';
+import {earlierEvents, MOST_ENTRIES, movesBetween, serviceNews, tell, type Cluster, type Entry} from './feed';
 import {checkAccess, endSession, startSession, Unavailable, useGatewayAt} from './gateway';
-import {earlierEvents} from './history';
 import {Hub} from './hub';
 import {currentUser, savedUser, saveUser, type User} from './login';
 import {Page} from './page';
 import {keyOf, latestPerSource} from './sources';
-import {VIEWS, type Actions, type Sent, type State} from './state';
+import {VIEWS, type Actions, type Followed, type State} from './state';
 import {spanOf} from './tally';
 import {MAX_FOLLOWED_FPS, Tracks} from './tracks';
 import {coverOf, type VisitPage} from './visit';
 import {sentence} from './words';
 
-const LOOK_MS = 500;
+const LOOK_MS = 1500;
+const QUICK_LOOK_MS = 250;
+const QUICK_LOOKS_MS = 3000;  // After a failure or a recovery.
+const MOVES_MS = 60_000;
 const LOOK_AT_REST_MS = 5000;  // while nobody sees the page
 const PICTURES_MS = 1000;
-const HOUR_MS = 5000;
+const RECENT_MS = 5000;
 const EVENTS_MS = 2000;
 const VISITS_PER_PAGE = 24;
 const COUNTS_MS = 15_000;
@@ -32,6 +34,9 @@ const state: State = {
   at: 0,
   gone: new Set(),
   feed: [],
+  incidents: [],
+  resultsPerSecond: [],
+  moves: [],
   plans: new Map(),
   verdicts: [],
   minutes: [],
@@ -49,6 +54,7 @@ const state: State = {
 const services = new Map<string, boolean>();  // whether it is online, by its status topic
 let hub: Hub;
 let drawing = false;
+let changedAt = 0;
 
 function change(news: Partial<State>) {
   Object.assign(state, news);
@@ -70,31 +76,42 @@ async function lookAtRecentJobs() {
   noteSources(jobs);
 }
 
+// A hub before 0.6.0 has the parts only separately.
+async function askForOverview(): Promise<Overview> {
+  try {
+    return await hub.ask<Overview>('overview');
+  } catch (error) {
+    if ((error as Error).cause !== 'invalid') throw error;
+    const parts = ['votes', 'workers', 'models', 'partitions', 'jobs'].map(what => hub.ask<object>(what, {most: 14}));
+    return Object.assign({status: await hub.ask<Status>('status'), incidents: await askForIncidents(), results_per_second: []}, ...await Promise.all(parts));
+  }
+}
+
+const askForIncidents = () => hub.ask<{incidents: Incident[]}>('incidents').then(({incidents}) => incidents, () => state.incidents);
+
+// The overview has only the latest ones.
+async function withOlder(latest: Incident[]): Promise<Incident[]> {
+  const oldest = latest.at(-1);
+  const index = state.incidents.findIndex(({unix_ms, text}) => unix_ms === oldest?.unix_ms && text === oldest.text);
+  return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MOST_ENTRIES);
+}
+
 async function lookAtCluster() {
-  // Thousands may wait; what is computed and what came of it is more telling.
-  const jobsThat = (state: Job['state'], most: number) => hub.ask<{jobs: Job[]}>('jobs', {state, most});
-  const [{workers}, {models}, {partitions}, status, ...lists] = await Promise.all([
-    hub.ask<{workers: Worker[]}>('workers'),
-    hub.ask<{models: Model[]}>('models'),
-    hub.ask<{partitions: Copy[]}>('partitions'),
-    hub.ask<Status>('status'),
-    jobsThat('running', 100),
-    jobsThat('failed', 10),
-    jobsThat('done', 14),
-  ]);
-  const [running = [], ...ended] = lists.map(list => list.jobs);
-  running.sort((a, b) => b.stored - a.stored);
-  const all = [...running.slice(0, 6), ...ended.flat().sort((a, b) => b.finished_unix_ms - a.finished_unix_ms)];
-  const jobs = [...new Map(all.map(job => [job.job, job])).values()];  // one may have ended between two replies
+  const overview = await askForOverview();
+  const {workers, models, partitions, status} = overview;
+  const jobs = (overview.jobs as Job[]).sort((a, b) => (b.finished_unix_ms ?? Infinity) - (a.finished_unix_ms ?? Infinity) || 0);
   workers.sort((a, b) => a.id.localeCompare(b.id, 'en', {numeric: true}));  // w2 before w10
   const cluster: Cluster = {workers, models, copies: partitions, jobs, status};
   if (!state.cluster) await lookAtRecentJobs();
   noteSources(jobs);
-  const {incidents = []} = state.cluster ? {} : await hub.ask<{incidents: Incident[]}>('incidents').catch(() => ({incidents: []}));
-  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, incidents, new Date())];
-  if (!state.view) location.replace(status.cameras || state.latest.length > 0 ? '#cameras' : '#cluster');
+  const incidents = await withOlder(overview.incidents);
+  const feed = state.cluster ? tell(state.feed, state.cluster, cluster, new Date()) : [...state.feed, ...earlierEvents(cluster, new Date())];
+  const now = performance.now();
+  const moves = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({at}) => now - at < MOVES_MS)];
+  if (!state.view) location.replace(status.cameras ? '#cameras' : '#cluster');
   const previous = state.cluster && {workers: state.cluster.workers, copies: state.cluster.copies, at: state.at};
-  change({cluster, feed, previous, at: performance.now(), gone: new Set(), problem: ''});
+  change({cluster, feed, previous, at: now, gone: new Set(), problem: '', isHubDown: false});
+  change({incidents, moves, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second});
   for (const plan of state.plans.keys()) {
     if (!models.some(model => model.plan === plan)) state.plans.delete(plan);
   }
@@ -106,17 +123,13 @@ async function lookAtCluster() {
   }
 }
 
-async function lookAtVotes() {
-  const {verdicts} = await hub.ask<{verdicts: Verdict[]}>('votes');
-  change({verdicts: verdicts.slice(0, 20)});
-}
-
 async function lookAtHour() {
   const {minutes} = await hub.ask<{minutes: Minute[]}>('hour');
   change({minutes});
 }
 
 async function lookAtPictures() {
+  if (state.view !== 'cameras') return hub.followResults(false);
   const reply = await hub.ask<{pictures: Job[]}>('pictures').catch((error: Error) => error);
   if (reply instanceof Error) {
     if (reply.message.includes('show_pictures')) change({picturesAllowed: false, pictures: new Map()});
@@ -124,7 +137,7 @@ async function lookAtPictures() {
   }
   noteSources(reply.pictures);
   const cameraFps = [...state.reports.values()].reduce((sum, {camera}) => sum + camera.measured_fps, 0);
-  const isShown = !document.hidden && state.view === 'cameras';
+  const isShown = !document.hidden;
   hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
   // The map is in order of refresh, so that the cameras take turns.
   const order = [...state.pictures.keys()];
@@ -150,10 +163,16 @@ async function lookAtPictures() {
 // A camera that is removed simply stops reporting.
 async function lookAtCameras() {
   const known = [...state.reports.keys()];
+  if (known.length === 0) return;
   const reply = await hub.ask<{cameras: {name: string}[]}>('cameras').catch(() => undefined);
   for (const name of known) {
     if (reply && !reply.cameras.some(camera => camera.name === name)) state.reports.delete(name);
   }
+}
+
+async function findVisit(number: number) {
+  const pages = await Promise.all(['', 'rejected'].map(kind => hub.ask<VisitPage>('visits', {before: number + 1, most: 1, state: kind})));
+  return pages.flatMap(({visits}) => visits).find(({sequence}) => sequence === number);
 }
 
 async function lookAtVisits() {
@@ -165,8 +184,11 @@ async function lookAtVisits() {
     const reason = error.cause === 'invalid' ? 'it runs a release before 0.5.0; upgrade it' : error.message;
     return {visits: [], more: false, problem: `The hub cannot list visits: ${reason}.`};
   });
-  if (filter !== state.visitFilter) return;
-  const visit = page.visits.find(({sequence}) => sequence === state.visit?.sequence) ?? state.visit;
+  const address = location.hash;
+  const number = Number(address.match(/^#visit\/(\d+)$/)?.[1]);
+  const visit = page.visits.find(({sequence}) => sequence === number) ?? state.visit ?? (number ? await findVisit(number) : undefined);
+  if (filter !== state.visitFilter || address !== location.hash) return;
+  if (number && !visit) page.problem ??= `The visit ${number} is not stored any more.`;
   const covers = [...visit ? [visit] : [], ...page.visits].map(coverOf);
   const eventPictures = new Map([...state.eventPictures].filter(([id]) => covers.some(event => event.id === id)));
   change({visitPage: page, visit, eventPictures});
@@ -193,14 +215,17 @@ async function lookAtCounts() {
 }
 
 async function lookAtJobs() {
-  const {sent, job} = state;
-  if (sent && !sent.refused && !isOver(sent.whole)) {
-    const whole = await hub.ask<WholeJob>('job', {name: sent.job}).catch(() => undefined);
-    if (state.sent === sent) change({sent: Object.assign(sent, {whole})});
+  for (const followed of [state.sent, state.opened]) {
+    if (!followed || followed.problem || isOver(followed.whole)) continue;
+    try {
+      const whole = await hub.ask<WholeJob>('job', {name: followed.job});
+      Object.assign(followed, {whole}, await hub.ask<{checkpoints: Checkpoint[]}>('checkpoints', {name: followed.job}).catch(() => ({})));
+    } catch (error) {
+      // An image that was dropped here may still be on its way.
+      if ((error as Error).cause && !followed.url) followed.problem = 'The hub does not keep this job any more.';
+    }
+    change({});
   }
-  if (!job || isOver(job)) return;
-  const current = await hub.ask<WholeJob>('job', {name: job.job});
-  if (state.job === job) change({job: current});  // Otherwise its panel was closed meanwhile.
 }
 
 const isOver = (job?: WholeJob) => job !== undefined && ['done', 'failed', 'superseded'].includes(job.state);
@@ -271,11 +296,15 @@ function connect(user?: User, refusal = 'The broker refuses this name or passwor
         if (!online) change({gone: new Set([...state.gone, id])});
         return;
       }
+      if (service === 'hub') change({isHubDown: !online});
       const known = services.get(`${service}/${id}`);
       services.set(`${service}/${id}`, online);
       if (online !== (known ?? true)) announce({...serviceNews(service, id, online), undated: known === undefined});
     },
-    changed: () => looks[0]?.(),
+    changed: () => {
+      changedAt = performance.now();
+      looks[0]?.();
+    },
   }, user);
 }
 
@@ -302,16 +331,22 @@ const actions: Actions = {
   },
   show: model => change({shown: model}),
   send: async (model, file) => {
-    if (state.sent) URL.revokeObjectURL(state.sent.url);
+    if (state.sent?.url) URL.revokeObjectURL(state.sent.url);
     const picture = new Uint8Array(await file.arrayBuffer());
-    const job = hub.send(model, picture, file.name, refused => {
-      if (state.sent === sent) change({sent: Object.assign(sent, {refused})});
+    // Keeping an uncut model's outputs would change how it runs.
+    const isSplit = state.cluster?.models.some(({name, partitions, windows, then}) => name === model && partitions > 3 && !windows && !then);
+    const job = hub.send(model, picture, file.name, Boolean(isSplit), problem => {
+      if (state.sent === sent) change({sent: Object.assign(sent, {problem})});
     });
-    const sent: Sent = {url: URL.createObjectURL(file), job};
+    const sent: Followed = {url: URL.createObjectURL(file), job};
     change({sent});
     looks[1]?.();
   },
-  open: async name => change({job: name ? await hub.ask<WholeJob>('job', {name}).catch(() => undefined) : undefined}),
+  open: job => {
+    history.replaceState(null, '', job ? `#job/${job}` : '#cluster');
+    change({opened: job ? {job} : undefined});
+    looks[1]?.();
+  },
   showForm: form => change({form}),
   forget: ({name, revision}) => {
     state.removed.set(name, revision);
@@ -322,25 +357,29 @@ const actions: Actions = {
     looks[2]?.();
     looks[3]?.();
   },
-  openVisit: visit => change({visit}),
+  openVisit: visit => {
+    history.replaceState(null, '', visit ? `#visit/${visit.sequence}` : '#visits');
+    change({visit});
+  },
 };
 
 const looks: (() => void)[] = [];
 function followAddress() {
-  change({view: VIEWS.find(view => `#${view}` === location.hash) ?? state.view, form: undefined, visit: undefined, job: undefined});
+  const [kind, name] = location.hash.slice(1).split('/');
+  const view = kind === 'job' ? 'cluster' : kind === 'visit' ? 'visits' : VIEWS.find(one => one === kind);
+  change({view: view ?? state.view, form: undefined, visit: undefined, opened: kind === 'job' && name ? {job: name} : undefined});
   looks.forEach(look => look());
 }
 addEventListener('hashchange', followAddress);
 followAddress();
 connect(savedUser());
 looks.push(
-  repeat(lookAtCluster, whileSeen(LOOK_MS)),
-  repeat(lookAtJobs, whileSeen(LOOK_MS)),
+  repeat(lookAtCluster, () => whileSeen(performance.now() - changedAt < QUICK_LOOKS_MS ? QUICK_LOOK_MS : LOOK_MS)()),
+  repeat(lookAtJobs, whileSeen(2 * QUICK_LOOK_MS)),
   repeat(lookAtVisits, whileSeen(EVENTS_MS)),
   repeat(lookAtCounts, whileSeen(COUNTS_MS)),
   repeat(lookAtCameras, whileSeen(EVENTS_MS)),
   repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
-  repeat(lookAtVotes, whileSeen(PICTURES_MS)),
-  repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS)),
-  repeat(lookAtHour, whileSeen(HOUR_MS)),
+  repeat(async () => (state.view === 'cameras' ? lookAtRecentJobs() : undefined), whileSeen(RECENT_MS)),
+  repeat(lookAtHour, whileSeen(COUNTS_MS)),
 );

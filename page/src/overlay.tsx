@@ -83,7 +83,7 @@ export function Overlay({answer, camera, path = []}: {answer: Answer; camera?: C
         </g>
       ))}
       {labelsOf(findings, width, height, size).map(({x, y, found}) => (
-        <text x={x} y={y - size / 5} font-size={size} style={{color: colourOf(found)}}>{captionOf(found)}</text>
+        <text x={x} y={y - size / 5} font-size={found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size} style={{color: colourOf(found)}}>{captionOf(found)}</text>
       ))}
     </svg>
   );

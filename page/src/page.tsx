@@ -1,21 +1,22 @@
 import type {ComponentChildren} from 'preact';
-import {useState} from 'preact/hooks';
+import {useEffect, useRef, useState} from 'preact/hooks';
 
 import {Cameras} from './cameras';
 import {Counts, downloadCounts} from './counts';
 import type {Cluster} from './feed';
 import {FormPanel} from './forms';
 import {Hour} from './hour';
-import {Framed, Jobs, Outcome, Timeline} from './jobs';
+import {Incidents, Votes} from './incidents';
+import {Framed, Jobs} from './jobs';
 import {savedUser} from './login';
 import {VIEWS, type Actions, type State} from './state';
 import {Panel} from './panel';
 import {Plan} from './plan';
 import {plainSource, ratesOf, sourcesOf} from './sources';
-import {startOfDay} from './visit';
+import {JobView} from './timeline';
+import {Topology} from './topology';
 import {Filters, VisitPanel, Visits} from './visits';
-import {dateAndTime, list, plural, time} from './words';
-import {Workers} from './workers';
+import {moment, plural} from './words';
 
 interface Props {
   state: State;
@@ -31,7 +32,7 @@ interface SectionProps {
 }
 
 function Section({title, wide, extra, button, children}: SectionProps) {
-  const id = title.toLowerCase().replace(/ /g, '-');
+  const id = title === 'Cluster' ? 'topology' : title.toLowerCase().replace(/ /g, '-');  // The address #cluster must not scroll.
   return (
     <section aria-labelledby={id} class={wide ? 'wide' : ''}>
       <header><h2 id={id}>{title}</h2>{extra}{button && <button class="button" onClick={button.onClick}>{button.text}</button>}</header>
@@ -51,12 +52,28 @@ function Password({state, actions}: Props) {
       <h1>hyps</h1>
       <p>Log in to see the cluster.</p>
       {state.problem && <p class="bad" role="alert">{state.problem}</p>}
-      <label>Name <input name="name" autocomplete="username" required autofocus /></label>
+      <label>Name <input name="name" autocomplete="username" autocapitalize="none" required autofocus /></label>
       <label>Password <input name="password" type="password" autocomplete="current-password" /></label>
       <button>Log in</button>
     </form>
   );
 }
+
+// It stays dismissed in this browser, also if its figures change.
+function Advice({text}: {text: string}) {
+  const key = `hyps-dismissed ${text.replace(/\d+/g, '')}`;
+  const [isDismissed, setDismissed] = useState(false);
+  try {
+    if (isDismissed) localStorage.setItem(key, 'yes');
+    if (localStorage.getItem(key)) return null;
+  } catch {
+    if (isDismissed) return null;  // The browser blocks storage.
+  }
+  return <p class="advice">{text.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)} <button class="link" onClick={() => setDismissed(true)}>Dismiss</button></p>;
+}
+
+const OPEN = 'This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, ' +
+  'run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.';
 
 function Head({state, actions}: Props) {
   const {connection, cluster, problem} = state;
@@ -68,9 +85,11 @@ function Head({state, actions}: Props) {
     <header class="head">
       <h1>hyps</h1>
       {status && <nav>{VIEWS.map(view => <a key={view} href={`#${view}`} aria-current={view === state.view ? 'page' : undefined}>{view}</a>)}</nav>}
-      {status && (
+      {state.isHubDown && <p class="badge bad">hub offline</p>}
+      {status && !state.isHubDown && (
         <ul class="summary">
           <li class="badge">{plural(status.workers_online, 'worker')} online</li>
+          {status.workers_quarantined.length > 0 && <li class="badge bad">{status.workers_quarantined.length} of them quarantined</li>}
           {status.workers_offline > 0 && <li class="badge bad">{status.workers_offline} offline</li>}
           {failedCameras > 0 && <li class="badge bad">{plural(failedCameras, 'camera')} failed</li>}
           {offlineGateways > 0 && <li class="badge bad">{plural(offlineGateways, 'gateway')} offline</li>}
@@ -85,11 +104,8 @@ function Head({state, actions}: Props) {
       {savedUser() && <button class="button" onClick={actions.logOut}>Log out</button>}
       {trouble && <p class="bad" role="alert">{trouble}</p>}
       {status?.control?.problem && <p class="advice">{status.control.problem}</p>}
-      {status?.access === 'open' && (
-        <p class="advice">This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it,
-          run <code>deploy/cluster.sh up --secure</code>, or <code>sudo hyps init --secure</code> with the package.</p>
-      )}
-      {status?.advice?.map((line) => <p class="advice" key={line}>{line.split('`').map((part, i) => i % 2 ? <code>{part}</code> : part)}</p>)}
+      {status?.access === 'open' && !status.loopback_only && <Advice text={OPEN} />}
+      {status?.advice?.map(line => <Advice key={line} text={line} />)}
     </header>
   );
 }
@@ -98,24 +114,29 @@ function Drop({state, actions, model}: Props & {model: string}) {
   const [isOver, setOver] = useState(false);
   const {sent} = state;
   const take = (files?: FileList | null) => files?.[0] && actions.send(model, files[0]);
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    const onDrag = (event: DragEvent) => {
+      if (document.querySelector('dialog')) return;  // Its form may take the file.
+      event.preventDefault();
+      setOver(event.type === 'dragover');
+      if (event.type === 'drop') take(event.dataTransfer?.files);
+    };
+    const listening = new AbortController();
+    for (const type of ['dragover', 'dragleave', 'drop'] as const) addEventListener(type, onDrag, {signal: listening.signal});
+    return () => listening.abort();
+  }, [model]);
+  useEffect(() => void (sent && element.current?.scrollIntoView()), [sent?.job]);
   return (
-    <div class={`drop ${isOver ? 'over' : ''}`}
-         onDragOver={event => { event.preventDefault(); setOver(true); }}
-         onDragLeave={() => setOver(false)}
-         onDrop={event => { event.preventDefault(); setOver(false); take(event.dataTransfer?.files); }}>
+    <div ref={element} class={`drop ${isOver ? 'over' : ''}`}>
       <label class="button">
-        Choose an image for {model}, or drop it here
+        Choose an image for {model}, or drop it on this page
         <input type="file" accept="image/*" onChange={event => { take(event.currentTarget.files); event.currentTarget.value = ''; }} />
       </label>
-      {sent && (
+      {sent?.url && (
         <div class="sent">
           <Framed src={sent.url} answer={sent.whole?.answer} alt="the uploaded image" />
-          <div>
-            <div role="status">
-              {sent.whole && !sent.refused ? <Outcome job={sent.whole} /> : <p class={sent.refused ? 'bad' : 'answer'}>{sent.refused ?? 'sending'}</p>}
-            </div>
-            {sent.whole && <Timeline job={sent.whole} />}
-          </div>
+          <JobView followed={sent} />
         </div>
       )}
     </div>
@@ -125,21 +146,10 @@ function Drop({state, actions, model}: Props & {model: string}) {
 const Feed = ({state}: {state: State}) => (
   <div class="feed" role="log" tabIndex={0} aria-labelledby="cluster-events">
     {state.feed.length === 0 && <p class="dim">No recent events.</p>}
-    {state.feed.map(({at, text, bad, undated}, i) => (
-      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : at.getTime() < startOfDay(new Date()) ? dateAndTime(at) : time(at)}</time> {text}</p>
+    {state.feed.map(({at, text, bad, undated, job}, i) => (
+      <p key={state.feed.length - i} class={bad ? 'bad' : ''}><time>{undated ? 'Earlier' : moment(at.getTime())}</time> {job ? <a href={`#job/${job}`}>{text}</a> : text}</p>
     ))}
   </div>
-);
-
-const Votes = ({state}: {state: State}) => (
-  <ul class="votes">
-    {state.verdicts.slice(0, 8).map(({unix_ms, job, partition, agree, differ}) => (
-      <li key={`${job}${partition}${unix_ms}`} class={differ.length > 0 ? 'bad' : ''}>
-        <time>{time(new Date(unix_ms))}</time> {partition}: {list(agree) || 'no worker'} agree{agree.length === 1 && 's'}
-        {differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? 'differs' : 'differ'}`}
-      </li>
-    ))}
-  </ul>
 );
 
 function CamerasView({state, actions, cluster}: Props & {cluster: Cluster}) {
@@ -158,7 +168,10 @@ function VisitsView({state, actions}: Props) {
   const hasLines = state.counts.length > 0 || [...state.reports.values()].some(({camera}) => camera.lines);
   return (
     <>
-      <Section title="Visits" wide><Filters state={state} actions={actions} /><Visits state={state} actions={actions} /></Section>
+      <Section title="Visits" wide>
+        <details open={innerWidth > 500}><summary>Filters</summary><Filters state={state} actions={actions} /></details>
+        <Visits state={state} actions={actions} />
+      </Section>
       {hasLines && (
         <Section title="Counts" wide extra={!state.visitFilter.since_unix_ms && <span class="dim">One week; set From for more</span>}
                  button={{text: 'Download CSV', onClick: () => downloadCounts(state)}}><Counts state={state} /></Section>
@@ -169,11 +182,11 @@ function VisitsView({state, actions}: Props) {
 }
 
 function ClusterView({state, actions, cluster}: Props & {cluster: Cluster}) {
-  const {job} = state;
+  const {opened} = state;
   const models = cluster.models.map(({name}) => name);
   const model = models.find(name => name === state.shown) ?? models[0];
   const written = cluster.status.disk_written_bytes_per_day;
-  const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day</span>;
+  const disk = written !== undefined && <span class="dim">{(written / 1e9).toFixed(1)} GB written per day at this rate</span>;
   const choice = models.length > 1 && (
     <select aria-label="Model" value={model} onChange={event => actions.show(event.currentTarget.value)}>
       {models.map(name => <option key={name}>{name}</option>)}
@@ -181,17 +194,19 @@ function ClusterView({state, actions, cluster}: Props & {cluster: Cluster}) {
   );
   return (
     <>
-      <Section title="Plan" wide extra={choice || <span class="dim">{model}</span>}
+      <Section title="Cluster" wide extra={choice || <span class="dim">{model}</span>}
                button={{text: 'Deploy model', onClick: () => actions.showForm({kind: 'deploy'})}}>
-        {model ? <Plan state={state} model={model} /> : <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
+        {!model && <p>No model is deployed: <code>hyps deploy MODEL.onnx</code></p>}
+        <Topology state={state} actions={actions} cluster={cluster} model={model ?? 'MODEL'} />
       </Section>
-      <Section title="Workers" wide><Workers state={state} actions={actions} /></Section>
-      <Section title="Cluster events"><Feed state={state} /></Section>
-      <Section title="Jobs"><Jobs state={state} actions={actions} /></Section>
-      {model && <Section title="Try an image"><Drop state={state} actions={actions} model={model} /></Section>}
-      <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
+      <Section title="Incidents" wide><Incidents state={state} /></Section>
       {state.verdicts.length > 0 && <Section title="Votes"><Votes state={state} /></Section>}
-      {job && <Panel title={job.name || job.job} onClose={() => actions.open()}><div class="job"><Outcome job={job} /><Timeline job={job} /></div></Panel>}
+      <Section title="Jobs" wide={state.verdicts.length === 0}><Jobs state={state} actions={actions} /></Section>
+      {model && <Section title="Try an image" wide><Drop state={state} actions={actions} model={model} /></Section>}
+      {model && <Section title="Plan" wide><Plan state={state} model={model} /></Section>}
+      <Section title="Cluster events"><Feed state={state} /></Section>
+      <Section title="Last hour" extra={disk}><Hour minutes={state.minutes} /></Section>
+      {opened && <Panel title={opened.whole?.name || `Job ${opened.job}`} onClose={() => actions.open()}><JobView followed={opened} /></Panel>}
     </>
   );
 }

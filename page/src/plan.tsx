@@ -32,13 +32,16 @@ function Card({partition, copies, state}: {partition: Partition; copies: Copy[];
   const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
   const running = copies[0]?.running ?? 0;
   const isOnline = (id: string) => !state.gone.has(id) && state.cluster?.workers.some(worker => worker.id === id && worker.online);
+  const isQuarantined = (id: string) => state.cluster?.status.workers_quarantined.includes(id);
+  const {replicas = 1, quorum = 1} = copies[0] ?? {};
   return (
     <li class={`partition ${running || computed ? 'busy' : ''}`} title={layers.join(', ')}>
       <b>{name}</b> <span class="dim">{weight_bytes ? bytes(weight_bytes) : kind === name ? '' : kind}</span>
       {max_regions > 1 && <span class="regions dim">up to {max_regions} tasks per image</span>}
+      {copies.length > 1 && <span class="regions dim">{replicas > 1 ? `${quorum} of ${replicas} replicas must agree` : `${copies.length} copies`}</span>}
       {copies.map(({worker, state: loading}) => (
-        <span key={worker} class={`chip ${!worker || isOnline(worker) ? loading : 'gone'}`}>
-          {worker || 'no worker'}{!worker ? '' : !isOnline(worker) ? ' is offline' : loading === 'assigned' ? ' is loading' : ''}
+        <span key={worker} class={`chip ${!worker || (isOnline(worker) && !isQuarantined(worker)) ? loading : 'gone'}`}>
+          {worker || 'no worker'}{!worker ? '' : !isOnline(worker) ? ' is offline' : isQuarantined(worker) ? ' is quarantined' : loading === 'assigned' ? ' is loading' : ''}
         </span>
       ))}
       {running > 0 && <span class="at-work">{plural(running, kind === 'region' ? 'task' : 'job')}</span>}

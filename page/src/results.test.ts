@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import type {Finding, WholeJob} from './api';
-import {rowsOf} from './jobs';
+import type {Finding, Span} from './api';
 import {captionOf, cropNotices, nestedBoxes, resultText} from './results';
+import {rowsOf} from './timeline';
 
 const plate: Finding = {id: 0, label: 'plate', score: 0.9, box: [1, 2, 3, 4], then: {reader: {text: 'AB123'}}};
 const car: Finding = {id: 2, label: 'car', score: 0.8, then: {
@@ -33,21 +33,7 @@ test('gives a notice only for a model that skipped objects', () => {
 });
 
 test('puts a worker’s numbered tasks into one row, and a lost task into its own', () => {
-  const timeline = [
-    ['started', 0, 'windows[0]', 'w1'], ['started', 0, 'windows[1]', 'w2'], ['started', 1, 'windows[10]', 'w1'],
-    ['stored', 4, 'windows[10]', 'w1'], ['stored', 5, 'windows[0]', 'w1'], ['recovered', 6, 'windows[1]', 'w2'],
-    ['started', 6, 'windows[1]', 'w1'], ['stored', 8, 'windows[1]', 'w1'], ['started', 8, 'report', 'w1'],
-  ].map(([event, ms, partition, worker]) => ({event, ms, partition, worker}));
-  const rows = rowsOf({timeline} as WholeJob).map(({name, worker, lost, spans}) => [name, worker, lost, spans.map(({to}) => to)]);
-  assert.deepEqual(rows, [['windows ×3', 'w1', undefined, [5, 4, 8]], ['windows[1]', 'w2', 'reassigned', [6]], ['report', 'w1', undefined, [undefined]]]);
-});
-
-test('shows a stolen task only where it ran, and ends a speculative copy with the first result', () => {
-  const timeline = [
-    {event: 'started', ms: 0, partition: 'windows[0]', worker: 'w1'},
-    {event: 'started', ms: 2, partition: 'windows[0]', worker: 'w2', detail: 'taken from w1, where it was queued'},
-    {event: 'started', ms: 7, partition: 'windows[0]', worker: 'w3'},
-    {event: 'stored', ms: 9, partition: 'windows[0]', worker: 'w3'},
-  ];
-  assert.deepEqual(rowsOf({timeline} as WholeJob).map(({worker, from, to}) => [worker, from, to]), [['w2', 2, 9], ['w3', 7, 9]]);
+  const spans = [['windows[0]', 'w1'], ['windows[1]', 'w1', true], ['windows[10]', 'w1'], ['windows[1]', 'w2'], ['report', 'w1']]
+    .map(([partition, worker, failure]) => ({partition, worker, failure}) as Span);
+  assert.deepEqual(rowsOf(spans).map(({name, worker}) => `${name} ${worker}`), ['windows ×2 w1', 'windows[1] w1', 'windows[1] w2', 'report w1']);
 });

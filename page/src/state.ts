@@ -1,6 +1,6 @@
 // What the page shows, and what its parts may do.
-import type {Camera, Copy, CountedDay, Job, Minute, Partition, Picture, Verdict, Visit, WholeJob, Worker} from './api';
-import type {Cluster, Entry} from './feed';
+import type {Camera, Checkpoint, Copy, CountedDay, Incident, Job, Minute, Partition, Picture, Verdict, Visit, WholeJob, Worker} from './api';
+import type {Cluster, Entry, Move} from './feed';
 import type {Report} from './sources';
 import type {Tracks} from './tracks';
 import type {VisitFilter, VisitPage} from './visit';
@@ -10,14 +10,16 @@ export type View = typeof VIEWS[number];
 
 export type Form =
   | {kind: 'add-camera' | 'deploy'}
-  | {kind: 'set-camera' | 'switch-camera' | 'edit-camera' | 'remove-camera'; camera: Camera}
+  | {kind: 'set-camera' | 'switch-camera' | 'mute-camera' | 'edit-camera' | 'remove-camera'; camera: Camera}
+  | {kind: 'forget-visits'; name: string; visit: string}
   | {kind: 'drain' | 'undrain'; worker: string};
 
-export interface Sent {  // a picture that was dropped here
-  url: string;
+export interface Followed {
   job: string;
-  refused?: string;
+  url?: string;  // Of its image, if that was dropped here.
+  problem?: string;
   whole?: WholeJob;
+  checkpoints?: Checkpoint[];
 }
 
 export interface State {
@@ -28,6 +30,10 @@ export interface State {
   at: number;
   gone: Set<string>;  // workers that the broker has just said to be gone
   feed: Entry[];
+  incidents: Incident[];
+  resultsPerSecond: number[];
+  moves: Move[];
+  isHubDown?: boolean;
   plans: Map<string, Partition[]>;  // by id
   shown?: string;                   // the model that was chosen
   verdicts: Verdict[];
@@ -37,8 +43,8 @@ export interface State {
   reports: Map<string, Report>;  // by camera name
   latest: Job[];                 // one for each source
   recent: Job[];
-  sent?: Sent;
-  job?: WholeJob;  // that somebody looks at
+  sent?: Followed;
+  opened?: Followed;
   form?: Form;
   tracks: Tracks;
   removed: Map<string, string | undefined>;  // The revisions of cameras that were removed here, by name.

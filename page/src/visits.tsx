@@ -7,7 +7,7 @@ import type {Actions, State} from './state';
 import {Panel} from './panel';
 import {thenText} from './results';
 import {byDay, coverOf, pathOf, startOfDay, type VisitFilter} from './visit';
-import {dateAndTime, duration, eventText, localInput, recheckText, time} from './words';
+import {dateAndTime, directionName, duration, eventText, localInput, recheckText, time} from './words';
 
 interface Props {
   state: State;
@@ -25,21 +25,31 @@ function Picture({event, state, path}: {event: CameraEvent; state: State; path?:
   return <Framed src={`data:image/jpeg;base64,${jpeg}`} answer={answer} path={path} alt={`${label} at ${cameraName(state, event.camera)}`} />;
 }
 
+// A small object is enlarged and moved to the middle, as far as the image's edges allow.
+function zoomOn({box, picture}: CameraEvent) {
+  if (!box || !picture) return {};
+  const [x1, y1, x2, y2] = box;
+  const zoom = Math.max(1, Math.min(2.5, 0.6 * picture.width / (x2 - x1), 0.6 * picture.height / (y2 - y1)));
+  const shift = (centre: number, share: number) => `${100 * Math.max((1 - zoom) / 2, Math.min((zoom - 1) / 2, zoom * Math.min(1, share) * (0.5 - centre)))}%`;
+  const ratio = picture.width / picture.height / (16 / 9);
+  return {'--zoom': zoom, '--shift': `${shift((x1 + x2) / 2 / picture.width, ratio)} ${shift((y1 + y2) / 2 / picture.height, 1 / ratio)}`};
+}
+
 function Tile({visit, state, actions}: Props & {visit: Visit}) {
   const {events} = visit;
   const [first] = events;
   const at = new Date(first.captured_unix_ms);
   const last = events.at(-1) ?? first;
-  const places = new Set(events.map(({zone, line, direction}) => (line ? `${line} ${direction}` : zone)).filter(Boolean));
+  const places = new Set(events.map(({zone, line, direction}) => (line ? `${line}: ${directionName(state.reports.get(first.camera)?.camera, line, direction)}` : zone)).filter(Boolean));
   return (
     <li class="visit" data-sequence={visit.sequence}>
       <button onClick={() => actions.openVisit(visit)}>
-        <Picture event={coverOf(visit)} state={state} />
+        <span class="cropped" style={zoomOn(coverOf(visit))}><Picture event={coverOf(visit)} state={state} /></span>
         <b>{first.label}{first.recheck?.verdict === 'unchecked' && <span class="warning"> unchecked</span>}</b>
         {latestReading(visit) && <span>{latestReading(visit)}</span>}
         <span class="dim">
           <time dateTime={at.toISOString()}>{time(at)}</time>{cameraName(state, first.camera)}
-          {last.event === 'leave' && ` · ${duration(Math.max(0, last.captured_unix_ms - first.captured_unix_ms))}`}
+          {last.event === 'leave' && <> · <span class="unbroken">{duration(Math.max(0, last.captured_unix_ms - first.captured_unix_ms))}</span></>}
         </span>
         {places.size > 0 && <span class="dim">{[...places].join(', ')}</span>}
       </button>
@@ -57,9 +67,10 @@ export function VisitPanel({visit, state, actions}: Props & {visit: Visit}) {
         {latestReading(visit) && <p>{latestReading(visit)}</p>}
         <ol>
           {visit.events.map(event => (
-            <li key={event.id}><time>{dateAndTime(new Date(event.captured_unix_ms))}</time>{eventText(event)}</li>
+            <li key={event.id}><time>{dateAndTime(new Date(event.captured_unix_ms))}</time>{eventText(event, state.reports.get(event.camera)?.camera)}</li>
           ))}
         </ol>
+        <p><button class="link" onClick={() => { actions.openVisit(); actions.showForm({kind: 'forget-visits', name: first.camera, visit: String(visit.sequence)}); }}>Delete visit {visit.sequence}</button></p>
       </div>
     </Panel>
   );

@@ -1,5 +1,5 @@
 // Numbers and names, as people read them.
-import type {CameraEvent, Finding, Recheck, Rechecks} from './api';
+import type {Camera, CameraEvent, Finding, Recheck, Rechecks} from './api';
 
 export function bytes(count: number): string {
   for (const [size, unit] of [[2 ** 30, 'GB'], [2 ** 20, 'MB'], [2 ** 10, 'KB']] as const) {
@@ -27,10 +27,16 @@ export const finding = (found: Finding) =>
 
 export const dateAndTime = (at: Date) => `${at.toLocaleDateString('en-GB', {day: 'numeric', month: 'short'})} ${time(at)}`;
 
-export function eventText({event, label, track, zone, line, direction}: CameraEvent): string {
+/** It names the day unless that is today. */
+export const moment = (unixMs: number) => (new Date(unixMs).toDateString() === new Date().toDateString() ? time : dateAndTime)(new Date(unixMs));
+
+export const directionName = (camera: Camera | undefined, line = '', direction = '') =>
+  camera?.directions?.[line]?.split(',')[direction === 'left' || direction === 'up' ? 0 : 1] ?? direction;
+
+export function eventText({event, label, track, zone, line, direction}: CameraEvent, camera?: Camera): string {
   if (event === 'update') return `${label} #${track} has a new reading`;
   if (event === 'reject') return `${label} #${track} was not reported`;
-  const what = event === 'cross' ? `crossed ${line}, going ${direction}` : `${event === 'enter' ? 'entered' : 'left'} ${zone ?? ''}`;
+  const what = event === 'cross' ? `crossed ${line}, going ${directionName(camera, line, direction)}` : `${event === 'enter' ? 'entered' : 'left'} ${zone ?? ''}`;
   return `${label} #${track} ${what}`.trim();
 }
 

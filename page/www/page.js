@@ -277,14 +277,16 @@
   var plural = (count, word) => `${count} ${word}${count === 1 ? "" : "s"}`;
   var list = (words) => words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
   var time = (at) => at.toLocaleTimeString("en-GB");
-  var nameOf = ({ label: label2, id, track, track_label }) => `${track_label || label2 || `class ${id}`}${track === void 0 ? "" : ` #${track}`}`;
+  var nameOf = ({ label, id, track, track_label }) => `${track_label || label || `class ${id}`}${track === void 0 ? "" : ` #${track}`}`;
   var finding = (found) => found.track === void 0 ? `${nameOf(found)} ${Math.round((found.score ?? found.area ?? 0) * 100)} %` : nameOf(found);
   var dateAndTime = (at) => `${at.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} ${time(at)}`;
-  function eventText({ event, label: label2, track, zone, line, direction }) {
-    if (event === "update") return `${label2} #${track} has a new reading`;
-    if (event === "reject") return `${label2} #${track} was not reported`;
-    const what = event === "cross" ? `crossed ${line}, going ${direction}` : `${event === "enter" ? "entered" : "left"} ${zone ?? ""}`;
-    return `${label2} #${track} ${what}`.trim();
+  var moment = (unixMs) => (new Date(unixMs).toDateString() === (/* @__PURE__ */ new Date()).toDateString() ? time : dateAndTime)(new Date(unixMs));
+  var directionName = (camera, line = "", direction = "") => camera?.directions?.[line]?.split(",")[direction === "left" || direction === "up" ? 0 : 1] ?? direction;
+  function eventText({ event, label, track, zone, line, direction }, camera) {
+    if (event === "update") return `${label} #${track} has a new reading`;
+    if (event === "reject") return `${label} #${track} was not reported`;
+    const what = event === "cross" ? `crossed ${line}, going ${directionName(camera, line, direction)}` : `${event === "enter" ? "entered" : "left"} ${zone ?? ""}`;
+    return `${label} #${track} ${what}`.trim();
   }
   function recheckText({ model, verdict, score, detected, reason }) {
     if (verdict === "unchecked") return `${model} did not check it: ${reason}.`;
@@ -306,36 +308,14 @@
 
   // src/feed.ts
   var MOST_ENTRIES = 100;
-  var MOVING_MS = 1e4;
-  var key = ({ model, partition }) => `${model}/${partition}`;
-  var held = (copies, worker) => copies.filter((copy) => copy.worker === worker).map(key);
-  function loss(worker, had, jobs, copies) {
-    const left = held(copies, worker).filter((name) => had.includes(name));
-    const moved = had.filter((name) => !left.includes(name));
-    const takers = [...new Set(copies.filter((copy) => copy.worker && moved.includes(key(copy))).map((copy) => copy.worker))];
-    return [
-      `${worker} is offline`,
-      moved.length > 0 && takers.length > 0 && `${plural(moved.length, "partition")} moved to ${list(takers.slice(0, 5))}`,
-      left.length > 0 && `${plural(left.length, "partition")} without a worker`,
-      jobs > 0 && `${plural(jobs, "job")} ${jobs === 1 ? "continues" : "continue"}`
-    ].filter(Boolean).join(", ");
-  }
   function workersNews(before, after) {
     const entries = [];
     const known = new Map(before.workers.map((worker) => [worker.id, worker]));
     for (const worker of after.workers) {
       const old = known.get(worker.id);
       const { id } = worker;
-      if (old?.online && !worker.online) {
-        const had = held(before.copies, id);
-        const jobs = after.status.jobs_running;
-        entries.push({ text: loss(id, had, jobs, after.copies), bad: true, loss: { worker: id, had, jobs } });
-      }
-      if (!old?.online && worker.online) entries.push({ text: old ? `${id} is back` : `${id} has joined` });
+      if (!old && worker.online) entries.push({ text: `${id} has joined` });
       if (!old?.draining && worker.draining) entries.push({ text: `${id} is being drained: its partitions move to others` });
-      const suspect = worker.reputation.quarantined;
-      if (suspect && !old?.reputation.quarantined) entries.push({ text: `${id} returned an incorrect result and is quarantined`, bad: true });
-      if (!suspect && old?.reputation.quarantined) entries.push({ text: `${id} has left quarantine` });
       if (worker.problem && worker.problem !== old?.problem) entries.push({ text: `${id}: ${worker.problem}`, bad: true });
     }
     return entries;
@@ -390,12 +370,16 @@
   }
   function tell(feed, before, after, at) {
     const entries = [controlNews, workersNews, moves, modelsNews, jobsNews].flatMap((news) => news(before, after));
-    const old = feed.map((entry) => {
-      if (!entry.loss || at.getTime() - entry.at.getTime() > MOVING_MS) return entry;
-      const { worker, had, jobs } = entry.loss;
-      return { ...entry, text: loss(worker, had, jobs, after.copies) };
-    });
-    return [...entries.map((entry) => ({ ...entry, at })).reverse(), ...old].slice(0, MOST_ENTRIES);
+    return [...entries.map((entry) => ({ ...entry, at })).reverse(), ...feed].slice(0, MOST_ENTRIES);
+  }
+  var earlierEvents = ({ models, jobs }, at) => [
+    ...models.filter(({ state: state2 }) => state2 === "failed").map(({ name, problem }) => ({ at, text: `${name}: ${problem}`, bad: true, undated: true })),
+    ...jobs.filter(({ state: state2 }) => state2 === "failed").map(({ job, name, source, error, finished_unix_ms }) => ({ at: new Date(finished_unix_ms), text: `${name || (source ? `a frame from ${source}` : `job ${job}`)} failed: ${error}`, bad: true, job }))
+  ];
+  function movesBetween(before, after, at) {
+    const keyOf2 = ({ plan, partition, worker }) => `${plan}/${partition}/${worker}`;
+    const [old, current2] = [new Set(before.map(keyOf2)), new Set(after.map(keyOf2))];
+    return before.filter((copy) => copy.worker && !current2.has(keyOf2(copy))).map(({ plan, partition, worker }) => ({ plan, partition, from: worker, to: after.find((copy) => copy.plan === plan && copy.partition === partition && !old.has(keyOf2(copy)))?.worker, at }));
   }
 
   // src/login.ts
@@ -404,7 +388,7 @@
   var currentUser = () => current;
   function savedUser() {
     try {
-      return JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? void 0;
+      return JSON.parse(sessionStorage.getItem(KEY) ?? localStorage.getItem(KEY) ?? "null") ?? void 0;
     } catch {
       return void 0;
     }
@@ -414,6 +398,8 @@
     try {
       if (user) sessionStorage.setItem(KEY, JSON.stringify(user));
       else sessionStorage.removeItem(KEY);
+      if (user?.session) localStorage.setItem(KEY, JSON.stringify(user));
+      else localStorage.removeItem(KEY);
     } catch {
     }
   }
@@ -457,29 +443,6 @@
     if (body.size > limit) throw new Error(`the files exceed ${bytes(limit)}; use \`hyps deploy\`, or raise the gateway’s max_model_bytes`);
     const upload = { model, fast, files: Object.fromEntries(sorted.map(([name, file]) => [name, file.size])) };
     return (await post("deploy", body, { "Hyps-Upload": asHeader(upload) })).output;
-  }
-
-  // src/history.ts
-  var label = ({ name, source, job }) => name || (source ? `a frame from ${source}` : `job ${job}`);
-  function earlierEvents({ workers, models, jobs }, recent, incidents, at) {
-    const faults = [
-      ...workers.filter((worker) => !worker.online).map(({ id }) => `${id} is offline`),
-      ...workers.filter((worker) => worker.reputation.quarantined).map(({ id }) => `${id} is quarantined`),
-      ...models.filter((model) => model.state === "failed").map(({ name, problem }) => `${name}: ${problem}`)
-    ];
-    const ended = [...jobs.filter((job) => job.state === "failed"), ...recent.filter((job) => job.recoveries > 0).slice(0, 5)];
-    const dated = [
-      ...incidents.map(({ unix_ms, text, failure }) => ({ at: new Date(unix_ms), text, bad: failure })),
-      ...ended.map((job) => ({
-        at: new Date(job.finished_unix_ms),
-        text: `${label(job)} ${job.state === "failed" ? `failed: ${job.error}` : "finished after a recovery"}`,
-        bad: job.state === "failed"
-      }))
-    ];
-    return [
-      ...faults.filter((fault) => !incidents.some(({ text }) => text === fault)).map((text) => ({ at, text, bad: true, undated: true })),
-      ...dated.sort((a4, b) => b.at.getTime() - a4.at.getTime())
-    ];
   }
 
   // src/leader.ts
@@ -546,6 +509,7 @@
     own;
     // below it replies and answers come
     requests = 0;
+    health = "";
     followsResults = false;
     connect() {
       const client = mqtt.connect(this.brokers.current, { ...this.options });
@@ -596,8 +560,17 @@
       if (topic.endsWith("/state")) return this.listener.camera(JSON.parse(new TextDecoder().decode(payload)));
       if (topic.endsWith("/result")) return this.listener.result(JSON.parse(new TextDecoder().decode(payload)));
       const [, service, id] = topic.split("/");
-      if (service && id) this.listener.status(service, id, new TextDecoder().decode(payload) === "online");
+      const text = new TextDecoder().decode(payload);
+      if (!service || !id) return this.takeStatus(text ? JSON.parse(text) : {});
+      this.listener.status(service, id, text === "online");
+      if (service === "hub" && text === "online") [...this.asked.values()].forEach(({ send }) => send());
       this.listener.changed();
+    }
+    // The status also changes with every job, which is no reason to poll early.
+    takeStatus({ workers_online, workers_quarantined, models, voters }) {
+      const health = JSON.stringify([workers_online, workers_quarantined, models, voters]);
+      if (health !== this.health) this.listener.changed();
+      this.health = health;
     }
     takePiece(about, piece, packet) {
       const asked = this.asked.get(about);
@@ -620,7 +593,11 @@
         const end = (reason) => {
           if (this.asked.delete(about)) reject(new Error(reason));
         };
-        this.asked.set(about, { pieces: [], left: -1, resolve: (reply) => resolve(reply), reject });
+        const send = () => {
+          this.asked.delete(about);
+          this.ask(what, more).then(resolve, reject);
+        };
+        this.asked.set(about, { pieces: [], left: -1, resolve: (reply) => resolve(reply), reject, send });
         setTimeout(() => end("the hub is not responding"), PATIENCE_MS);
         const query = JSON.stringify({ what, ...more, piece_bytes: PIECE_BYTES });
         const properties = { responseTopic: `${this.own}/reply`, correlationData: new TextEncoder().encode(about) };
@@ -630,13 +607,13 @@
       });
     }
     // The name of its job. Its answer may be large, so who wants it asks for the job.
-    send(model, picture, name, refused) {
+    send(model, picture, name, keepsOutputs, refused) {
       const job = `page-${randomName()}`;
       this.refusals.set(job, refused);
       const properties = {
         responseTopic: `${this.own}/answer`,
         correlationData: new TextEncoder().encode(job),
-        userProperties: { "job-id": job, name, keep: "all" }
+        userProperties: { "job-id": job, name, keep: "all", ...keepsOutputs && { outputs: "keep" } }
       };
       this.client.publish(`hyps/${model}/input`, picture, { qos: 1, properties }, (error) => {
         if (error) refused(`the broker does not let this user send images: ${error.message}`);
@@ -809,13 +786,14 @@
     });
     return crossings.length % 2 === 1;
   }
-  var namesOf = ({ label: label2, id }) => (label2 || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").map((name) => name.trim());
-  function filtered(answer, { zones, thresholds, only, masks = {} }) {
+  var namesOf = ({ label, id }) => (label || String(id)).replace(/[A-Z]/g, (letter) => letter.toLowerCase()).split(",").map((name) => name.trim());
+  function filtered(answer, { zones, thresholds, only, masks = {}, applies_to = {} }) {
     const { picture, top: top2, detections } = answer;
-    const wanted = only?.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]);
-    const counts = (found) => namesOf(found).every((name) => (found.score ?? 0) >= (thresholds[name] ?? 0)) && (!wanted || namesOf(found).some((name) => wanted.includes(name)));
-    const isIn = (polygons, { box }, lowest = 1) => box && picture && Object.values(polygons).some(
-      (polygon) => encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
+    const isAmong = (found, wanted) => !wanted || wanted.flatMap((name) => [name, ...GROUPS.get(name)?.split(",") ?? []]).some((name) => namesOf(found).includes(name));
+    const counts = (found) => namesOf(found).every((name) => (found.score ?? 0) >= (thresholds[name] ?? 0)) && isAmong(found, only);
+    const labelsOf2 = new Map(Object.entries(applies_to).map(([shape, label]) => [shape, namesOf({ id: 0, label })]));
+    const isIn = (polygons, found, lowest = 1, { box } = found) => box && picture && Object.entries(polygons).some(
+      ([name, polygon]) => isAmong(found, labelsOf2.get(name)) && encloses(polygon, [clamp((box[0] + box[2]) / 2 / picture.width), clamp(Math.min(box[3] / picture.height, lowest))])
     );
     const isWatched = (found) => !isIn(masks, found) && (Object.keys(zones).length === 0 || isIn(zones, found) || isIn(zones, found, 1 - EDGE));
     return { ...answer, top: top2?.[0] && !counts(top2[0]) ? [] : top2, detections: detections?.filter((found) => counts(found) && isWatched(found)) };
@@ -916,7 +894,7 @@
         /* @__PURE__ */ a3(Outline, { found }),
         /* @__PURE__ */ a3(Keypoints, { found, radius: size / 6 })
       ] }, i3)),
-      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": size, style: { color: colourOf(found) }, children: captionOf(found) }))
+      labelsOf(findings, width, height, size).map(({ x: x3, y: y3, found }) => /* @__PURE__ */ a3("text", { x: x3, y: y3 - size / 5, "font-size": found.box ? Math.max(size / 2, Math.min(size, (found.box[3] - found.box[1]) / 2)) : size, style: { color: colourOf(found) }, children: captionOf(found) }))
     ] });
   }
 
@@ -937,7 +915,7 @@
     const list2 = _2(null);
     const shown = _2([]);
     const latest = state2.cluster?.jobs.slice(0, MOST_SHOWN) ?? [];
-    const isHeld = state2.job || list2.current?.querySelector(":focus-visible");
+    const isHeld = state2.opened || list2.current?.querySelector(":focus-visible");
     shown.current = isHeld ? shown.current.map((old) => latest.find(({ job }) => job === old.job) ?? old) : latest;
     return /* @__PURE__ */ a3("ul", { class: "jobs", ref: list2, children: shown.current.map((job) => /* @__PURE__ */ a3("li", { class: job.state, children: [
       /* @__PURE__ */ a3("button", { onClick: () => actions2.open(job.job), title: `Show the timeline; accepted at ${time(new Date(job.accepted_unix_ms))}`, children: job.name || job.source || job.job }),
@@ -949,61 +927,12 @@
           "aria-label": `${job.stored} of ${plural(job.partitions, "partition")} stored`
         }
       ),
-      /* @__PURE__ */ a3("span", { class: "outcome", children: outcome(job) }),
+      /* @__PURE__ */ a3("span", { class: "outcome", children: [
+        job.recoveries > 0 && /* @__PURE__ */ a3("b", { children: "↻ recovered: " }),
+        outcome(job)
+      ] }),
       /* @__PURE__ */ a3("span", { class: "number", children: job.state === "done" ? duration(job.latency_ms) : "" })
     ] }, job.job)) });
-  }
-  function spansOf({ timeline }) {
-    const spans = [];
-    for (const { event, ms, partition, worker = "", detail = "" } of timeline) {
-      if (!partition) continue;
-      const open = spans.filter((span) => span.partition === partition && span.to === void 0);
-      const own = open.findLast((span) => !worker || span.worker === worker);
-      const queued = open.find((span) => detail.startsWith(`taken from ${span.worker},`));
-      if (event === "started" && queued) spans.splice(spans.indexOf(queued), 1);
-      if (event === "started") spans.push({ partition, worker, from: ms });
-      if (event === "stored") open.forEach((span) => span.to = ms);
-      if (event === "recovered" && own) Object.assign(own, { to: ms, lost: detail || "reassigned" });
-    }
-    return spans;
-  }
-  function rowsOf(job) {
-    const rows = /* @__PURE__ */ new Map();
-    for (const [i3, span] of spansOf(job).entries()) {
-      const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
-      const key2 = stem && !span.lost ? `${stem} ${span.worker}` : i3;
-      const row = rows.get(key2);
-      if (row) row.name = `${stem} ×${row.spans.push(span)}`;
-      else rows.set(key2, { ...span, name: span.partition, spans: [span] });
-    }
-    return [...rows.values()];
-  }
-  function Timeline({ job }) {
-    const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ ms }) => ms));
-    const percent = (ms) => `${100 * ms / end}%`;
-    return /* @__PURE__ */ a3("div", { class: "timeline", children: [
-      /* @__PURE__ */ a3("ol", { children: rowsOf(job).map(({ name, worker, from: start, lost, spans }, i3) => /* @__PURE__ */ a3("li", { class: lost ? "lost" : "", title: lost, children: [
-        /* @__PURE__ */ a3("span", { children: [
-          name,
-          " ",
-          /* @__PURE__ */ a3("span", { class: "dim", children: worker })
-        ] }),
-        /* @__PURE__ */ a3("span", { class: "track", children: spans.map(({ partition, from, to = end }, n2) => /* @__PURE__ */ a3("span", { title: lost ?? `${partition}: ${duration(to - from)}`, style: { left: percent(from), width: `max(3px, ${percent(to - from)})` } }, n2)) }),
-        /* @__PURE__ */ a3("span", { class: "number", children: duration(Math.max(...spans.map(({ to = end }) => to)) - start) })
-      ] }, i3)) }),
-      /* @__PURE__ */ a3("p", { class: "axis", children: [
-        /* @__PURE__ */ a3("span", { children: "0" }),
-        /* @__PURE__ */ a3("span", { children: duration(end) })
-      ] }),
-      /* @__PURE__ */ a3("p", { class: "legend", children: [
-        /* @__PURE__ */ a3("span", { children: "On a worker" }),
-        /* @__PURE__ */ a3("span", { class: "reassigned", children: "Lost and reassigned" })
-      ] }),
-      job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
-        "Waiting for ",
-        job.waits_for.join("; ")
-      ] })
-    ] });
   }
   function Framed({ src, answer, alt, camera, path }) {
     return /* @__PURE__ */ a3("span", { class: "framed", children: [
@@ -1033,12 +962,12 @@
     return [...new Map(oldestFirst.map((job) => [keyOf(job), job])).values()].sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms).slice(0, MAX_SOURCES);
   }
   function plainSource(job, recent, hubUnixMs) {
-    const key2 = keyOf(job);
-    const times = recent.filter((other) => keyOf(other) === key2).map((other) => other.finished_unix_ms).slice(0, 20);
+    const key = keyOf(job);
+    const times = recent.filter((other) => keyOf(other) === key).map((other) => other.finished_unix_ms).slice(0, 20);
     const interval = times.length > 1 ? (Math.max(...times) - Math.min(...times)) / (times.length - 1) : 0;
     const ageMs = Math.max(0, hubUnixMs - job.finished_unix_ms);
     const isIdle = ageMs > Math.max(IDLE_MS, 3 * interval);
-    return { key: key2, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
+    return { key, name: job.source ?? "", model: job.model, health: isIdle ? "idle" : "online", ageMs, fps: interval && !isIdle ? 1e3 / interval : void 0 };
   }
   function sourcesOf(plain, reports, now) {
     const managed = reports.filter(({ at }) => now - at < FORGET_MS).map(({ camera, at }) => {
@@ -1054,17 +983,18 @@
         ageMs: age_ms !== void 0 && isSilent ? age_ms + now - at : age_ms
       };
     });
-    const others = plain.filter(({ key: key2 }) => !managed.some((source) => source.key === key2));
+    const others = plain.filter(({ key }) => !managed.some((source) => source.key === key));
     return [managed, others].flatMap((sources) => sources.sort((a4, b) => a4.name.localeCompare(b.name)));
   }
 
   // src/cameras.tsx
   var HEALTH = { online: "Live", starting: "Starting", failed: "Failed", off: "Off", idle: "Idle", silent: "Not reporting" };
-  function Card({ source: { key: key2, name, model, health, fps, ageMs, camera }, state: state2, actions: actions2 }) {
-    const picture = health === "off" ? void 0 : state2.pictures.get(key2);
+  function Card({ source: { key, name, model, health, fps, ageMs, camera }, state: state2, actions: actions2 }) {
+    const picture = health === "off" ? void 0 : state2.pictures.get(key);
     const answer = picture && camera ? state2.tracks.of(picture) ?? filtered(picture, camera) : picture;
     const rate = fps ? `${Number(fps.toPrecision(2))} fps` : health === "online" && "rate unknown";
     const age = health === "off" ? "" : ageMs === void 0 ? "no frames yet" : `last frame ${ageMs < 1e3 ? "< 1 s" : duration(ageMs)} ago`;
+    const mute = camera?.mute ? "Unmute" : "Mute";
     const turn = camera?.enabled === false ? "Turn on" : "Turn off";
     return /* @__PURE__ */ a3("li", { class: `camera ${health}`, children: [
       picture && /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${picture.jpeg}`, answer, camera, alt: `the latest image from ${name}` }),
@@ -1090,6 +1020,7 @@
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Zones and lines of ${name}`, onClick: () => actions2.showForm({ kind: "edit-camera", camera }), children: "Zones and lines" }),
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Settings of ${name}`, onClick: () => actions2.showForm({ kind: "set-camera", camera }), children: "Settings" }),
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${turn} ${name}`, onClick: () => actions2.showForm({ kind: "switch-camera", camera }), children: turn }),
+          camera.webhook && /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${mute} ${name}`, onClick: () => actions2.showForm({ kind: "mute-camera", camera }), children: mute }),
           /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Remove ${name}`, onClick: () => actions2.showForm({ kind: "remove-camera", camera }), children: "Remove" })
         ] })
       ] })
@@ -1201,9 +1132,9 @@
     for (let at = since; at < until; at += by === "hour" ? QUARTER_MS : 6 * HOUR_MS) times.add(timeOf(at, by));
     return since < until ? [...times.add(timeOf(until - 1, by))] : [];
   }
-  function rowsOf2(days, { since, until, by }, { name, label: label2 = "" }) {
+  function rowsOf(days, { since, until, by }, { name, label = "" }) {
     const namesIn = (text) => text.toLowerCase().split(",").map((word) => word.trim()).filter(Boolean);
-    const wanted = namesIn(label2).flatMap((word) => namesIn(GROUPS2.find((group) => group.startsWith(`${word},`)) ?? word));
+    const wanted = namesIn(label).flatMap((word) => namesIn(GROUPS2.find((group) => group.startsWith(`${word},`)) ?? word));
     if (wanted.length > 0) wanted.push("(other)");
     const rows = /* @__PURE__ */ new Map();
     for (const { unix_ms, counts } of days) {
@@ -1213,8 +1144,8 @@
           const at = unix_ms + quarter * QUARTER_MS;
           if (at + QUARTER_MS <= since || at >= until) continue;
           const row = { time: timeOf(at, by), ...crossing };
-          const key2 = [row.time, by === "hour" && 5e3 + new Date(at).getTimezoneOffset(), row.camera, row.line, row.label, row.direction].join("\n");
-          rows.set(key2, { ...row, count: count + (rows.get(key2)?.count ?? 0) });
+          const key = [row.time, by === "hour" && 5e3 + new Date(at).getTimezoneOffset(), row.camera, row.line, row.label, row.direction].join("\n");
+          rows.set(key, { ...row, count: count + (rows.get(key)?.count ?? 0) });
         }
       }
     }
@@ -1222,7 +1153,7 @@
   }
   var cell = (text) => `"${/^\p{L}/u.test(text) ? "" : "'"}${text.replaceAll('"', '""')}"`;
   var csvOf = (rows) => `\uFEFFtime,camera,line,label,direction,count\r
-${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `${[time2, ...[camera, line, label2, direction].map(cell), count].join()}\r
+${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2, ...[camera, line, label, direction].map(cell), count].join()}\r
 `).join("")}`;
 
   // src/counts.tsx
@@ -1234,13 +1165,13 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   }
   function Chart2({ title, rows, times, labels }) {
     const most = axisLimit(Math.max(2, ...sums(rows, ({ time: time2 }) => time2).values()));
-    const counts = sums(rows, ({ time: time2, label: label2 }) => time2 + label2);
+    const counts = sums(rows, ({ time: time2, label }) => time2 + label);
     const bars = times.flatMap((time2, column) => {
       let y3 = 100;
-      return labels.filter((label2) => counts.has(time2 + label2)).map((label2) => {
-        const count = counts.get(time2 + label2) ?? 0;
+      return labels.filter((label) => counts.has(time2 + label)).map((label) => {
+        const count = counts.get(time2 + label) ?? 0;
         y3 -= 100 * count / most;
-        return /* @__PURE__ */ a3("rect", { x: column * 10 + 1, width: 8, y: y3, height: 100 * count / most, style: { fill: colourOf2(labels.indexOf(label2)) }, children: /* @__PURE__ */ a3("title", { children: `${time2}: ${count} ${label2}` }) }, time2 + label2);
+        return /* @__PURE__ */ a3("rect", { x: column * 10 + 1, width: 8, y: y3, height: 100 * count / most, style: { fill: colourOf2(labels.indexOf(label)) }, children: /* @__PURE__ */ a3("title", { children: `${time2}: ${count} ${label}` }) }, time2 + label);
       });
     });
     return /* @__PURE__ */ a3("figure", { class: "chart", children: [
@@ -1255,17 +1186,17 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
         /* @__PURE__ */ a3("span", { children: times[0] }),
         /* @__PURE__ */ a3("span", { children: times.at(-1) })
       ] }),
-      /* @__PURE__ */ a3("p", { class: "axis keys", children: [...sums(rows, ({ label: label2 }) => label2)].map(([label2, count]) => /* @__PURE__ */ a3("span", { children: [
-        /* @__PURE__ */ a3("i", { style: { color: colourOf2(labels.indexOf(label2)) }, children: "■" }),
+      /* @__PURE__ */ a3("p", { class: "axis keys", children: [...sums(rows, ({ label }) => label)].map(([label, count]) => /* @__PURE__ */ a3("span", { children: [
+        /* @__PURE__ */ a3("i", { style: { color: colourOf2(labels.indexOf(label)) }, children: "■" }),
         " ",
         count,
         " ",
-        label2
-      ] }, label2)) })
+        label
+      ] }, label)) })
     ] });
   }
   function downloadCounts(state2) {
-    const rows = rowsOf2(state2.counts, spanOf(state2.visitFilter, /* @__PURE__ */ new Date()), state2.visitFilter);
+    const rows = rowsOf(state2.counts, spanOf(state2.visitFilter, /* @__PURE__ */ new Date()), state2.visitFilter);
     const href = URL.createObjectURL(new Blob([csvOf(rows)], { type: "text/csv" }));
     Object.assign(document.createElement("a"), { href, download: "counts.csv" }).click();
     setTimeout(() => URL.revokeObjectURL(href), 6e4);
@@ -1273,11 +1204,12 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   var Counts = ({ state: state2 }) => A2(() => chartsOf(state2), [state2.counts, state2.visitFilter]);
   function chartsOf(state2) {
     const span = spanOf(state2.visitFilter, /* @__PURE__ */ new Date());
-    const rows = rowsOf2(state2.counts, span, state2.visitFilter);
+    const rows = rowsOf(state2.counts, span, state2.visitFilter);
     if (rows.length === 0) return /* @__PURE__ */ a3("p", { class: "dim", children: "No object has crossed a line in this period." });
     const titleOf = ({ camera, line }) => `${line} at ${state2.reports.get(camera)?.camera.display_name || camera}, per ${span.by}`;
-    const labels = [...new Set(rows.map(({ label: label2 }) => label2))].sort();
-    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart2, { title, rows: rows.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
+    const named = rows.map((row) => ({ ...row, direction: directionName(state2.reports.get(row.camera)?.camera, row.line, row.direction) }));
+    const labels = [...new Set(rows.map(({ label }) => label))].sort();
+    return /* @__PURE__ */ a3("div", { class: "charts", children: [...new Set(rows.map(titleOf))].sort().map((title) => /* @__PURE__ */ a3(Chart2, { title, rows: named.filter((row) => titleOf(row) === title), times: timesOf(span), labels }, title)) });
   }
 
   // src/panel.tsx
@@ -1455,6 +1387,14 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       ] })
     ] });
   }
+  function Choice({ text, name, of, values }) {
+    const [value, setValue] = s2(values[name]);
+    return /* @__PURE__ */ a3("label", { children: [
+      text,
+      " ",
+      /* @__PURE__ */ a3("select", { name, value, onChange: (event) => setValue(event.currentTarget.value), children: of.map((one) => /* @__PURE__ */ a3("option", { children: one }, one)) })
+    ] });
+  }
   function Settings({ state: state2, camera }) {
     const before = {
       "address": "",
@@ -1462,12 +1402,23 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       "model": camera.model,
       "recheck": camera.recheck ?? "",
       "only": camera.only?.join() ?? "",
-      "fps": String(camera.fps)
+      "fps": String(camera.fps),
+      "webhook": "",
+      "webhook-format": camera.webhook_format ?? "plain",
+      "webhook-picture": camera.webhook_picture ?? "full",
+      "webhook-pause": String(camera.webhook_pause_s ?? 0),
+      "webhook-labels": camera.webhook_labels?.join() ?? "",
+      "webhook-zones": camera.webhook_zones?.join() ?? "",
+      "webhook-once": camera.webhook_once ? "on" : "off",
+      "webhook-outages": camera.webhook_outages ? "on" : "off"
     };
-    const cleared = { "display-name": camera.name, "recheck": "none", "only": "all" };
+    const cleared = { "display-name": camera.name, "recheck": "none", "only": "all", "webhook-labels": "all", "webhook-zones": "all" };
+    const lines = Object.keys(camera.lines ?? {});
     const run = (fields) => {
-      const changed = [...fields].filter(([key2, value]) => value !== before[key2]).map(([key2, value]) => [key2, value || cleared[key2]]);
-      return perform("set-camera", { name: camera.name, ...Object.fromEntries(changed) });
+      const changed = [...fields].filter(([key, value]) => value !== before[key]).map(([key, value]) => [key, value || cleared[key]]);
+      const names = fields.getAll("directions");
+      const directions = lines.flatMap((line, i3) => names[i3] === (camera.directions?.[line] ?? "") ? [] : [`${line}=${names[i3]}`]);
+      return perform("set-camera", { name: camera.name, ...Object.fromEntries(changed), directions });
     };
     return /* @__PURE__ */ a3(ActionForm, { submit: "Save", command: ["camera", "set", camera.name, "--address", "ADDRESS"], run, children: [
       /* @__PURE__ */ a3("label", { children: [
@@ -1486,6 +1437,37 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       /* @__PURE__ */ a3("label", { children: [
         "Frames per second ",
         /* @__PURE__ */ a3("input", { name: "fps", type: "number", required: true, min: "0.01", max: "60", step: "any", defaultValue: before["fps"] })
+      ] }),
+      lines.map((line) => /* @__PURE__ */ a3("label", { children: [
+        "Directions of ",
+        line,
+        ": left or up, then right or down ",
+        /* @__PURE__ */ a3("input", { name: "directions", defaultValue: camera.directions?.[line], placeholder: "in,out" })
+      ] }, line)),
+      /* @__PURE__ */ a3("details", { children: [
+        /* @__PURE__ */ a3("summary", { children: "Notifications" }),
+        /* @__PURE__ */ a3("div", { class: "action", children: [
+          /* @__PURE__ */ a3("label", { children: [
+            "New webhook, or none ",
+            /* @__PURE__ */ a3("input", { name: "webhook", autocomplete: "off", spellcheck: false, placeholder: camera.webhook ?? "https://ntfy.example.org/door" })
+          ] }),
+          /* @__PURE__ */ a3(Choice, { text: "Service; plain suits ntfy", name: "webhook-format", of: ["plain", "telegram", "discord", "gotify"], values: before }),
+          /* @__PURE__ */ a3(Choice, { text: "Picture", name: "webhook-picture", of: ["full", "small", "none"], values: before }),
+          /* @__PURE__ */ a3(Choice, { text: "One message per visit", name: "webhook-once", of: ["on", "off"], values: before }),
+          /* @__PURE__ */ a3(Choice, { text: "Report outages", name: "webhook-outages", of: ["on", "off"], values: before }),
+          /* @__PURE__ */ a3("label", { children: [
+            "For these labels ",
+            /* @__PURE__ */ a3("input", { name: "webhook-labels", defaultValue: before["webhook-labels"], placeholder: "all" })
+          ] }),
+          /* @__PURE__ */ a3("label", { children: [
+            "For these zones and lines ",
+            /* @__PURE__ */ a3("input", { name: "webhook-zones", defaultValue: before["webhook-zones"], placeholder: "all" })
+          ] }),
+          /* @__PURE__ */ a3("label", { children: [
+            "Pause in seconds ",
+            /* @__PURE__ */ a3("input", { name: "webhook-pause", type: "number", min: "0", step: "any", defaultValue: before["webhook-pause"] })
+          ] })
+        ] })
       ] })
     ] });
   }
@@ -1590,6 +1572,17 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
           body: /* @__PURE__ */ a3(ActionForm, { submit: `Turn ${enabled}`, command: ["camera", "set", name, "--enabled", enabled], run, children: /* @__PURE__ */ a3("p", { children: text }) })
         };
       }
+      case "mute-camera": {
+        const { name } = form.camera;
+        const [verb, mute, text] = form.camera.mute ? ["Unmute", "off", "The webhook gets messages again."] : ["Mute", "on", "The webhook gets no messages. Events are still recorded."];
+        const run = () => perform("set-camera", { name, mute });
+        return { title: `${verb} ${name}`, body: /* @__PURE__ */ a3(ActionForm, { submit: verb, command: ["camera", "set", name, "--mute", mute], run, children: /* @__PURE__ */ a3("p", { children: text }) }) };
+      }
+      case "forget-visits": {
+        const { kind, name, visit } = form;
+        const text = /* @__PURE__ */ a3("p", { children: "This deletes its events and pictures. The counts stay." });
+        return { title: `Delete visit ${visit}`, body: /* @__PURE__ */ a3(ActionForm, { submit: "Delete", command: ["camera", "forget", name, "--visit", visit], run: () => perform(kind, { name, visit }), children: text }) };
+      }
       case "edit-camera": {
         const { camera } = form;
         const picture = state2.pictures.get(keyOf({ model: camera.model, source: camera.name }));
@@ -1617,6 +1610,53 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     const { title, body } = contentOf(form, state2, actions2);
     return /* @__PURE__ */ a3(Panel, { title, onClose: () => actions2.showForm(), children: body });
   }
+
+  // src/incidents.tsx
+  function Incidents({ state: { incidents, resultsPerSecond: counts, cluster } }) {
+    const most = axisLimit(Math.max(2, ...counts));
+    const placeOf = (unixMs) => 1 - Math.max(0, (cluster?.status.unix_ms ?? 0) - unixMs) / 1e3 / counts.length;
+    const marked = incidents.filter(({ story, failure, unix_ms }) => (story || failure) && placeOf(unix_ms) >= 0).reverse();
+    return /* @__PURE__ */ a3("div", { class: "incidents", children: [
+      /* @__PURE__ */ a3("ol", { class: "feed", "aria-live": "polite", "aria-labelledby": "incidents", tabIndex: 0, children: [
+        incidents.length === 0 && /* @__PURE__ */ a3("li", { class: "dim", children: "Nothing has failed." }),
+        incidents.map((one) => /* @__PURE__ */ a3("li", { class: one.story || one.failure ? "" : "dim", children: [
+          /* @__PURE__ */ a3("time", { children: moment(one.unix_ms) }),
+          marked.includes(one) && /* @__PURE__ */ a3("b", { class: "mark", children: marked.indexOf(one) + 1 }),
+          " ",
+          one.story ?? one.text,
+          one.jobs?.map((job) => /* @__PURE__ */ a3($, { children: [
+            " ",
+            /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: [
+              "job ",
+              job.slice(-4)
+            ] })
+          ] }))
+        ] }, one.unix_ms + one.text))
+      ] }),
+      counts.length > 0 && /* @__PURE__ */ a3("figure", { class: "chart", children: [
+        /* @__PURE__ */ a3("figcaption", { children: "Results per second" }),
+        /* @__PURE__ */ a3("p", { class: "axis vertical", children: [most, most / 2, 0].map((tick) => /* @__PURE__ */ a3("span", { children: tick }, tick)) }),
+        /* @__PURE__ */ a3("div", { class: "plot", children: [
+          /* @__PURE__ */ a3("svg", { viewBox: `0 0 ${counts.length} ${most}`, preserveAspectRatio: "none", "aria-hidden": "true", children: /* @__PURE__ */ a3("path", { d: `M0 ${most}${counts.map((count) => `V${most - count}h1`).join("")}V${most}z` }) }),
+          marked.map(({ unix_ms, text }, i3) => /* @__PURE__ */ a3("span", { title: text, style: { left: `${100 * placeOf(unix_ms)}%` }, children: /* @__PURE__ */ a3("b", { class: "mark", children: i3 + 1 }) }, i3))
+        ] }),
+        /* @__PURE__ */ a3("p", { class: "axis", children: [
+          /* @__PURE__ */ a3("span", { children: "2 min ago" }),
+          /* @__PURE__ */ a3("span", { children: "1 min ago" }),
+          /* @__PURE__ */ a3("span", { children: "now" })
+        ] })
+      ] })
+    ] });
+  }
+  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
+    /* @__PURE__ */ a3("time", { children: moment(unix_ms) }),
+    /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: partition }),
+    ": ",
+    list(agree) || "no worker",
+    " agree",
+    agree.length < 2 && "s",
+    differ.length > 0 && `, ✕ ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
+  ] }, `${job}${partition}${unix_ms}`)) });
 
   // src/state.ts
   var VIEWS = ["cameras", "visits", "cluster"];
@@ -1646,6 +1686,8 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     const computed = (copies[0]?.runs ?? 0) - (old?.runs ?? copies[0]?.runs ?? 0);
     const running = copies[0]?.running ?? 0;
     const isOnline = (id) => !state2.gone.has(id) && state2.cluster?.workers.some((worker) => worker.id === id && worker.online);
+    const isQuarantined = (id) => state2.cluster?.status.workers_quarantined.includes(id);
+    const { replicas = 1, quorum = 1 } = copies[0] ?? {};
     return /* @__PURE__ */ a3("li", { class: `partition ${running || computed ? "busy" : ""}`, title: layers.join(", "), children: [
       /* @__PURE__ */ a3("b", { children: name }),
       " ",
@@ -1655,9 +1697,10 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
         max_regions,
         " tasks per image"
       ] }),
-      copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${!worker || isOnline(worker) ? loading : "gone"}`, children: [
+      copies.length > 1 && /* @__PURE__ */ a3("span", { class: "regions dim", children: replicas > 1 ? `${quorum} of ${replicas} replicas must agree` : `${copies.length} copies` }),
+      copies.map(({ worker, state: loading }) => /* @__PURE__ */ a3("span", { class: `chip ${!worker || isOnline(worker) && !isQuarantined(worker) ? loading : "gone"}`, children: [
         worker || "no worker",
-        !worker ? "" : !isOnline(worker) ? " is offline" : loading === "assigned" ? " is loading" : ""
+        !worker ? "" : !isOnline(worker) ? " is offline" : isQuarantined(worker) ? " is quarantined" : loading === "assigned" ? " is loading" : ""
       ] }, worker)),
       running > 0 && /* @__PURE__ */ a3("span", { class: "at-work", children: plural(running, kind === "region" ? "task" : "job") })
     ] });
@@ -1695,24 +1738,311 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     }) });
   }
 
+  // src/timeline.tsx
+  function rowsOf2(spans) {
+    const rows = /* @__PURE__ */ new Map();
+    for (const [i3, span] of spans.entries()) {
+      const stem = span.partition.match(/^(.*)\[\d+\]$/)?.[1];
+      const key = stem && !span.failure ? `${stem} ${span.worker} ${span.text}` : i3;
+      const row = rows.get(key);
+      if (row) row.name = `${stem} ×${row.spans.push(span)}`;
+      else rows.set(key, { ...span, name: span.partition, spans: [span] });
+    }
+    return [...rows.values()];
+  }
+  var markOf = ({ failure, again, outcome: outcome2, text }) => failure ? "✕" : again ? "↻" : text.startsWith("checkpoint") ? "◆" : outcome2 === "agreed" ? "✓" : "";
+  function Timeline({ job }) {
+    const end = Math.max(1, job.latency_ms, ...job.timeline.map(({ ms }) => ms));
+    const percent = (ms) => `${100 * ms / end}%`;
+    const resumptions = job.timeline.filter(({ event }) => event === "resumed" || event === "recovered");
+    return /* @__PURE__ */ a3("div", { class: "timeline", children: [
+      job.story && /* @__PURE__ */ a3("p", { class: "advice story", children: job.story }),
+      /* @__PURE__ */ a3("ol", { children: rowsOf2(job.spans ?? []).map((row, i3) => /* @__PURE__ */ a3("li", { class: `${row.outcome} ${row.failure ? "failure" : row.saved ? "saved" : row.again ? "again" : ""}`, children: [
+        /* @__PURE__ */ a3("span", { children: [
+          row.name,
+          " ",
+          /* @__PURE__ */ a3("span", { class: "dim", children: [
+            row.name && "on ",
+            row.worker
+          ] })
+        ] }),
+        /* @__PURE__ */ a3("span", { class: "track", children: [
+          row.spans.map(({ partition, from_ms, to_ms }, n2) => /* @__PURE__ */ a3("span", { title: `${partition}: ${duration(to_ms - from_ms)}`, style: { left: percent(from_ms), width: `max(3px, ${percent(to_ms - from_ms)})` } }, n2)),
+          resumptions.map(({ n: n2, ms }) => /* @__PURE__ */ a3("i", { style: { left: percent(ms) } }, n2))
+        ] }),
+        /* @__PURE__ */ a3("span", { class: "fate", children: [
+          markOf(row),
+          " ",
+          row.text
+        ] })
+      ] }, i3)) }),
+      /* @__PURE__ */ a3("p", { class: "axis", children: [
+        /* @__PURE__ */ a3("span", { children: "0" }),
+        /* @__PURE__ */ a3("span", { children: duration(end) })
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "legend", children: [
+        /* @__PURE__ */ a3("span", { children: "◆ The hub has stored this partition’s output, so it need not run again." }),
+        resumptions.length > 0 && /* @__PURE__ */ a3("span", { children: "┊ The job resumed here." })
+      ] }),
+      !job.spans && job.stored > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
+        "Timelines need a hub of 0.6.0; use ",
+        /* @__PURE__ */ a3("code", { children: "hyps describe job" }),
+        "."
+      ] }),
+      job.waits_for.length > 0 && /* @__PURE__ */ a3("p", { class: "warning", children: [
+        "Waiting for ",
+        job.waits_for.join("; ")
+      ] })
+    ] });
+  }
+  function Plane({ channel: { index, width, height, pixels } }) {
+    const canvas = _2(null);
+    d2(() => {
+      const rgba = [...atob(pixels)].flatMap((byte) => [...Array(3).fill(byte.charCodeAt(0)), 255]);
+      canvas.current?.getContext("2d")?.putImageData(new ImageData(new Uint8ClampedArray(rgba), width, height), 0, 0);
+    }, [pixels]);
+    return /* @__PURE__ */ a3("canvas", { ref: canvas, width, height, role: "img", "aria-label": `Channel ${index}`, title: `Channel ${index}` });
+  }
+  function CheckpointRow({ job, checkpoint }) {
+    const { partition, worker, tensor, shape, digest, agree, differ, kept } = checkpoint;
+    const [drawn, setDrawn] = s2([]);
+    const draw = () => perform("channels", { name: `${job}/${tensor}` }).then((reply) => setDrawn(JSON.parse(reply).channels), setDrawn);
+    const votes = `${list(agree)} agreed${differ.length > 0 ? `, ${list(differ)} differed` : ""}`;
+    return /* @__PURE__ */ a3("li", { title: tensor, children: [
+      /* @__PURE__ */ a3("b", { children: partition }),
+      " ",
+      [`from ${worker}`, shape.join("×"), bytes(checkpoint.bytes), digest.slice(0, 8), agree.length > 0 && votes].filter(Boolean).join(" · "),
+      " ",
+      kept ? shape.length > 1 && /* @__PURE__ */ a3("button", { class: "link", "aria-label": `Draw ${partition}`, onClick: draw, children: "Draw" }) : /* @__PURE__ */ a3("span", { class: "dim", children: "no longer needed" }),
+      drawn instanceof Error ? /* @__PURE__ */ a3("p", { class: "warning", children: sentence(drawn.message) }) : /* @__PURE__ */ a3("p", { class: "planes", children: drawn.map((one) => /* @__PURE__ */ a3(Plane, { channel: one }, one.index)) })
+    ] });
+  }
+  var JobView = ({ followed: { job, problem, whole, checkpoints = [] } }) => /* @__PURE__ */ a3("div", { class: "job", children: [
+    /* @__PURE__ */ a3("div", { role: "status", children: whole && !problem ? /* @__PURE__ */ a3(Outcome, { job: whole }) : /* @__PURE__ */ a3("p", { class: problem ? "bad" : "answer", children: problem ?? "waiting" }) }),
+    whole && /* @__PURE__ */ a3(Timeline, { job: whole }),
+    checkpoints.length > 0 && /* @__PURE__ */ a3("h3", { class: "hint", children: "Checkpoints" }),
+    /* @__PURE__ */ a3("ul", { class: "checkpoints", children: checkpoints.map((one) => /* @__PURE__ */ a3(CheckpointRow, { job, checkpoint: one }, job + one.tensor)) })
+  ] });
+
+  // src/workers.tsx
+  function loadOf(worker, state2) {
+    const old = state2.previous?.workers.find(({ id }) => id === worker.id);
+    if (!old || !state2.previous) return 0;
+    return Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, state2.at - state2.previous.at));
+  }
+  var neededBy = ({ id }, { cluster }) => cluster?.copies.reduce((sum, copy) => sum + (copy.worker === id ? copy.memory_bytes : 0), 0) ?? 0;
+  var Bar = ({ part, name, text }) => /* @__PURE__ */ a3("div", { class: "bar", children: [
+    /* @__PURE__ */ a3("span", { children: name }),
+    /* @__PURE__ */ a3("span", { class: "number", children: text }),
+    /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
+  ] });
+  var MARKS = { offline: "✕ ", quarantined: "⚠ ", slow: "▼ " };
+  function WorkerCard({ worker, state: state2, actions: actions2, children }) {
+    const { id, online, draining, zone, problem, reputation } = worker;
+    const isOnline = online && !state2.gone.has(id);
+    const load = loadOf(worker, state2);
+    const what = !isOnline ? "offline" : reputation.quarantined ? "quarantined" : draining ? "draining" : worker.slow ? "slow" : worker.tasks ? "busy" : "ready";
+    const verb = draining ? "Resume" : "Drain";
+    return /* @__PURE__ */ a3("div", { class: `worker ${what}`, "data-worker": id, children: [
+      /* @__PURE__ */ a3("h3", { children: [
+        id,
+        " ",
+        /* @__PURE__ */ a3("span", { class: "what", children: [
+          MARKS[what],
+          what
+        ] })
+      ] }),
+      children,
+      what === "quarantined" && /* @__PURE__ */ a3("p", { class: "dim", children: "It still computes, but its votes do not count." }),
+      /* @__PURE__ */ a3(
+        Bar,
+        {
+          name: "weights",
+          part: worker.resident_bytes / Math.max(1, worker.memory_bytes),
+          text: `${bytes(worker.resident_bytes)} of ${bytes(worker.memory_bytes)}`
+        }
+      ),
+      isOnline && neededBy(worker, state2) > worker.memory_bytes * 0.75 && /* @__PURE__ */ a3("p", { class: "dim", children: "It unloads weights between tasks to make room." }),
+      /* @__PURE__ */ a3(Bar, { name: "load", part: isOnline ? load : 0, text: `${Math.round(isOnline ? load * 100 : 0)} %` }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        zone === "safe" ? "safe zone" : "open zone",
+        worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`,
+        reputation.lies > 0 && `, wrong outputs caught: ${reputation.lies}`
+      ] }),
+      problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem }),
+      /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
+    ] });
+  }
+  var STATES = { starting: "starting", unreachable: "unreachable", trial: "on trial", serving: "serving", set_aside: "set aside" };
+  function AcceleratorCard({ accelerator: { name, address, model, state: state2, problem, host, compute_ms, load } }) {
+    const look = state2 === "serving" ? "ready" : state2 === "unreachable" ? "offline" : state2 === "set_aside" ? "quarantined" : "draining";
+    return /* @__PURE__ */ a3("div", { class: `worker ${look}`, "data-accelerator": name, children: [
+      /* @__PURE__ */ a3("h3", { children: [
+        name,
+        " ",
+        /* @__PURE__ */ a3("span", { class: "what", children: STATES[state2] })
+      ] }),
+      /* @__PURE__ */ a3(Bar, { name: "load", part: load, text: `${Math.round(load * 100)} %` }),
+      /* @__PURE__ */ a3("p", { class: "dim", children: [
+        "accelerator for ",
+        model,
+        " at ",
+        address,
+        host && `, through ${host}`,
+        state2 === "serving" && `, ${Math.round(compute_ms)} ms per image`
+      ] }),
+      problem && state2 !== "starting" && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
+    ] });
+  }
+
+  // src/topology.tsx
+  var KINDS = { whole: "a partition: consecutive layers", slice: "a slice of a layer", copy: "a copy, which shares the images", replica: "a replica, which votes" };
+  var isSlice = ({ kind }) => kind === "horizontal" || kind === "tile";
+  function kindsOf(copy, all) {
+    const hasCopies = all.some((other) => other !== copy && other.partition === copy.partition);
+    return [isSlice(copy) ? "slice" : "whole", ...copy.replicas > 1 ? ["replica"] : hasCopies ? ["copy"] : []];
+  }
+  function Part({ copy, all, move }) {
+    const element = _2(null);
+    d2(() => {
+      const from = move && document.querySelector(`[data-worker="${CSS.escape(move.from)}"] .parts`)?.getBoundingClientRect();
+      const to = element.current?.getBoundingClientRect();
+      if (!from || !to || performance.now() - move.at > 2e3 || matchMedia("(prefers-reduced-motion: reduce)").matches) return;
+      element.current?.animate({ translate: [`${from.x - to.x}px ${from.y - to.y}px`, "0 0"] }, { duration: 900, easing: "ease-in-out" });
+    }, []);
+    return /* @__PURE__ */ a3("li", { ref: element, class: `part ${kindsOf(copy, all).join(" ")} ${copy.state} ${move ? "moved" : ""}`, title: `${copy.state}, ${plural(copy.own_runs ?? copy.runs, "run")}`, children: [
+      copy.partition,
+      move && /* @__PURE__ */ a3("small", { children: [
+        " from ",
+        move.from
+      ] })
+    ] });
+  }
+  var Wire = ({ isActive, text }) => /* @__PURE__ */ a3("span", { class: `wire ${isActive ? "active" : ""}`, children: text && /* @__PURE__ */ a3("small", { children: text }) });
+  var lastMachines = /* @__PURE__ */ new Map();
+  function machinesOf(workers) {
+    const machines = /* @__PURE__ */ new Map();
+    for (const worker of workers) {
+      if (worker.machine) lastMachines.set(worker.id, worker.machine);
+      const machine = lastMachines.get(worker.id) ?? worker.id;
+      machines.set(machine, [...machines.get(machine) ?? [], worker]);
+    }
+    return [...machines.values()];
+  }
+  function Topology({ state: state2, actions: actions2, cluster: { workers, models, status, copies: everyCopy }, model }) {
+    const known = models.find(({ name }) => name === model);
+    const copies = everyCopy.filter(({ plan }) => plan === known?.plan);
+    const moves2 = state2.moves.filter(({ plan }) => plan === known?.plan);
+    const isUp = !state2.isHubDown && state2.connection === "connected";
+    const runsOn = (id, rows) => rows.reduce((sum, copy) => sum + (copy.worker === id ? copy.own_runs ?? copy.runs : 0), 0);
+    const works = ({ id, online, tasks }) => isUp && online && !state2.gone.has(id) && (tasks > 0 || runsOn(id, everyCopy) > runsOn(id, state2.previous?.copies ?? everyCopy));
+    const isFlowing = workers.some(works);
+    const rate = state2.resultsPerSecond.slice(-3).reduce((sum, count) => sum + count, 0) / 3;
+    const votes = copies.some(({ replicas }) => replicas > 1);
+    const kinds = new Set(copies.flatMap((copy) => kindsOf(copy, copies)));
+    return /* @__PURE__ */ a3("div", { class: `topology ${workers.length > 12 || copies.length > 60 ? "many" : ""}`, children: [
+      /* @__PURE__ */ a3("div", { class: "way", children: [
+        /* @__PURE__ */ a3("p", { class: "node", children: [
+          /* @__PURE__ */ a3("b", { children: "Images" }),
+          /* @__PURE__ */ a3("code", { children: [
+            "hyps/",
+            model,
+            "/input"
+          ] })
+        ] }),
+        /* @__PURE__ */ a3(Wire, { isActive: isFlowing }),
+        /* @__PURE__ */ a3("div", { class: `node hub ${isUp ? "" : "down"}`, children: [
+          /* @__PURE__ */ a3("b", { children: isUp ? `Hub${status.control ? ` on ${status.control.leader}` : ""}` : "✕ The hub is down" }),
+          /* @__PURE__ */ a3("span", { children: isUp ? `${plural(status.jobs_running, "job")} running, ${status.jobs_waiting} waiting` : "Jobs wait for it" }),
+          /* @__PURE__ */ a3("span", { class: "store", children: known?.durability === "none" ? "RocksDB: no checkpoints for this model" : "◆ RocksDB holds the checkpoints" })
+        ] }),
+        /* @__PURE__ */ a3(Wire, { isActive: isFlowing }),
+        /* @__PURE__ */ a3("p", { class: "node", children: [
+          /* @__PURE__ */ a3("b", { children: [
+            "Results",
+            isUp && rate > 0 && `, ${Number(rate.toPrecision(2))} per second${models.length > 1 ? " in all" : ""}`
+          ] }),
+          /* @__PURE__ */ a3("code", { children: [
+            "hyps/",
+            model,
+            "/output"
+          ] })
+        ] })
+      ] }),
+      /* @__PURE__ */ a3(Wire, { isActive: isFlowing, text: "feature maps, through the broker" }),
+      /* @__PURE__ */ a3("ul", { class: "machines", children: [
+        machinesOf(workers).map((own) => /* @__PURE__ */ a3("li", { class: "machine", style: { "--workers": own.length }, children: [
+          /* @__PURE__ */ a3("ul", { class: "workers", children: own.map((worker) => {
+            const others = everyCopy.filter((copy) => copy.worker === worker.id && copy.model !== model).length;
+            return /* @__PURE__ */ a3("li", { children: [
+              /* @__PURE__ */ a3(Wire, { isActive: works(worker) }),
+              /* @__PURE__ */ a3(WorkerCard, { worker, state: state2, actions: actions2, children: /* @__PURE__ */ a3("ul", { class: "parts", children: [
+                copies.filter((copy) => copy.worker === worker.id).map((copy) => /* @__PURE__ */ a3(Part, { copy, all: copies, move: moves2.find(({ partition, to }) => partition === copy.partition && to === worker.id) }, copy.partition)),
+                !worker.online && moves2.filter(({ from }) => from === worker.id).map(({ partition, to }) => /* @__PURE__ */ a3("li", { class: "part left", children: [
+                  /* @__PURE__ */ a3("s", { children: partition }),
+                  to && ` → ${to}`
+                ] })),
+                others > 0 && /* @__PURE__ */ a3("li", { class: "dim", children: [
+                  "+",
+                  others,
+                  " of other models"
+                ] })
+              ] }) })
+            ] }, worker.id);
+          }) }),
+          own.length > 1 && /* @__PURE__ */ a3("p", { class: "shared", children: "One machine" })
+        ] }, own[0]?.id)),
+        status.accelerators?.map((one) => /* @__PURE__ */ a3("li", { class: "machine", children: [
+          /* @__PURE__ */ a3(Wire, { isActive: isUp && one.load > 0 }),
+          /* @__PURE__ */ a3(AcceleratorCard, { accelerator: one })
+        ] }, one.name)),
+        /* @__PURE__ */ a3("li", { class: "voter", children: [
+          /* @__PURE__ */ a3(Wire, { isActive: isFlowing && votes && status.voters > 0 }),
+          /* @__PURE__ */ a3("p", { class: `node ${votes && status.voters === 0 ? "down" : ""}`, children: [
+            /* @__PURE__ */ a3("b", { children: status.voters > 0 ? "Voter" : "No voter" }),
+            votes ? "compares replicas" : "not needed"
+          ] })
+        ] })
+      ] }),
+      known?.problem && /* @__PURE__ */ a3("p", { class: "warning", children: [
+        model,
+        ": ",
+        known.problem
+      ] }),
+      /* @__PURE__ */ a3("p", { class: "legend", children: Object.entries(KINDS).map(([kind, text]) => kinds.has(kind) && /* @__PURE__ */ a3("span", { children: [
+        /* @__PURE__ */ a3("span", { class: `part ${kind}`, children: " " }),
+        " ",
+        text
+      ] }, kind)) })
+    ] });
+  }
+
   // src/visits.tsx
   var cameraName = (state2, name) => state2.reports.get(name)?.camera.display_name || name;
   var latestReading = ({ events }) => thenText(events.filter(({ then }) => then).at(-1) ?? {});
   function Picture({ event, state: state2, path }) {
-    const { track, label: label2, score, box, picture, then } = event;
+    const { track, label, score, box, picture, then } = event;
     const jpeg = state2.eventPictures.get(event.id);
-    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label: label2, score, box, then }] };
+    const answer = { job: "", state: "done", picture, detections: [{ id: 0, track, label, score, box, then }] };
     if (!jpeg) return null;
-    return /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, path, alt: `${label2} at ${cameraName(state2, event.camera)}` });
+    return /* @__PURE__ */ a3(Framed, { src: `data:image/jpeg;base64,${jpeg}`, answer, path, alt: `${label} at ${cameraName(state2, event.camera)}` });
+  }
+  function zoomOn({ box, picture }) {
+    if (!box || !picture) return {};
+    const [x1, y1, x22, y22] = box;
+    const zoom = Math.max(1, Math.min(2.5, 0.6 * picture.width / (x22 - x1), 0.6 * picture.height / (y22 - y1)));
+    const shift = (centre, share) => `${100 * Math.max((1 - zoom) / 2, Math.min((zoom - 1) / 2, zoom * Math.min(1, share) * (0.5 - centre)))}%`;
+    const ratio = picture.width / picture.height / (16 / 9);
+    return { "--zoom": zoom, "--shift": `${shift((x1 + x22) / 2 / picture.width, ratio)} ${shift((y1 + y22) / 2 / picture.height, 1 / ratio)}` };
   }
   function Tile({ visit, state: state2, actions: actions2 }) {
     const { events } = visit;
     const [first] = events;
     const at = new Date(first.captured_unix_ms);
     const last = events.at(-1) ?? first;
-    const places = new Set(events.map(({ zone, line, direction }) => line ? `${line} ${direction}` : zone).filter(Boolean));
+    const places = new Set(events.map(({ zone, line, direction }) => line ? `${line}: ${directionName(state2.reports.get(first.camera)?.camera, line, direction)}` : zone).filter(Boolean));
     return /* @__PURE__ */ a3("li", { class: "visit", "data-sequence": visit.sequence, children: /* @__PURE__ */ a3("button", { onClick: () => actions2.openVisit(visit), children: [
-      /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2 }),
+      /* @__PURE__ */ a3("span", { class: "cropped", style: zoomOn(coverOf(visit)), children: /* @__PURE__ */ a3(Picture, { event: coverOf(visit), state: state2 }) }),
       /* @__PURE__ */ a3("b", { children: [
         first.label,
         first.recheck?.verdict === "unchecked" && /* @__PURE__ */ a3("span", { class: "warning", children: " unchecked" })
@@ -1721,7 +2051,10 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       /* @__PURE__ */ a3("span", { class: "dim", children: [
         /* @__PURE__ */ a3("time", { dateTime: at.toISOString(), children: time(at) }),
         cameraName(state2, first.camera),
-        last.event === "leave" && ` · ${duration(Math.max(0, last.captured_unix_ms - first.captured_unix_ms))}`
+        last.event === "leave" && /* @__PURE__ */ a3($, { children: [
+          " · ",
+          /* @__PURE__ */ a3("span", { class: "unbroken", children: duration(Math.max(0, last.captured_unix_ms - first.captured_unix_ms)) })
+        ] })
       ] }),
       places.size > 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [...places].join(", ") })
     ] }) });
@@ -1734,8 +2067,15 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       latestReading(visit) && /* @__PURE__ */ a3("p", { children: latestReading(visit) }),
       /* @__PURE__ */ a3("ol", { children: visit.events.map((event) => /* @__PURE__ */ a3("li", { children: [
         /* @__PURE__ */ a3("time", { children: dateAndTime(new Date(event.captured_unix_ms)) }),
-        eventText(event)
-      ] }, event.id)) })
+        eventText(event, state2.reports.get(event.camera)?.camera)
+      ] }, event.id)) }),
+      /* @__PURE__ */ a3("p", { children: /* @__PURE__ */ a3("button", { class: "link", onClick: () => {
+        actions2.openVisit();
+        actions2.showForm({ kind: "forget-visits", name: first.camera, visit: String(visit.sequence) });
+      }, children: [
+        "Delete visit ",
+        visit.sequence
+      ] }) })
     ] }) });
   }
   var PERIODS = {
@@ -1775,19 +2115,19 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
           }
         )
       ] }),
-      [["From", "since_unix_ms"], ["Until", "until_unix_ms"]].map(([name, key2]) => /* @__PURE__ */ a3("label", { children: [
+      [["From", "since_unix_ms"], ["Until", "until_unix_ms"]].map(([name, key]) => /* @__PURE__ */ a3("label", { children: [
         name,
         /* @__PURE__ */ a3(
           "input",
           {
             type: "datetime-local",
-            defaultValue: localInput(preset[key2]),
-            onInput: (event) => narrow({ [key2]: Math.max(Date.parse(event.currentTarget.value), 1) || void 0 })
+            defaultValue: localInput(preset[key]),
+            onInput: (event) => narrow({ [key]: Math.max(Date.parse(event.currentTarget.value), 1) || void 0 })
           },
           preset.presses
         )
-      ] }, key2)),
-      /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label: label2 }) => label2))].sort().map((label2) => /* @__PURE__ */ a3("option", { value: label2 }, label2)) }),
+      ] }, key)),
+      /* @__PURE__ */ a3("datalist", { id: "labels", children: [...new Set(events.map(({ label }) => label))].sort().map((label) => /* @__PURE__ */ a3("option", { value: label }, label)) }),
       /* @__PURE__ */ a3("p", { class: "buttons", children: [
         Object.entries(PERIODS).map(([name, period]) => /* @__PURE__ */ a3("button", { class: "button", onClick: () => choose(period(/* @__PURE__ */ new Date())), children: name }, name)),
         (filter.state || [...state2.reports.values()].some(({ camera }) => camera.recheck)) && /* @__PURE__ */ a3("button", { class: "button", "aria-pressed": filter.state === "rejected", onClick: () => narrow({ state: filter.state ? void 0 : "rejected" }), children: "Rejected" })
@@ -1818,76 +2158,9 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     ] });
   }
 
-  // src/workers.tsx
-  function loadOf(worker, state2) {
-    const old = state2.previous?.workers.find(({ id }) => id === worker.id);
-    if (!old || !state2.previous) return 0;
-    return Math.min(1, Math.max(0, worker.compute_ms - old.compute_ms) / Math.max(1, state2.at - state2.previous.at));
-  }
-  var Bar = ({ part, name, text }) => /* @__PURE__ */ a3("div", { class: "bar", children: [
-    /* @__PURE__ */ a3("span", { children: name }),
-    /* @__PURE__ */ a3("span", { class: "number", children: text }),
-    /* @__PURE__ */ a3("meter", { value: Math.min(1, part), "aria-hidden": "true" })
-  ] });
-  function Card3({ worker, state: state2, actions: actions2 }) {
-    const { id, online, draining, zone, problem, reputation } = worker;
-    const isOnline = online && !state2.gone.has(id);
-    const load = loadOf(worker, state2);
-    const what = !isOnline ? "offline" : reputation.quarantined ? "quarantined" : draining ? "draining" : worker.tasks ? "busy" : "ready";
-    const verb = draining ? "Resume" : "Drain";
-    return /* @__PURE__ */ a3("li", { class: `worker ${what}`, "data-worker": id, children: [
-      /* @__PURE__ */ a3("h3", { children: [
-        id,
-        " ",
-        /* @__PURE__ */ a3("span", { class: "what", children: what })
-      ] }),
-      /* @__PURE__ */ a3(
-        Bar,
-        {
-          name: "memory",
-          part: worker.resident_bytes / Math.max(1, worker.memory_bytes),
-          text: `${bytes(worker.resident_bytes)} of ${bytes(worker.memory_bytes)}`
-        }
-      ),
-      /* @__PURE__ */ a3(Bar, { name: "load", part: isOnline ? load : 0, text: `${Math.round(isOnline ? load * 100 : 0)} %` }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        zone === "safe" ? "safe zone" : "open zone",
-        worker.arriving_bytes_per_s > 0 && `, link ${bytes(worker.arriving_bytes_per_s)}/s`,
-        reputation.lies > 0 && `, incorrect results: ${reputation.lies}`
-      ] }),
-      problem && /* @__PURE__ */ a3("p", { class: "bad", children: problem }),
-      /* @__PURE__ */ a3("button", { class: "link", "aria-label": `${verb} ${id}`, onClick: () => actions2.showForm({ kind: draining ? "undrain" : "drain", worker: id }), children: verb })
-    ] });
-  }
-  var STATES = { starting: "starting", unreachable: "unreachable", trial: "on trial", serving: "serving", set_aside: "set aside" };
-  function AcceleratorCard({ accelerator: { name, address, model, state: state2, problem, host, compute_ms, load } }) {
-    const look = state2 === "serving" ? "ready" : state2 === "unreachable" ? "offline" : state2 === "set_aside" ? "quarantined" : "draining";
-    return /* @__PURE__ */ a3("li", { class: `worker ${look}`, "data-accelerator": name, children: [
-      /* @__PURE__ */ a3("h3", { children: [
-        name,
-        " ",
-        /* @__PURE__ */ a3("span", { class: "what", children: STATES[state2] })
-      ] }),
-      /* @__PURE__ */ a3(Bar, { name: "load", part: load, text: `${Math.round(load * 100)} %` }),
-      /* @__PURE__ */ a3("p", { class: "dim", children: [
-        "accelerator for ",
-        model,
-        " at ",
-        address,
-        host && `, through ${host}`,
-        state2 === "serving" && `, ${Math.round(compute_ms)} ms per image`
-      ] }),
-      problem && state2 !== "starting" && /* @__PURE__ */ a3("p", { class: "bad", children: problem })
-    ] });
-  }
-  var Workers = ({ state: state2, actions: actions2 }) => /* @__PURE__ */ a3("ul", { class: `workers ${(state2.cluster?.workers.length ?? 0) > 12 ? "many" : ""}`, children: [
-    state2.cluster?.workers.map((worker) => /* @__PURE__ */ a3(Card3, { worker, state: state2, actions: actions2 }, worker.id)),
-    state2.cluster?.status.accelerators?.map((one) => /* @__PURE__ */ a3(AcceleratorCard, { accelerator: one }, one.name))
-  ] });
-
   // src/page.tsx
   function Section({ title, wide, extra, button, children }) {
-    const id = title.toLowerCase().replace(/ /g, "-");
+    const id = title === "Cluster" ? "topology" : title.toLowerCase().replace(/ /g, "-");
     return /* @__PURE__ */ a3("section", { "aria-labelledby": id, class: wide ? "wide" : "", children: [
       /* @__PURE__ */ a3("header", { children: [
         /* @__PURE__ */ a3("h2", { id, children: title }),
@@ -1909,7 +2182,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       state2.problem && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: state2.problem }),
       /* @__PURE__ */ a3("label", { children: [
         "Name ",
-        /* @__PURE__ */ a3("input", { name: "name", autocomplete: "username", required: true, autofocus: true })
+        /* @__PURE__ */ a3("input", { name: "name", autocomplete: "username", autocapitalize: "none", required: true, autofocus: true })
       ] }),
       /* @__PURE__ */ a3("label", { children: [
         "Password ",
@@ -1918,6 +2191,22 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       /* @__PURE__ */ a3("button", { children: "Log in" })
     ] });
   }
+  function Advice({ text }) {
+    const key = `hyps-dismissed ${text.replace(/\d+/g, "")}`;
+    const [isDismissed, setDismissed] = s2(false);
+    try {
+      if (isDismissed) localStorage.setItem(key, "yes");
+      if (localStorage.getItem(key)) return null;
+    } catch {
+      if (isDismissed) return null;
+    }
+    return /* @__PURE__ */ a3("p", { class: "advice", children: [
+      text.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part),
+      " ",
+      /* @__PURE__ */ a3("button", { class: "link", onClick: () => setDismissed(true), children: "Dismiss" })
+    ] });
+  }
+  var OPEN = "This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, run `deploy/cluster.sh up --secure`, or `sudo hyps init --secure` with the package.";
   function Head({ state: state2, actions: actions2 }) {
     const { connection, cluster, problem } = state2;
     const status = cluster?.status;
@@ -1927,10 +2216,15 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     return /* @__PURE__ */ a3("header", { class: "head", children: [
       /* @__PURE__ */ a3("h1", { children: "hyps" }),
       status && /* @__PURE__ */ a3("nav", { children: VIEWS.map((view) => /* @__PURE__ */ a3("a", { href: `#${view}`, "aria-current": view === state2.view ? "page" : void 0, children: view }, view)) }),
-      status && /* @__PURE__ */ a3("ul", { class: "summary", children: [
+      state2.isHubDown && /* @__PURE__ */ a3("p", { class: "badge bad", children: "hub offline" }),
+      status && !state2.isHubDown && /* @__PURE__ */ a3("ul", { class: "summary", children: [
         /* @__PURE__ */ a3("li", { class: "badge", children: [
           plural(status.workers_online, "worker"),
           " online"
+        ] }),
+        status.workers_quarantined.length > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
+          status.workers_quarantined.length,
+          " of them quarantined"
         ] }),
         status.workers_offline > 0 && /* @__PURE__ */ a3("li", { class: "badge bad", children: [
           status.workers_offline,
@@ -1965,73 +2259,51 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       savedUser() && /* @__PURE__ */ a3("button", { class: "button", onClick: actions2.logOut, children: "Log out" }),
       trouble && /* @__PURE__ */ a3("p", { class: "bad", role: "alert", children: trouble }),
       status?.control?.problem && /* @__PURE__ */ a3("p", { class: "advice", children: status.control.problem }),
-      status?.access === "open" && /* @__PURE__ */ a3("p", { class: "advice", children: [
-        "This cluster is open: anyone who can reach it can watch its cameras and control it. To secure it, run ",
-        /* @__PURE__ */ a3("code", { children: "deploy/cluster.sh up --secure" }),
-        ", or ",
-        /* @__PURE__ */ a3("code", { children: "sudo hyps init --secure" }),
-        " with the package."
-      ] }),
-      status?.advice?.map((line) => /* @__PURE__ */ a3("p", { class: "advice", children: line.split("`").map((part, i3) => i3 % 2 ? /* @__PURE__ */ a3("code", { children: part }) : part) }, line))
+      status?.access === "open" && !status.loopback_only && /* @__PURE__ */ a3(Advice, { text: OPEN }),
+      status?.advice?.map((line) => /* @__PURE__ */ a3(Advice, { text: line }, line))
     ] });
   }
   function Drop({ state: state2, actions: actions2, model }) {
     const [isOver2, setOver] = s2(false);
     const { sent } = state2;
     const take = (files) => files?.[0] && actions2.send(model, files[0]);
-    return /* @__PURE__ */ a3(
-      "div",
-      {
-        class: `drop ${isOver2 ? "over" : ""}`,
-        onDragOver: (event) => {
-          event.preventDefault();
-          setOver(true);
-        },
-        onDragLeave: () => setOver(false),
-        onDrop: (event) => {
-          event.preventDefault();
-          setOver(false);
-          take(event.dataTransfer?.files);
-        },
-        children: [
-          /* @__PURE__ */ a3("label", { class: "button", children: [
-            "Choose an image for ",
-            model,
-            ", or drop it here",
-            /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
-              take(event.currentTarget.files);
-              event.currentTarget.value = "";
-            } })
-          ] }),
-          sent && /* @__PURE__ */ a3("div", { class: "sent", children: [
-            /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the uploaded image" }),
-            /* @__PURE__ */ a3("div", { children: [
-              /* @__PURE__ */ a3("div", { role: "status", children: sent.whole && !sent.refused ? /* @__PURE__ */ a3(Outcome, { job: sent.whole }) : /* @__PURE__ */ a3("p", { class: sent.refused ? "bad" : "answer", children: sent.refused ?? "sending" }) }),
-              sent.whole && /* @__PURE__ */ a3(Timeline, { job: sent.whole })
-            ] })
-          ] })
-        ]
-      }
-    );
+    const element = _2(null);
+    y2(() => {
+      const onDrag = (event) => {
+        if (document.querySelector("dialog")) return;
+        event.preventDefault();
+        setOver(event.type === "dragover");
+        if (event.type === "drop") take(event.dataTransfer?.files);
+      };
+      const listening = new AbortController();
+      for (const type of ["dragover", "dragleave", "drop"]) addEventListener(type, onDrag, { signal: listening.signal });
+      return () => listening.abort();
+    }, [model]);
+    y2(() => void (sent && element.current?.scrollIntoView()), [sent?.job]);
+    return /* @__PURE__ */ a3("div", { ref: element, class: `drop ${isOver2 ? "over" : ""}`, children: [
+      /* @__PURE__ */ a3("label", { class: "button", children: [
+        "Choose an image for ",
+        model,
+        ", or drop it on this page",
+        /* @__PURE__ */ a3("input", { type: "file", accept: "image/*", onChange: (event) => {
+          take(event.currentTarget.files);
+          event.currentTarget.value = "";
+        } })
+      ] }),
+      sent?.url && /* @__PURE__ */ a3("div", { class: "sent", children: [
+        /* @__PURE__ */ a3(Framed, { src: sent.url, answer: sent.whole?.answer, alt: "the uploaded image" }),
+        /* @__PURE__ */ a3(JobView, { followed: sent })
+      ] })
+    ] });
   }
   var Feed = ({ state: state2 }) => /* @__PURE__ */ a3("div", { class: "feed", role: "log", tabIndex: 0, "aria-labelledby": "cluster-events", children: [
     state2.feed.length === 0 && /* @__PURE__ */ a3("p", { class: "dim", children: "No recent events." }),
-    state2.feed.map(({ at, text, bad, undated }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
-      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : at.getTime() < startOfDay(/* @__PURE__ */ new Date()) ? dateAndTime(at) : time(at) }),
+    state2.feed.map(({ at, text, bad, undated, job }, i3) => /* @__PURE__ */ a3("p", { class: bad ? "bad" : "", children: [
+      /* @__PURE__ */ a3("time", { children: undated ? "Earlier" : moment(at.getTime()) }),
       " ",
-      text
+      job ? /* @__PURE__ */ a3("a", { href: `#job/${job}`, children: text }) : text
     ] }, state2.feed.length - i3))
   ] });
-  var Votes = ({ state: state2 }) => /* @__PURE__ */ a3("ul", { class: "votes", children: state2.verdicts.slice(0, 8).map(({ unix_ms, job, partition, agree, differ }) => /* @__PURE__ */ a3("li", { class: differ.length > 0 ? "bad" : "", children: [
-    /* @__PURE__ */ a3("time", { children: time(new Date(unix_ms)) }),
-    " ",
-    partition,
-    ": ",
-    list(agree) || "no worker",
-    " agree",
-    agree.length === 1 && "s",
-    differ.length > 0 && `, ${list(differ)} ${differ.length === 1 ? "differs" : "differ"}`
-  ] }, `${job}${partition}${unix_ms}`)) });
   function CamerasView({ state: state2, actions: actions2, cluster }) {
     const now = performance.now();
     const plain = state2.latest.filter((latest) => cluster.models.some(({ name }) => name === latest.model) && !state2.removed.has(latest.source ?? "")).map((latest) => plainSource(latest, state2.recent, cluster.status.unix_ms + now - state2.at));
@@ -2050,7 +2322,10 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     const hasLines = state2.counts.length > 0 || [...state2.reports.values()].some(({ camera }) => camera.lines);
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3(Section, { title: "Visits", wide: true, children: [
-        /* @__PURE__ */ a3(Filters, { state: state2, actions: actions2 }),
+        /* @__PURE__ */ a3("details", { open: innerWidth > 500, children: [
+          /* @__PURE__ */ a3("summary", { children: "Filters" }),
+          /* @__PURE__ */ a3(Filters, { state: state2, actions: actions2 })
+        ] }),
         /* @__PURE__ */ a3(Visits, { state: state2, actions: actions2 })
       ] }),
       hasLines && /* @__PURE__ */ a3(
@@ -2067,39 +2342,40 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     ] });
   }
   function ClusterView({ state: state2, actions: actions2, cluster }) {
-    const { job } = state2;
+    const { opened } = state2;
     const models = cluster.models.map(({ name }) => name);
     const model = models.find((name) => name === state2.shown) ?? models[0];
     const written = cluster.status.disk_written_bytes_per_day;
     const disk = written !== void 0 && /* @__PURE__ */ a3("span", { class: "dim", children: [
       (written / 1e9).toFixed(1),
-      " GB written per day"
+      " GB written per day at this rate"
     ] });
     const choice = models.length > 1 && /* @__PURE__ */ a3("select", { "aria-label": "Model", value: model, onChange: (event) => actions2.show(event.currentTarget.value), children: models.map((name) => /* @__PURE__ */ a3("option", { children: name }, name)) });
     return /* @__PURE__ */ a3($, { children: [
       /* @__PURE__ */ a3(
         Section,
         {
-          title: "Plan",
+          title: "Cluster",
           wide: true,
           extra: choice || /* @__PURE__ */ a3("span", { class: "dim", children: model }),
           button: { text: "Deploy model", onClick: () => actions2.showForm({ kind: "deploy" }) },
-          children: model ? /* @__PURE__ */ a3(Plan, { state: state2, model }) : /* @__PURE__ */ a3("p", { children: [
-            "No model is deployed: ",
-            /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
-          ] })
+          children: [
+            !model && /* @__PURE__ */ a3("p", { children: [
+              "No model is deployed: ",
+              /* @__PURE__ */ a3("code", { children: "hyps deploy MODEL.onnx" })
+            ] }),
+            /* @__PURE__ */ a3(Topology, { state: state2, actions: actions2, cluster, model: model ?? "MODEL" })
+          ]
         }
       ),
-      /* @__PURE__ */ a3(Section, { title: "Workers", wide: true, children: /* @__PURE__ */ a3(Workers, { state: state2, actions: actions2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Cluster events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
-      /* @__PURE__ */ a3(Section, { title: "Jobs", children: /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
-      model && /* @__PURE__ */ a3(Section, { title: "Try an image", children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
-      /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
+      /* @__PURE__ */ a3(Section, { title: "Incidents", wide: true, children: /* @__PURE__ */ a3(Incidents, { state: state2 }) }),
       state2.verdicts.length > 0 && /* @__PURE__ */ a3(Section, { title: "Votes", children: /* @__PURE__ */ a3(Votes, { state: state2 }) }),
-      job && /* @__PURE__ */ a3(Panel, { title: job.name || job.job, onClose: () => actions2.open(), children: /* @__PURE__ */ a3("div", { class: "job", children: [
-        /* @__PURE__ */ a3(Outcome, { job }),
-        /* @__PURE__ */ a3(Timeline, { job })
-      ] }) })
+      /* @__PURE__ */ a3(Section, { title: "Jobs", wide: state2.verdicts.length === 0, children: /* @__PURE__ */ a3(Jobs, { state: state2, actions: actions2 }) }),
+      model && /* @__PURE__ */ a3(Section, { title: "Try an image", wide: true, children: /* @__PURE__ */ a3(Drop, { state: state2, actions: actions2, model }) }),
+      model && /* @__PURE__ */ a3(Section, { title: "Plan", wide: true, children: /* @__PURE__ */ a3(Plan, { state: state2, model }) }),
+      /* @__PURE__ */ a3(Section, { title: "Cluster events", children: /* @__PURE__ */ a3(Feed, { state: state2 }) }),
+      /* @__PURE__ */ a3(Section, { title: "Last hour", extra: disk, children: /* @__PURE__ */ a3(Hour, { minutes: state2.minutes }) }),
+      opened && /* @__PURE__ */ a3(Panel, { title: opened.whole?.name || `Job ${opened.job}`, onClose: () => actions2.open(), children: /* @__PURE__ */ a3(JobView, { followed: opened }) })
     ] });
   }
   function Page({ state: state2, actions: actions2 }) {
@@ -2140,10 +2416,13 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   };
 
   // src/main.tsx
-  var LOOK_MS = 500;
+  var LOOK_MS = 1500;
+  var QUICK_LOOK_MS = 250;
+  var QUICK_LOOKS_MS = 3e3;
+  var MOVES_MS = 6e4;
   var LOOK_AT_REST_MS = 5e3;
   var PICTURES_MS = 1e3;
-  var HOUR_MS2 = 5e3;
+  var RECENT_MS = 5e3;
   var EVENTS_MS = 2e3;
   var VISITS_PER_PAGE = 24;
   var COUNTS_MS = 15e3;
@@ -2156,6 +2435,9 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     at: 0,
     gone: /* @__PURE__ */ new Set(),
     feed: [],
+    incidents: [],
+    resultsPerSecond: [],
+    moves: [],
     plans: /* @__PURE__ */ new Map(),
     verdicts: [],
     minutes: [],
@@ -2173,6 +2455,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
   var services = /* @__PURE__ */ new Map();
   var hub;
   var drawing = false;
+  var changedAt = 0;
   function change(news) {
     Object.assign(state, news);
     if (drawing) return;
@@ -2189,30 +2472,37 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     change({ recent: jobs });
     noteSources(jobs);
   }
+  async function askForOverview() {
+    try {
+      return await hub.ask("overview");
+    } catch (error) {
+      if (error.cause !== "invalid") throw error;
+      const parts = ["votes", "workers", "models", "partitions", "jobs"].map((what) => hub.ask(what, { most: 14 }));
+      return Object.assign({ status: await hub.ask("status"), incidents: await askForIncidents(), results_per_second: [] }, ...await Promise.all(parts));
+    }
+  }
+  var askForIncidents = () => hub.ask("incidents").then(({ incidents }) => incidents, () => state.incidents);
+  async function withOlder(latest) {
+    const oldest = latest.at(-1);
+    const index = state.incidents.findIndex(({ unix_ms, text }) => unix_ms === oldest?.unix_ms && text === oldest.text);
+    return !oldest ? [] : index < 0 ? askForIncidents() : [...latest, ...state.incidents.slice(index + 1)].slice(0, MOST_ENTRIES);
+  }
   async function lookAtCluster() {
-    const jobsThat = (state2, most) => hub.ask("jobs", { state: state2, most });
-    const [{ workers }, { models }, { partitions }, status, ...lists] = await Promise.all([
-      hub.ask("workers"),
-      hub.ask("models"),
-      hub.ask("partitions"),
-      hub.ask("status"),
-      jobsThat("running", 100),
-      jobsThat("failed", 10),
-      jobsThat("done", 14)
-    ]);
-    const [running = [], ...ended] = lists.map((list2) => list2.jobs);
-    running.sort((a4, b) => b.stored - a4.stored);
-    const all = [...running.slice(0, 6), ...ended.flat().sort((a4, b) => b.finished_unix_ms - a4.finished_unix_ms)];
-    const jobs = [...new Map(all.map((job) => [job.job, job])).values()];
+    const overview = await askForOverview();
+    const { workers, models, partitions, status } = overview;
+    const jobs = overview.jobs.sort((a4, b) => (b.finished_unix_ms ?? Infinity) - (a4.finished_unix_ms ?? Infinity) || 0);
     workers.sort((a4, b) => a4.id.localeCompare(b.id, "en", { numeric: true }));
     const cluster = { workers, models, copies: partitions, jobs, status };
     if (!state.cluster) await lookAtRecentJobs();
     noteSources(jobs);
-    const { incidents = [] } = state.cluster ? {} : await hub.ask("incidents").catch(() => ({ incidents: [] }));
-    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, state.recent, incidents, /* @__PURE__ */ new Date())];
-    if (!state.view) location.replace(status.cameras || state.latest.length > 0 ? "#cameras" : "#cluster");
+    const incidents = await withOlder(overview.incidents);
+    const feed = state.cluster ? tell(state.feed, state.cluster, cluster, /* @__PURE__ */ new Date()) : [...state.feed, ...earlierEvents(cluster, /* @__PURE__ */ new Date())];
+    const now = performance.now();
+    const moves2 = [...movesBetween(state.cluster?.copies ?? [], partitions, now), ...state.moves.filter(({ at }) => now - at < MOVES_MS)];
+    if (!state.view) location.replace(status.cameras ? "#cameras" : "#cluster");
     const previous = state.cluster && { workers: state.cluster.workers, copies: state.cluster.copies, at: state.at };
-    change({ cluster, feed, previous, at: performance.now(), gone: /* @__PURE__ */ new Set(), problem: "" });
+    change({ cluster, feed, previous, at: now, gone: /* @__PURE__ */ new Set(), problem: "", isHubDown: false });
+    change({ incidents, moves: moves2, verdicts: overview.verdicts, resultsPerSecond: overview.results_per_second });
     for (const plan of state.plans.keys()) {
       if (!models.some((model) => model.plan === plan)) state.plans.delete(plan);
     }
@@ -2223,15 +2513,12 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       change({});
     }
   }
-  async function lookAtVotes() {
-    const { verdicts } = await hub.ask("votes");
-    change({ verdicts: verdicts.slice(0, 20) });
-  }
   async function lookAtHour() {
     const { minutes } = await hub.ask("hour");
     change({ minutes });
   }
   async function lookAtPictures() {
+    if (state.view !== "cameras") return hub.followResults(false);
     const reply = await hub.ask("pictures").catch((error) => error);
     if (reply instanceof Error) {
       if (reply.message.includes("show_pictures")) change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
@@ -2239,7 +2526,7 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     }
     noteSources(reply.pictures);
     const cameraFps = [...state.reports.values()].reduce((sum, { camera }) => sum + camera.measured_fps, 0);
-    const isShown = !document.hidden && state.view === "cameras";
+    const isShown = !document.hidden;
     hub.followResults(isShown && cameraFps <= MAX_FOLLOWED_FPS);
     const order = [...state.pictures.keys()];
     const outdated = latestPerSource(reply.pictures).filter((job) => state.pictures.get(keyOf(job))?.job !== job.job).sort((a4, b) => order.indexOf(keyOf(a4)) - order.indexOf(keyOf(b)));
@@ -2252,18 +2539,23 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       state.pictures.delete(keyOf(job));
       state.pictures.set(keyOf(job), picture);
     }
-    for (const key2 of order) {
-      const isOfCamera = [...state.reports.values()].some(({ camera }) => keyOf({ model: camera.model, source: camera.name }) === key2);
-      if (!isOfCamera && !state.latest.some((job) => keyOf(job) === key2)) state.pictures.delete(key2);
+    for (const key of order) {
+      const isOfCamera = [...state.reports.values()].some(({ camera }) => keyOf({ model: camera.model, source: camera.name }) === key);
+      if (!isOfCamera && !state.latest.some((job) => keyOf(job) === key)) state.pictures.delete(key);
     }
     change({ picturesAllowed: true });
   }
   async function lookAtCameras() {
     const known = [...state.reports.keys()];
+    if (known.length === 0) return;
     const reply = await hub.ask("cameras").catch(() => void 0);
     for (const name of known) {
       if (reply && !reply.cameras.some((camera) => camera.name === name)) state.reports.delete(name);
     }
+  }
+  async function findVisit(number) {
+    const pages = await Promise.all(["", "rejected"].map((kind) => hub.ask("visits", { before: number + 1, most: 1, state: kind })));
+    return pages.flatMap(({ visits }) => visits).find(({ sequence }) => sequence === number);
   }
   async function lookAtVisits() {
     if (state.view !== "visits") return;
@@ -2274,8 +2566,11 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       const reason = error.cause === "invalid" ? "it runs a release before 0.5.0; upgrade it" : error.message;
       return { visits: [], more: false, problem: `The hub cannot list visits: ${reason}.` };
     });
-    if (filter !== state.visitFilter) return;
-    const visit = page.visits.find(({ sequence }) => sequence === state.visit?.sequence) ?? state.visit;
+    const address = location.hash;
+    const number = Number(address.match(/^#visit\/(\d+)$/)?.[1]);
+    const visit = page.visits.find(({ sequence }) => sequence === number) ?? state.visit ?? (number ? await findVisit(number) : void 0);
+    if (filter !== state.visitFilter || address !== location.hash) return;
+    if (number && !visit) page.problem ??= `The visit ${number} is not stored any more.`;
     const covers = [...visit ? [visit] : [], ...page.visits].map(coverOf);
     const eventPictures = new Map([...state.eventPictures].filter(([id]) => covers.some((event) => event.id === id)));
     change({ visitPage: page, visit, eventPictures });
@@ -2300,14 +2595,16 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     change({ counts });
   }
   async function lookAtJobs() {
-    const { sent, job } = state;
-    if (sent && !sent.refused && !isOver(sent.whole)) {
-      const whole = await hub.ask("job", { name: sent.job }).catch(() => void 0);
-      if (state.sent === sent) change({ sent: Object.assign(sent, { whole }) });
+    for (const followed of [state.sent, state.opened]) {
+      if (!followed || followed.problem || isOver(followed.whole)) continue;
+      try {
+        const whole = await hub.ask("job", { name: followed.job });
+        Object.assign(followed, { whole }, await hub.ask("checkpoints", { name: followed.job }).catch(() => ({})));
+      } catch (error) {
+        if (error.cause && !followed.url) followed.problem = "The hub does not keep this job any more.";
+      }
+      change({});
     }
-    if (!job || isOver(job)) return;
-    const current2 = await hub.ask("job", { name: job.job });
-    if (state.job === job) change({ job: current2 });
   }
   var isOver = (job) => job !== void 0 && ["done", "failed", "superseded"].includes(job.state);
   function repeat(look, pause) {
@@ -2371,11 +2668,15 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
           if (!online) change({ gone: /* @__PURE__ */ new Set([...state.gone, id]) });
           return;
         }
+        if (service === "hub") change({ isHubDown: !online });
         const known = services.get(`${service}/${id}`);
         services.set(`${service}/${id}`, online);
         if (online !== (known ?? true)) announce({ ...serviceNews(service, id, online), undated: known === void 0 });
       },
-      changed: () => looks[0]?.()
+      changed: () => {
+        changedAt = performance.now();
+        looks[0]?.();
+      }
     }, user);
   }
   async function logIn(name, password) {
@@ -2398,16 +2699,21 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
     },
     show: (model) => change({ shown: model }),
     send: async (model, file) => {
-      if (state.sent) URL.revokeObjectURL(state.sent.url);
+      if (state.sent?.url) URL.revokeObjectURL(state.sent.url);
       const picture = new Uint8Array(await file.arrayBuffer());
-      const job = hub.send(model, picture, file.name, (refused) => {
-        if (state.sent === sent) change({ sent: Object.assign(sent, { refused }) });
+      const isSplit = state.cluster?.models.some(({ name, partitions, windows, then }) => name === model && partitions > 3 && !windows && !then);
+      const job = hub.send(model, picture, file.name, Boolean(isSplit), (problem) => {
+        if (state.sent === sent) change({ sent: Object.assign(sent, { problem }) });
       });
       const sent = { url: URL.createObjectURL(file), job };
       change({ sent });
       looks[1]?.();
     },
-    open: async (name) => change({ job: name ? await hub.ask("job", { name }).catch(() => void 0) : void 0 }),
+    open: (job) => {
+      history.replaceState(null, "", job ? `#job/${job}` : "#cluster");
+      change({ opened: job ? { job } : void 0 });
+      looks[1]?.();
+    },
     showForm: (form) => change({ form }),
     forget: ({ name, revision }) => {
       state.removed.set(name, revision);
@@ -2418,25 +2724,29 @@ ${rows.map(({ time: time2, camera, line, label: label2, direction, count }) => `
       looks[2]?.();
       looks[3]?.();
     },
-    openVisit: (visit) => change({ visit })
+    openVisit: (visit) => {
+      history.replaceState(null, "", visit ? `#visit/${visit.sequence}` : "#visits");
+      change({ visit });
+    }
   };
   var looks = [];
   function followAddress() {
-    change({ view: VIEWS.find((view) => `#${view}` === location.hash) ?? state.view, form: void 0, visit: void 0, job: void 0 });
+    const [kind, name] = location.hash.slice(1).split("/");
+    const view = kind === "job" ? "cluster" : kind === "visit" ? "visits" : VIEWS.find((one) => one === kind);
+    change({ view: view ?? state.view, form: void 0, visit: void 0, opened: kind === "job" && name ? { job: name } : void 0 });
     looks.forEach((look) => look());
   }
   addEventListener("hashchange", followAddress);
   followAddress();
   connect(savedUser());
   looks.push(
-    repeat(lookAtCluster, whileSeen(LOOK_MS)),
-    repeat(lookAtJobs, whileSeen(LOOK_MS)),
+    repeat(lookAtCluster, () => whileSeen(performance.now() - changedAt < QUICK_LOOKS_MS ? QUICK_LOOK_MS : LOOK_MS)()),
+    repeat(lookAtJobs, whileSeen(2 * QUICK_LOOK_MS)),
     repeat(lookAtVisits, whileSeen(EVENTS_MS)),
     repeat(lookAtCounts, whileSeen(COUNTS_MS)),
     repeat(lookAtCameras, whileSeen(EVENTS_MS)),
     repeat(lookAtPictures, () => whileSeen(state.picturesAllowed ? PICTURES_MS : LOOK_AT_REST_MS)()),
-    repeat(lookAtVotes, whileSeen(PICTURES_MS)),
-    repeat(async () => state.cluster && lookAtRecentJobs(), whileSeen(HOUR_MS2)),
-    repeat(lookAtHour, whileSeen(HOUR_MS2))
+    repeat(async () => state.view === "cameras" ? lookAtRecentJobs() : void 0, whileSeen(RECENT_MS)),
+    repeat(lookAtHour, whileSeen(COUNTS_MS))
   );
 })();

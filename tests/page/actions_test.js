@@ -106,7 +106,7 @@ describe('A cluster with logins and roles', () => {
     const phone = await logIn(cluster, 'guest', PHONE);
     await showView(phone, 'visits');
     const visits = phone.locator('.visit');
-    const ended = visits.filter({hasText: /line1 (left|right)/}).filter({hasText: /\d s/}).first();
+    const ended = visits.filter({hasText: /line1: (left|right)/}).filter({hasText: /\d\ss/}).first();
     await ended.getByRole('img').click();
     const panel = phone.getByRole('dialog');
     await panel.getByText(/crossed line1, going (left|right)/).waitFor();
@@ -117,6 +117,7 @@ describe('A cluster with logins and roles', () => {
     await escape(phone);
     await shoot(phone, 'visits-phone');
 
+    await phone.locator('summary', {hasText: 'Filters'}).click();
     const filters = phone.getByRole('search');
     const none = phone.getByText(/No visit matches these filters|has the label 'zebra'/);
     await filters.getByLabel('Camera').selectOption('road');
@@ -266,7 +267,7 @@ describe('An open cluster', {skip: Boolean(Machines.NAMES)}, () => {
   const otherSite = createServer((_, reply) => reply.setHeader('Content-Type', 'text/html').end(`<iframe src="${cluster.gatewayUrl}" width=900 height=700>`));
   const isDraining = async () => JSON.parse((await cluster.hyps('get', 'workers', '-o', 'json')).stdout).workers[0].draining;
   before(async () => {
-    await cluster.up(1);
+    await cluster.up(1, {HYPS_LOOPBACK_ONLY: 'false'});
     await once(otherSite.listen(0, '127.0.0.1'), 'listening');
   });
   after(() => {
@@ -338,6 +339,8 @@ describe('An open cluster', {skip: Boolean(Machines.NAMES)}, () => {
     const page = await open(cluster.gatewayUrl);
     await page.getByText(/This cluster is open.*--secure/).waitFor();
     await shoot(page, 'open');
+    await button(page, 'Dismiss').first().click();
+    await page.getByText(/This cluster is open/).waitFor({state: 'detached'});
     await submit(await openPanel(page, 'Drain w1'), 'Drain', 'w1 holds nothing');
     assert.equal(await isDraining(), true);
   });

@@ -36,4 +36,5 @@ say "its source makes what is committed"
 
 chromium=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || true)}
 [[ -n $chromium ]] || skip "there is no Chromium: deploy/install.sh test"
-HYPS_ROOT=$root CHROMIUM=$chromium SCREENSHOTS=${SCREENSHOTS:-} node --test --test-concurrency=1 --test-reporter=spec browser_test.js actions_test.js sessions_test.js
+[[ $# -gt 0 ]] || set -- ./*_test.js
+HYPS_ROOT=$root CHROMIUM=$chromium SCREENSHOTS=${SCREENSHOTS:-} node --test --test-concurrency=1 --test-reporter=spec "$@"
