@@ -58,6 +58,8 @@ void arrange_help(const Arguments& hyps) {
   hyps.example("apply", "hyps apply home.yaml");
   hyps.example("camera list", "hyps camera list");
   hyps.example("camera remove", "hyps camera remove door");
+  hyps.example("camera test", "hyps camera test door");
+  hyps.example("camera forget", "hyps camera forget door");
   hyps.example("accelerator", "hyps accelerator list");
   hyps.example("accelerator add", "hyps accelerator add coral zmq://192.168.1.20:5555");
   hyps.example("accelerator list", "hyps accelerator list");

@@ -157,10 +157,11 @@ Status check_only(const Rules& rules, const std::vector<std::string>& labels,
   for (const std::string& name : rules.only) {
     const bool is_group = group_named(name) != Group::none;
     if (is_group ? std::ranges::any_of(rules.only, matches) : matches(name)) continue;
-    return invalid(option + ": the model has no label for '" + name + "'; " +
+    return invalid("the model has no label for '" + name + "'; " +
                    (labels.empty() ? "deploy it with --labels, or name its classes by number"
                                    : "name its labels, such as '" + printable(labels[0]) +
-                                         "', or omit the option"));
+                                         "', or omit the option"))
+        .about(option);
   }
   return {};
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -146,7 +147,7 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
     if (index > 0) hub.insert(hub.end(), {"--set", "control_join=" + broker_list(nodes)});
     gateway.insert(gateway.end(), {"--set", fmt::format("id=c{}", index + 1)});
   }
-  if (std::getenv("HYPS_LOOPBACK_ONLY") == nullptr)  // A proxy may expose the cluster.
+  if (environment("HYPS_LOOPBACK_ONLY").empty())  // A proxy may expose the cluster.
     hub.insert(hub.end(), {"--set", "loopback_only=true"});
   HYPS_CHECK(start("hub", std::move(hub)));
   std::vector<std::string> manager{program("hyps-manager"), "--set", broker, "--set",

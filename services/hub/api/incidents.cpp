@@ -15,7 +15,7 @@ constexpr const char* kQuarantined = " is quarantined";
 }  // namespace
 
 void Incidents::restore(const std::string& record) {
-  if (record.empty() && s_.models.size() == 0) return;
+  if (record.empty() && s_.models.empty()) return;
   try {
     const nlohmann::json stored = parse_json(record.empty() ? text() : record);
     stored.at(reply::Incident::kList).get_to(incidents_);
@@ -38,9 +38,9 @@ void Incidents::add(std::string text, bool is_failure) {
   needs_write_ = true;
 }
 
-void Incidents::begin_recovery(const WorkerId& worker, std::string cause) {
+void Incidents::begin_recovery(const WorkerId& worker, const std::string& cause) {
   incidents_.front().story =
-      recoveries_.try_emplace(added_, s_, worker, std::move(cause)).first->second.story();
+      recoveries_.try_emplace(added_, s_, worker, cause).first->second.story();
 }
 
 void Incidents::add_job(std::size_t number, const JobSummary& job) {

@@ -84,6 +84,7 @@ std::string names_of(const Workers& workers) {
 
 std::vector<std::string> list_of(const auto& workers) {
   std::vector<std::string> names;
+  names.reserve(workers.size());
   for (const WorkerId& worker : workers) names.push_back(worker.text);
   return names;
 }

@@ -28,7 +28,7 @@ TEST(ResultFile, AFileThatIsCutAtAnyByteIsCompletedExactly) {
       ASSERT_EQ(complete(), whole) << name << " " << bytes;
     }
     for (const std::string& foreign :
-         Texts{"notes", "a,b\n", whole + "x\n" + whole, whole + "\"\n" + whole}) {
+         Texts{"notes", "a,b\n", (whole + "x\n").append(whole), (whole + "\"\n").append(whole)}) {
       std::ofstream(path) << foreign;
       EXPECT_FALSE(ResultFile::open(path, "settings"));
       EXPECT_EQ(read_file(path, 1U << 20U)->text(), foreign);
