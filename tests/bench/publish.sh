@@ -32,6 +32,7 @@ declare -A commands=(
   [bench_cuts]=''
   [bench_profile]='--rounds 3 --probes 600'
   [split]='tests/bench/split.py'
+  [folder]='tests/bench/folder.py'
   [accelerators]='tests/gateway/accelerators.sh speed secured faults'
   [accuracy-fast]='tests/bench/accuracy.py --only fast build/release/bin/hyps'
   [accuracy-jpeg]='tests/bench/accuracy.py --only jpeg build/release/bin/hyps'

@@ -51,11 +51,13 @@ def measure(options, network, devices, memory, load):
                      *(["--replicas", 3] if load == "three replicas" else []), *options.deploy)
         cluster.set_cores(1, CORES)
         results = cluster.stream([photo.read_bytes() for photo in photos], in_flight)
-        deadline = time.monotonic() + 300
-        while devices > 1 and in_flight > 1 and time.monotonic() < deadline:
+        begin = time.monotonic()
+        while devices > 1 and in_flight > 1:
             take(results, 4, 1)
             if is_settled(cluster):
                 break
+            assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
+        print(f"The plan was ready after {time.monotonic() - begin:.0f} s.", file=sys.stderr)
         take(results, 0, in_flight + 1 if devices > 1 else 1)
         written = cluster.written_bytes()
         times = take(results, options.seconds if devices > 1 else options.seconds / 3, 6)
@@ -70,6 +72,11 @@ def measure(options, network, devices, memory, load):
 def bench(network, runs):
     return json.loads(output_of(BIN / "hyps", "bench", *NETWORKS[network], "--threads", 1,
                                 "--runs", runs, "-o", "json"))[0]
+
+
+def calibrated(profile):
+    core = bench("ResNet-50", 20)
+    return f"{profile}:{2 * core['multiply_adds'] / core['median_ms'] / 1e6:.1f}"
 
 
 def planning_seconds():
@@ -99,8 +106,7 @@ def main():
     parser.add_argument("deploy", nargs="*", help="further options of hyps deploy, after --")
     options = parser.parse_args()
     os.chdir(os.environ["HYPS_NETWORKS"])
-    core = bench("ResNet-50", 20)
-    options.profile += f":{2 * core['multiply_adds'] / core['median_ms'] / 1e6:.1f}"
+    options.profile = calibrated(options.profile)
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
               "Predicted", "MB per image")
     print_row(*["---"] * 7)

@@ -36,6 +36,11 @@ def shell(commands):
     return output_of("bash", "-ec", f"cd {ROOT}; {commands}")
 
 
+def commands_in(page, heading):
+    section = (ROOT / page).read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return re.findall(r"```sh\n(.*?)```", section, re.S)
+
+
 def in_background(command):
     return subprocess.Popen(["timeout", "120", "bash", "-c", command], text=True,
                             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
@@ -133,8 +138,8 @@ class Cluster(unittest.TestCase):
             self.assertFalse((pi.root / "usr/bin/docker").exists())
 
     def test_the_manual(self):
-        page = (ROOT / "docs/containers.md").read_text()
-        up, split, listen, kill, logs, restart, *rest = re.findall(r"```sh\n(.*?)```", page, re.S)
+        up, split, listen, kill, logs, restart, *rest = commands_in("docs/install.md",
+                                                                    "Containers on Pis")
         report = shell(up)
         self.assert_printed_commands_work(report)
         self.assertIn("<title>hyps", output_of("curl", "--silent",
@@ -305,9 +310,13 @@ class Cluster(unittest.TestCase):
                  "HYPS_DASHBOARDS": " ".join(re.findall(r"Dashboard: (\S+)", report))})
 
     def test_the_readme(self):
-        up = re.search(r"(?m)^    (deploy/cluster.sh up .*)", (ROOT / "README.md").read_text())[1]
-        report = shell(up)
-        self.assert_printed_commands_work(report)
+        up, kill = commands_in("README.md", "On Raspberry Pis")
+        for count, verb in enumerate([" up ", " up --secure "], 1):
+            report = shell(up.replace(" up ", verb))
+            self.assert_printed_commands_work(report)
+            shell(re.search(r"mosquitto_pub .*", report)[0] + " --repeat 900")
+            self.assertGreaterEqual(shell(kill).count("pi2 crashed"), count)
+            self.pis[1].ssh("docker start hyps-worker")
         printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
         session = act(self.pis[0], "log-in", {"name": "operator", "password": printed})
         self.assertIn("max_model_bytes", act(self.pis[0], "check", session))
@@ -432,7 +441,7 @@ class Home(unittest.TestCase):
         pi.ssh("hyps camera add street http://home.example/street.jpg --model traffic --fps 2")
 
         # This is the device /dev/zero, so a gateway that may open it finds no video.
-        recipe, = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/containers.md").read_text(), re.S)
+        recipe, = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/install.md").read_text(), re.S)
         pi.write("opt/hyps/compose.override.yaml", recipe)
         device = re.search(r"/dev/v4l/[^:]*", recipe)[0]
         self.sudo(f"sh -ec 'mkdir -p /dev/v4l/by-id; mknod -m 660 /dev/video7 c 1 5; "

@@ -27,6 +27,7 @@ BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.DOTALL | re.MULTILINE)
 SETTINGS = re.compile(r"`(/etc/hyps/[\w./]+\.(?:yaml|conf)|(?<=Save this as `)\w+\.yaml)`")
 LINK = re.compile(r"\]\((?!https?:)([^)#]*)(?:#([^)]*))?\)")
 PATH = re.compile(r"`((?:common|deploy|docker|docs|models|page|services|tests)/[\w./-]+)")
+ON_PIS = re.compile(r"^## (On Raspberry Pis|Containers on Pis)\n.*?(?=^## )", re.DOTALL | re.MULTILINE)  # tests/cluster runs these sections.
 PATIENCE_S = 240
 AT_A_TIME = 4  # pages wait more than they compute
 
@@ -39,7 +40,7 @@ class Block(NamedTuple):
 
 
 def blocks_of(page: Path) -> Iterator[Block]:
-    text = page.read_text()
+    text = ON_PIS.sub(lambda found: "\n" * found[0].count("\n"), page.read_text())
     end = 0
     for found in BLOCK.finditer(text):
         named = SETTINGS.findall(text[end:found.start()])
@@ -49,12 +50,12 @@ def blocks_of(page: Path) -> Iterator[Block]:
 
 
 def pages() -> list[Path]:
-    """In the README's order; each page has a place there."""
-    readme = ROOT / "README.md"
-    listed = [ROOT / name for name in dict.fromkeys(re.findall(r"\]\((docs/[\w-]+\.md)", readme.read_text()))]
-    missing = set((ROOT / "docs").glob("*.md")) - set(listed)
-    assert not missing, f"README.md does not lead to {missing}"
-    return [readme, *listed]
+    """In the order of the index, which must list every page."""
+    index = ROOT / "docs/README.md"
+    listed = [index.with_name(name) for name in dict.fromkeys(re.findall(r"\]\(([\w-]+\.md)", index.read_text()))]
+    missing = set((ROOT / "docs").glob("*.md")) - {index, *listed}
+    assert not missing, f"docs/README.md does not lead to {missing}"
+    return [ROOT / "README.md", index, *listed]
 
 
 # Links.
@@ -125,7 +126,7 @@ class Sandbox:
         for there, here in (("/etc/hyps", f"{self.folder}/etc/hyps"), ("/var/lib/hyps", f"{self.folder}/var/lib/hyps"),
                             ("/usr/local/share/hyps", str(self.checkout)), ("/usr/share/hyps", str(self.checkout)),
                             ("192.168.1.5:1883", f"127.0.0.1:{self.home_broker}"), ("mqtts://192.168.1.10:8883", f"127.0.0.1:{self.broker}"),
-                            ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"),
+                            ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"), (" --port 1884", ""),
                             ("parent_port: 1884", f"parent_port: {self.levels['1901']}"), *self.levels.items(),
                             ("32168", self.http), ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5"), ("--probes 100", "--probes 30")):
             text = text.replace(there, here)
@@ -162,9 +163,10 @@ def run(page: Path, sandbox: Sandbox) -> None:
 
 
 def shape_of(line: str) -> str:
-    """What stays the same from run to run. A partition's state follows the next heartbeat."""
+    """What stays the same from run to run. A partition's state follows the next heartbeat, and what a crash interrupts varies."""
+    line = re.sub(r"( crashed|ms  (started|stored|recovered))\b.*|^ {16}\w.*", r"\1", line)
     line = re.sub(r" (assigned|loaded) +(?=\d)", " STATE ", line)
-    return " ".join(re.sub(r"\b[0-9a-f]{16}\b|[\d.,:-]*\d", "#", line).split())
+    return " ".join(re.sub(r"\b([0-9a-f]{8}){1,2}\b|[\d.,:-]*\d", "#", line).split())
 
 
 def check_output(page: Path, out: Path) -> None:
@@ -177,12 +179,14 @@ def check_output(page: Path, out: Path) -> None:
         elif block.kind == "text" and said:
             shapes = [shape_of(line) for line in said.splitlines()]
             for line in block.text.splitlines():
-                assert line.strip() in ("", "…") or shape_of(line) in shapes, f"{page.name}:{block.line} shows '{line}', but it said:\n{said}"
+                pattern = ".*".join(re.escape(part.strip()) for part in shape_of(line).split("…"))
+                assert not pattern or any(re.fullmatch(pattern, shape) for shape in shapes), f"{page.name}:{block.line} shows '{line}', but it said:\n{said}"
 
 
 # What the reference says of JSON and YAML.
 
-QUESTIONS = {"workers": "", "models": "", "jobs": "", "partitions": "", "votes": "", "hour": "", "status": "", "worker": "w1", "model": "shapes", "job": "JOB"}
+QUESTIONS = {"workers": "", "models": "", "jobs": "", "partitions": "", "votes": "", "hour": "", "status": "", "worker": "w1", "model": "shapes", "job": "JOB",
+             "checkpoints": "JOB", "overview": ""}
 
 
 def ask_all(out: Path) -> str:
@@ -239,11 +243,10 @@ def main() -> None:
     programs = Path(sys.argv[1]).resolve()
     subprocess.run([ROOT / "docs/write.py", programs, "--check"], check=True)
     chosen = [page for page in pages() if not sys.argv[2:] or page.stem in sys.argv[2:]]
-    for page in chosen:
+    for page in [*chosen, ROOT / "CONTRIBUTING.md"]:
         check_links(page)
     with tempfile.TemporaryDirectory(prefix="hyps-docs.") as folder, ThreadPoolExecutor(AT_A_TIME) as pool:
-        with_commands = [page for page in chosen if any(block.kind == "sh" for block in blocks_of(page))
-                         and page.stem != "containers"]  # tests/cluster runs that page.
+        with_commands = [page for page in chosen if any(block.kind == "sh" for block in blocks_of(page))]
         sandboxes = [Sandbox(Path(folder) / page.stem, programs) for page in with_commands]
         for _ in pool.map(check, with_commands, sandboxes):
             pass

@@ -28,7 +28,7 @@ begin() { # PAGE
   out=$SANDBOX/out/begin
   exec >"$out" 2>&1
   case $1 in
-    README | tutorial | install | chaos) ;;
+    README | tutorial | install | recovery | first-camera) ;;
     *)
       hyps init
       hyps join 127.0.0.1 --safe --name w2
@@ -37,7 +37,7 @@ begin() { # PAGE
       hyps infer photo.jpg
       ;;
   esac
-  [[ $1 != operate ]] || hyps camera add door clip.mp4
+  [[ $1 != operate && $1 != notifications ]] || hyps camera add door clip.mp4
 }
 
 # An installed cluster: the broker's settings, and those that `hyps init` and `hyps join` write.
@@ -79,7 +79,10 @@ until_ctrl_c() {
 }
 last_job() { command hyps get jobs | awk 'NR == 2 { print $1 }'; }
 
+interrupted_job() { command hyps get incidents -o json | python3 -c 'import json, sys; print(json.load(sys.stdin)["incidents"][0]["jobs"][0])'; }
+
 hyps() {
+  if [[ "$*" == *INTERRUPTED_JOB ]]; then set -- "${@//INTERRUPTED_JOB/$(interrupted_job)}"; fi
   if [[ "$*" == *JOB* ]]; then set -- "${@//JOB/$(last_job)}"; fi
   case "$*" in
     'up --port '*) # one of several, and the reader goes to the next terminal
@@ -122,6 +125,12 @@ hyps() {
       [[ -e $certs ]] || command hyps certs init --folder "$certs"
       command hyps "$@" --folder "$certs"
       ;;
+    'chaos kill w2 '*) # The tutorial says to try again if no job was interrupted.
+      while
+        command hyps "$@" || return
+        ! interrupted_job
+      do command hyps chaos heal; done
+      ;;
     login*) knows "$(command hyps login "$2" --help)" "$@" ;; # This cluster is open.
     watch* | 'logs --follow'*) until_ctrl_c hyps "$@" ;;
     'deploy yolox-nano') command hyps models | grep yolox-nano ;; # a download
@@ -159,9 +168,23 @@ pip() { # install FOLDER
 # Here is one broker, whatever the port of containers is.
 port() { [[ " $* " == *' -p '* ]] || echo "-p $BROKER"; }
 # shellcheck disable=SC2046 # two words, or none
-mosquitto_pub() { command mosquitto_pub $(port "$@") "$@"; }
+mosquitto_pub() {
+  command mosquitto_pub $(port "$@") "$@"
+  [[ -n ${subscriber:-} ]] || return 0
+  wait "$subscriber"
+  subscriber=
+  cat "$SANDBOX/out/subscriber"
+}
 # shellcheck disable=SC2046
-mosquitto_sub() { until_ctrl_c mosquitto_sub $(port "$@") "$@"; }
+mosquitto_sub() {
+  if [[ $* == *'-C 1' ]]; then # It waits in another terminal, and its output counts as the next publisher's.
+    stdbuf -oL mosquitto_sub $(port "$@") "$@" -d -W 60 >"$SANDBOX/out/subscriber" &
+    subscriber=$!
+    until_says "$SANDBOX/out/subscriber" Subscribed
+  else
+    until_ctrl_c mosquitto_sub $(port "$@") "$@"
+  fi
+}
 # shellcheck disable=SC2046
 mosquitto_rr() { command mosquitto_rr $(port "$@") -W 30 "${@//JOB/$(last_job)}"; }
 
@@ -177,9 +200,17 @@ docker() {
       set -- "${@:10}"
       "${@//\/models/$PWD}"
       ;;
+    'compose kill')
+      grep -q "^  $5:" "$3"
+      kill -KILL "${pids[worker-$5]}"
+      ;;
     compose*) # -f FILE VERB …
       [[ -f $3 ]]
       knows "$(docker-compose "$4" --help)" "${@:5}"
+      if [[ $4 == up && -z ${pids[hub]:-} ]]; then
+        hyps init
+        hyps join 127.0.0.1 --safe --name worker2
+      fi
       ;;
     *) knows "$(command docker "$1" --help)" "${@:2}" ;;
   esac

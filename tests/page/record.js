@@ -1,6 +1,6 @@
 // Records the README's animation from a real run, or measures what an open dashboard costs the hub. See README.md.
 import {execFileSync} from 'node:child_process';
-import {readdirSync, readFileSync, statSync} from 'node:fs';
+import {readFileSync, statSync} from 'node:fs';
 import {join} from 'node:path';
 import {test} from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -48,8 +48,7 @@ test('animation', {skip: process.env.RECORD !== 'animation'}, async context => {
 for (const [name, memory] of [['split', '4M'], ['uncut', '64M']]) {
   test(`cost, ${name}`, {skip: process.env.RECORD !== 'cost'}, async context => {
     const cluster = await start(context, 60, memory);
-    const threads = `/proc/${cluster.pids.hub}/task`;
-    const cpuMs = () => readdirSync(threads).reduce((sum, id) => sum + parseInt(readFileSync(`${threads}/${id}/schedstat`, 'utf8')) / 1e6, 0);
+    const cpuMs = () => readFileSync(`/proc/${cluster.pids.hub}/stat`, 'utf8').split(' ').slice(13, 15).reduce((sum, ticks) => sum + 10 * ticks, 0);
     const page = await open('about:blank', {reducedMotion: 'reduce'});
     const totals = [0, 0];
     await sleep(15_000);
