@@ -8,7 +8,6 @@
 #include <memory>
 #include <thread>
 
-#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/runtime/process.hpp"
@@ -147,8 +146,6 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
     if (index > 0) hub.insert(hub.end(), {"--set", "control_join=" + broker_list(nodes)});
     gateway.insert(gateway.end(), {"--set", fmt::format("id=c{}", index + 1)});
   }
-  if (environment("HYPS_LOOPBACK_ONLY").empty())  // A proxy may expose the cluster.
-    hub.insert(hub.end(), {"--set", "loopback_only=true"});
   HYPS_CHECK(start("hub", std::move(hub)));
   std::vector<std::string> manager{program("hyps-manager"), "--set", broker, "--set",
                                    setting("cache_dir", path("manager"))};
@@ -240,6 +237,8 @@ void print_dashboards(const std::vector<Ports>& nodes) {
 }
 
 Result<int> run(Cli& cli, const UpOptions& options) {
+  // An older hub would refuse this as an option. A user with a proxy can override it.
+  ::setenv("HYPS_LOOPBACK_ONLY", "true", 0);  // NOLINT(concurrency-mt-unsafe): before threads
   HYPS_TRY(const std::int64_t memory, parse_bytes(options.memory));
   if (options.control_nodes == 2) {
     return invalid("two control nodes cannot survive a failure; use --control-nodes 3");
