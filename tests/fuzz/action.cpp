@@ -40,6 +40,10 @@ void check_uploaded_files(const HypsCommand& command) {
 // These replace login.cpp and command.cpp, so that nothing is run.
 Error not_an_operator() { return invalid("not an operator"); }
 Status check_operator(const runtime::BrokerConfig& /*broker*/) { return {}; }
+Result<std::string> request_as(const runtime::BrokerConfig& /*broker*/,
+                               const protocol::Message& /*message*/) {
+  return std::string("{}");
+}
 Result<std::string> change_camera(const runtime::BrokerConfig& /*broker*/,
                                   const CameraChange& /*change*/) {
   return std::string("done");

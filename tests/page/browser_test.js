@@ -189,7 +189,7 @@ describe('Three control nodes', () => {
     assert.match(stdout, /c1 killed[^]* c[23] was elected as the new leader[^]* 0 failed, 0 wrong/);
     await page.getByText(/c[23] was elected as the new leader/).waitFor();
     await page.getByText(/^c[23] leads$/).waitFor();
-    await page.getByText('c1 is offline').waitFor();
+    await page.locator('.head').getByText('c1 is offline').waitFor();
     await shoot(page, 'failover');
     assert.deepEqual(page.faults, []);
   });
