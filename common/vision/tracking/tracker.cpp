@@ -22,7 +22,7 @@ constexpr double kReturnIou = 0.5;  // For a stationary object that was missed.
 // Confirmation.
 constexpr double kSparseGapS = 1.1;  // One frame per second, with jitter.
 constexpr double kConfidentScore = 0.6;
-constexpr double kFarShare = 0.3;  // Of the image's height. A near object cannot move its own size.
+constexpr double kFarShare = 0.3;  // Moving this share of the image's height counts as travel.
 constexpr int kMaxDoubts = 25;
 constexpr std::size_t kMaxLabels = 8;
 constexpr double kMaxMovingVotes = 10;

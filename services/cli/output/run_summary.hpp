@@ -25,7 +25,7 @@ class RunSummary {
  private:
   Milliseconds began_;
   std::size_t done_ = 0;
-  std::deque<std::pair<Milliseconds, std::size_t>> samples_;  // Of the count, for two minutes.
+  std::deque<std::pair<Milliseconds, std::size_t>> samples_;  // The last two minutes' counts.
   std::map<std::string, std::size_t> labels_;
   ImageResult omitted_;  // It sums the crops.
   SomeNames failures_;

@@ -18,7 +18,7 @@ class Table {
   std::string take_text(const std::vector<std::string>& optional = {});
 
  private:
-  std::map<std::string, std::size_t> widths_;  // Of the columns that were taken, by header.
+  std::map<std::string, std::size_t> widths_;  // The printed columns' widths, by header.
   std::vector<std::vector<std::string>> rows_;
 };
 

@@ -37,7 +37,7 @@ class WebhookQueue {
   Milliseconds pause_{0};
   Milliseconds retry_at_{0};
   std::string failure_;
-  std::string picture_refusal_;  // Of the latest event that arrived.
+  std::string picture_refusal_;  // Why the latest delivered event had no picture.
   std::size_t lost_ = 0;
   Milliseconds report_until_{0};
 };

@@ -29,7 +29,7 @@ class Incidents {
 
  private:
   void add(std::string text, bool is_failure);
-  void begin_recovery(const WorkerId& worker, const std::string& cause);  // Of the newest incident.
+  void begin_recovery(const WorkerId& worker, const std::string& cause);
   void add_job(std::size_t number, const JobSummary& job);
   void name_job(reply::Incident& incident, const JobId& job);
   void list_named_jobs();
