@@ -32,6 +32,7 @@ std::string broken_of_task(const Task& task) {
 }
 
 constexpr int kMaxOvertaken = 8;
+constexpr Milliseconds kMaxPreloadDelay{3000};
 
 // Overlapping would keep a partition that gains from batches from ever forming one.
 bool may_overlap(const TaskKey& task, const Partition& partition) {
@@ -462,11 +463,18 @@ std::string Core::broken_invariant() const {
 // ---- scheduling -------------------------------------------------------------------------------
 
 void Core::schedule() {
-  if (outstanding_ > 0) return start_second_frame();
+  // A stream may never leave the worker idle, and its next plan starts only once it is loaded.
+  Partition* ahead = partitions_.preloadable();
+  if (ahead == nullptr || partitions_.loading() > 0) preloaded_at_ = now_.steady;
+  const bool is_overdue = now_.steady - preloaded_at_ >= kMaxPreloadDelay;
+  if (outstanding_ > 0) {
+    if (!is_overdue) start_second_frame();
+    return;
+  }
   Partition* partition = nullptr;
-  if (choose_task(partition) == nullptr) {
+  if (is_overdue || choose_task(partition) == nullptr) {
     waiting_ = waited_ = false;
-    if (Partition* ahead = partitions_.preloadable()) start_loading(*ahead);
+    if (ahead != nullptr) start_loading(*ahead);
     return;
   }
   if (partition->state != PartitionState::loaded) return start_loading(*partition);

@@ -120,6 +120,7 @@ class Core {
   std::map<TaskId, std::size_t> frames_;  // The input bytes of running tasks that may overlap.
   bool waiting_ = false;                  // for more tasks of a batch
   bool waited_ = false;                   // long enough: now it is computed as it is
+  Milliseconds preloaded_at_{0};          // When it was last loading, or had nothing to preload.
   std::uint64_t wait_ = 0;                // the number of the last wait
   std::uint64_t next_stream_;
   Milliseconds last_hello_{0};

@@ -346,5 +346,21 @@ TEST(WorkerPartition, WhatIsLoadedNextGetsItsRoomFirst) {
   EXPECT_EQ(order[2], Effect(Load{}).index());
 }
 
+TEST(WorkerPartition, AWorkerThatIsNeverIdleLoadsANewOne) {
+  World world(config(25));
+  world.ready({assigned("v1")});
+  for (const char* job : {"j1", "j2", "j3"}) {
+    world.run("v1", {ref("a", "AA")}, 1, job);
+    world.tensor("v1", "a", "AA", 1, job);
+  }
+  world.settle(world.assign({assigned("v1"), assigned("v2")}));
+  const auto finish_task = [&] { return world.computed(effects_of<Compute>(world.all).back()); };
+  EXPECT_TRUE(loaded(finish_task()).empty());
+  world.pass(3000);
+  const Effects effects = finish_task();
+  EXPECT_THAT(loaded(effects), ElementsAre("v2"));
+  EXPECT_EQ(world.settle(effects).size(), 1U);
+}
+
 }  // namespace
 }  // namespace hyps::worker::testing
