@@ -365,7 +365,11 @@ void Core::improve(const ModelRecord& model) {
   if (!may_move) return;
   const auto devices = hub_.devices_with(model.name);
   const bool is_stalled = stall_calls_for_new_plan(model, devices);
-  if (preparing_) return;
+  // Preparing a large model takes minutes, so a stream does not wait for a plan for single images.
+  const bool is_outdated = preparing_ && preparing_->improves && preparing_->model == model.name &&
+                           considered_[model.name].objective != objective_of(model) &&
+                           load_calls_for_new_plan(model);
+  if (preparing_ && !is_outdated) return;
   std::vector<WorkerId> used;
   for (const protocol::Route& route : model.routes) used.push_back(route.worker);
   if (!improvement_.is_due(model.name, devices, used, now_.steady) && !is_stalled &&
@@ -385,7 +389,7 @@ void Core::improve(const ModelRecord& model) {
                                      trusted(devices),
                                      false,
                                      {model.plan_json, model.routes},
-                                     {},
+                                     model.bundles,
                                      model.options,
                                      usable_capabilities(hub_, model)});
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/file.hpp"
+#include "common/base/file_digest.hpp"
 #include "common/base/ids.hpp"
 #include "common/base/units.hpp"
 
@@ -29,6 +30,13 @@ std::vector<protocol::Message> as_messages(std::vector<Part> parts) {
 void empty(const fs::path& folder) {
   std::error_code ignored;
   fs::remove_all(folder, ignored);
+}
+
+void empty_except(const fs::path& folder, const std::vector<std::string>& names) {
+  std::error_code ignored;
+  for (fs::directory_iterator entry(folder, ignored), end; entry != end; entry.increment(ignored)) {
+    if (std::ranges::count(names, entry->path().filename().string()) == 0) empty(entry->path());
+  }
 }
 
 Status make(const fs::path& folder) {
@@ -80,7 +88,14 @@ Preparation::Preparation(PrepareModel order, fs::path folder, std::uint64_t limi
 Preparation::~Preparation() {
   cancelled_ = true;
   if (builder_.joinable()) builder_.join();
-  empty(folder_);
+  // A split model is planned again when a stream begins, and the hub is then too busy to send it.
+  constexpr std::size_t kUncutBundles = 3;
+  const auto& bundles = prepared_.bundles.empty() ? order_.were : prepared_.bundles;
+  if (bundles.size() > kUncutBundles && !order_.options.has_regions()) {
+    empty_except(folder_, {"files"});
+  } else {
+    empty(folder_);
+  }
 }
 
 void Preparation::fail(Cause cause, const std::string& message) {
@@ -90,9 +105,13 @@ void Preparation::fail(Cause cause, const std::string& message) {
 }
 
 std::vector<protocol::Message> Preparation::begin(Milliseconds now) {
-  empty(folder_);
   std::uint64_t bytes = 0;
-  for (const protocol::FileRef& file : order_.files) bytes += file.bytes;
+  std::vector<std::string> digests;
+  for (const protocol::FileRef& file : order_.files) {
+    bytes += file.bytes;
+    digests.push_back(file.digest.hex());
+  }
+  empty_except(folder_ / "files", digests);
   if (bytes > limit_bytes_ / 2) {
     fail(Cause::model, "its files have " + format_bytes(static_cast<std::int64_t>(bytes)) +
                            "; with its bundles that is more than the manager's cache_bytes of " +
@@ -106,7 +125,10 @@ std::vector<protocol::Message> Preparation::begin(Milliseconds now) {
     }
   }
   fetcher_ = std::make_unique<runtime::FileFetcher>(folder_ / "files");
-  for (const protocol::FileRef& file : order_.files) fetcher_->want(file);
+  for (const protocol::FileRef& file : order_.files) {
+    if (fetcher_->has(file)) kept_files_.push_back(file);
+    fetcher_->want(file);
+  }
   auto messages = ask_for_profiles(now);
   for (auto& message : on_tick(now)) messages.push_back(std::move(message));
   return messages;
@@ -214,9 +236,24 @@ Status Preparation::link_files() const {
   return {};
 }
 
+Status Preparation::verify_kept_files() const {
+  for (const protocol::FileRef& file : kept_files_) {
+    const auto digest = FileDigester(fetcher_->path_of(file)).whole();
+    if (digest && *digest == file.digest) continue;
+    empty(folder_ / "files");
+    return Error{ErrorKind::corrupt,
+                 "the manager's copy of " + file.name + " is damaged, and will be fetched again"};
+  }
+  return {};
+}
+
 void Preparation::run_builder() {
   BuildDone done;
   done.work = order_.work;
+  if (const Status verified = verify_kept_files(); !verified) {
+    done.failure = BuildFailure{Cause::passing, verified.error().message};
+    return post_(std::move(done));
+  }
   try {
     const BuildResult result =
         build({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
@@ -244,6 +281,12 @@ std::vector<protocol::Message> Preparation::on_built(const BuildDone& done, Mill
   prepared_.plan_json = done.plan_json;
   prepared_.bundles = done.bundles;
   uploader_ = done.uploader;
+  if (!order_.repairs) {
+    for (const protocol::FileRef& file : order_.files) uploader_->skip(file);
+    for (const protocol::BundleRef& running : order_.were) {
+      for (const protocol::FileRef& file : running.files) uploader_->skip(file);
+    }
+  }
   phase_ = Phase::uploading;
   return on_tick(now);
 }

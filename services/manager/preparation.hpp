@@ -32,8 +32,8 @@ struct BuildDone {
 
 class Preparation {
  public:
-  // `post` is called on the builder's thread. Nothing else may use `folder`; it is emptied first
-  // and last.
+  // `post` is called on the builder's thread. Nothing else may use `folder`. Only a split model's
+  // files remain there afterwards, for its next preparation.
   Preparation(PrepareModel order, std::filesystem::path folder, std::uint64_t limit_bytes,
               std::filesystem::path profiles, std::function<void(BuildDone)> post);
   ~Preparation();  // waits for the builder, which stops after the partition it writes
@@ -60,6 +60,7 @@ class Preparation {
   void build_when_fetched();
   void end_when_uploaded();
   [[nodiscard]] Status link_files() const;
+  [[nodiscard]] Status verify_kept_files() const;
   void run_builder();
 
   const PrepareModel order_;
@@ -69,6 +70,7 @@ class Preparation {
   const std::function<void(BuildDone)> post_;
   Phase phase_ = Phase::fetching;
   std::unique_ptr<runtime::FileFetcher> fetcher_;
+  std::vector<protocol::FileRef> kept_files_;     // They are left from the previous preparation.
   std::map<std::uint64_t, WorkerId> unanswered_;  // whose profile was asked for, by request
   Milliseconds asked_at_{0};
   std::shared_ptr<runtime::FileUploader> uploader_;

@@ -1,5 +1,6 @@
 #include "services/manager/shell.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/cluster/runtime/process.hpp"
@@ -25,10 +26,16 @@ Shell::Shell(ShellOptions options, std::unique_ptr<bus::Bus> bus)
       link_({bus::Role::manager, options_.core.id}, std::move(bus)) {}
 
 void Shell::run(const std::atomic<bool>& stopped) {
-  std::error_code ignored;  // what a killed process left behind; there is rarely anything
-  std::filesystem::remove_all(options_.cache_folder / kWorkFolder, ignored);
+  empty_cache();
   link_.run(handlers(), stopped);
   preparation_.reset();
+  empty_cache();
+}
+
+void Shell::empty_cache() {
+  std::error_code ignored;
+  std::filesystem::remove_all(options_.cache_folder / kWorkFolder, ignored);
+  cached_model_ = {};
 }
 
 bus::HubLink::Handlers Shell::handlers() {
@@ -56,6 +63,11 @@ void Shell::handle(Result<protocol::Message> message) {
   const auto* refused = std::get_if<protocol::Refused>(&*message);
   if (refused != nullptr && refused->request == 0) {  // else its asker knows what to do
     runtime::log_warn("hub.refused", {{"error", refused->message}});
+  }
+  const auto* snapshot = std::get_if<protocol::Snapshot>(&*message);
+  if (snapshot != nullptr && !preparation_ && !cached_model_.empty() &&
+      std::ranges::count(snapshot->models, cached_model_, &protocol::ModelRecord::name) == 0) {
+    empty_cache();
   }
   if (!is_about_files(*message)) return step(Received{std::move(*message)});
   if (preparation_) link_.publish_all(preparation_->on_message(*message, runtime::now().steady));
@@ -87,6 +99,7 @@ void Shell::step(const Event& event) {
 void Shell::perform(const Publish& effect) { link_.publish(effect.message); }
 
 void Shell::perform(const PrepareModel& effect) {
+  cached_model_ = effect.model;
   preparation_ = std::make_unique<Preparation>(
       effect, options_.cache_folder / kWorkFolder, options_.cache_bytes, options_.profiles,
       [this](BuildDone done) { link_.post([this, done = std::move(done)] { on_built(done); }); });

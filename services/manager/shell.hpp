@@ -32,6 +32,7 @@ class Shell {
   void handle(Result<protocol::Message> message);
   void tick();
   void step(const Event& event);
+  void empty_cache();
   void check_preparation();
 
   void perform(const Publish& effect);
@@ -41,6 +42,7 @@ class Shell {
   const ShellOptions options_;
   Core core_;
   bus::HubLink link_;
+  ModelName cached_model_;
   std::unique_ptr<Preparation> preparation_;  // last: its thread posts to the link
 };
 

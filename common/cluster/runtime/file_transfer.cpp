@@ -249,6 +249,8 @@ Result<protocol::FileRef> FileUploader::add(const std::filesystem::path& path,
   return file;
 }
 
+void FileUploader::skip(const protocol::FileRef& file) { uploads_.erase(file.digest); }
+
 bool FileUploader::idle() const {
   return std::all_of(uploads_.begin(), uploads_.end(),
                      [](const auto& item) { return item.second->parts.finished(); });

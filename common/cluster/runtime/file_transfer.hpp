@@ -61,6 +61,7 @@ class FileUploader {
   ~FileUploader();
   // Maps the file; its digest is computed here.
   Result<protocol::FileRef> add(const std::filesystem::path& path, const std::string& name);
+  void skip(const protocol::FileRef& file);  // The hub already has it.
   [[nodiscard]] bool idle() const;
   [[nodiscard]] std::uint64_t bytes_done() const;
   [[nodiscard]] std::uint64_t bytes_total() const;

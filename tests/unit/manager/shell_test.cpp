@@ -153,6 +153,55 @@ TEST_F(ManagerShell, NothingIsLeftInTheCacheAfterwards) {
   EXPECT_FALSE(fs::exists(folder_.path() / "cache" / "work"));
 }
 
+class CachedSplitModel : public ManagerShell {
+ protected:
+  void SetUp() override {
+    ManagerShell::SetUp();
+    deploy_in_slices(2);
+    start();
+    ASSERT_TRUE(hub_.next<SetPlan>().has_value());
+    model_digest_ = truth_.models[0].files[0].digest;
+    cached_ = folder_.path() / "cache/work/files" / model_digest_.hex();
+  }
+  void deploy_in_slices(int count) {
+    partition::Request request;
+    request.model_name = "small";
+    request.threshold.value = 1 << 20U;
+    request.slices = {{"fc", count}};
+    const auto plan = partition::make_plan(onnx::load(write_model()).value(), request);
+    deploy(model_files(), partition::to_json(plan.value()));
+    ++truth_.version;
+  }
+
+  Digest model_digest_;
+  fs::path cached_;
+};
+
+TEST_F(CachedSplitModel, IsNotFetchedAgain) {
+  deploy_in_slices(3);
+  hub_.add_file(model_digest_, {});
+  hub_.show(truth_);
+  EXPECT_EQ(hub_.next<SetPlan>().value().plan_json, truth_.models[0].wanted_plan_json);
+}
+
+TEST_F(CachedSplitModel, IsDroppedIfItIsDamaged) {
+  ASSERT_TRUE(write_file(cached_, std::string(fs::file_size(cached_), 'x')).ok());
+  deploy_in_slices(3);
+  hub_.show(truth_);
+  const auto failed = hub_.next<protocol::ModelFailed>().value();
+  EXPECT_FALSE(failed.permanent);
+  EXPECT_THAT(failed.problem, HasSubstr("will be fetched again"));
+  EXPECT_FALSE(fs::exists(cached_));
+}
+
+TEST_F(CachedSplitModel, IsDroppedWithItsModel) {
+  ASSERT_TRUE(fs::exists(cached_));
+  truth_.models.clear();
+  hub_.show(truth_);
+  ASSERT_TRUE(hub_.greet<protocol::ManagerHello>().has_value());
+  EXPECT_FALSE(fs::exists(cached_));
+}
+
 TEST_F(ManagerShell, AFileThatIsNoModelFailsForGood) {
   deploy({write_text("model.onnx", "this is no ONNX file")});
   start();
