@@ -7,6 +7,7 @@ import os
 import queue
 import subprocess
 import tempfile
+import threading
 import time
 from pathlib import Path
 
@@ -15,8 +16,6 @@ import paho.mqtt.client as mqtt
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin"))
 BROKER = "10.77.0.2"
-NAME = f"pis{os.getpid()}"
-TESTBED = [ROOT / "tests/testbed/testbed", "--name", NAME]
 
 
 def output_of(*command):
@@ -28,18 +27,22 @@ def enter_network(file):
 
 
 class PiCluster(contextlib.ExitStack):
+    """The calling thread enters the cluster's network, so each cluster needs its own thread."""
+
     def start(self, devices, memory, profile, cores):
         """A single device is the baseline, so it gets a fast disk."""
+        self.name = f"pis{threading.get_native_id()}"
+        self.testbed = [ROOT / "tests/testbed/testbed", "--name", self.name]
         self.home = Path(self.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
         self.processes = []
         self.callback(lambda: [process.wait() for process in self.processes])
-        self.callback(output_of, *TESTBED, "down")
+        self.callback(output_of, *self.testbed, "down")
         facts = dict(line.split("=") for line in output_of(
-            *TESTBED, "up", "--devices", devices, "--rate", "1gbit", "--cpu", cores,
+            *self.testbed, "up", "--devices", devices, "--rate", "1gbit", "--cpu", cores,
             "--profile", profile, "--card", 30_000_000 if devices > 1 else 10**10).split())
         self.card, self.slowdown = facts["TESTBED_CARD"], float(facts["TESTBED_SLOWDOWN"])
         self.callback(enter_network, self.enter_context(open("/proc/thread-self/ns/net")))
-        with open(f"/run/netns/hyps-{NAME}-hub") as network:
+        with open(f"/run/netns/hyps-{self.name}-hub") as network:
             enter_network(network)
         settings = (ROOT / "deploy/mosquitto.conf").read_text().partition("listener 8080")[0]
         (self.home / "broker.conf").write_text("user root\n" + settings)
@@ -55,13 +58,14 @@ class PiCluster(contextlib.ExitStack):
     def spawn(self, device, *command):
         """hyps tells machines apart by their boot IDs, so each device gets its own."""
         if not (boot_id := self.home / f"boot{device}").exists():
-            boot_id.write_text(f"{NAME}-{device}\n")
+            boot_id.write_text(f"{self.name}-{device}\n")
         command = ["unshare", "--mount", "sh", "-c",
                    'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"', boot_id,
                    *command]
         with open(self.home / "log", "a") as log:
-            self.processes.append(subprocess.Popen([*TESTBED, "run", str(device), "--", *command],
-                                                   cwd=self.home, stdout=log, stderr=log))
+            self.processes.append(subprocess.Popen(
+                [*self.testbed, "run", str(device), "--", *command],
+                cwd=self.home, stdout=log, stderr=log))
 
     def service(self, device, role, *settings):
         self.spawn(device, BIN / f"hyps-{role}",
@@ -87,8 +91,15 @@ class PiCluster(contextlib.ExitStack):
     def hyps(self, *arguments):
         return output_of(BIN / "hyps", "--broker", f"{BROKER}:1883", *arguments)
 
-    def set_cores(self, device, cores):
-        output_of(*TESTBED, "cpu", device, cores)
+    def deploy(self, *arguments):
+        """This is not measured, so the broker, the hub and the manager run without their quota."""
+        self.move_services("hub")
+        self.hyps("deploy", "--name", "net", "--no-test", "--timeout", 900, *arguments)
+        self.move_services(1)
+
+    def move_services(self, device):
+        for process in self.processes[:3]:
+            output_of(*self.testbed, "adopt", device, process.pid)
 
     def written_bytes(self):
         """The card's own count, which includes the file system's journal."""

@@ -1,19 +1,22 @@
 #!/usr/bin/python3
 """Measures split models on emulated Pis, and prints a table (README.md, "Split models")."""
 import argparse
+import contextlib
 import itertools
 import json
 import os
 import re
 import resource
 import sys
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import linear_regression, mean, median
 
 from pi_cluster import BIN, PiCluster, output_of
 
-CORES = 0.28  # Six devices leave the client and the kernel a sixth of two cores.
+CORES = 0.25  # Six devices and the baseline leave the clients an eighth of two cores.
 NETWORKS = {"DETR": ["detr/model.onnx", "--input", "1x3x480x864"],
             "ViT-B": ["vit/model.onnx", "--input", "1x3x224x224"],
             "ResNet-50": ["resnet/model.onnx", "--input", "1x3x224x224"],
@@ -24,6 +27,11 @@ CASES = [("DETR", 2, 160, "stream", "–"), ("DETR", 4, 160, "stream", "–"),
          ("DETR", 6, 160, "three replicas", 1.4), ("DETR", 6, 700, "one image", 2.0),
          ("ViT-B", 6, 160, "stream", 4.5), ("VGG16", 6, 256, "stream", 4.6),
          ("ResNet-50", 6, 64, "stream", 3)]
+
+
+def photos():
+    folder = Path(os.environ["HYPS_ASSETS"], "photos")
+    return [photo.read_bytes() for photo in sorted(folder.glob("*.jpg"))]
 
 
 def is_settled(cluster):
@@ -40,33 +48,61 @@ def take(results, seconds, count):
     return times
 
 
-def measure(options, network, devices, memory, load):
-    """Returns the measured and predicted images/s of real Pis, and the MB written per image."""
-    photos = sorted(Path(os.environ["HYPS_ASSETS"], "photos").glob("*.jpg"))
+@contextlib.contextmanager
+def one_device(profile, network):
+    """Streams on one large device meanwhile, and gives the growing list of its results' times."""
+    times, stop = [], threading.Event()
+
+    def stream():
+        with PiCluster() as cluster:
+            cluster.start(1, "2000M", profile, CORES)
+            cluster.deploy(*NETWORKS[network])
+            for when in cluster.stream(photos(), 5):
+                times.append(when)
+                if stop.is_set():
+                    return
+
+    with ThreadPoolExecutor() as pool:
+        streaming = pool.submit(stream)
+        try:
+            yield times
+        finally:
+            stop.set()
+            streaming.result()
+
+
+def rate_of(times):
+    return 1 / linear_regression(range(len(times)), times).slope
+
+
+def measure(options, baseline, network, devices, memory, load):
+    """Returns the cluster's, the baseline's and the predicted images/s, and the MB per image."""
     in_flight = 1 if load == "one image" else 2 + 3 * devices
     with PiCluster() as cluster:
         cluster.start(devices, f"{memory}M", options.profile, CORES)
-        cluster.set_cores(1, 2 if devices == 1 else CORES)  # The baseline has nothing to plan.
-        cluster.hyps("deploy", *NETWORKS[network], "--name", "net", "--no-test", "--timeout", 900,
-                     *(["--replicas", 3] if load == "three replicas" else []), *options.deploy)
-        cluster.set_cores(1, CORES)
-        results = cluster.stream([photo.read_bytes() for photo in photos], in_flight)
+        cluster.deploy(*NETWORKS[network], *options.deploy,
+                       *(["--replicas", 3] if load == "three replicas" else []))
+        results = cluster.stream(photos(), in_flight)
         begin = time.monotonic()
-        while devices > 1 and in_flight > 1:
+        while in_flight > 1:
             take(results, 4, 1)
             if is_settled(cluster):
                 break
             assert time.monotonic() < begin + 1200, "the stream did not reach its plan"
         print(f"The plan was ready after {time.monotonic() - begin:.0f} s.", file=sys.stderr)
-        take(results, 0, in_flight + 1 if devices > 1 else 1)
+        take(results, 0, in_flight + 1)
+        while not baseline:
+            assert next(results) < begin + 1200, "the baseline has no results"
         written = cluster.written_bytes()
-        times = take(results, options.seconds if devices > 1 else options.seconds / 3, 6)
+        times = take(results, options.seconds, 6)
         written = cluster.written_bytes() - written
         text = cluster.hyps("describe", "model", "net")
         print(text, cluster.hyps("get", "workers"), file=sys.stderr, flush=True)
-    predicted = re.search(r"under load: (\S+)", text)
-    return (cluster.slowdown / linear_regression(range(len(times)), times).slope,
-            cluster.slowdown * float(predicted[1]) if predicted else 0, written / len(times) / 1e6)
+    rates = (rate_of(times), rate_of([when for when in baseline if times[0] <= when <= times[-1]]),
+             float(re.search(r"under load: (\S+)", text)[1]))
+    row = *(cluster.slowdown * rate for rate in rates), written / len(times) / 1e6
+    print("Measured:", *(f"{figure:.2f}" for figure in row), file=sys.stderr)
+    return row
 
 
 def bench(network, runs):
@@ -110,16 +146,15 @@ def main():
     print_row(f"Profile {options.profile}", "Figure", "Target", "Images/s", "One device",
               "Predicted", "MB per image")
     print_row(*["---"] * 7)
-    alone = {}
     for network, devices, memory, load, target in CASES:
         name = f"{network} on {devices} x {memory} MB, {load}"
         if not re.search(options.only, name):
             continue
-        if network not in alone:
-            alone[network] = measure(options, network, 1, 2000, "stream")[0]
-        rates, predicted, written = zip(*(measure(options, network, devices, memory, load)
-                                          for _ in range(options.rounds)))
-        print_row(name, mean(rates) / alone[network], target, mean(rates), alone[network],
+        with one_device(options.profile, network) as baseline:
+            rates, alone, predicted, written = zip(*(
+                measure(options, baseline, network, devices, memory, load)
+                for _ in range(options.rounds)))
+        print_row(name, mean(rates) / mean(alone), target, mean(rates), mean(alone),
                   "–" if load == "one image" else mean(predicted), max(written))
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
