@@ -19,8 +19,10 @@ struct Config {
   bool store_encrypted = true;
   std::string compression = "auto";
   runtime::LogConfig log;
-  std::string machine;              // Not a setting; see machine_id().
-  bool starts_from_backup = false;  // Not a setting either.
+  // The next three are not settings.
+  std::string machine;  // See machine_id().
+  double cores = 0;     // A quota may leave it a fraction.
+  bool starts_from_backup = false;
 
   std::string control_join;
   std::string control_name;

@@ -3,6 +3,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/service/program.hpp"
 #include "common/cluster/store/backups.hpp"
+#include "common/model/engine/engine.hpp"
 #include "services/hub/discovery_prefix.hpp"
 #include "services/hub/driver/heap.hpp"
 #include "services/hub/driver/roles.hpp"
@@ -22,6 +23,7 @@ Status serve(const hub::Config& config) {
 int main(int argc, char** argv) {
   hub::Config config;
   config.machine = machine_id();
+  config.cores = engine::allowed_cpus();
   runtime::Schema* keys = nullptr;
   const auto declare = [&](runtime::Schema& schema) {
     keys = &schema;

@@ -114,7 +114,9 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
   if (report_) {
     const double assumed = report_->disk_rate > 0 ? report_->disk_rate : planning::kCardWriteRate;
     const double disk_rate = volatile_.contains(model) ? 0 : assumed;
-    for (auto& device : devices) device.hub = {report_->link_rate, disk_rate};
+    const auto hub = paces_.contains(WorkerId()) ? paces_.at(WorkerId()) : protocol::Pace();
+    for (auto& device : devices)
+      device.hub = {report_->link_rate, disk_rate, hub.machine, hub.cores};
   }
   for (auto& device : devices)
     device.hub.overlaps = capabilities_.has(protocol::capability::kOverlaps);

@@ -331,6 +331,8 @@ struct ClusterStatus {
                jobs_superseded = 0;
   std::optional<std::int64_t> disk_written_bytes_per_day{};
   bool accepting = true, loopback_only = false;
+  std::string machine{};
+  double cores = 0;
   std::vector<ModelState> models{};
   std::vector<Gateway> gateways{};
   std::vector<Accelerator> accelerators{};
@@ -345,7 +347,7 @@ struct ClusterStatus {
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
-            control, rechecks, frames, loopback_only)
+            control, rechecks, frames, loopback_only, machine, cores)
 };
 
 // What the dashboard polls, in one reply.

@@ -5,10 +5,10 @@ target_compile_options(hyps_engine PRIVATE
 # Vectors are passed only to inlined functions, so their ABI is irrelevant. Without errno, square roots are vectorised.
 target_compile_options(hyps_engine PRIVATE -Wno-psabi -fno-math-errno)
 
-# What only asks how a graph would be computed needs none of the libraries.
+# What only asks how a graph would be computed, or how many CPUs there are, needs none of the libraries.
 get_target_property(sources hyps_engine SOURCES)
 set(lowering ${sources})
-list(FILTER lowering INCLUDE REGEX "/engine/(program|fusion|patterns)\\.cpp$")
+list(FILTER lowering INCLUDE REGEX "/engine/(cpus|program|fusion|patterns)\\.cpp$")
 list(REMOVE_ITEM sources ${lowering})
 set_target_properties(hyps_engine PROPERTIES SOURCES "${sources}")
 add_library(hyps_lowering STATIC ${lowering})

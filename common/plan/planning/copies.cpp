@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/stream.hpp"
 
 namespace hyps::planning {
@@ -60,7 +61,7 @@ const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
   const auto rank = [&](const Device& device) {
     const bool had_it =
         before != previous.end() && std::ranges::count(before->second, device.id) > 0;
-    return std::tuple(!had_it, -held.room(device), device.id);
+    return std::tuple(!had_it, is_beside_hub(device, devices), -held.room(device), device.id);
   };
   const Device* best = nullptr;
   for (const Device& device : devices) {

@@ -5,6 +5,7 @@
 
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/hub_cost.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -91,6 +92,8 @@ void take_model_speeds(const std::map<WorkerId, double>& gflops, std::vector<Dev
   const double usual = median_or(std::move(fractions), 1);
   for (Device& device : devices) {
     if (!gflops.contains(device.id)) device.model_speed = usual;
+    // Its runs include time that the hub took, which the forecast charges separately.
+    if (is_beside_hub(device, devices)) device.model_speed = std::max(device.model_speed, usual);
   }
 }
 

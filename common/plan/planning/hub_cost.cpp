@@ -11,11 +11,6 @@
 namespace hyps::planning {
 namespace {
 
-// The work of hub and broker, as the flops that take equally long. The hub is assumed to be as fast
-// as the fastest worker, and at least as fast as one small core.
-constexpr double kHubFlopsPerByte = 100;
-constexpr double kHubFlopsPerTask = 5e6;
-
 // Everything goes to RocksDB's log. What still exists when the write buffer is full is written
 // again: the image, and about half of the checkpoints of the running jobs.
 double written_bytes_of(double image, double checkpoints, double running_jobs) {
@@ -38,6 +33,31 @@ double hub_byte_s(const std::vector<Device>& devices, const Link& link) {
   return times[(times.size() - 1) / 2];
 }
 
+bool is_beside_hub(const Device& device, const std::vector<Device>& devices) {
+  const auto is_there = [](const Device& any) {
+    return !any.machine.empty() && any.machine == any.hub.machine;
+  };
+  return is_there(device) && !std::ranges::all_of(devices, is_there);
+}
+
+double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any) {
+  // The time of one core. This work is not vectorised, so a worker's benchmark cannot predict it.
+  constexpr double kSecondsPerTask = 2e-3;
+  constexpr double kSecondsPerByte = 10e-9;
+  constexpr double kDurableFactor = 2;
+  constexpr double kAssumedCores = 4;
+  double tasks = fused ? 1 : 0;
+  double bytes = any.picture_bytes;
+  for (const auto& part : plan.partitions) {
+    if (fused) break;
+    tasks += runs_per_image(part);
+    for (const auto& output : part.outputs) bytes += static_cast<double>(output.bytes());
+  }
+  return (tasks * kSecondsPerTask + bytes * kSecondsPerByte) *
+         (any.hub.disk_rate > 0 ? kDurableFactor : 1) /
+         (any.hub.cores > 0 ? any.hub.cores : kAssumedCores);
+}
+
 HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
                     const std::vector<Device>& devices, const Link& link, double running_jobs) {
   const double hub_s = hub_byte_s(devices, link);
@@ -45,7 +65,6 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
   const bool fused = is_fused(plan, placement);
   double in_s = 0;
   double out_s = 0;
-  double stored_bytes = image_bytes;
   double checkpoint_bytes = 0;
   std::set<std::pair<WorkerId, std::string>> present;  // A worker receives each tensor only once.
   for (const auto& part : plan.partitions) {
@@ -69,17 +88,13 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
       if (!placement.copies.contains(part.name) && !part.replication.votes())
         present.emplace(device.id, output.name);
       in_s += link_s(output, byte.sending_s);
-      stored_bytes += static_cast<double>(output.bytes());
       checkpoint_bytes += stored_bytes_of(output, device);
     }
   }
-  double speed = kAssumedGflopsPerCore * 1e9;
-  for (const Device& device : devices) speed = std::max(speed, device.gflops * 1e9);
-  const double tasks = fused ? 1 : static_cast<double>(plan.partitions.size());
   const double disk_rate = devices.front().hub.disk_rate;
   const double written = written_bytes_of(image_bytes, checkpoint_bytes, running_jobs);
   return {std::max(in_s, out_s), disk_rate > 0 ? written / disk_rate : 0,
-          (stored_bytes * kHubFlopsPerByte + tasks * kHubFlopsPerTask) / speed, written};
+          hub_cpu_s(plan, fused, devices.front()), written};
 }
 
 }  // namespace hyps::planning

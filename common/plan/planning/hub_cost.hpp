@@ -20,4 +20,10 @@ HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,
 // Returns the seconds for which a byte occupies the hub's link.
 double hub_byte_s(const std::vector<Device>& devices, const Link& link);
 
+// Returns the seconds for which the hub and the broker occupy all of their cores for one image.
+double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any);
+
+// Returns whether the device loses that time, and some other device does not.
+bool is_beside_hub(const Device& device, const std::vector<Device>& devices);
+
 }  // namespace hyps::planning

@@ -10,6 +10,7 @@
 #include "common/plan/partition/overlaps.hpp"
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/planning.hpp"
 #include "common/plan/planning/soonest.hpp"
 #include "common/plan/planning/speed.hpp"
@@ -38,7 +39,8 @@ class Placer {
     for (const auto& device : devices_) {
       const auto found = held.find(device.id);
       used_.push_back(found == held.end() ? 0 : found->second);
-      work_s_.push_back(0);
+      const bool serves_hub = for_throughput_ && is_beside_hub(device, devices_);
+      work_s_.push_back(serves_hub ? hub_cpu_s(plan, partition::is_fusable(plan), device) : 0);
       speed_.push_back(speeds.at(device.id));
     }
     movable_.assign(parts_.size(), true);

@@ -37,9 +37,11 @@ inline constexpr double kUsualPicture = 200e3;       // bytes: a photograph of a
 
 // All data passes through the hub. Rates are in bytes per second.
 struct Hub {
-  double link_rate = 0;  // 0: as fast as the median worker's link.
-  double disk_rate = 0;  // 0: unknown, or the model writes nothing.
-  bool overlaps = true;  // It accepts plans whose tiles reuse overlaps.
+  double link_rate = 0;      // 0: as fast as the median worker's link.
+  double disk_rate = 0;      // 0: unknown, or the model writes nothing.
+  std::string machine = {};  // As in Device.
+  double cores = 0;          // 0: unknown.
+  bool overlaps = true;      // It accepts plans whose tiles reuse overlaps.
 };
 
 // What a worker supports beyond the base protocol (common/cluster/protocol/compat.hpp).

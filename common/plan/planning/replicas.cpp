@@ -6,6 +6,7 @@
 #include "common/base/units.hpp"
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/hub_cost.hpp"
 
 namespace hyps::planning {
 
@@ -22,6 +23,10 @@ class Replicator {
         held_(devices, held),
         speeds_(speeds_of(devices)),
         is_stream_(plan.objective == partition::Objective::throughput) {
+    for (const Device& device : devices) {
+      if (is_beside_hub(device, devices))
+        work_[device.id] = hub_cpu_s(plan, /*fused=*/false, device) * speeds_.at(device.id);
+    }
     for (const Partition& part : plan.partitions) {
       const auto placed = placement.worker_of.find(part.name);
       if (placed == placement.worker_of.end()) continue;

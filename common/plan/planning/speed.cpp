@@ -12,7 +12,7 @@ namespace hyps::planning {
 
 namespace {
 
-constexpr double kFlopsPerWeightByte = 4;  // that a device does while it reads a byte of weights
+constexpr double kFlopsPerWeightByte = 10;  // that a device does while it reads a byte of weights
 
 // The time of its nodes; of a slice or tile the part that it has of their operations.
 std::optional<double> profiled_s(const partition::Partition& part, const Device& device) {
@@ -67,7 +67,7 @@ double work_of(const partition::Partition& part) {
     return partition::gives_bands(part) ? flops : std::min(kFlopsPerPicture, flops);
   }
   const double reading = partition::reads_picture(part) ? kFlopsPerPicture : 0;
-  const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : 10;
+  const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : kFlopsPerWeightByte;
   return reading + static_cast<double>(part.cost.flops) +
          flops_a_byte * static_cast<double>(part.cost.weight_bytes);
 }

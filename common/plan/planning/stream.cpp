@@ -109,17 +109,20 @@ StreamForecast forecast_stream(const partition::Plan& plan, const Placement& pla
     }
   }
   set_times(tasks, devices, link);
+  const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link,
+                                  kJobsPerDevice * static_cast<double>(devices.size()));
   std::vector<double> busy(devices.size());
+  std::ranges::transform(devices, busy.begin(), [&](const Device& device) {
+    return is_beside_hub(device, devices) ? hub.cpu_s : 0;
+  });
   for (int pass = 0; pass < kPasses; ++pass) {
     for (SharedTask& task : tasks) share_work(task, busy);
   }
   const auto busiest = static_cast<std::size_t>(std::ranges::max_element(busy) - busy.begin());
-  const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link,
-                                  kJobsPerDevice * static_cast<double>(devices.size()));
-  const std::vector<StreamForecast> limits{{busy[busiest], "worker " + devices[busiest].id.text},
+  const std::vector<StreamForecast> limits{{hub.cpu_s, "the hub's processor"},
+                                           {busy[busiest], "worker " + devices[busiest].id.text},
                                            {hub.link_s, "the hub's link"},
-                                           {hub.disk_s, "the hub's disk"},
-                                           {hub.cpu_s, "the hub's processor"}};
+                                           {hub.disk_s, "the hub's disk"}};
   StreamForecast limit = std::ranges::max(limits, {}, &StreamForecast::interval_s);
   limit.written_bytes = hub.written_bytes;
   return limit;

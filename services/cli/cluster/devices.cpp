@@ -12,6 +12,10 @@ namespace hyps::cli {
 
 Result<std::vector<planning::Device>> workers_there(Client& client, const std::string& model) {
   HYPS_TRY(const auto reply, reply::list<reply::Worker>(client));
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
+  planning::Hub hub{static_cast<double>(status.link_bytes_per_s),
+                    static_cast<double>(status.disk_bytes_per_s), status.machine, status.cores};
+  if (hub.disk_rate == 0) hub.disk_rate = planning::kCardWriteRate;
   std::vector<planning::Device> devices;
   std::map<WorkerId, double> shown;
   for (const auto& worker : reply) {
@@ -31,7 +35,8 @@ Result<std::vector<planning::Device>> workers_there(Client& client, const std::s
                        .slowdown = std::max(1.0, worker.slowdown),
                        .sending_rate = static_cast<double>(worker.link_out_bytes_per_s),
                        .arriving_rate = static_cast<double>(worker.link_in_bytes_per_s),
-                       .round_trip_s = worker.round_trip_ms / 1000});
+                       .round_trip_s = worker.round_trip_ms / 1000,
+                       .hub = hub});
   }
   if (devices.empty()) return Error{ErrorKind::overloaded, "no worker is online to plan for"};
   planning::take_model_speeds(shown, devices);
@@ -69,14 +74,10 @@ Result<std::vector<planning::Device>> planning_devices(Client& client, const std
 
 Result<std::vector<planning::Device>> planning_devices(Client& client, const std::string& model) {
   HYPS_TRY(auto devices, workers_there(client, model));
-  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
   const auto deployed = reply::ask<reply::ModelDetails>(client, model);
   const double image_bytes = deployed ? static_cast<double>(deployed->image_bytes) : 0;
-  auto disk_rate = static_cast<double>(status.disk_bytes_per_s);
-  if (disk_rate == 0) disk_rate = planning::kCardWriteRate;
-  if (deployed && deployed->durability == "none") disk_rate = 0;
   for (planning::Device& device : devices) {
-    device.hub = {static_cast<double>(status.link_bytes_per_s), disk_rate};
+    if (deployed && deployed->durability == "none") device.hub.disk_rate = 0;
     if (image_bytes > 0) device.picture_bytes = image_bytes;
   }
   return devices;

@@ -212,7 +212,9 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .dropped_frames = s.tally.dropped_frames,
       .disk_written_bytes_per_day = std::llround(s.io.disk_usage().bytes_per_day()),
       .accepting = problem.empty(),
-      .loopback_only = s.config.loopback_only};
+      .loopback_only = s.config.loopback_only,
+      .machine = s.config.machine,
+      .cores = s.config.cores};
   add_workers(s, status);
   add_models(s, status);
   add_gateways(health, status);

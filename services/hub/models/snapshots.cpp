@@ -89,6 +89,9 @@ protocol::Paces paces_of(const State& s) {
     if (worker.pace && abilities_of(worker).is_predictable)
       paces.workers.push_back({id, *worker.pace});
   }
+  // An empty ID stands for the hub itself.
+  if (s.config.cores > 0)
+    paces.workers.push_back({WorkerId(), {.cores = s.config.cores, .machine = s.config.machine}});
   return paces;
 }
 

@@ -47,7 +47,25 @@ bool shares_work(const PlanState& plan) {
   });
 }
 
+// If a stage's transfers take nearly as long as computing, one task in reserve cannot hide them.
+std::int64_t tasks_per_credit(const State& s, const PlanState& plan, std::size_t index,
+                              const Worker& worker) {
+  constexpr double kLongTurnaround = 1.5;
+  const partition::Partition& stage = plan.plan.partitions[index];
+  const bool waits = is_pipeline(plan) && partition::has_layers(stage.kind) &&
+                     plan.costs.is_measured(index) &&
+                     plan.costs.turnaround_ms(index, worker.device, s.now.steady) >
+                         kLongTurnaround * compute_ms(s, plan, index, worker);
+  return std::max(batch_of(worker, stage),
+                  std::min<std::int64_t>(waits ? 2 : 1, max_batch_of(worker)));
+}
+
 }  // namespace
+
+bool is_pipeline(const PlanState& plan) {
+  return plan.plan.objective == partition::Objective::throughput && !plan.is_uncut() &&
+         !plan.has_regions();
+}
 
 std::int64_t batch_of(const Worker& worker, const partition::Partition& partition) {
   const bool gains = cnn::is_worth_sharing(partition.cost.weight_bytes, partition.cost.flops);
@@ -100,7 +118,7 @@ bool has_credit(const State& s, const Task& task, const Worker& worker) {
                                                expected.size());
   if (tasks == 0) return true;
   // The largest batch counts, because a task that feeds it on the same worker must not wait.
-  std::int64_t batch = batch_of(worker, task.partition());
+  std::int64_t batch = tasks_per_credit(s, task.plan(), task.index(), worker);
   std::int64_t held = 0;
   for (const auto* keys : {&credits.all(), &expected}) {
     for (const protocol::TaskKey& key : *keys) {
@@ -132,12 +150,12 @@ std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
   }
   std::map<WorkerId, std::int64_t> largest_batches;
   for (const auto& [name, routes] : plan.routes) {
-    const auto* partition = plan.plan.find(name);
+    const auto index = index_of(plan, name);
     for (const auto& route : routes) {
       const Worker* worker = s.workers.find(route.worker);
-      if (partition == nullptr || worker == nullptr) continue;
+      if (!index || worker == nullptr) continue;
       std::int64_t& batch = largest_batches[route.worker];
-      batch = std::max(batch, batch_of(*worker, *partition));
+      batch = std::max(batch, tasks_per_credit(s, plan, *index, *worker));
     }
   }
   for (const protocol::Route& route : plan.accelerator_routes) {

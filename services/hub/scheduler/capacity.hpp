@@ -33,4 +33,7 @@ std::int64_t initial_weight(const PlanState& plan);
 inline constexpr std::size_t kMaxClosingBytes = 16U << 20U;
 std::size_t memory_of_closing(const Job& job);
 
+// Whether the plan splits a network for a stream.
+bool is_pipeline(const PlanState& plan);
+
 }  // namespace hyps::hub

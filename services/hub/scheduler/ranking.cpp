@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "services/hub/scheduler/assignment.hpp"
+#include "services/hub/scheduler/capacity.hpp"
 #include "services/hub/scheduler/objections.hpp"
 
 namespace hyps::hub {
@@ -24,6 +25,8 @@ constexpr double kMinShare = 0.08;
 // While the hub is late, a worker this much slower than the median is probably sharing its CPU.
 constexpr double kSlowdownForLateHub = 1.75;
 constexpr Milliseconds kRetryForLateHub{30'000};
+// A worker that competes with the hub must be able to finish this many times sooner than others.
+constexpr double kHubPenalty = 2;
 // A camera frame leaves this much earlier than its transfer requires.
 constexpr double kPrefetchMs = 25;
 
@@ -166,6 +169,13 @@ bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
                     std::max(transfer, worker.credits.round_trip_ms()) + kPrefetchMs);
 }
 
+// Every feature map of a pipeline needs the hub's processor, so a worker that shares it gets only
+// the tasks that would wait elsewhere.
+bool competes_with_hub(const State& s, const PlanState& plan, const Worker& worker) {
+  return is_pipeline(plan) && !s.config.machine.empty() &&
+         worker.device.machine == s.config.machine;
+}
+
 // Includes the tasks whose inputs are being relayed to the worker.
 double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey& except) {
   double ms = worker.credits.backlog_ms(s.now.steady);
@@ -252,6 +262,7 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
     candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
     candidate.finish_ms = std::max(backlog, transfer_ms(task, worker)) + candidate.compute_ms;
     if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
+    if (competes_with_hub(s, task.plan(), worker)) candidate.finish_ms *= kHubPenalty;
     if (chained != nullptr && chained->worker == route.worker) candidate.finish_ms = 0;
   }
   // Any other worker than the holder of a resident input would make the job restart.

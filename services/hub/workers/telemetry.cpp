@@ -68,22 +68,11 @@ void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task
 
 protocol::Condition condition_of(const State& s, const Worker& worker) {
   constexpr double kClose = 0.7;
-  constexpr double kBesideHub = 1.2;
   constexpr std::uint64_t kPeakOverLink = 4;  // A momentary peak can overstate the link.
-  const auto is_beside_hub = [&](const Worker& one) {
-    return !s.config.machine.empty() && one.device.machine == s.config.machine;
-  };
-  // A feature map of a split network costs the hub and the broker far more than a fused task.
-  const bool moves_maps = std::any_of(s.plans.begin(), s.plans.end(), [](const auto& plan) {
-    return !plan.second.is_uncut() && !plan.second.has_regions();
-  });
   protocol::Condition condition = worker.condition.value_or(protocol::Condition());
   for (const auto& [id, other] : s.workers) {
     const auto [low, high] = std::minmax(other.device.sending_rate, worker.device.arriving_rate);
     if (&other != &worker && low > high * kClose) condition.arriving_rate = 0;
-    if (moves_maps && is_beside_hub(worker) && !is_beside_hub(other) &&
-        !other.device.machine.empty())
-      condition.slowdown = std::max(condition.slowdown, kBesideHub);
   }
   // In a stream, transfers also wait for each other in the hub, which says nothing about the link.
   const bool is_streaming = std::any_of(s.models.begin(), s.models.end(), [&](const auto& model) {

@@ -19,8 +19,7 @@ void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task
                const Worker& worker, double compute_s);
 
 // Omits a downlink rate that is close to another worker's uplink rate, because that uplink may have
-// limited the measurement. While a network is split, a worker on the hub's machine counts as
-// slowed.
+// limited the measurement.
 protocol::Condition condition_of(const State& s, const Worker& worker);
 protocol::Conditions conditions_of(const State& s);
 std::vector<protocol::ModelPace> model_paces_of(const Worker& worker);

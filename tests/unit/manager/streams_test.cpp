@@ -55,6 +55,26 @@ TEST_F(Streams, ACutNetworkIsPlannedOnceForThroughput) {
   EXPECT_TRUE(report(true).empty());
 }
 
+TEST_F(Streams, AStreamReplacesThePreparationOfAPlanForSingleImages) {
+  begin(chain("m", 2, 60));
+  world.truth.workers.push_back(worker("w4", 100));
+  report(false);
+  const PrepareModel outdated = effects_of<PrepareModel>(world.pass(60'000)).at(0);
+  EXPECT_EQ(outdated.wanted_objective, "latency");
+  EXPECT_EQ(report(true).at(0).wanted_objective, "throughput");
+  EXPECT_TRUE(report(true).empty());
+  EXPECT_TRUE(published<SetPlan>(world.send(Prepared{outdated.work, "{}", {}})).empty());
+}
+
+TEST_F(Streams, ThePlannerLearnsWhereTheHubRuns) {
+  begin(chain("m", 2, 60));
+  world.send(Received{protocol::Paces{{{WorkerId(), {.cores = 4, .machine = "pi1"}}}}});
+  const auto devices = report(true).at(0).devices;
+  ASSERT_EQ(devices.size(), 3U);
+  EXPECT_EQ(devices[0].hub.machine, "pi1");
+  EXPECT_EQ(devices[0].hub.cores, 4);
+}
+
 TEST_F(Streams, AnExplicitObjectiveIsKept) {
   options.fixed_objective = true;
   begin(chain("m", 2, 60));

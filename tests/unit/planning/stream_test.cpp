@@ -6,6 +6,7 @@
 #include "common/base/random.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/vision/image/placement.hpp"
 #include "networks.hpp"
@@ -74,6 +75,40 @@ TEST_F(SplitStream, TheBottleneckIsNamed) {
   EXPECT_DOUBLE_EQ(slow.interval_s, slow.written_bytes / 1e6);
   for (Device& device : devices_) device.sending_rate = 1e5;
   EXPECT_EQ(deploy().bottleneck, "the hub's link");
+}
+
+class StreamBesideHub : public SplitStream {
+ protected:
+  void put_hub_on(const std::string& machine, double cores) {
+    for (Device& device : devices_) {
+      device.machine = device.id.text;
+      device.hub.machine = machine;
+      device.hub.cores = cores;
+    }
+  }
+};
+
+TEST_F(StreamBesideHub, TheHubTakesTimeFromItsOwnMachineOnly) {
+  put_hub_on("elsewhere", 1);
+  const double apart_s = deploy().interval_s;
+  put_hub_on("w1", 1);
+  const double beside_s = deploy().interval_s;
+  EXPECT_GT(beside_s, apart_s * 1.03);
+  EXPECT_LT(beside_s, apart_s * 1.25);
+  for (const auto& [name, worker] : place_automatic(plan_, devices_).worker_of) {
+    EXPECT_TRUE(worker.text != "w1" || !partition::has_layers(plan_.find(name)->kind));
+  }
+}
+
+TEST_F(StreamBesideHub, ASlowHubIsTheBottleneck) {
+  put_hub_on("w1", 0.05);
+  EXPECT_EQ(deploy().bottleneck, "the hub's processor");
+}
+
+TEST_F(StreamBesideHub, TheHubsTimeIsNotCountedTwice) {
+  put_hub_on("w1", 1);
+  take_model_speeds({{WorkerId("w1"), 5}, {WorkerId("w2"), 15}, {WorkerId("w3"), 15}}, devices_);
+  EXPECT_DOUBLE_EQ(gflops_of(devices_[0]), 15);
 }
 
 TEST_F(SplitStream, TheFirstPartitionDecodesUnlessAWorkerCannot) {

@@ -74,8 +74,11 @@ TEST(SlowLink, takes_less_time_for_a_map_with_many_zeros) {
   plan.partitions[0].name = PartitionName("v01");
   const auto seconds = [&](const char* output, double rate) {
     plan.partitions[0].outputs = {{output, cnn::DType::f32, {1, 4, 256, 256}}};
-    std::vector<Device> devices{
-        {.id = WorkerId("d"), .memory_bytes = 1, .gflops = 1000, .sending_rate = rate}};
+    std::vector<Device> devices{{.id = WorkerId("d"),
+                                 .memory_bytes = 1,
+                                 .gflops = 1000,
+                                 .sending_rate = rate,
+                                 .hub = {.cores = 100}}};
     take_map_parts(graph, devices);
     return predict_latency_s(plan, {{{PartitionName("v01"), WorkerId("d")}}, {}}, devices, {});
   };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/wire.hpp"
 
@@ -20,6 +21,7 @@ class SharedStages {
       if (device.quarantined || device.memory_bytes < order.budget) continue;
       ++devices_;
       if (device.safe_zone) ++safe_devices_;
+      if (is_beside_hub(device, order.devices)) hub_shares_ = {0, 0.25, 0.5, 0.75, 1};
     }
     const Device& any = order.devices.front();
     boundaries_.resize(layers_.size() + 1);
@@ -40,8 +42,10 @@ class SharedStages {
     constexpr int kSteps = 48;  // They end at a quarter of the ideal rate.
     std::set<std::vector<std::string>> all;
     const double ideal = replicas_ * boundaries_.back().work_before / std::max(devices_, 1);
-    for (int step = 1; step <= kSteps; ++step)
-      all.insert(cuts_within(ideal * std::pow(kStep, step)));
+    for (const double hub_share : hub_shares_) {
+      for (int step = 1; step <= kSteps; ++step)
+        all.insert(cuts_within(ideal * std::pow(kStep, step), hub_share));
+    }
     all.erase(std::vector<std::string>());
     return all;
   }
@@ -58,15 +62,17 @@ class SharedStages {
     std::size_t devices_before = 0;
   };
 
-  [[nodiscard]] double devices_for(std::size_t begin, std::size_t end, double limit) const {
+  [[nodiscard]] double devices_for(std::size_t begin, std::size_t end, double limit,
+                                   double hub_share) const {
     const Boundary& from = boundaries_[begin];
     const Boundary& to = boundaries_[end];
     const double work = to.work_before - from.work_before + from.transfer_work + to.transfer_work;
-    return std::max(replicas_, std::ceil(replicas_ * work / limit));
+    return std::max(replicas_,
+                    std::ceil(replicas_ * work / limit + (end == layers_.size() ? hub_share : 0)));
   }
 
   // The cheapest cuts with which no device has more work per image than `limit`.
-  [[nodiscard]] std::vector<std::string> cuts_within(double limit) const {
+  [[nodiscard]] std::vector<std::string> cuts_within(double limit, double hub_share) const {
     const std::size_t size = layers_.size();
     const auto devices = static_cast<std::size_t>(devices_);
     // best[end][used] has the layers before `end` on at most `used` devices.
@@ -74,7 +80,7 @@ class SharedStages {
     std::ranges::fill(best[0], Prefix{0});
     for (std::size_t begin = 0; begin < size; ++begin) {
       for (std::size_t end = begin + 1; end <= reach_[begin]; ++end) {
-        const double needed = devices_for(begin, end, limit);
+        const double needed = devices_for(begin, end, limit, hub_share);
         if (needed > (begin == 0 || end == size ? safe_devices_ : devices_)) continue;
         const auto more = static_cast<std::size_t>(needed);
         for (std::size_t used = 0; used + more <= devices; ++used) {
@@ -94,6 +100,8 @@ class SharedStages {
   std::vector<std::size_t> reach_;
   double replicas_;
   std::vector<Boundary> boundaries_;  // There is one before each layer, and one at the end.
+  // How much of a device the last stage leaves to the hub. The right share depends on the cuts.
+  std::vector<double> hub_shares_{0};
   int devices_ = 0;
   int safe_devices_ = 0;
 };
