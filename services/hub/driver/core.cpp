@@ -57,9 +57,7 @@ struct FromWorker {
     report ? path.accelerators.on_report(id, *report) : drop(s, peer);
   }
   void operator()(const protocol::Pace& m) const { path.membership.on_pace(id, m); }
-  void operator()(const protocol::Condition& m) const {
-    on_condition(s.workers, s.io, s.due, id, m);
-  }
+  void operator()(const protocol::Condition& m) const { on_condition(s, id, m); }
   void operator()(const protocol::Sources& m) const {
     if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
   }
@@ -199,7 +197,7 @@ struct Handle {
   void operator()(const Beat& e) const { path.membership.on_beat(e); }
   void operator()(const TensorArrived& e) const {
     if (e.peer.role != Role::worker) return drop(s, e.peer);
-    note_stream(s.workers, s.io, s.due, WorkerId(e.peer.id), e.arrival);
+    note_stream(s, WorkerId(e.peer.id), e.arrival);
     path.collector.on_tensor(WorkerId(e.peer.id), e.arrival);
   }
   void operator()(const InputSent& e) const { path.delivery.on_input_sent(e); }

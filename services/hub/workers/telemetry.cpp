@@ -9,41 +9,51 @@
 namespace hyps::hub {
 namespace {
 
+// Transfers then wait for each other in the hub, so a slow one says nothing about its link.
+bool streams_feature_maps(const State& s) {
+  return std::any_of(s.plans.begin(), s.plans.end(), [&](const auto& entry) {
+    const PlanState& plan = entry.second;
+    return !plan.is_uncut() && !plan.has_regions() &&
+           s.models.usage(plan.model).demand.is_streaming();
+  });
+}
+
 // A rate or round-trip time of 0 is unknown, and keeps its previous value.
-void merge_condition(WorkerRegistry& workers, Io& io, Due& due, const Worker& worker,
-                     const protocol::Condition& news) {
+void merge_condition(State& s, const Worker& worker, const protocol::Condition& news) {
   if (!abilities_of(worker).is_predictable) return;
   const protocol::Condition before = worker.condition.value_or(protocol::Condition());
   protocol::Condition after = before;
   if (news.sending_rate > 0) after.sending_rate = news.sending_rate;
   if (news.arriving_rate > 0) after.arriving_rate = news.arriving_rate;
   if (news.round_trip_s > 0) after.round_trip_s = news.round_trip_s;
+  if (streams_feature_maps(s)) {
+    after.sending_rate = std::max(after.sending_rate, before.sending_rate);
+    after.arriving_rate = std::max(after.arriving_rate, before.arriving_rate);
+  }
   const bool has_new_link = after != before;
   after.slowdown = news.slowdown;
   if (worker.condition == after) return;
-  workers.set_condition(worker.info.id, after);
-  due.snapshot = true;
-  if (has_new_link) io.put(condition_key(worker.info.id), encode_condition(after));
+  s.workers.set_condition(worker.info.id, after);
+  s.due.snapshot = true;
+  if (has_new_link) s.io.put(condition_key(worker.info.id), encode_condition(after));
 }
 
 }  // namespace
 
-void on_condition(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
-                  const protocol::Condition& report) {
-  const Worker* worker = workers.find(id);
+void on_condition(State& s, const WorkerId& id, const protocol::Condition& report) {
+  const Worker* worker = s.workers.find(id);
   const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0; };
   if (worker == nullptr || !is_amount(report.round_trip_s) || !is_amount(report.slowdown)) return;
-  merge_condition(workers, io, due, *worker,
+  merge_condition(s, *worker,
                   {0, report.arriving_rate, report.round_trip_s, std::max(1.0, report.slowdown)});
 }
 
-void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
-                 const bus::Arrival& arrival) {
-  const Worker* worker = workers.find(id);
+void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival) {
+  const Worker* worker = s.workers.find(id);
   if (worker == nullptr) return;
-  workers.sending(id).came(arrival);
+  s.workers.sending(id).came(arrival);
   const std::uint64_t rate = worker->sending.bytes_per_second();
-  if (rate > 0) merge_condition(workers, io, due, *worker, {rate, 0, 0, worker->device.slowdown});
+  if (rate > 0) merge_condition(s, *worker, {rate, 0, 0, worker->device.slowdown});
 }
 
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
@@ -74,7 +84,7 @@ protocol::Condition condition_of(const State& s, const Worker& worker) {
     const auto [low, high] = std::minmax(other.device.sending_rate, worker.device.arriving_rate);
     if (&other != &worker && low > high * kClose) condition.arriving_rate = 0;
   }
-  // In a stream, transfers also wait for each other in the hub, which says nothing about the link.
+  // A link that was first measured during a stream may have seemed far too slow.
   const bool is_streaming = std::any_of(s.models.begin(), s.models.end(), [&](const auto& model) {
     return s.models.usage(model.first).demand.is_streaming();
   });

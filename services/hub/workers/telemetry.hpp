@@ -6,11 +6,9 @@
 namespace hyps::hub {
 
 // These three ignore an unknown worker. Links are stored, so that a restarted hub knows them.
-void on_condition(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
-                  const protocol::Condition& report);
+void on_condition(State& s, const WorkerId& id, const protocol::Condition& report);
 // Measures the worker's uplink by a tensor that it has sent.
-void note_stream(WorkerRegistry& workers, Io& io, Due& due, const WorkerId& id,
-                 const bus::Arrival& arrival);
+void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival);
 void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
               const partition::Partition& partition, double compute_ms, Milliseconds now);
 

@@ -64,6 +64,20 @@ TEST_F(PipelineStages, AWorkerBesideTheHubYieldsToAnIdleOne) {
   }
 }
 
+TEST_F(PipelineStages, AStreamDoesNotMakeLinksSeemSlower) {
+  const auto report = [&](std::uint64_t rate) {
+    w_.from_worker("w1", protocol::Condition{.arriving_rate = rate});
+    return w_.state().workers.at(WorkerId("w1")).device.arriving_rate;
+  };
+  EXPECT_EQ(report(8000), 8000);
+  EXPECT_EQ(report(4000), 4000);
+  w_.infer("first");
+  w_.infer("second");
+  for (int ms = 0; ms <= w_.config.help_after_ms; ms += 100) w_.advance(100);
+  EXPECT_EQ(report(1000), 4000);
+  EXPECT_EQ(report(9000), 9000);
+}
+
 TEST_F(PipelineStages, ManagersLearnWhereTheHubRuns) {
   w_.from_manager(protocol::ManagerHello{"manager"});
   w_.advance(1000);
