@@ -473,12 +473,12 @@ def profile():
 
 def split():
     found = {name: cells for name, cells in script_rows("split").items() if " MB, " in name}
+    alone = float(found["DETR on 6 x 160 MB, stream"][3])
 
     def rates(load):
-        return [float(cells[2]) if (cells := found.get(f"DETR on {count} x 160 MB, {load}"))
+        return [alone * float(cells[0]) if (cells := found.get(f"DETR on {count} x 160 MB, {load}"))
                 else 0 for count in (2, 4, 6)]
 
-    alone = float(found["DETR on 6 x 160 MB, stream"][3])
     return (bars("split", "DETR on emulated Pi 5s", "devices", "images/s", "1246",
                  {"without voting": [alone, *rates("stream")],
                   "three replicas": [0, *rates("three replicas")]})
