@@ -1,6 +1,7 @@
 #include "common/plan/planning/search/tiled.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <limits>
 #include <map>
@@ -144,7 +145,7 @@ class Search {
     stagger(chosen);
     if (search_.groups == TileSearch::Groups::any && devices_.front().hub.overlaps &&
         alone.saved_s > 0) {
-      Tried reusing = best_reusing(layers, {}, alone.groups.front());
+      Tried reusing = best_reusing(layers, {}, alone.groups.front(), chosen.seconds);
       if (reusing.seconds < chosen.seconds) chosen = std::move(reusing);
     }
     if (!search_.is_required && chosen.seconds >= plain_s * kWorthwhile) return plain;
@@ -203,13 +204,15 @@ class Search {
 
   // The fastest of the paper's grids. If the group's output has too few rows, it ends earlier.
   [[nodiscard]] Tried best_reusing(const std::vector<Layer>& layers, std::vector<std::size_t> ends,
-                                   Groups::value_type group) const {
+                                   Groups::value_type group, double rival_s = HUGE_VAL) const {
+    constexpr double kHopeless = 1.5;  // Finer grids are slow to evaluate, and rarely gain this.
     Tried best{std::numeric_limits<double>::infinity(), {}};
     for (;;) {
       for (const int side : {3, 4, 5}) {
         const Groups grid{{group.first, group.last, side * side, {}, side, /*reuse=*/true}};
         if (const double seconds = seconds_with(grid); seconds < best.seconds)
           best = {seconds, grid};
+        if (!best.groups.empty() && best.seconds > rival_s * kHopeless) break;
       }
       std::erase_if(ends, [&](std::size_t end) { return end >= index_of(layers, group.last); });
       if (!best.groups.empty() || ends.empty()) return best;
