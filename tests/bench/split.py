@@ -12,7 +12,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from statistics import linear_regression, mean, median
+from statistics import linear_regression, median, median_low
 
 from pi_cluster import BIN, PiCluster, output_of
 
@@ -151,11 +151,11 @@ def main():
         if not re.search(options.only, name):
             continue
         with one_device(options.profile, network) as baseline:
-            rates, alone, predicted, written = zip(*(
-                measure(options, baseline, network, devices, memory, load)
-                for _ in range(options.rounds)))
-        print_row(name, mean(rates) / mean(alone), target, mean(rates), mean(alone),
-                  "–" if load == "one image" else mean(predicted), max(written))
+            rounds = [measure(options, baseline, network, devices, memory, load)
+                      for _ in range(options.rounds)]
+        speedup, rate, alone, predicted, _ = median_low((row[0] / row[1], *row) for row in rounds)
+        print_row(name, speedup, target, rate, alone, "–" if load == "one image" else predicted,
+                  max(written for *_, written in rounds))
     for name, figure, target in (("DETR, seconds to plan for latency", planning_seconds, 5),
                                  ("DETR, time over the faster peer's", time_over_peers, 0.95)):
         if re.search(options.only, name):
