@@ -49,6 +49,7 @@ class PiCluster(contextlib.ExitStack):
         self.spawn(1, "/usr/sbin/mosquitto", "-c", "broker.conf")
         self.service(1, "hub", f"data_folder={self.card}/hub")
         self.service(1, "manager", "cache_dir=manager")
+        self.manager = self.processes[-1]
         self.service(1, "voter")
         for i in range(1, devices + 1):
             self.service(i, "worker", f"id=w{i}", f"memory={memory}", "zone=safe",

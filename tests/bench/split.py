@@ -37,7 +37,9 @@ def photos():
 def is_settled(cluster):
     rows = json.loads(cluster.hyps("get", "partitions", "-o", "json"))["partitions"]
     model = json.loads(cluster.hyps("describe", "model", "net", "-o", "json"))
-    return model["objective"] == "throughput" and all(row["state"] == "loaded" for row in rows)
+    is_kept = 'model.kept model=net why="for throughput' in (cluster.home / "log").read_text()
+    return ((model["objective"] == "throughput" or is_kept)
+            and all(row["state"] == "loaded" for row in rows))
 
 
 def take(results, seconds, count):
@@ -57,6 +59,7 @@ def one_device(profile, network):
         with PiCluster() as cluster:
             cluster.start(1, "2000M", profile, CORES)
             cluster.deploy(*NETWORKS[network])
+            cluster.manager.terminate()  # Its searches for a better plan would slow the baseline.
             for when in cluster.stream(photos(), 5):
                 times.append(when)
                 if stop.is_set():
