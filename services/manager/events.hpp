@@ -65,7 +65,8 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   std::vector<planning::Device> devices;
   bool repairs = false;  // what is wanted is the plan that the hub has: its files are made again
   Running running;       // not empty: a plan is wanted only if it is clearly better than this one
-  std::vector<protocol::BundleRef> were = {};  // Of the repaired or running plan.
+  // These are the bundles of the plan that is being repaired or replaced.
+  std::vector<protocol::BundleRef> were = {};
   protocol::ModelOptions options = {};
   protocol::Capabilities hub = {};
 };

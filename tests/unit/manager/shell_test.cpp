@@ -161,7 +161,7 @@ class CachedSplitModel : public ManagerShell {
     start();
     ASSERT_TRUE(hub_.next<SetPlan>().has_value());
     model_digest_ = truth_.models[0].files[0].digest;
-    cached_ = folder_.path() / "cache/work/files" / model_digest_.hex();
+    cached_ = folder_.path() / "cache" / "work" / "files" / model_digest_.hex();
   }
   void deploy_in_slices(int count) {
     partition::Request request;
