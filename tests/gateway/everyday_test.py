@@ -188,10 +188,15 @@ class Everyday(unittest.TestCase):
         eventually(lambda: "2 online" in site.hyps("get", "status"))
         site.kill("w2")
         eventually(lambda: self.query("incidents"))
+        # The hub lists a loss immediately, but writes it only in the round that notices returns.
+        site.kill("w1")
+        eventually(lambda: len(self.query("incidents")) == 2)
+        site.restart("w1")
+        eventually(lambda: len(self.query("incidents")) == 3)
         site.hyps("camera", "add", "door", self.url, "--no-wait")  # This syncs the store.
         site.restart("hub")
         site.restart("w2")
         eventually(lambda: "2 online" in site.hyps("get", "status"))
-        eventually(lambda: len(self.query("incidents")) == 3)
-        self.assertEqual([one["text"][:13] for one in self.query("incidents")],
-                         ["w2 is back", "the hub has r", "w2 is offline"])
+        eventually(lambda: len(self.query("incidents")) == 5)
+        self.assertEqual([one["text"][:13] for one in self.query("incidents")], [
+            "w2 is back", "the hub has r", "w1 is back", "w1 is offline", "w2 is offline"])
