@@ -24,9 +24,9 @@ x-worker: &worker
     driver: json-file # The engine's default, such as journald, may reject these options.
     options: {max-size: 10m, max-file: "3"}
   healthcheck: &health
-    interval: 3s
+    interval: 10s
     timeout: 5s
-    retries: 20
+    retries: 6
     test: ["CMD-SHELL", "hyps-health worker $$HYPS_ID"]
 
 x-environment: &environment

@@ -35,8 +35,14 @@ x-environment: &environment
 # That is not the default, because not every engine may mount this folder.
 x-avahi: &avahi ${AVAHI_FOLDER:-/dev/null}:/run/avahi-daemon:ro
 
-# The health checks run docker/health.
+# The health checks run docker/health. Each starts several processes, so only the services that others
+# wait for are checked often.
 x-health: &health
+  interval: 10s
+  timeout: 5s
+  retries: 6
+
+x-frequent-health: &frequent-health
   interval: 3s
   timeout: 5s
   retries: 20
@@ -67,7 +73,7 @@ services:
       - "${BROKER_BIND:-127.0.0.1}:${BROKER_PORT:-1883}:1883"
       - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"  # Docker uses the first free port.
     healthcheck:
-      <<: *health
+      <<: *frequent-health
       test: ["CMD", "hyps-health"]
 
   hub:
@@ -88,7 +94,7 @@ services:
     depends_on:
       mosquitto: {condition: service_healthy}
     healthcheck:
-      <<: *health
+      <<: *frequent-health
       test: ["CMD", "hyps-health", "hub", "hub"]
 
   manager:
