@@ -8,6 +8,8 @@ export CCACHE_BASEDIR=$root CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 CCACHE_SLOPPINESS
 # A header that clang has precompiled refers to its own clone, so it is not cached. For the files that use it, ccache
 # reads a checksum of its preprocessed text instead, which is the same in every clone.
 if [[ $1 == *clang* ]]; then
+  # shellcheck source=deploy/compiler/malloc.sh
+  source "$root/deploy/compiler/malloc.sh"
   export CCACHE_PCH_EXTSUM=1
   if [[ $* == *" -x c++-header "* ]]; then
     output=${*: -3:1} # The command ends with: -o OUTPUT -c SOURCE

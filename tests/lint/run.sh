@@ -17,7 +17,9 @@ added=$(tests/lint/added.py $baseline)
 
 cpp=() shell=() python=() typed=() scripts=()
 while read -r file; do
-  case $file:$(head -n 1 "$file" | tr -d '\0') in
+  first_line=''
+  read -r -n 100 first_line <"$file" || true
+  case $file:$first_line in
     *.[ch]pp:* | *.[ch]:*) cpp+=("$file") ;;
     *.sh:* | *:'#!'*sh) shell+=("$file") ;;
     *.py:* | *:'#!'*python*)
@@ -58,4 +60,5 @@ fi
 echo "lint: clang-tidy, ${#cpp[@]} files"
 # Unity builds have no compile command for a single file.
 cmake --preset release -B build/lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON >/dev/null
+source deploy/compiler/malloc.sh
 tests/lint/tidy.py build/lint "${cpp[@]}"

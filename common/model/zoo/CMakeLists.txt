@@ -1,1 +1,1 @@
-hyps_component(zoo HOT USES base cnn LINKS fmt::fmt)
+hyps_component(zoo COMPUTES USES base cnn LINKS fmt::fmt)
