@@ -66,7 +66,7 @@ dev=(clang lld)
 test=(
   libonnx-testdata python3-onnx python3-numpy python3-pil python3-kubernetes systemd systemd-container
   docker.io docker-compose mmdebstrap
-  procps iproute2 iptables clang-format chromium
+  procps iproute2 iptables clang-format chromium-headless-shell
   python3-paho-mqtt python3-zmq mypy flake8 man-db prometheus
   clang-tidy-22 shellcheck patch openssl qemu-user-static binfmt-support arch-test
   libcivetweb-dev ffmpeg gir1.2-gst-rtsp-server-1.0 gstreamer1.0-plugins-good python3-gi python3-jinja2

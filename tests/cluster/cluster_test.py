@@ -305,7 +305,7 @@ class Cluster(unittest.TestCase):
         subprocess.run(
             ["node", "--test", "--test-concurrency=1", "--test-reporter=spec", "actions_test.js",
              "sessions_test.js"], cwd=os.environ["HYPS_PAGE"], check=True, env=os.environ | {
-                 "HYPS_ROOT": str(ROOT), "CHROMIUM": shutil.which("chromium"),
+                 "HYPS_ROOT": str(ROOT), "CHROMIUM": shutil.which("chromium-headless-shell"),
                  "HYPS_MACHINES": " ".join(FOUR),
                  "HYPS_DASHBOARDS": " ".join(re.findall(r"Dashboard: (\S+)", report))})
 

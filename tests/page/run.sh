@@ -34,7 +34,7 @@ diff --recursive --brief "$root/page/www" www || {
 }
 say "its source makes what is committed"
 
-chromium=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || true)}
+chromium=${CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium || command -v chromium-browser || true)}
 [[ -n $chromium ]] || skip "there is no Chromium: deploy/install.sh test"
 [[ $# -gt 0 ]] || set -- ./*_test.js
 HYPS_ROOT=$root CHROMIUM=$chromium SCREENSHOTS=${SCREENSHOTS:-} node --test --test-concurrency=1 --test-reporter=spec "$@"
