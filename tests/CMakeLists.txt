@@ -20,6 +20,9 @@ if(HYPS_TEST_COMPILER)
 endif()
 
 function(hyps_test_programs kind)
+  if(HYPS_TEST_COMPILER)
+    set(CMAKE_UNITY_BUILD_BATCH_SIZE 32) # Larger units repeat fewer templates.
+  endif()
   file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/${kind} ${kind}/*)
   foreach(folder ${folders})
     file(GLOB sources CONFIGURE_DEPENDS ${kind}/${folder}/*.cpp)
@@ -87,8 +90,7 @@ if(HYPS_TESTS)
     add_custom_target(${kind}_tests)
     hyps_test_programs(${kind})
   endforeach()
-  add_test(NAME released COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(released PROPERTIES LABELS released SKIP_RETURN_CODE 77 COST 1000 TIMEOUT 1200)
+  add_subdirectory(system)
   add_test(NAME material COMMAND /usr/bin/python3 -B -m unittest download_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/material)
   set_tests_properties(material PROPERTIES LABELS unit)
@@ -99,30 +101,14 @@ if(HYPS_TESTS)
   add_test(NAME tasks_search COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/search.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME tasks_large COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tasks/large.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(tasks tasks_layouts tasks_search tasks_large PROPERTIES LABELS integration TIMEOUT 600)
-  foreach(part accelerator http camera counts dashboard events everyday notifications overload path permissions pipeline recheck secured sensor setup status windows zmq)
-    add_test(NAME gateway_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/gateway)
-    set_tests_properties(gateway_${part} PROPERTIES LABELS gateway COST 400 TIMEOUT 900
-                         ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  endforeach()
   foreach(part publish corrupt weights stream checkpoints folder)
     add_test(NAME recovery_${part} COMMAND /usr/bin/python3 -B -m unittest ${part}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/recovery)
     set_tests_properties(recovery_${part} PROPERTIES LABELS chaos COST 300 TIMEOUT 900
                          ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
-  add_test(NAME failover_history COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/run.py
-           wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
-           pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
-  foreach(part operation install)
-    add_test(NAME failover_${part} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/failover/${part}_test.py)
-  endforeach()
-  set_tests_properties(failover_history failover_operation failover_install PROPERTIES LABELS failover COST 600
-                       TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   add_test(NAME docs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/run.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   set_tests_properties(docs PROPERTIES LABELS integration COST 500 TIMEOUT 900)
-  # Most tests of real processes mainly wait. These keep a processor busy, so fewer others run beside them.
-  set_tests_properties(gateway_permissions gateway_recheck failover_history PROPERTIES PROCESSORS 2)
   add_test(NAME architecture COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/docs/architecture.py)
   add_test(NAME sim_bugs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/bite.sh --check)
   add_test(NAME cluster_plan COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster/plan_test.py)

@@ -47,37 +47,30 @@ deploy/install.sh test
 say "Building the programs"
 deploy/compiler/build.sh $preset -DHYPS_TESTS=ON -DHYPS_BENCH=ON
 
-test_libraries() {
-  cmake --build build/$preset >build/compiling.log || { tail -n 100 build/compiling.log; return 1; }
-  run_tests $preset '^(unit|conformance|sim)$'
-}
-
-# The next tests need only the programs, and they mostly wait, so the libraries are tested meanwhile.
-niceness=10 in_background libraries test_libraries
-if [[ $extent != --quick ]]; then
-  say "The page in a browser"
-  logged tests/page/run.sh
-
-  say "Containers"
-  ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} logged tests/e2e/run.sh
-fi
-
-say "Unit, conformance and simulation tests"
-show_background libraries
-
 if [[ $extent == --quick ]]; then
-  say "Contract tests"
-  run_tests $preset '^contract$'
+  say "Unit, contract, conformance and simulation tests"
+  cmake --build build/$preset >build/compiling.log || { tail -n 100 build/compiling.log; exit 1; }
+  run_tests $preset '^(unit|contract|conformance|sim)$'
   finish
 fi
 
-# The check of earlier releases needs the default ports, which these others leave free.
-say "Contract tests, earlier releases, control nodes and the gateway"
-jobs=$((jobs + 2)) run_tests $preset '^(contract|released|failover|gateway)$'
+# Tests of real processes wait about half of the time. Each of their two stages has other work in the background.
+say "The dashboard, the containers, earlier releases, control nodes and the gateway"
+cmake --build build/$preset --target hyps_faults >/dev/null
+niceness=10 in_background compiling cmake --build build/$preset
+ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} jobs=$((jobs + 2)) run_tests $preset/tests/system .
 
-say "Real processes: the command line, bad input, whole clusters, kills, chaos"
-# They wait more than they compute.
-jobs=$((jobs + 1)) run_tests $preset '^(integration|chaos)$'
+say "Compiling the other tests"
+wait_for_background compiling
+# Two runs of ctest must neither discover the tests at the same time, nor share a folder.
+ctest --test-dir build/$preset --show-only >/dev/null
+
+say "The command line, bad input, whole clusters, kills, chaos and the contracts"
+niceness=10 in_background libraries run_tests $preset/tests '^(unit|conformance|sim)$'
+jobs=$((jobs + 2)) run_tests $preset '^(integration|chaos|contract)$'
+
+say "Unit, conformance and simulation tests"
+show_background libraries
 
 if [[ $extent == --all ]]; then
   run_checks

@@ -2,7 +2,7 @@
 # What tests/run.sh and .ci/run share. Source it in the checkout's root, with `log` set to a new file's name,
 # and `extent` to the option of tests/run.sh.
 jobs=$(nproc)
-export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh
+export CMAKE_CXX_COMPILER_LAUNCHER=$PWD/deploy/ccache.sh CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$jobs}
 
 # Only --all tests the programs as they are packaged, and runs the long variants of the seeded tests.
 if [[ ${extent?} == --all ]]; then
@@ -33,9 +33,11 @@ report_skips() {
   tests/skips/report.py "$log"
 }
 
-run_tests() { # PRESET LABELS [more arguments of ctest]
+# Of the tests that pass, it lists only those that took at least ten seconds.
+run_tests() { # FOLDER_IN_BUILD LABELS [more arguments of ctest]
   ctest --test-dir "build/$1" --label-regex "$2" "${@:3}" --parallel "$jobs" --output-on-failure --no-tests=error \
-    --exclude-regex "${long_tests:-^$}" --timeout 900 | grep -vE '^ *(Start +[0-9]+:|[0-9]+/[0-9]+ Test +#.* Passed )'
+    --exclude-regex "${long_tests:-^$}" --timeout 900 |
+    sed -uE '/^ *(Start +[0-9]+:|[0-9]+\/[0-9]+ Test +#.* Passed +[0-9]\.)/d; s/\.{10,}/.../'
   cat "build/$1/Testing/Temporary/LastTest.log" >>"$log"
 }
 

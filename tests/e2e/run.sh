@@ -39,7 +39,9 @@ cleanup() {
 trap cleanup EXIT
 
 image=hyps-e2e
-port=$((20000 + RANDOM % 20000))
+# Other tests run meanwhile. They use the default ports, and those from 10000.
+port=$((9300 + RANDOM % 650))
+export HTTP_PORT=$((port + 10))-$((port + 29)) METRICS_PORT=$((port + 30))-$((port + 49))
 if docker compose version >/dev/null 2>&1; then
   compose_program=(docker compose)
 elif command -v docker-compose >/dev/null; then
@@ -73,8 +75,11 @@ take_down() {
   local cluster
   for cluster in failover south east second_machine compose; do $cluster down --volumes >/dev/null 2>&1; done
 }
-container() { compose ps --quiet "$1"; }
-cli() { compose exec -T manager hyps "$@"; }
+# Compose takes most of a second to start, so the frequent commands go to Docker directly.
+container() {
+  docker ps --all --quiet --filter=label=com.docker.compose.{project=hyps-e2e,service="$1",oneoff=False}
+}
+cli() { docker exec "$(container manager)" hyps "$@"; }
 http_says() { # TEXT SCHEME CURL-OPTION…
   local address
   address=$(docker port "$(container gateway)" 32168 2>/dev/null) || return 1

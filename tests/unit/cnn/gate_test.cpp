@@ -1,5 +1,8 @@
 // infer is the gate: whatever a file says, once it is accepted, every other function of the
 // operator works on it. Most meaningful under the address and undefined-behaviour sanitizers.
+#include <algorithm>
+#include <cstdlib>
+
 #include "fitting.hpp"
 
 namespace hyps::cnn::testing {
@@ -127,8 +130,10 @@ void use_everything(const Graph& graph, const Case& test) {
 class Gate : public ::testing::TestWithParam<const Operator*> {};
 
 TEST_P(Gate, WhatInferAcceptsCanBeUsed) {
+  const char* graphs = std::getenv("HYPS_GRAPHS");  // NOLINT(concurrency-mt-unsafe)
+  const int enough = graphs != nullptr ? std::max(100, std::stoi(graphs)) : 1500;
   int accepted = 0;
-  for (std::uint64_t seed = 0; seed < 1500; ++seed) {
+  for (std::uint64_t seed = 0; seed < 1500 && accepted < enough; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Random random(seed);
     Case test = any_case(random, *GetParam());

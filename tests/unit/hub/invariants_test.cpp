@@ -302,7 +302,7 @@ Event distort(const Peer& peer, protocol::TaskDone done, Random& random) {
 }
 
 TEST(FaultyWorkers, NoMessageCausesAViolation) {
-  using Mode = partition::Replication::Mode;
+  using Voting = partition::Replication::Mode;
   const char* seeds = std::getenv("HYPS_SEEDS");  // NOLINT(concurrency-mt-unsafe)
   for (std::uint64_t seed = 0; seed < (seeds == nullptr ? 200 : std::stoull(seeds)); ++seed) {
     SCOPED_TRACE(seed);
@@ -311,7 +311,7 @@ TEST(FaultyWorkers, NoMessageCausesAViolation) {
     config.share_inputs_above = 0;
     World w(config);
     if (seed % 3 > 0)
-      partition::replicate(w.plan, {seed % 3 == 1 ? Mode::first : Mode::majority, 3, 2});
+      partition::replicate(w.plan, {seed % 3 == 1 ? Voting::first : Voting::majority, 3, 2});
     for (const char* id : {"w1", "w2", "w3"}) {
       if (seed % 6 == 0 && !w.alive.empty()) break;  // One worker gets whole chains.
       w.add_worker(id, true);

@@ -1,0 +1,35 @@
+# These tests need only the programs and hyps_faults. They have a folder of their own, so that ctest can run them
+# while the other tests compile.
+
+# The command runs in FOLDER below tests/. The tests with the most SECONDS begin first.
+function(hyps_system_test name folder seconds)
+  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/tests/${folder})
+  string(REGEX REPLACE "_.*" "" label ${name})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} COST ${seconds} TIMEOUT 900 SKIP_RETURN_CODE 77
+                       ENVIRONMENT HYPS_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+endfunction()
+
+function(hyps_gateway_tests seconds)
+  foreach(part ${ARGN})
+    hyps_system_test(gateway_${part} gateway ${seconds} /usr/bin/python3 -B -m unittest ${part}_test)
+  endforeach()
+endfunction()
+
+hyps_system_test(released . 450 bash released.sh ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+hyps_system_test(e2e e2e 400 bash run.sh)
+hyps_system_test(page page 250 bash run.sh)
+hyps_system_test(failover_operation failover 230 /usr/bin/python3 -B operation_test.py)
+hyps_system_test(failover_install failover 50 /usr/bin/python3 -B install_test.py)
+hyps_system_test(failover_history failover 160 /usr/bin/python3 -B run.py
+                 wipe_leader unplug_leader delay_commit cut_all_power kill_leader_during_deployment
+                 pause_leaders_broker fill_leaders_disk pause_leaders_etcd pause_leaders_voter stall_leaders_disk)
+hyps_gateway_tests(200 camera permissions recheck)
+hyps_gateway_tests(100 accelerator dashboard events everyday http overload pipeline secured)
+hyps_gateway_tests(50 counts notifications path sensor setup status windows zmq)
+
+set_tests_properties(released PROPERTIES TIMEOUT 1200)
+# These download packages.
+set_tests_properties(e2e page PROPERTIES TIMEOUT 3600)
+set_tests_properties(released page PROPERTIES RESOURCE_LOCK default_ports)
+# Most of these tests mainly wait. These keep a processor busy, so fewer others run beside them.
+set_tests_properties(gateway_permissions failover_history PROPERTIES PROCESSORS 2)
