@@ -13,4 +13,4 @@ if [[ ! -x $python ]]; then
 fi
 # Ultralytics reports its use over the network, so it gets only a loopback interface.
 YOLO_AUTOINSTALL=false unshare --net sh -c 'ip link set lo up && exec "$@"' sh \
-  "$python" -B tests/gateway/clients.py build/release/bin
+  "$python" -B tests/gateway/clients.py "${HYPS_BIN:-build/release/bin}"
