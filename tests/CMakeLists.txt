@@ -57,12 +57,15 @@ function(hyps_test_programs kind)
     # The longest test begins first: none should be running alone at the end.
     set(cost 0)
     set(processors 1)
+    set(timeout 600)
     if(program STREQUAL chaos_soak)
       set(cost 1000)
       set(processors 2) # It sends images at a fixed rate, however busy the machine is.
+    elseif(program STREQUAL unit_engine)
+      set(timeout 1200) # One test repeats all others, with the CPU time that the tests of real processes leave.
     endif()
     gtest_discover_tests(${program} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${program}.
-                         PROPERTIES LABELS ${kind} TIMEOUT 600 COST ${cost} PROCESSORS ${processors})
+                         PROPERTIES LABELS ${kind} TIMEOUT ${timeout} COST ${cost} PROCESSORS ${processors})
     add_dependencies(${kind}_tests ${program})
   endforeach()
 endfunction()

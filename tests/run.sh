@@ -47,26 +47,33 @@ deploy/install.sh test
 say "Building the programs"
 deploy/compiler/build.sh $preset -DHYPS_TESTS=ON -DHYPS_BENCH=ON
 
+# A second call waits for the first. It also lists the tests, because two runs of ctest must not discover them at once.
+compile_tests() {
+  flock build/$preset -c "cmake --build build/$preset >build/compiling.log && ctest --test-dir build/$preset -N >/dev/null" ||
+    { tail -n 100 build/compiling.log; return 1; }
+}
+
+test_libraries() {
+  compile_tests
+  run_tests $preset/tests '^(unit|conformance|sim)$' # Each concurrent run of ctest needs its own folder.
+}
+
 if [[ $extent == --quick ]]; then
   say "Unit, contract, conformance and simulation tests"
-  cmake --build build/$preset >build/compiling.log || { tail -n 100 build/compiling.log; exit 1; }
+  compile_tests
   run_tests $preset '^(unit|contract|conformance|sim)$'
   finish
 fi
 
-# Tests of real processes wait about half of the time. Each of their two stages has other work in the background.
+# Tests of real processes wait about half of the time, so the libraries are tested meanwhile.
+cmake --build build/$preset --target hyps_faults
+niceness=10 in_background libraries test_libraries
+
 say "The dashboard, the containers, earlier releases, control nodes and the gateway"
-cmake --build build/$preset --target hyps_faults >/dev/null
-niceness=10 in_background compiling cmake --build build/$preset
 ETCD=${extent:+yes} E2E_REQUIRED=${CI:+1} jobs=$((jobs + 2)) run_tests $preset/tests/system .
 
-say "Compiling the other tests"
-wait_for_background compiling
-# Two runs of ctest must neither discover the tests at the same time, nor share a folder.
-ctest --test-dir build/$preset --show-only >/dev/null
-
 say "The command line, bad input, whole clusters, kills, chaos and the contracts"
-niceness=10 in_background libraries run_tests $preset/tests '^(unit|conformance|sim)$'
+compile_tests
 jobs=$((jobs + 2)) run_tests $preset '^(integration|chaos|contract)$'
 
 say "Unit, conformance and simulation tests"
