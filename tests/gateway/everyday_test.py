@@ -188,7 +188,7 @@ class Everyday(unittest.TestCase):
         eventually(lambda: "2 online" in site.hyps("get", "status"))
         site.kill("w2")
         eventually(lambda: self.query("incidents"))
-        # The hub lists a loss immediately, but writes it only in the round that notices returns.
+        # The hub writes incidents periodically. "w1 is back" proves that it has done so.
         site.kill("w1")
         eventually(lambda: len(self.query("incidents")) == 2)
         site.restart("w1")
