@@ -7,6 +7,7 @@
 
 #include "common/base/proc_file.hpp"
 #include "common/cluster/runtime/process.hpp"
+#include "common/cluster/store/journal_cost.hpp"
 
 namespace hyps::control {
 
@@ -53,9 +54,22 @@ bool EtcdProcess::has_data(const std::filesystem::path& folder) {
   return std::filesystem::exists(folder / "etcd/member/wal", ignored);
 }
 
-std::int64_t EtcdProcess::written_bytes() const { return disk_bytes_written(std::to_string(pid_)); }
+std::int64_t EtcdProcess::written_bytes() const {
+  return disk_bytes_written(std::to_string(pid_)) + growth_overhead_bytes_;
+}
+
+// Unlike its log, etcd's database is not preallocated, so each growth costs the file system extra.
+void EtcdProcess::count_database_growth() {
+  std::error_code error;
+  const auto bytes =
+      static_cast<std::int64_t>(std::filesystem::file_size(folder_ / "etcd/member/snap/db", error));
+  if (error) return;
+  const std::int64_t growth = bytes - std::exchange(database_bytes_, bytes);
+  if (growth > 0) growth_overhead_bytes_ += store::journal_bytes_for_blocks(growth);
+}
 
 Status EtcdProcess::keep_running() {
+  count_database_growth();
   if (child_.wait(Milliseconds(0))) {
     pid_ = 0;
     std::error_code ignored;

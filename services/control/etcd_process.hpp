@@ -33,12 +33,15 @@ class EtcdProcess {
 
  private:
   Status start();
+  void count_database_growth();
 
   const std::filesystem::path folder_;
   std::vector<std::string> arguments_;
   ChildProcess child_;
   std::atomic<pid_t> pid_ = 0;  // For other threads.
   Milliseconds next_start_{0};
+  std::int64_t database_bytes_ = 0;
+  std::atomic<std::int64_t> growth_overhead_bytes_ = 0;
 };
 
 // The address on which a node listens.
