@@ -159,8 +159,8 @@ say "7. Deploying the model with three replicas, and making one worker compute w
 "$bin/hyps" chaos heal
 "$bin/hyps" deploy models/shapes.onnx --name voted --replicas 3
 faulty=$("$bin/hyps" get partitions | awk '$1 == "voted" && !seen++ { print $4 }')
-"$bin/hyps" chaos corrupt "$faulty" --model voted --image models/images/star.jpg --jobs 1 | tee "$scratch/report" ||
-  fail "a result was wrong"
+"$bin/hyps" chaos corrupt "$faulty" --model voted --image models/images/star.jpg --jobs 1 |
+  grep -v 'hyps chaos heal' | tee "$scratch/report" || fail "a result was wrong"
 grep -q "quarantined: $faulty$" "$scratch/report" || fail "$faulty was not caught"
 "$bin/hyps" chaos heal
 printf '\nThe demo took %d s, excluding the build.\n' $((SECONDS - begin))
