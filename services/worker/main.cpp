@@ -72,6 +72,7 @@ Status serve(const worker::Options& options) {
   worker::install_corruption_signals();
   worker::keep_heap_small(options.memory);
   auto engine = make_engine(options);
+  worker::give_back_unused();  // The loader's pages would add to the peak of the speed test.
   worker::ShellOptions shell_config = shell_options(options, *engine);
   runtime::log_info("started",
                     {{"memory", std::to_string(options.memory)},

@@ -52,6 +52,14 @@ TEST_P(WorkerMemory, PeaksWithin16MBAboveTheBudget) {
 
 INSTANTIATE_TEST_SUITE_P(Budgets, WorkerMemory, testing::Values(12, 16, 24, 64));
 
+TEST(WorkerStart, PeaksWithin16MBAboveASmallBudget) {
+  Cluster cluster;
+  cluster.add_worker({"w1", "8M"});
+  cluster.start_all();
+  ASSERT_TRUE(Client(cluster.port()).wait_workers_online(1));
+  EXPECT_LE(peak_resident_mb(cluster.pid("w1")), 8 + 16);
+}
+
 using PackedWeights = WorkerMemoryBase;
 
 TEST_F(PackedWeights, DamagedPackedWeightsAreMadeAnew) {
