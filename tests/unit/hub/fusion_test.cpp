@@ -39,7 +39,7 @@ TEST_F(Fusion, RecomputesAnOutputOnceAndInvisiblyEvenAfterARestart) {
   w.settle();
   const int writes = w.disk.writes;
   for (int i = 0; i < 2; ++i)
-    EXPECT_EQ(fetch_output("warm"), w.answers("warm")[0]["outputs"][0]["digest"]);
+    EXPECT_EQ(w.answers("warm")[0]["outputs"][0]["digest"], fetch_output("warm"));
   EXPECT_EQ(w.times_sent("@image"), 2U);
   EXPECT_EQ(w.query("jobs")["jobs"].size(), 1U);
   EXPECT_EQ(w.query("status")["jobs_running"], 0);
