@@ -53,6 +53,7 @@ struct Cursor {
 
 // Calls body(cursor) for each vector of the tile.
 template <int lanes, std::size_t operands, typename Body>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the loop's stores cannot alias a copy.
 HYPS_INLINE void for_each_vector(const LoopTile tile, const Body body) {
   if constexpr (lanes == 16) {  // oneDNN gives narrow groups blocks of 8 channels.
     if (tile.length == 8) return for_each_vector<8, operands>(tile, body);
@@ -73,7 +74,7 @@ HYPS_INLINE void for_each_vector(const LoopTile tile, const Body body) {
 
 // A loop body that calls body(cursor) for each vector of the first `operands` operands.
 template <std::size_t operands, typename Body>
-std::function<void(const LoopTile&)> by_vectors(Body body) {
+std::function<void(const LoopTile&)> by_vectors(const Body& body) {
   return [body](const LoopTile& tile) {
     vectorised([&]<int lanes>() { for_each_vector<lanes, operands>(tile, body); });
   };

@@ -52,7 +52,7 @@ struct Runs {
 // Adds a step that calls convert(runs) for ranges of the pixels of `shape`.
 template <typename To, typename From, typename Convert>
 void add_conversion(Builder& builder, const Levels& shape, Side<To> to, Side<From> from,
-                    const std::string& name, Convert convert) {
+                    const std::string& name, const Convert& convert) {
   const std::int64_t channels = shape.channels;
   const auto body = [=](const Addresses& addresses, const cnn::Range& range) {
     const bool is_dense = to.stride == channels && from.stride == channels;

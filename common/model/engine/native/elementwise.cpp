@@ -13,7 +13,7 @@ namespace {
 constexpr double kExponentialCost = 48;
 
 template <typename Function>
-LoopKernel mapping(double cost, Function f) {
+LoopKernel mapping(double cost, const Function& f) {
   LoopKernel kernel{"function", cost, {}};
   kernel.body = by_vectors<2>([f](const auto& at) { at.write(f(at.read(1))); });
   return kernel;
