@@ -31,5 +31,8 @@ set_tests_properties(released PROPERTIES TIMEOUT 1200)
 # These download packages.
 set_tests_properties(e2e page PROPERTIES TIMEOUT 3600)
 set_tests_properties(released page PROPERTIES RESOURCE_LOCK default_ports)
-# Most of these tests mainly wait. These keep a processor busy, so fewer others run beside them.
-set_tests_properties(gateway_permissions failover_history PROPERTIES PROCESSORS 2)
+# Most of these tests mainly wait. This one keeps a processor busy, so fewer others run beside it.
+set_tests_properties(gateway_permissions PROPERTIES PROCESSORS 2)
+# Each of its busy processes has its own session. Linux shares the CPU equally among sessions (autogroup),
+# so a test beside it would get too little to meet the programs' timeouts.
+set_tests_properties(failover_history PROPERTIES RUN_SERIAL ON)
