@@ -1,4 +1,5 @@
 """A cluster of real processes with gateways, and generated models for it."""
+import atexit
 import contextlib
 import http.client
 import io
@@ -24,11 +25,15 @@ NAMES = {0: "Person", 1: "sofa", 2: "it's \"odd\"\\"}
 
 
 def free_port():
-    """Picks one below the ephemeral range, where outgoing connections cannot take it."""
-    while True:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", random.randrange(10000, 32000)))
-            return probe.getsockname()[1]
+    """Reserves a port until this process ends. No test gets it again, but a server that sets
+    SO_REUSEADDR can listen on it. It is below the range of outgoing connections."""
+    holder = socket.socket()
+    while not holder.getsockname()[1]:
+        with contextlib.suppress(OSError):
+            holder.bind(("127.0.0.1", random.randrange(10000, 32000)))
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    atexit.register(holder.close)
+    return holder.getsockname()[1]
 
 
 def eventually(probe, seconds=60):
@@ -135,7 +140,12 @@ class Installation(contextlib.ExitStack):
                      **gateway)
         save_detector(self.home / "det.onnx")
         self.hyps("deploy", "det.onnx")
-        eventually(lambda: self.call("/v2/health/ready")[0] != 503)
+        try:
+            eventually(lambda: self.call("/v2/health/ready")[0] != 503)
+        except AssertionError as error:
+            for name, process in self.processes.items():
+                error.add_note(f"{name}, exit code {process.poll()}:\n{self.log(name)[-2000:]}")
+            raise
         return self
 
     def hyps(self, *words, code=0, **environment):
