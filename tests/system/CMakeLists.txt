@@ -30,7 +30,10 @@ hyps_gateway_tests(50 counts notifications path sensor setup status windows zmq)
 set_tests_properties(released PROPERTIES TIMEOUT 1200)
 # These download packages.
 set_tests_properties(e2e page PROPERTIES TIMEOUT 3600)
-set_tests_properties(released page PROPERTIES RESOURCE_LOCK default_ports)
+set_tests_properties(released PROPERTIES RESOURCE_LOCK default_ports)
+# Containers change this machine's network addresses, and Chromium then aborts the requests of a loading page.
+set_tests_properties(e2e PROPERTIES RESOURCE_LOCK network_addresses)
+set_tests_properties(page PROPERTIES RESOURCE_LOCK "default_ports;network_addresses")
 # Most of these tests mainly wait. This one keeps a processor busy, so fewer others run beside it.
 set_tests_properties(gateway_permissions PROPERTIES PROCESSORS 2)
 # Each of its busy processes has its own session. Linux shares the CPU equally among sessions (autogroup),
