@@ -40,8 +40,13 @@ deploy/compiler/build.sh dev
 begin=$SECONDS
 
 say "2. Starting a broker, a hub, a manager, a voter and $workers workers with $memory for partitions each"
-# Step 5 freezes a worker. With the default threshold, the hub would replace it within a second.
-[[ $* == --watch ]] || export HYPS_WORKER_SILENCE_PHI=100
+# Step 5 freezes a worker, and a job must wait for it. By default, the hub would replace it within a second,
+# and a backlog or a slow task would already have given other workers copies of its partitions.
+objective=()
+if [[ $* != --watch ]]; then
+  export HYPS_WORKER_SILENCE_PHI=100 HYPS_HELP_AFTER_MS=0 HYPS_STRAGGLER_AFTER_MS=60000
+  objective=(--objective latency)
+fi
 HYPS_SHOW_PICTURES=true "$bin/hyps" up --workers $workers --memory $memory --dir "$scratch/cluster" >"$scratch/up.log" 2>&1 &
 cluster=$!
 for _ in $(seq 700); do
@@ -58,7 +63,7 @@ export HYPS_BROKER
 port=${HYPS_BROKER#*:}
 
 say "3. Deploying the model: the manager splits it and places the partitions"
-"$bin/hyps" deploy models/shapes.onnx
+"$bin/hyps" deploy models/shapes.onnx "${objective[@]}"
 "$bin/hyps" get partitions
 
 if [[ $* == --watch ]]; then
