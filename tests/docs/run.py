@@ -11,7 +11,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -21,6 +20,9 @@ from pathlib import Path
 from typing import Any, Iterator, NamedTuple
 
 import models
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from ports import free_port  # noqa: E402
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.DOTALL | re.MULTILINE)
@@ -77,18 +79,6 @@ def check_links(page: Path) -> None:
 
 
 # Commands.
-
-reserved: list[socket.socket] = []
-
-
-def free_port() -> int:
-    """A page may need it minutes later. It stays bound, so that no connection takes it, but a server can still listen on it."""
-    holder = socket.socket()
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    reserved.append(holder)
-    port: int = holder.getsockname()[1]
-    return port
 
 
 class Sandbox:

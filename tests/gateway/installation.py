@@ -1,5 +1,4 @@
 """A cluster of real processes with gateways, and generated models for it."""
-import atexit
 import contextlib
 import http.client
 import io
@@ -19,21 +18,11 @@ import paho.mqtt.client as mqtt
 from onnx import helper, numpy_helper
 from PIL import Image
 
+from ports import free_port
+
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("HYPS_BIN", ROOT / "build/release/bin")).resolve()
 NAMES = {0: "Person", 1: "sofa", 2: "it's \"odd\"\\"}
-
-
-def free_port():
-    """Reserves a port until this process ends. No test gets it again, but a server that sets
-    SO_REUSEADDR can listen on it. It is below the range of outgoing connections."""
-    holder = socket.socket()
-    while not holder.getsockname()[1]:
-        with contextlib.suppress(OSError):
-            holder.bind(("127.0.0.1", random.randrange(10000, 32000)))
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    atexit.register(holder.close)
-    return holder.getsockname()[1]
 
 
 def eventually(probe, seconds=60):

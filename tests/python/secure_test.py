@@ -4,6 +4,7 @@ import os
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -12,6 +13,9 @@ from unittest import mock
 
 import hyps
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "gateway"))
+from ports import free_port  # noqa: E402
+
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ["HYPS_BIN"])
 STAR = ROOT / "models/images/star.jpg"
@@ -19,11 +23,6 @@ STAR = ROOT / "models/images/star.jpg"
 
 def run(*command):
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
 
 
 class WithAnAuthority(unittest.TestCase):
