@@ -113,14 +113,14 @@ class Sandbox:
 
     def here(self, text: str) -> str:
         """What a page says, with this machine's ports, folders and addresses, and less patience."""
-        for there, here in (("/etc/hyps", f"{self.folder}/etc/hyps"), ("/var/lib/hyps", f"{self.folder}/var/lib/hyps"),
-                            ("/usr/local/share/hyps", str(self.checkout)), ("/usr/share/hyps", str(self.checkout)),
-                            ("192.168.1.5:1883", f"127.0.0.1:{self.home_broker}"), ("mqtts://192.168.1.10:8883", f"127.0.0.1:{self.broker}"),
-                            ("192.168.1.10", "127.0.0.1"), ("hub.local", "127.0.0.1"), ("-p 1884", f"-p {self.broker}"), (" --port 1884", ""),
-                            ("parent_port: 1884", f"parent_port: {self.levels['1901']}"), *self.levels.items(),
-                            ("32168", self.http), ("--seconds 20", "--seconds 2"), ("--for 30", "--for 5"), ("--probes 100", "--probes 30")):
-            text = text.replace(there, here)
-        return text
+        local = {"/etc/hyps": f"{self.folder}/etc/hyps", "/var/lib/hyps": f"{self.folder}/var/lib/hyps",
+                 "/usr/local/share/hyps": str(self.checkout), "/usr/share/hyps": str(self.checkout),
+                 "192.168.1.5:1883": f"127.0.0.1:{self.home_broker}", "mqtts://192.168.1.10:8883": f"127.0.0.1:{self.broker}",
+                 "192.168.1.10": "127.0.0.1", "hub.local": "127.0.0.1", "-p 1884": f"-p {self.broker}", " --port 1884": "",
+                 "parent_port: 1884": f"parent_port: {self.levels['1901']}", **self.levels,
+                 "32168": self.http, "--seconds 20": "--seconds 2", "--for 30": "--for 5", "--probes 100": "--probes 30"}
+        # One pass is needed, because a local port such as 19012 contains a port of the manual.
+        return re.sub("|".join(map(re.escape, local)), lambda found: local[found[0]], text)
 
     def script(self, page: Path) -> str:
         """What each block says goes to a file that is named after its line."""
