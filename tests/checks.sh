@@ -8,12 +8,14 @@ sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runt
 # that AddressSanitizer does not.
 sanitizers=address,bool,bounds,builtin,enum,integer-divide-by-zero,pointer-overflow,return,shift
 sanitizers+=,signed-integer-overflow,unreachable
-shards=1
+# Programs that would approach the timeout run in several shards. One whose tests start other tests must not be listed,
+# because those would inherit the shard and be left out.
+declare -A shards=()
 if [[ $extent == --all ]]; then
   folders=(tests/unit/*)
   sanitized=("${folders[@]/#tests\/unit\//unit_}" contract_store sim_cluster)
   sanitizers=address,undefined
-  shards=4 # The whole simulation takes longer than the timeout of one run.
+  shards=([sim_cluster]=4 [unit_hub]=4)
 fi
 
 build_for_checks() {
@@ -47,15 +49,17 @@ prepare_checks() {
 # Each program starts once per shard, because a start takes half a second there, and there are thousands of tests.
 # The simulation is over twenty times slower there, so it runs fewer seeds than in the release build.
 run_sanitized() {
-  local program shard runs=()
+  local program shard total runs=()
   for program in "${sanitized[@]}"; do
-    for ((shard = 0; shard < shards; shard++)); do runs+=("$program" "$shard"); done
+    total=${shards[$program]:-1}
+    for ((shard = 0; shard < total; shard++)); do runs+=("$program" "$shard" "$total"); done
   done
   rm -f build/asan/*.log
   # shellcheck disable=SC2016 # The inner shell expands them.
-  printf '%s %s\n' "${runs[@]}" |
-    GTEST_TOTAL_SHARDS=$shards HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
-      xargs -P "$jobs" -L 1 sh -c 'GTEST_SHARD_INDEX=$1 timeout 1500 build/asan/bin/$0 >build/asan/$0-$1.log 2>&1 &&
+  printf '%s %s %s\n' "${runs[@]}" |
+    HYPS_SEEDS=200 LSAN_OPTIONS=suppressions=$PWD/tests/lsan.supp,print_suppressions=0 \
+      xargs -P "$jobs" -L 1 sh -c 'GTEST_SHARD_INDEX=$1 GTEST_TOTAL_SHARDS=$2 \
+        timeout 1500 build/asan/bin/$0 >build/asan/$0-$1.log 2>&1 &&
         echo "$0, shard $1, passed" || { grep -vF "[       OK ]" build/asan/$0-$1.log; exit 1; }'
   cat build/asan/*.log >>"$log"
 }
