@@ -8,8 +8,8 @@ sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runt
 # that AddressSanitizer does not.
 sanitizers=address,bool,bounds,builtin,enum,integer-divide-by-zero,pointer-overflow,return,shift
 sanitizers+=,signed-integer-overflow,unreachable
-# Programs that would approach the timeout run in several shards. One whose tests start other tests must not be listed,
-# because those would inherit the shard and be left out.
+# The number of shards for each program that would otherwise approach the timeout. Do not list a program whose tests
+# start other tests: these would inherit the shard, so some of them would not run.
 declare -A shards=()
 if [[ $extent == --all ]]; then
   folders=(tests/unit/*)
