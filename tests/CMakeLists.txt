@@ -34,7 +34,7 @@ function(hyps_test_programs kind)
     file(STRINGS ${kind}/${folder}/uses.txt uses)
     string(REPLACE " " ";" uses "${uses}")
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${kind}/${folder}/uses.txt)
-    target_link_libraries(${program} PRIVATE ${uses} hyps_test_paths GTest::gmock_main fmt::fmt)
+    target_link_libraries(${program} PRIVATE ${uses} hyps_test_paths hyps_test_main fmt::fmt)
     # The linker keeps the first copy of each template. These libraries would be slow with a test's unoptimised copies.
     foreach(library hyps_hub hyps_planning hyps_partition)
       if(HYPS_DEV AND library IN_LIST uses)
@@ -70,6 +70,9 @@ function(hyps_test_programs kind)
   endforeach()
 endfunction()
 
+add_library(hyps_test_main STATIC support/main/main.cpp)
+target_compile_options(hyps_test_main PRIVATE ${compile_fast})
+target_link_libraries(hyps_test_main PUBLIC GTest::gmock)
 add_library(hyps_test_paths STATIC support/paths/paths.cpp)
 target_include_directories(hyps_test_paths PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(hyps_test_paths PRIVATE
@@ -94,6 +97,9 @@ if(HYPS_TESTS)
     hyps_test_programs(${kind})
   endforeach()
   add_subdirectory(system)
+  # The second shard holds a test that fails if its child process inherits the shard.
+  add_test(NAME shards COMMAND contract_store --gtest_filter=RocksDb.ReopensWithEverything:RocksDb.SyncedBatches*)
+  set_tests_properties(shards PROPERTIES LABELS contract ENVIRONMENT "GTEST_TOTAL_SHARDS=2;GTEST_SHARD_INDEX=1")
   add_test(NAME material COMMAND /usr/bin/python3 -B -m unittest download_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/material)
   set_tests_properties(material PROPERTIES LABELS unit)

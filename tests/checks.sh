@@ -8,14 +8,13 @@ sanitized=(unit_base unit_bus unit_compression unit_http unit_protocol unit_runt
 # that AddressSanitizer does not.
 sanitizers=address,bool,bounds,builtin,enum,integer-divide-by-zero,pointer-overflow,return,shift
 sanitizers+=,signed-integer-overflow,unreachable
-# The number of shards for each program that would otherwise approach the timeout. Do not list a program whose tests
-# start other tests: these would inherit the shard, so some of them would not run.
+# The number of shards for each program that would otherwise approach the timeout.
 declare -A shards=()
 if [[ $extent == --all ]]; then
   folders=(tests/unit/*)
   sanitized=("${folders[@]/#tests\/unit\//unit_}" contract_store sim_cluster)
   sanitizers=address,undefined
-  shards=([sim_cluster]=4 [unit_hub]=4)
+  shards=([sim_cluster]=4 [unit_engine]=4 [unit_hub]=4)
 fi
 
 build_for_checks() {
