@@ -79,6 +79,7 @@ TEST_F(QueuedEvents, AHubThatTakesOneCameraAtATimeGetsEveryScene) {
   for (const char* camera : {"yard", "door", "door"}) push(camera);
   send_what_is_due(false);
   std::vector<std::string> scenes;
+  scenes.reserve(sent_.size());
   for (const auto& request : sent_) scenes.push_back(request.camera + "=" + request.scene);
   EXPECT_THAT(scenes, ElementsAre("door=1", "door\nyard=4\n2", "yard=2", "door=4"));
 }
