@@ -4,8 +4,8 @@
 Usage: tidy.py BUILD_FOLDER FILE...
 
 Parsing the libraries' headers is slow, so the files of a component are checked as one unit. A check
-that sees only the main file also runs on each file that has the construct it examines. A run that
-passed is skipped until an input changes.
+that sees only the main file also runs on each file that has the construct it examines. A run is
+skipped if its files have passed, alone or in a larger unit, and none of their inputs has changed.
 """
 import functools
 import hashlib
@@ -65,6 +65,14 @@ def digest_of(path: str) -> str:
     return hashlib.sha256(Path(path).read_bytes()).hexdigest()
 
 
+def portable(text: str) -> str:
+    return text.replace(str(ROOT), "")
+
+
+def record_name(text: str) -> str:
+    return hashlib.sha256(portable(text).encode()).hexdigest()
+
+
 def passes(main: str, files: list[str], checks: list[str]) -> bool:
     # The build enforces g++'s warnings; clang gives the same flags another meaning.
     flags = [*dict.fromkeys(flag for file in files for flag in flags_of(file)), "-Wno-error"]
@@ -73,9 +81,11 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     preprocessing = [flag for flag in flags if flag.startswith(("-D", "-I", "-isys", "-std", "-O"))]
     rule = output_of("c++", *preprocessing, "-w", "-x", "c++", "-M", "-MG", main)
     inputs = filter(os.path.exists, rule.split(":", 1)[1].split())  # Some headers are clang's own.
-    key = repr([VERSION, checks, flags, files, [*map(digest_of, [".clang-tidy", *inputs])]])
-    stamp = PASSED / hashlib.sha256(key.replace(str(ROOT), "").encode()).hexdigest()
-    if stamp.exists():
+    # The text of a unit is left out, because it only names the files.
+    covered = {*files, *(f"{portable(path)} {digest_of(path)}" for path in inputs
+                         if path != main or main in files)}
+    records = PASSED / record_name(repr([VERSION, digest_of(".clang-tidy"), checks, flags, main]))
+    if any(covered <= {*record.read_text().splitlines()} for record in records.glob("*")):
         return True
     only = json.dumps([{"name": file} for file in files])
     run = subprocess.run([TIDY, "--quiet", "--config-file=.clang-tidy",
@@ -86,7 +96,9 @@ def passes(main: str, files: list[str], checks: list[str]) -> bool:
     if run.returncode != 0 and (run.returncode != 1 or not reported or findings):
         print("".join(findings) + run.stderr, flush=True)
         return False
-    stamp.touch()
+    records.mkdir(parents=True, exist_ok=True)
+    text = "\n".join(sorted(covered))
+    (records / record_name(text)).write_text(text)
     return True
 
 
@@ -111,7 +123,6 @@ def checks_as_main_file(file: str) -> list[str]:
 
 
 def main() -> int:
-    PASSED.mkdir(parents=True, exist_ok=True)
     runs = []
     for name, files in components_of(sys.argv[2:]).items():
         if len(files) == 1:

@@ -23,8 +23,11 @@ BUGS = {"core.NullDereference": "long* none = nullptr; *none = 7;",
 
 
 class Tidy(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
     def lint(self, files):
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root = self.root
         shutil.copy(ROOT / ".clang-tidy", root)
         for name, code in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -54,8 +57,30 @@ class Tidy(unittest.TestCase):
         code += "struct C {\n  C() : a() {}\n  A a;\n};\n"
         self.assertEqual(self.lint({"common/part/a.cpp": code}).returncode, 1)
 
+    def test_a_unit_that_passed_covers_its_parts_until_an_input_changes(self):
+        def records_after(files):
+            self.assertEqual(self.lint(files).returncode, 0)
+            return len(list(self.root.glob("hyps-tidy/*/*")))
+
+        part = {"common/part/a.cpp": '#include "common/part/t.hpp"\nT a = 0;',
+                "common/part/b.cpp": "int b();"}
+        header = {"common/part/t.hpp": "using T = int;"}
+        self.assertEqual(records_after(part | header), 1)
+        self.assertEqual(records_after(part), 1)
+        self.assertEqual(records_after(part | {"common/part/c.cpp": "int c();"}), 2)
+        (self.root / "common/part/t.hpp").write_text("using T = int*;\n")
+        self.assertIn("modernize-use-nullptr", self.lint(part).stdout)
+
+    def test_an_included_file_has_not_passed(self):
+        bad = {"common/part/bad.hpp": "#pragma once\nint* const kNone = 0;"}
+        part = {"common/part/a.cpp": '#include "common/part/bad.hpp"',
+                "common/part/b.cpp": "int b();"}
+        self.assertEqual(self.lint(part | bad).returncode, 1)
+        self.assertEqual(self.lint(part).returncode, 0)
+        self.assertEqual(self.lint(part | bad).returncode, 1)
+
     def test_only_changed_code_is_linted_again(self):
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root = self.root
 
         def run(*command):
             return subprocess.check_output(command, cwd=root, text=True).split()
