@@ -3,7 +3,7 @@
 # Older files, including moved ones, are exempt. tests/page/run.sh runs tsc.
 #
 #   tests/lint/run.sh           clang-tidy omits the files whose code the latest release already had
-#   tests/lint/run.sh --all     clang-tidy checks those too, which takes about 85 minutes of CPU time
+#   tests/lint/run.sh --all     clang-tidy checks those too, which takes about 100 minutes of CPU time
 #   LINT_ONLY=cpp|scripts …     runs only clang-tidy, or only the other linters
 set -euo pipefail
 cd "$(dirname "$0")/../.."
