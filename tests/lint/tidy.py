@@ -5,7 +5,7 @@ Usage: tidy.py BUILD_FOLDER FILE...
 
 Parsing the libraries' headers is slow, so the files of a component are checked as one unit. A check
 that sees only the main file also runs on each file that has the construct it examines. A run is
-skipped if its files have passed, alone or in a larger unit, and none of their inputs has changed.
+skipped if it has passed, or a larger unit with its files has, and none of its inputs has changed.
 """
 import functools
 import hashlib
