@@ -11,8 +11,9 @@
 #   deploy/install.sh list run|build|dev|test|bench     only prints the packages, as this machine's Debian
 #                             calls them (elsewhere: as Debian 12 does)
 #
-# Debian starts a broker of its own on 127.0.0.1:1883 when it installs Mosquitto. hyps never uses that
-# one: it starts its own on another port, or in a container. Likewise the tests, Prometheus and etcd.
+# Debian starts a broker of its own on 127.0.0.1:1883 when it installs Mosquitto. deploy/compose.yaml
+# needs that port, so this script turns that broker off, unless the machine already had one. hyps and
+# its tests start their own brokers, Prometheus and etcd.
 set -euo pipefail
 
 # HYPS_OS_RELEASE: another file that says what this machine runs.
@@ -51,7 +52,7 @@ run=(
 )
 build=(
   g++ cmake ninja-build ccache pkg-config git
-  libpaho-mqttpp-dev libpaho-mqtt-dev libmosquitto-dev libssl-dev
+  libpaho-mqttpp-dev libpaho-mqtt-dev libmosquitto-dev mosquitto-dev libssl-dev
   librocksdb-dev
   libdnnl-dev libxnnpack-dev libpthreadpool-dev
   libonnx-dev libprotobuf-dev protobuf-compiler
@@ -127,6 +128,17 @@ as_root() {
   fi
 }
 
+has_broker_service() {
+  systemctl is-enabled --quiet mosquitto 2>/dev/null || systemctl is-active --quiet mosquitto 2>/dev/null
+}
+
+turn_new_broker_off() {
+  has_broker_service || return 0
+  echo "install.sh: turning off the broker that Debian has just started on port 1883"
+  as_root systemctl --quiet disable --now mosquitto ||
+    echo "install.sh: that failed; to free the port, run 'sudo systemctl disable --now mosquitto'" >&2
+}
+
 [[ $# -ge 1 ]] || fail "usage: install.sh run|build|dev|test|bench"
 only_list=no
 if [[ $1 == list ]]; then
@@ -147,6 +159,8 @@ require_known_system
 mapfile -t missing < <(missing_of "${wanted[@]}" | sort -u)
 [[ ${#missing[@]} != 0 ]] || exit 0
 echo "install.sh: installing ${#missing[@]} packages: ${missing[*]}"
+# apt may fail after it has started the broker, and the next run would take that for the user's.
+if [[ " ${missing[*]} " == *' mosquitto '* ]] && ! has_broker_service; then trap turn_new_broker_off EXIT; fi
 as_root apt-get update --quiet=2 ||
   fail "apt-get update failed; is this machine online?"
 as_root env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet=2 --no-install-recommends \
