@@ -1,8 +1,10 @@
 # This file runs a cluster with three control nodes and three workers on one machine (docs/failover.md).
 #
-#   docker compose -f deploy/compose.failover.yaml up --build --detach
+#   HTTP_PORT=32168-32187 docker compose -f deploy/compose.failover.yaml up --build --detach
 #   export HYPS_BROKER=127.0.0.1:1883,127.0.0.1:1884,127.0.0.1:1885
 #   hyps chaos kill leader --project deploy
+#
+# The three gateways share HTTP_PORT, so the range overrides a single port in deploy/.env.
 
 x-service: &service
   image: ${HYPS_IMAGE:-hyps-failover}
@@ -66,6 +68,7 @@ services:
       dockerfile: docker/Dockerfile
       args: {DEBIAN: "${DEBIAN:-bookworm}", FFMPEG: "${FFMPEG:-no}", ETCD: "yes"}
     ports: ["${BROKER_BIND:-127.0.0.1}:${C1_PORT:-1883}:1883"]
+    volumes: ["c1-broker:/var/lib/hyps/broker"]
   c1-hub:
     <<: *hub
     environment:
@@ -87,6 +90,7 @@ services:
     <<: *broker
     depends_on: [c1-mosquitto]
     ports: ["${BROKER_BIND:-127.0.0.1}:${C2_PORT:-1884}:1883"]
+    volumes: ["c2-broker:/var/lib/hyps/broker"]
   c2-hub:
     <<: *hub
     environment:
@@ -108,6 +112,7 @@ services:
     <<: *broker
     depends_on: [c1-mosquitto]
     ports: ["${BROKER_BIND:-127.0.0.1}:${C3_PORT:-1885}:1883"]
+    volumes: ["c3-broker:/var/lib/hyps/broker"]
   c3-hub:
     <<: *hub
     environment:
@@ -131,5 +136,8 @@ services:
 
 volumes:
   c1:
+  c1-broker:
   c2:
+  c2-broker:
   c3:
+  c3-broker:

@@ -29,8 +29,8 @@ COPY page/www /usr/local/share/hyps/page
 ENV HYPS_DATA_FOLDER=/var/lib/hyps/hub HYPS_CACHE_DIR=/var/lib/hyps/cache XDG_CACHE_HOME=/var/lib/hyps/cache
 USER hyps
 WORKDIR /var/lib/hyps
-# The folder of the hub's volume must exist, and belong to the user, before a volume covers it.
-RUN mkdir hub cache
+# A volume's folder must exist, and belong to the user, before the volume covers it.
+RUN mkdir broker hub cache
 CMD ["hyps", "--help"]
 
 FROM debian:${DEBIAN}-slim AS build

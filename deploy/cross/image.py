@@ -60,7 +60,7 @@ def configure(layer: Layer, kept: dict[str, bytes]) -> None:
     layer.put("etc/nsswitch.conf", kept["usr/share/libc-bin/nsswitch.conf"])
     for folder in "media", "mnt", "opt", "srv":
         layer.put_folder(folder)
-    for folder in HOME, f"{HOME}/hub", f"{HOME}/cache":
+    for folder in HOME, f"{HOME}/broker", f"{HOME}/hub", f"{HOME}/cache":
         layer.put_folder(folder, uid=UID, gid=GID)
 
     links = {"usr/bin/awk": "mawk", "usr/bin/which": "which.debianutils", "var/run": "/run"}
@@ -133,7 +133,7 @@ def write_hyps(folder: Path) -> dict[str, Any]:
     settings: dict[str, Any] = {
         "Env": ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]}
     with Layer(folder / "hyps.tar", "w") as layer:
-        for program in sorted(folder.glob("usr/bin/*")):
+        for program in *sorted(folder.glob("usr/bin/*")), folder / "usr/lib/hyps/hyps-broker.so":
             layer.put_copy(f"usr/local/bin/{program.name}", program)
         layer.put_copy("usr/local/share/hyps/hyps.spdx", folder / "usr/share/hyps/hyps.spdx")
         for instruction, arguments in runtime_stage():

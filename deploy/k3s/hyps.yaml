@@ -20,7 +20,7 @@ spec:
     - {name: page, port: 8080}
     - {name: api, port: 32168}
 ---
-# This pod runs the broker, hub, manager, voter and gateway. Only the hub's store must persist.
+# This pod runs the broker, hub, manager, voter and gateway. Only the hub's store and the broker's folder must persist.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: first, namespace: hyps}
@@ -50,6 +50,8 @@ spec:
             exec: {command: [mosquitto_pub, -t, hyps/health, -n, -q, "1"]}
             periodSeconds: 30
             timeoutSeconds: 10
+          # The broker shares the hub's claim, because an existing StatefulSet cannot get another one.
+          volumeMounts: [{name: store, subPath: broker, mountPath: /var/lib/hyps/broker}]
         - name: hub
           image: hyps
           imagePullPolicy: IfNotPresent

@@ -109,6 +109,7 @@ class Sandbox:
         (folder / "etc/hyps/mosquitto.conf").write_text(settings + ("user root\n" if os.getuid() == 0 else ""))
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith("HYPS_")} | {
             "HOME": str(folder / "home"), "TMPDIR": str(folder / "tmp"), "SANDBOX": str(folder), "ROOT": str(ROOT), "BROKER": str(self.broker),
+            "HYPS_SESSIONS_FOLDER": str(folder / "var/lib/hyps/broker"),
             "HTTP": self.http, "HOME_BROKER": str(self.home_broker), "PATH": f"{self.checkout}/bin:{programs}:{os.environ['PATH']}:/usr/sbin"}
 
     def here(self, text: str) -> str:

@@ -153,7 +153,7 @@ class Cross(unittest.TestCase):
             "lib/test-linux-gnu/blas/libblas.so.3": b"sum"})
         self.publish("mawk")
         self.publish("tzdata")
-        for name in "usr/bin/hyps", "usr/share/hyps/hyps.spdx":
+        for name in "usr/bin/hyps", "usr/lib/hyps/hyps-broker.so", "usr/share/hyps/hyps.spdx":
             (self.root / name).parent.mkdir(parents=True)
             (self.root / name).touch(0o700)
 
@@ -172,7 +172,9 @@ class Cross(unittest.TestCase):
                      for member in tarfile.open(fileobj=archive.extractfile(layer))}
         self.assertEqual((settings["User"], settings["WorkingDir"]), ("hyps", "/var/lib/hyps"))
         self.assertIn("HYPS_DATA_FOLDER=/var/lib/hyps/hub", settings["Env"])
-        self.assertEqual(files["var/lib/hyps/hub"].uid, 10001)
+        for name in "broker", "hub":
+            self.assertEqual(files[f"var/lib/hyps/{name}"].uid, 10001)
+        self.assertIn("usr/local/bin/hyps-broker.so", files)
         self.assertEqual(files["usr/lib/test-linux-gnu/libblas.so.3"].linkname,
                          "/usr/lib/test-linux-gnu/blas/libblas.so.3")
         for name in "bin/hyps", "bin/hyps-health", "sbin/mosquitto", "share/hyps/models/fetch.sh":

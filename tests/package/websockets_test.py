@@ -75,6 +75,7 @@ class Proxy(unittest.TestCase):
         self.own = self.folder / "mosquitto.d/mine.conf"
         self.add_program("mosquitto", f'exec {MOSQUITTO} "$@"')
         self.environment = os.environ | {"PATH": f"{self.folder}/bin:{BIN}:{os.environ['PATH']}",
+                                         "HYPS_SESSIONS_FOLDER": str(self.folder / "sessions"),
                                          "RUNTIME_DIRECTORY": str(self.folder / "run")}
 
     def add_program(self, name, script):
