@@ -1,8 +1,11 @@
 # This file runs a whole cluster on one machine: the broker, hub, manager, voter, gateway and four workers.
 #
+#   cp -n deploy/fixed-ports.env deploy/.env
 #   docker compose -f deploy/compose.yaml up --build --detach
 #
-# It works with `docker compose` and docker-compose 1.29. To change settings, copy deploy/.env.example to
+# Without the first command, Docker picks ports from the ranges below, and they move at every start.
+#
+# It works with `docker compose` and docker-compose 1.29. deploy/.env.example lists the settings for
 # deploy/.env. Services read HYPS_<KEY> environment variables; `hyps-<service> --print-config` lists
 # the keys. For several machines, use deploy/cluster.sh, or add them by hand with deploy/compose.worker.yaml.
 
@@ -68,10 +71,10 @@ services:
     command: ["mosquitto", "-c", "${BROKER_SETTINGS:-/etc/hyps/mosquitto.conf}"]
     environment: *environment
     mem_limit: ${BROKER_MEM_LIMIT:-512m}
-    volumes: [*avahi]
+    volumes: ["broker:/var/lib/hyps/broker", *avahi]
     ports:
       - "${BROKER_BIND:-127.0.0.1}:${BROKER_PORT:-1883}:1883"
-      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"  # Docker uses the first free port.
+      - "${BROKER_BIND:-127.0.0.1}:${PAGE_PORT:-8080-8099}:8080"
     healthcheck:
       <<: *frequent-health
       test: ["CMD", "hyps-health"]
@@ -88,7 +91,7 @@ services:
       HYPS_HOME_ASSISTANT_LABELS: ${HOME_ASSISTANT_LABELS:-}
       HYPS_METRICS_ADDRESS: 0.0.0.0
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184-9203}:9184"  # Docker uses the first free port.
+      - "${BROKER_BIND:-127.0.0.1}:${METRICS_PORT:-9184-9203}:9184"
     mem_limit: ${HUB_MEM_LIMIT:-1g}
     volumes: ["hub:/var/lib/hyps/hub"]
     depends_on:
@@ -138,7 +141,7 @@ services:
       HYPS_HTTP_ADDRESS: 0.0.0.0
       HYPS_DETECTOR: ${DETECTOR:-}
     ports:
-      - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"  # Docker uses the first free port.
+      - "${BROKER_BIND:-127.0.0.1}:${HTTP_PORT:-32168-32187}:32168"
     mem_limit: ${GATEWAY_MEM_LIMIT:-1g}
     volumes: ["/var/lib/hyps/cache", *avahi]  # Models from the dashboard would otherwise pass through memory.
     cpu_shares: 8192
@@ -167,12 +170,12 @@ services:
 
   worker3:
     <<: *worker
-    environment: {<<: *worker-environment, HYPS_ID: worker3, HYPS_ZONE: "${WORKER_ZONE:-open}"}
+    environment: {<<: *worker-environment, HYPS_ID: worker3, HYPS_ZONE: "${WORKER_ZONE:-safe}"}
     healthcheck: *worker-health
 
   worker4:
     <<: *worker
-    environment: {<<: *worker-environment, HYPS_ID: worker4, HYPS_ZONE: "${WORKER_ZONE:-open}"}
+    environment: {<<: *worker-environment, HYPS_ID: worker4, HYPS_ZONE: "${WORKER_ZONE:-safe}"}
     healthcheck: *worker-health
 
   # Prometheus and Grafana start only with `--profile metrics` (deploy/grafana/README.md).
@@ -204,6 +207,7 @@ services:
       - "./grafana/provisioning:/etc/grafana/provisioning:ro"
 
 volumes:
+  broker:
   hub:
   prometheus:
 
