@@ -11,6 +11,7 @@
 #   --open HOST               gives this machine no work that shows images or results (repeatable)
 #   --safe HOST               undoes --open
 #   --control-nodes 3         lets the first three machines take over from each other
+#   --floating-address IP     moves this spare address to the leader of those three; `none` removes it
 #   --secure                  requires certificates, and a password for the dashboard
 #   --home-assistant          announces the cameras to Home Assistant, and prints what to enter there
 #   --accelerator NAME        gives an accelerator its certificate in a secured cluster (repeatable)
@@ -186,13 +187,13 @@ while [ $# -gt 0 ]; do
   word=$1
   shift
   case $word in
-    --open=* | --safe=* | --control-nodes=* | --set=* | --image=* | --accelerator=*)
+    --open=* | --safe=* | --control-nodes=* | --floating-address=* | --set=* | --image=* | --accelerator=*)
       set -- "${word#*=}" "$@"
       word=${word%%=*}
       ;;
   esac
   case $word in
-    --open | --safe | --control-nodes | --set | --image | --accelerator)
+    --open | --safe | --control-nodes | --floating-address | --set | --image | --accelerator)
       [ -n "${1:-}" ] || fail "$word needs a value"
       value=$1
       shift
@@ -204,6 +205,10 @@ while [ $# -gt 0 ]; do
     up:--open) open="$open,$(quoted "$(name_of "$value")")" ;;
     up:--safe) safe="$safe,$(quoted "$(name_of "$value")")" ;;
     up:--control-nodes) variables="$variables,\"hyps_control_nodes\": $(quoted "$value")" ;;
+    up:--floating-address)
+      [ "$value" != none ] || value=''
+      variables="$variables,\"hyps_floating_address\": $(quoted "$value")"
+      ;;
     up:--secure) variables="$variables,\"hyps_secure\": true" ;;
     up:--home-assistant) settings="$settings,\"hub.home_assistant\": \"homeassistant\"" ;;
     up:--accelerator) accelerators="$accelerators,$(quoted "$value")" ;;

@@ -10,6 +10,7 @@
           'secure': hyps_secure | bool if hyps_secure is defined else none,
           'package': hyps_package | bool if hyps_package is defined else none,
           'source': hyps_source | default(none),
+          'floating_address': hyps_floating_address | default(none),
           'open': hyps_open | default([]),
           'safe': hyps_safe | default([]),
           'accelerators': hyps_accelerators | default([]),

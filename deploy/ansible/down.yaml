@@ -17,6 +17,9 @@
       become: true
       when: probe.record | length > 0
       block:
+        - name: Give up the floating address
+          ansible.builtin.import_tasks: tasks/no_floating_address.yaml
+
         - name: Remove the containers
           ansible.builtin.command:
             cmd: "{{ probe.compose }} down --remove-orphans"

@@ -22,7 +22,10 @@
     - name: Summarise the machine
       vars:
         running: "{{ listed.stdout | default('') | regex_findall('\\bhyps-([a-z]+)') }}"
-        stopped: "{{ probe.record.services | default([]) | reject('in', running) | list }}"
+        floats: "{{ probe.record.floating_address | default('') != '' and probe.record.control }}"
+        stopped: >-
+          {{ probe.record.services | default([]) | reject('in', running) | list +
+             (['floating-address'] if floats and not probe.runs_floating_address else []) }}
       ansible.builtin.set_fact:
         is_healthy: "{{ listed is not skipped and stopped | length == 0 }}"
         summary: >-

@@ -74,6 +74,9 @@
       ansible.builtin.include_tasks: tasks/apply_package.yaml
       when: machine.package
 
+    - name: Apply the floating address
+      ansible.builtin.include_tasks: tasks/{{ '' if machine.control and machine.floating_address else 'no_' }}floating_address.yaml
+
 - name: Finish
   hosts: hyps[0]
   gather_facts: false
@@ -81,6 +84,16 @@
   vars:
     models_folder: "{{ '/usr' if machine.package else '/usr/local' }}/share/hyps/models"
   tasks:
+    - name: Wait for the floating address
+      ansible.builtin.wait_for:
+        host: "{{ machine.floating_address }}"
+        port: "{{ 8883 if machine.secure else machine.port }}"
+        timeout: 60
+        msg: >-
+          No broker responds at {{ machine.floating_address }}. For the reason, run
+          `journalctl --unit hyps-floating-address` on the leading control node.
+      when: machine.floating_address | length > 0
+
     - name: List the models
       ansible.builtin.command: hyps get models -o json
       register: deployed

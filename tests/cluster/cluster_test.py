@@ -30,6 +30,7 @@ INFER = "hyps infer /usr/local/share/hyps/models/images/star.jpg"
 KEYS = Path.home() / ".hyps/clusters/pi1"
 THREE = ["pi1", "pi2", "pi3"]
 FOUR = [*THREE, "pi4"]
+FLOATING = "10.77.0.50"
 
 
 def shell(commands):
@@ -195,6 +196,8 @@ class Cluster(unittest.TestCase):
         for pi in self.pis:
             self.assertEqual(pi.ssh("docker exec hyps-worker hyps --version").strip(), VERSION)
             self.assertEqual(len(pi.ssh("docker image ls --quiet").split()), 1)
+        # The earlier image had no such folder when Docker created the volume.
+        self.pis[0].ssh("docker exec hyps-broker test -w /var/lib/hyps/broker")
         self.assertIn("show_pictures: true",
                       self.pis[2].ssh("docker exec hyps-hub hyps-hub --print-config"))
         self.assertIn("ghost", cluster_sh("up", "--set", "hub.ghost=1", *FOUR, code=1))
@@ -222,6 +225,7 @@ class Cluster(unittest.TestCase):
         self.assertNotIn("reboot", cluster_sh("up", "pi1"))
         limits = first.ssh("docker inspect -f '{{.HostConfig.Memory}}' $(docker ps -q)").split()
         self.assertTrue(all(map(int, limits)) and sum(map(int, limits)) < MEMORY_KB * 1024)
+        first.ssh("docker exec hyps-broker test -w /var/lib/hyps/broker")
 
         first.ssh("sudo apt-get install -qq docker-registry >/dev/null && "
                   "sudo sed -i '/^auth:/,+3d' /etc/docker/registry/config.yml && "
@@ -316,13 +320,54 @@ class Cluster(unittest.TestCase):
             self.assert_printed_commands_work(report)
             shell(re.search(r"mosquitto_pub .*", report)[0] + " --repeat 900")
             self.assertGreaterEqual(shell(kill).count("pi2 crashed"), count)
-            self.pis[1].ssh("docker start hyps-worker")
+            wait_until(lambda: all(worker["online"] for worker in
+                                   ask(self.pis[0], "workers")["workers"]), "pi2's worker")
         printed = re.search(r"Log in as operator, with the password (\S+)", report)[1]
         session = act(self.pis[0], "log-in", {"name": "operator", "password": printed})
         self.assertIn("max_model_bytes", act(self.pis[0], "check", session))
         self.assertIn("star", self.pis[0].ssh(INFER))
         self.assertIn("survives the loss", cluster_sh("up", "--control-nodes", 3, *THREE))
         wait_until(lambda: "max_model_bytes" in act(self.pis[2], "check", session), "the session")
+
+    def check_floating_address(self, *options):
+        def holders():
+            return [pi for pi in self.pis[:3]
+                    if FLOATING in output_of("ip", "-n", pi.name, "address")]
+
+        own = "# This file is the user's.\n"
+        self.pis[1].install("keepalived")
+        self.pis[1].write("etc/keepalived/keepalived.conf", own)
+        cluster_sh("up", "--control-nodes", 3, *options, *THREE)
+        report = cluster_sh("up", "--floating-address", FLOATING, *THREE)
+        self.assertEqual(re.findall(r"mosquitto_.* -h (\S+)", report), [FLOATING] * 2)
+        self.assert_printed_commands_work(report)
+        self.assert_up_changes_nothing(THREE)
+
+        leader, = holders()
+        leader.plug(False)
+        wait_until(lambda: {*holders()} - {leader}, "the move")
+        self.assert_printed_commands_work(report)
+        leader.plug(True)
+        wait_until(lambda: ask(leader, "status")["control"]["survives_failure"], "redundancy")
+        self.assertIn(FLOATING, cluster_sh("status", *THREE))
+        leader.ssh("sudo systemctl stop hyps-floating-address")
+        self.assertIn("does not run: floating-address", cluster_sh("status", *THREE, code=1))
+
+        cluster_sh("down", *THREE)
+        self.assertEqual(holders(), [])
+        self.assertIn(FLOATING, cluster_sh("up", *THREE))
+        self.assertEqual(len(holders()), 1)
+        self.assertNotIn(FLOATING, cluster_sh("up", "--floating-address", "none", *THREE))
+        self.assertEqual(holders(), [])
+        for pi in self.pis:
+            self.assertFalse(list(pi.root.glob("etc/systemd/system/**/hyps-floating-address*")))
+        self.assertEqual((self.pis[1].root / "etc/keepalived/keepalived.conf").read_text(), own)
+
+    def test_a_floating_address_for_secured_containers(self):
+        self.check_floating_address("--secure")
+
+    def test_a_floating_address_for_the_package(self):
+        self.check_floating_address("--package")
 
     def test_secured_containers(self):
         report = self.secure_three_control_nodes("/usr/local/share/hyps/models")

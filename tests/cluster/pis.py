@@ -22,7 +22,7 @@ def output_of(*words):
 def make_system(folder, package):
     """A system with SSH. apt finds Docker and the package's dependencies without a network."""
     wanted = ("docker.io, docker-cli, docker-compose, docker-registry, apparmor, curl, ffmpeg, "
-              "ca-certificates, etcd-server, mosquitto-clients, "
+              "ca-certificates, etcd-server, keepalived, mosquitto-clients, "
               "avahi-daemon, libnss-mdns, dnsmasq-base, "
               + output_of("dpkg-deb", "-f", package, "Depends"))
     download = ("apt-get update -qq && apt-get satisfy -qq --download-only "

@@ -3,6 +3,7 @@
 import gzip
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -10,18 +11,30 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import jinja2
+import yaml
+
 from terminal import run_in_terminal
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "deploy/ansible/filter_plugins"))
-from plan import loading_mb, make_plan  # noqa: E402
+from plan import host_path, loading_mb, make_plan  # noqa: E402
 
 
 def fresh(number):
     return {"hostname": f"pi{number}", "address": f"192.0.2.{number}", "architecture": "arm64",
             "system": "debian", "release": "13", "memory_mb": 904, "free_mb": 20_000,
             "has_docker": False, "has_authority": False, "runs_package": False, "compose": "",
-            "installed": [], "ports": [22], "record": {}}
+            "installed": [], "ports": [22], "record": {}, "subnets": ["192.0.2.0/24"],
+            "keepalived_addresses": [], "has_memory_cgroup": True}
+
+
+def render(template, **variables):
+    environment = jinja2.Environment(trim_blocks=True)
+    environment.filters.update(to_json=json.dumps, from_json=json.loads, dirname=os.path.dirname,
+                               quote=str)
+    text = (ROOT / "deploy/ansible/templates" / template).read_text()
+    return environment.from_string(text).render(variables)
 
 
 class Plan(unittest.TestCase):
@@ -51,6 +64,72 @@ class Plan(unittest.TestCase):
                 self.assertEqual(machine["zone"], "safe")
                 self.assertIn("worker", machine["services"])
                 self.assertLessEqual(sum(machine["limits_mb"].values()), 904 - 160)
+
+    def test_a_small_pis_broker_gets_96_mb_but_not_from_the_hub(self):
+        for control_nodes, hub_share in (1, 26), (3, 36):
+            for memory_mb, broker_mb in (800, 96), (904, 96), (1359, 96), (1860, 136):
+                self.probes["pi1"]["memory_mb"] = memory_mb
+                limits = self.plan(control_nodes=control_nodes)["machines"]["pi1"]["limits_mb"]
+                self.assertEqual(limits["broker"], broker_mb)
+                self.assertEqual(limits["hub"], (memory_mb - 160) * hub_share // 100)
+                self.assertIn(memory_mb - 160 - sum(limits.values()), range(6))
+
+    def test_the_broker_has_a_volume_and_a_queue_of_a_third_of_its_memory(self):
+        def compose(host):
+            return yaml.safe_load(render("compose.yaml.j2", machine=machines[host],
+                                         probe=self.probes[host]))
+        machines = self.up()
+        broker = compose("pi1")["services"]["broker"]
+        self.assertIn(f"max_queued_bytes {32 << 20}/", broker["command"][-1])
+        self.assertIn("broker:/var/lib/hyps/broker", broker["volumes"])
+        self.assertEqual({*compose("pi1")["volumes"]},
+                         {"broker", "hub", "manager", "gateway", "worker"})
+        self.assertEqual({*compose("pi2")["volumes"]}, {"gateway", "worker"})
+
+    def printed_hosts(self):
+        """The hosts in the commands that `status` prints."""
+        replies = [{"rc": 0, "stdout": text} for text in ("{}", '{"models": []}', "", "")]
+        report = render("report.j2", groups={"hyps": []}, reporter="pi1", playbook_dir="/a/b",
+                        hostvars={"pi1": {"probe": self.probes["pi1"]}}, asked={"results": replies})
+        return re.findall(r"mosquitto_.* -h (\S+)", report)
+
+    def test_a_floating_address_is_remembered_printed_and_removed(self):
+        self.up(control_nodes=3)
+        for probe in self.probes.values():
+            del probe["record"]["floating_address"]  # Release 0.6.0 wrote such records.
+        self.assertEqual(self.printed_hosts(), ["192.0.2.1"] * 2)
+        self.assertEqual(self.up()["pi1"]["floating_address"], "")
+        self.up(floating_address="192.0.2.50")
+        self.probes["pi1"] = fresh(1)
+        self.up()
+        self.assertEqual(self.printed_hosts(), ["192.0.2.50"] * 2)
+        self.up(floating_address="")
+        self.up()
+        self.assertEqual(self.printed_hosts(), ["192.0.2.1"] * 2)
+
+    def test_only_control_nodes_get_keepalived(self):
+        for package in False, True:
+            plan = self.plan(control_nodes=3, floating_address="192.0.2.50", package=package)
+            self.assertEqual([host for host, machine in plan["machines"].items()
+                              if "keepalived" in machine["missing_packages"]],
+                             ["pi1", "pi2", "pi3"])
+
+    def test_an_unfit_floating_address_is_refused(self):
+        self.assert_refused("needs --control-nodes 3", floating_address="192.0.2.50")
+        self.probes["pi2"]["keepalived_addresses"] = ["192.0.2.60"]
+        for address, text in (("pi9", "not an IPv4 address"), ("192.0.2.50/24", "not an IPv4"),
+                              ("192.0.2.6", "pi6 has the address"), ("192.0.2.255", "cannot hold"),
+                              ("198.51.100.1", "pi3 cannot hold"),
+                              ("192.0.2.60", "pi2 already has 192.0.2.60")):
+            self.assert_refused(text, control_nodes=3, floating_address=address)
+        self.up(control_nodes=3, floating_address="192.0.2.50")
+
+    def test_keepalived_finds_the_hubs_folder_on_the_host(self):
+        mounts = [{"Destination": "/var/lib/hyps/hub", "Source": "/volumes/hub"},
+                  {"Destination": "/var/lib/hyps/hub/ssd", "Source": "/mnt/ssd"}]
+        self.assertEqual(host_path("/var/lib/hyps/hub", mounts), "/volumes/hub")
+        self.assertEqual(host_path("hub/ssd/store", mounts), "/mnt/ssd/store")
+        self.assertEqual(host_path("/srv/hub", []), "/srv/hub")
 
     def test_one_image_serves_both_releases_but_each_has_its_package(self):
         self.probes["pi2"]["release"] = "12"
@@ -188,6 +267,7 @@ class Plan(unittest.TestCase):
 class Usage(unittest.TestCase):
     def test_wrong_usage_is_explained(self):
         for words, text in (("", "cluster.sh up"), ("up", "name the machines"),
+                            ("up --floating-address", "needs a value"),
                             ("up --open", "needs a value"), ("down --secure pi1", "no option"),
                             ("up pi1 me@pi1", "pi1 is listed twice"), ("up a;b", "is not a host"),
                             ("up --set x pi1", "SERVICE.KEY=VALUE"),
@@ -203,6 +283,20 @@ class Compose(unittest.TestCase):
         for file in *ROOT.glob("deploy/compose*.yaml"), *ROOT.glob("deploy/ansible/templates/*"):
             text = file.read_text()
             self.assertEqual(text.count("max-size"), text.count("driver: json-file"), file)
+
+    def test_the_readmes_cluster_has_fixed_ports_and_can_vote(self):
+        text = (ROOT / "deploy/compose.yaml").read_text()
+        self.assertCountEqual(
+            re.findall(r"\$\{(\w+):-(\d+)-\d+\}", text),
+            re.findall(r"(?m)^(\w+)=(.*)", (ROOT / "deploy/fixed-ports.env").read_text()))
+        self.assertIn("deploy/fixed-ports.env deploy/.env", (ROOT / "README.md").read_text())
+        self.assertEqual(len(re.findall(r"HYPS_ZONE: \S*safe", text)), 4)
+
+    def test_each_broker_has_its_own_volume(self):
+        for name, count in ("compose.yaml", 1), ("compose.failover.yaml", 3):
+            text = (ROOT / "deploy" / name).read_text()
+            volumes = {*re.findall(r"([\w-]+):/var/lib/hyps/broker", text)}
+            self.assertEqual(len(volumes & {*yaml.safe_load(text)["volumes"]}), count)
 
 
 PASSWORD = " it's \\n $secret "
@@ -282,6 +376,12 @@ class Script(unittest.TestCase):
         self.assertEqual(call["inventory"], "[hyps]\npi1\npi2:22 ansible_user=me\n")
         self.assertEqual(call["words"][4:-1], ["-e", "a b"])
         self.assertIn("is not a host", self.run_script("up", "pi1\npi2", code=2))
+
+    def test_a_floating_address_reaches_ansible(self):
+        for words, address in (("--floating-address=192.0.2.50", "192.0.2.50"),
+                               ("--floating-address none", "")):
+            self.run_script("up", *words.split(), "pi1")
+            self.assertEqual(self.calls[-1]["options"]["hyps_floating_address"], address)
 
     def test_only_missing_and_outdated_files_are_built(self):
         builds = f"arm64 12 {self.clone}/12.deb\narm64 13 {self.clone}/13.deb"

@@ -1,12 +1,13 @@
 """Prints what the playbooks need to know about this machine, as JSON. It changes nothing."""
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
 from pathlib import Path
 
-PACKAGES = ["apparmor", "etcd-server", "ffmpeg", "hyps", "mosquitto-clients"]
+PACKAGES = ["apparmor", "etcd-server", "ffmpeg", "hyps", "keepalived", "mosquitto-clients"]
 
 
 def text_of(path: str) -> str:
@@ -36,6 +37,10 @@ def main() -> None:
         "hostname": socket.gethostname().split(".")[0],
         "routed_address": "".join(
             output_of("ip -4 route show default").partition(" src ")[2].split()[:1]),
+        "subnets": re.findall(r"(?m)^[\d.]+/\d+", output_of("ip -4 route show scope link")),
+        "keepalived_addresses": re.findall(r"(?m)^[^#!\n]*?\b(\d+(?:\.\d+){3})", output_of(
+            "cat /etc/keepalived/keepalived.conf")),
+        "runs_floating_address": output_of("systemctl is-active hyps-floating-address") == "active",
         "architecture": output_of("dpkg --print-architecture"),
         "system": system.get("ID", "unknown"),
         "release": system.get("VERSION_ID", ""),

@@ -4,6 +4,8 @@ The functions are pure. A machine's record holds the options of the last run, so
 left out keeps its value.
 """
 import re
+from ipaddress import IPv4Address, IPv4Network
+from pathlib import PurePosixPath
 from typing import Any, Callable
 
 Json = dict[str, Any]
@@ -18,6 +20,7 @@ SYSTEM_MEMORY_MB = 160  # The operating system and Docker.
 MIN_MEMORY_MB = {"control": 800, "worker": 400}
 MIN_FREE_MB = {"new": 2048, "installed": 512}
 HUB_RESERVE_MB = 256
+MIN_BROKER_MB = 96  # Mosquitto copies an image of up to 16 MB for each receiver.
 # Each container's percentage of the remaining memory. With three control nodes, the hub's container
 # also runs etcd.
 MEMORY_SHARES = {
@@ -41,6 +44,7 @@ def cluster_options(given: Json, records: list[Json]) -> Json:
         "secure": any(record["secure"] or "securing" in record for record in records),
         "package": last.get("package", False),
         "source": last.get("source", ""),
+        "floating_address": last.get("floating_address", ""),
     }
     options = {key: value if given.get(key) is None else given[key]
                for key, value in defaults.items()}
@@ -80,6 +84,29 @@ def option_problems(given: Json, options: Json, hosts: list[str]) -> list[str]:
     if options["secure"] and has_zmq and not options["settings"].get("gateway.zmq_allow"):
         problems.append("A secured cluster admits Frigate only by its address. Add "
                         "--set gateway.zmq_allow=ADDRESS.")
+    return problems
+
+
+def floating_address_problems(options: Json, probes: dict[str, Json]) -> list[str]:
+    text = options["floating_address"]
+    if not text:
+        return []
+    try:
+        address = IPv4Address(text)
+    except ValueError:
+        return [f"The floating address {text!r} is not an IPv4 address, such as 192.168.1.50."]
+    if options["control_nodes"] != 3:
+        return ["A floating address needs --control-nodes 3."]
+    problems = [f"{host} has the address {text}. Choose a spare one as the floating address."
+                for host, probe in probes.items() if probe["address"] == text]
+    for host, probe in list(probes.items())[:3]:
+        subnets = map(IPv4Network, probe["subnets"])
+        if not any(subnet[0] < address < subnet[-1] for subnet in subnets):
+            problems.append(f"{host} cannot hold {text}. Choose a spare address in its subnet: "
+                            f"{', '.join(probe['subnets'])}.")
+        if text in probe["keepalived_addresses"]:
+            problems.append(f"{host} already has {text} in /etc/keepalived/keepalived.conf. "
+                            "Remove it there, or choose another floating address.")
     return problems
 
 
@@ -149,6 +176,7 @@ def change_problems(host: str, machine: Json, record: Json) -> list[str]:
 
 def missing_packages(machine: Json, probe: Json) -> list[str]:
     wanted = ["mosquitto-clients"]
+    wanted += ["keepalived"] * bool(machine["control"] and machine["floating_address"])
     if machine["package"]:
         wanted += ["ffmpeg"] * (machine["zone"] == "safe")
         wanted += ["etcd-server"] * (machine["control"] and machine["control_nodes"] == 3)
@@ -166,8 +194,16 @@ def memory_shares(machine: Json) -> dict[str, int]:
 
 
 def memory_limits_mb(machine: Json, memory_mb: int) -> dict[str, int]:
-    return {service: (memory_mb - SYSTEM_MEMORY_MB) * share // 100
-            for service, share in memory_shares(machine).items()}
+    shares = memory_shares(machine)
+    total = memory_mb - SYSTEM_MEMORY_MB
+    limits = {service: total * share // 100 for service, share in shares.items()}
+    if limits.get("broker", MIN_BROKER_MB) >= MIN_BROKER_MB:
+        return limits
+    # The hub keeps its share, and the other services divide the rest in their usual proportions.
+    others = {service: shares[service] for service in shares if service not in ("broker", "hub")}
+    rest = total - MIN_BROKER_MB - limits["hub"]
+    return limits | {"broker": MIN_BROKER_MB} | {
+        service: rest * share // sum(others.values()) for service, share in others.items()}
 
 
 def certificates_of(machine: Json) -> list[str]:
@@ -221,7 +257,8 @@ def make_plan(given: Json, probed: list[tuple[str, Json]], build_prefix: str) ->
     records = [probe["record"] for probe in probes.values() if probe.get("record")]
     options = cluster_options(given, records)
     hosts = list(probes)
-    problems = failed or option_problems(given, options, hosts)
+    problems = (failed or option_problems(given, options, hosts)
+                or floating_address_problems(options, probes))
     if problems:
         return {"problems": problems}
     machines = {host: describe(host, given, options, probes) for host in hosts}
@@ -288,6 +325,15 @@ def loading_mb(archive: str) -> int:
     return ((size + 2 * unpacked) >> 20) + HUB_RESERVE_MB
 
 
+def host_path(path: str, mounts: list[Json]) -> str:
+    """Where the host sees a container's path. `mounts` is from `docker inspect`."""
+    inside = PurePosixPath("/var/lib/hyps", path)  # The services run in that folder.
+    for mount in sorted(mounts, key=lambda mount: -len(mount["Destination"])):
+        if inside.is_relative_to(mount["Destination"]):
+            return str(mount["Source"] / inside.relative_to(mount["Destination"]))
+    return str(inside)
+
+
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"hyps_plan": make_plan, "hyps_loading_mb": loading_mb}
+        return {"hyps_plan": make_plan, "hyps_loading_mb": loading_mb, "hyps_host_path": host_path}

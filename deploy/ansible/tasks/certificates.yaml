@@ -11,7 +11,7 @@
     OPEN: "{{ members | selectattr('zone', 'eq', 'open') | map(attribute='gateway') | join(' ') }}"
     ACCELERATORS: "{{ machine.accelerators | join(' ') }}"
     HOME_ASSISTANT: "{{ 'home-assistant' if machine.home_assistant else '' }}"
-    HOSTS: "{{ (machine.brokers + groups.hyps[: machine.control_nodes]) | join(' ') }}"
+    HOSTS: "{{ (machine.brokers + groups.hyps[: machine.control_nodes] + [machine.floating_address]) | join(' ') }}"
   register: issued
   changed_when: issued.stdout != ''
   when: machine.first
