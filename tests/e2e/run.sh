@@ -55,6 +55,7 @@ done
 
 # A budget of 4 MB a worker cuts the first fully connected layer (6.3 MB) in two at least.
 export HYPS_IMAGE=$image BROKER_PORT=$port PAGE_PORT=$((port + 1)) BROKER_BIND=0.0.0.0 WORKER_MEMORY=4M WORKER_MEM_LIMIT=128m
+export WORKER_ZONE=open # This applies to worker3 and worker4.
 compose() { "${compose_program[@]}" --project-name hyps-e2e -f "$root/deploy/compose.yaml" "$@"; }
 # A smaller cluster, which is the worker NAME of the one at PARENT's port: below NAME PORT PARENT MEMORY COMPOSE…
 below() {
@@ -107,8 +108,8 @@ workers_online() { [[ $(count_of workers "x['online']") == "$1" ]]; }
 off_workers() { [[ $(count_of partitions "x['worker'] == '$1'") == 0 && $(count_of partitions "x['worker']") != 0 ]]; }
 
 # Appends what is published on topic $1 to file $2 once the broker has confirmed the subscription.
-listen() {
-  stdbuf -oL mosquitto_sub -V 5 -p "$port" -t "$1" -q 1 -d >"$2" 2>&1 &
+listen() { # TOPIC FILE [OPTION…]
+  stdbuf -oL mosquitto_sub -V 5 -p "$port" -t "$1" -q 1 -d "${@:3}" >"$2" 2>&1 &
   listeners+=($!)
   until_true 20 "a subscription to $1" grep -qs '^Subscribed' "$2"
 }
@@ -155,6 +156,7 @@ until_true 60 "four workers online" workers_online 4
 [[ $(docker inspect --format '{{.HostConfig.Memory}}' "$(container worker1)") == 134217728 ]] ||
   fail "worker1 has no memory limit"
 [[ $(compose exec -T worker1 id -u | tr -d '\r') == 10001 ]] || fail "a worker runs as root"
+docker exec "$(container mosquitto)" test -w /var/lib/hyps/broker || fail "the broker cannot write to its folder"
 
 [[ $(curl --silent "http://127.0.0.1:$PAGE_PORT/") == *'<title>hyps</title>'* ]] || fail "no page is served"
 websocket_status() { # ORIGIN. Without a key, an admitted request gets status 400.
@@ -181,6 +183,9 @@ model=shapes jobs_sent=0
 answers_from=$work/answers
 listen hyps/shapes/output "$work/answers"
 listen hyps/shapes/events "$work/events"
+# This subscriber leaves immediately, and returns only after the broker has been killed.
+persistent=(-V mqttv311 --disable-clean-session --id e2e-away)
+mosquitto_sub -p "$port" -t hyps/shapes/output -q 1 "${persistent[@]}" -E -W 20
 say "publishing one picture with mosquitto_pub -f"
 publish star.jpg
 until_true 60 "its answer" answers_right
@@ -213,8 +218,23 @@ docker unpause "${others[@]}" >/dev/null
 until_true 120 "the answers of all jobs" answers_right
 say "$(cat "$work/verdict"); $(count_lines '"event":"resumed"' "$work/events") jobs resumed"
 
-say "publishing 80 images once with MQTT 3.1.1, and killing the hub and a worker meanwhile"
+say "killing the broker with accepted jobs, while a subscriber with a persistent session is away"
 kill "${listeners[0]}"
+docker pause "${others[@]}" >/dev/null
+publish_all
+until_true 60 "acceptance of all jobs" accepted
+docker kill "$(container mosquitto)" >/dev/null
+docker unpause "${others[@]}" >/dev/null
+docker start "$(container mosquitto)" >/dev/null
+is_idle() { [[ $(cli get status -o json 2>/dev/null | grep -oE '"jobs_(running|waiting)": ?0\b' | wc -l) == 2 ]]; }
+until_true 120 "the end of all jobs" is_idle
+listen hyps/shapes/output "$work/kept" "${persistent[@]}"
+answers_from=$work/kept
+until_true 120 "all results from before and after the broker's death" answers_right
+say "$(cat "$work/verdict")"
+kill "${listeners[-1]}"
+
+say "publishing 80 images once with MQTT 3.1.1, and killing the hub and a worker meanwhile"
 "$root/tests/recovery/publisher.py" "$port" 80 >"$work/plain" 2>&1 &
 publisher=$!
 for victim in "$(container hub)" "${others[1]}"; do
@@ -247,7 +267,8 @@ if [[ -x $programs/hyps ]]; then
   done
 
   say "corrupting each kind of step on one of three replicas"
-  WORKER_ZONE=safe compose up --no-build --no-deps --detach worker3 >/dev/null 2>&1
+  # Replicas need a third worker in the safe zone, which is the default.
+  WORKER_ZONE='' compose up --no-build --no-deps --detach worker3 >/dev/null 2>&1
   cli deploy /usr/local/share/hyps/models/shapes.onnx --name voted --replicas 3
   on_host() { "$programs/hyps" --broker "127.0.0.1:$port" "$@"; }
   faulty=$(on_host get partitions | awk '$1 == "voted" && $2 ~ /^(ingest|v01|report)$/ && ++steps[$4] == 3 && !seen++ { print $4 }')
