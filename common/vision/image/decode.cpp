@@ -69,10 +69,6 @@ Status read_within(const Memory& memory, Decoder& decoder, const TakeRow& take) 
   return decoder.read(take, memory.most - needed);
 }
 
-bool looks_like_image(const Blob& bytes) {
-  return is_jpeg(bytes) || is_png(bytes) || is_webp(bytes) || is_heic(bytes) || is_ppm(bytes);
-}
-
 Result<Image> decode(const Blob& bytes, std::int64_t most_bytes) {
   HYPS_TRY(Image image, decode_turned(bytes, {}, most_bytes));
   image.orientation = orientation_in(bytes);

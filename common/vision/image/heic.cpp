@@ -92,13 +92,6 @@ class HeicDecoder final : public Decoder {
 }  // namespace
 
 // Still pictures say "mif1" among their brands; of phones' many the first one may be that, too.
-bool is_heic(const Blob& bytes) {
-  constexpr std::size_t kMostBrands = 1024;  // bytes
-  const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
-  const auto size = static_cast<int>(std::min(bytes.size(), kMostBrands));
-  return heif_has_compatible_brand(data, size, "mif1") == 1;
-}
-
 OpenDecoder open_heic(const Blob& bytes) {
   Context context(heif_context_alloc());
   HYPS_CHECK(check(heif_context_read_from_memory_without_copy(context.get(), bytes.data(),

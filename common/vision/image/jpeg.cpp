@@ -237,8 +237,6 @@ class JpegDecoder final : public Decoder {
 
 }  // namespace
 
-bool is_jpeg(const Blob& bytes) { return bytes.text().starts_with("\xff\xd8\xff"); }
-
 OpenDecoder open_jpeg(const Blob& bytes) {
   auto decoder = std::make_unique<JpegDecoder>();
   if (!decoder->open(bytes)) return decoder->why();

@@ -143,8 +143,6 @@ class PngDecoder final : public Decoder {
 
 }  // namespace
 
-bool is_png(const Blob& bytes) { return bytes.text().starts_with("\x89PNG\r\n\x1a\n"); }
-
 OpenDecoder open_png(const Blob& bytes) {
   auto decoder = std::make_unique<PngDecoder>();
   if (!decoder->open(bytes)) return decoder->why();

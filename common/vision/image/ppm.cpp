@@ -61,11 +61,6 @@ class PpmDecoder final : public Decoder {
 
 }  // namespace
 
-bool is_ppm(const Blob& bytes) {
-  const std::string_view text = bytes.text();
-  return text.starts_with("P6") && text.size() > 2 && (is_space(text[2]) || text[2] == '#');
-}
-
 OpenDecoder open_ppm(const Blob& bytes) {
   std::string_view text = bytes.text().substr(2);
   const std::int64_t width = take_number(text);

@@ -80,12 +80,6 @@ class WebpDecoder final : public Decoder {
 
 }  // namespace
 
-bool is_webp(const Blob& bytes) {
-  const std::string_view text = bytes.text();
-  return text.starts_with("RIFF") && text.size() > kHeadBytes &&
-         text.substr(kHeadBytes).starts_with("WEBP");
-}
-
 OpenDecoder open_webp(const Blob& bytes) {
   WebPBitstreamFeatures features;
   if (WebPGetFeatures(data_of(bytes), bytes.size(), &features) != VP8_STATUS_OK) {
