@@ -1,5 +1,5 @@
 # They compute little: what sanitizers see of them compiles in two thirds of the time so.
 list(TRANSFORM instrumented REPLACE "^-O1$" "-O0")
-foreach(service control hub manager group worker voter gateway cli)
+foreach(service broker control hub manager group worker voter gateway cli)
   add_subdirectory(${service})
 endforeach()

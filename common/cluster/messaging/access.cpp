@@ -31,6 +31,7 @@ const std::vector<Right>& table() {
        "images from a named sender, and requests for missed results"},
       {"hyps/MODEL/input", {"operator"}, kNobody, "images without a sender"},
       {"hyps/MODEL/output", kNobody, kAskers, "results"},
+      {"hyps/MODEL/output/short", kNobody, kAskers, "short results"},
       {"hyps/MODEL/events", kNobody, kAskers, "job events"},
       {"hyps/status", kNobody, kPeople, "cluster status"},
       {"hyps/query", {"operator", "guest"}, kNobody, "queries, including all jobs and results"},
@@ -150,16 +151,20 @@ std::string access_list(const std::vector<Holder>& holders) {
 }
 
 // Who may read or write a camera's results may do so with its events, and who may send commands may
-// switch it.
+// switch it. Readers of a model's results may read its short results.
 std::string upgraded_access_list(const std::string& list) {
   const bool has_events = list.find("hyps/camera/+/events") != std::string::npos;
   const bool has_switch = list.find("hyps/camera/+/switch") != std::string::npos;
+  const bool has_short = list.find("/output/short") != std::string::npos;
   std::string upgraded;
   std::istringstream lines(list);
   for (std::string line; std::getline(lines, line);) {
     upgraded += line + "\n";
     const std::string added = with(line, " hyps/camera/+/result", " hyps/camera/+/events");
     if (!has_events && added != line) upgraded += added + "\n";
+    if (!has_short && line.starts_with("topic read hyps/") && line.ends_with("/output")) {
+      upgraded += line + "/short\n";
+    }
     if (!has_switch && line.starts_with("topic write hyps/c/") && line.ends_with("/+/out")) {
       upgraded += "topic write hyps/camera/+/switch\n";
     }

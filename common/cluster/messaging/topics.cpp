@@ -123,6 +123,9 @@ std::string input_topic(const ModelName& model, const std::string& source) {
   return join(model.text, "input", source);
 }
 std::string output_topic(const ModelName& model) { return join(model.text, "output", {}); }
+std::string short_output_topic(const ModelName& model) {
+  return join(model.text, "output", "short");
+}
 std::string events_topic(const ModelName& model) { return join(model.text, "events", {}); }
 
 std::optional<InputTopic> parse_input_topic(const std::string& topic) {

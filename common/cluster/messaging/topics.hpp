@@ -51,6 +51,7 @@ bool is_ours(const std::string& topic);  // below hyps/
 // hub can refuse them.
 std::string input_topic(const ModelName& model, const std::string& source = {});
 std::string output_topic(const ModelName& model);
+std::string short_output_topic(const ModelName& model);
 std::string events_topic(const ModelName& model);
 inline constexpr const char* kAllInputs = "hyps/+/input/#";
 struct InputTopic {

@@ -21,8 +21,8 @@
 #include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "common/cluster/runtime/config.hpp"
-#include "services/gateway/websockets/input_session.hpp"
 #include "services/gateway/websockets/proxy.hpp"
+#include "services/gateway/websockets/sessions.hpp"
 #include "services/gateway/websockets/settings.hpp"
 
 namespace hyps::gateway {
@@ -199,6 +199,18 @@ Result<std::vector<int>> take_over_listeners(const BrokerSettings& settings) {
   return ports;
 }
 
+std::string variable(const char* name) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): there is one thread.
+  return value == nullptr ? "" : value;
+}
+
+// The plugin also replaces Mosquitto's clock, which works only if it is loaded first.
+void preload(const std::string& library) {
+  if (library.empty() || library.find_first_of(" :") != std::string::npos) return;
+  const std::string libraries = library + " " + variable("LD_PRELOAD");
+  ::setenv("LD_PRELOAD", libraries.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
+}
+
 }  // namespace
 
 Status launch_broker(const std::filesystem::path& file, const std::filesystem::path& folder,
@@ -208,15 +220,22 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
   std::string copy = folder / "proxied.conf";
   if (command.empty()) {
     std::ifstream ports(folder / "inner-ports");
+    const auto added = read_file(folder / "added.conf", kMaxSettingsBytes);
     return write_private_file(copy,
-                              settings.with_inner_ports({std::istream_iterator<int>(ports), {}}));
+                              settings.with_inner_ports({std::istream_iterator<int>(ports), {}}) +
+                                  std::string(added ? added->text() : ""));
   }
   HYPS_TRY(const auto ports, take_over_listeners(settings));
-  const std::string session = input_session_settings(settings.all_lines());
+  const std::filesystem::path plugin = find_broker_plugin();
+  const std::filesystem::path lasting = variable("HYPS_SESSIONS_FOLDER");
+  const std::string session =
+      session_settings(settings.all_lines(), plugin, lasting.empty() ? folder : lasting);
+  preload(plugin);
   if (ports.empty() && session.empty()) {
     copy = file;
   } else {
     HYPS_CHECK(write_private_file(copy, settings.with_inner_ports(ports) + session));
+    HYPS_CHECK(write_private_file(folder / "added.conf", session));
     HYPS_CHECK(
         write_private_file(folder / "inner-ports", fmt::format("{}", fmt::join(ports, " "))));
   }

@@ -1,0 +1,20 @@
+# A shared library cannot link the static ones, so it compiles the few files that it needs.
+file(GLOB sources CONFIGURE_DEPENDS *.cpp ../*.cpp)
+foreach(file base/ids cluster/messaging/topics cluster/transport/bus cluster/transport/mosquitto_properties
+        vision/image/identity vision/image/payload vision/image/signatures)
+  list(APPEND sources ${PROJECT_SOURCE_DIR}/common/${file}.cpp)
+endforeach()
+add_library(hyps-broker MODULE ${sources})
+set_target_properties(hyps-broker PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
+                      CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON UNITY_BUILD_BATCH_SIZE 0)
+target_include_directories(hyps-broker PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(hyps-broker PRIVATE crypto mosquitto nlohmann_json::nlohmann_json)
+# Mosquitto has no sanitizer's runtime, and a wrapper that starts it lacks its functions.
+target_compile_options(hyps-broker PRIVATE -fno-sanitize=all)
+target_link_options(hyps-broker PRIVATE -fno-sanitize=all LINKER:-z,lazy)
+add_dependencies(programs hyps-broker)
+if(HYPS_PACKAGE)
+  install(TARGETS hyps-broker DESTINATION lib/hyps)
+else()
+  install(TARGETS hyps-broker DESTINATION bin)
+endif()

@@ -1,0 +1,62 @@
+// Router: the plugin's decisions about each message, without Mosquitto's types. It is pure.
+#pragma once
+
+#include "services/broker/input_queue.hpp"
+#include "services/broker/subscribers.hpp"
+
+namespace hyps::broker {
+
+class Router {
+ public:
+  Router(Options options, const std::vector<bus::plugin::Session>& restored)
+      : options_(std::move(options)), inputs_(options_), subscribers_(restored) {}
+
+  // Whether on_message() needs the properties of a message on this topic.
+  static bool needs_properties(std::string_view topic);
+  // The broker is about to route the message, whose payload is valid only during the call. Returns
+  // the serial number that it must carry, if it has one.
+  std::optional<std::int64_t> on_message(const Client& sender, const bus::Message& message);
+  // Returns false to withhold a message. True leaves the decision to the access list.
+  bool may_read(const Client& client, std::string_view topic, std::string_view payload);
+  void on_subscribe(const Client& client, const std::string& filter, int qos);
+  void on_unsubscribe(const Client& client, const std::string& filter);
+  void on_disconnect(const Client& client);
+
+  struct Effects {
+    std::vector<bus::Message> messages = {};
+    std::optional<std::vector<bus::plugin::Session>> sessions = {};  // What the file should hold.
+  };
+  Effects tick(Milliseconds steady, std::int64_t day, bool keeps_sessions);
+
+ private:
+  // The broker's counts of its messages. It publishes them each second, if they have changed.
+  struct Statistics {
+    std::int64_t stored = 0;
+    std::int64_t retained = 0;
+    std::int64_t dropped = 0;
+    std::int64_t samples = 0;
+    bool is_new = false;
+  };
+
+  std::optional<std::int64_t> on_input(const bus::Message& image, const bus::InputTopic& input);
+  void take_statistic(std::string_view topic, std::string_view payload);
+  void settle();
+
+  const Options options_;
+  InputQueue inputs_;
+  Subscribers subscribers_;
+  Statistics statistics_;
+  std::pair<std::string, std::string> hub_;  // Its client ID and user. Only its marks count.
+  // The message that is being routed, if the plugin decides who gets it.
+  std::string routed_topic_;
+  const void* routed_payload_ = nullptr;
+  bool is_refused_ = false;
+
+  Effects effects_;
+  std::int64_t refused_ = 0;
+  std::optional<bus::plugin::Report> reported_;
+  Milliseconds next_report_{0};
+  bool owes_report_ = false;
+};
+
+}  // namespace hyps::broker
