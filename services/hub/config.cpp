@@ -45,10 +45,10 @@ void declare_bounds(runtime::Schema& schema, Config& c) {
   schema.integer("worker_ahead_ms", &c.worker_ahead_ms, 0, 10'000,
                  "Prefetch window, in ms of compute time, for up to 64 small tasks (feature maps "
                  "of at most 16K). These use no credits");
-  schema.integer("max_waiting_jobs", &c.max_waiting_jobs, 1, 1'000'000,
-                 "Maximum number of unfinished jobs per model. At the limit, the hub still accepts "
-                 "jobs from a source whose own unfinished jobs are fewer than a tenth of the "
-                 "limit, until the model has twice the limit");
+  schema.integer("max_waiting_jobs", &c.max_waiting_jobs, 0, 1'000'000,
+                 "Maximum number of unfinished jobs per model. With 0, a model may use half of the "
+                 "free disk space, and a quarter of the hub's memory. A source with under a tenth "
+                 "of a full queue is still accepted, until the queue is twice as full");
   schema.integer("user_jobs_per_second", &c.user_jobs_per_second, 0, 1000,
                  "Rate limit per user, averaged over ten seconds. Anonymous clients share one "
                  "limit. 0 disables it");

@@ -19,9 +19,10 @@ struct Config {
   bool store_encrypted = true;
   std::string compression = "auto";
   runtime::LogConfig log;
-  // The next three are not settings.
-  std::string machine;  // See machine_id().
-  double cores = 0;     // A quota may leave it a fraction.
+  // The next four are not settings.
+  std::string machine;                    // See machine_id().
+  double cores = 0;                       // A quota may leave it a fraction.
+  std::int64_t memory_bytes = 1LL << 30;  // The limit of its container or machine.
   bool starts_from_backup = false;
 
   std::string control_join;
@@ -46,7 +47,7 @@ struct Config {
   std::int64_t bytes_in_flight = 4LL << 20;
   std::int64_t worker_credits = 2;
   std::int64_t worker_ahead_ms = 20;
-  std::int64_t max_waiting_jobs = 1000;
+  std::int64_t max_waiting_jobs = 0;
   std::int64_t user_jobs_per_second = 0;
   std::int64_t max_image_bytes = 16LL << 20;
   std::int64_t max_tensor_bytes = 256LL << 20;

@@ -119,6 +119,10 @@ struct SessionChanged {     // See driver/redelivery.hpp.
   std::optional<Milliseconds> overflow_shown_until = {};  // The broker's queue was full.
   bool operator==(const SessionChanged&) const = default;
 };
+struct BrokerReported {  // See jobs/outbox.hpp.
+  std::string node;      // The follower whose broker it is, or empty for this hub's own.
+  Blob report = {};      // It is empty when the connection to that broker has ended.
+};
 struct Tick {
   Milliseconds lag{0};       // How late messages reach the core.
   bool has_backlog = false;  // Messages are waiting for the hub's thread.
@@ -130,7 +134,7 @@ struct Event
                    InputSent, TensorLost, RelayEnded, UserInput, UserQuery, ForeignMessage,
                    PeerStatus, Persisted, Synced, RecordRead, InputNotSent, PartsRead, PartNotSent,
                    AnswerNotSent, AnswerSent, BackupWritten, PictureShrunk, FrameDropped, DiskFree,
-                   SpaceReclaimed, ControlChanged, SessionChanged, Tick> {
+                   SpaceReclaimed, ControlChanged, SessionChanged, BrokerReported, Tick> {
   using variant::variant;
   Event(const Event& other);
   Event(Event&& other) noexcept;
@@ -200,8 +204,10 @@ struct Publish {
   JobId answer_of = {};  // not empty: AnswerSent or AnswerNotSent follows
   bool is_line = false;  // may be in one message with others of its topic (outgoing.hpp)
   std::vector<std::pair<std::string, std::string>> properties = {};
-  bool may_wait = false;  // It leaves with the next message that may not, or after a short time.
-  bool is_reply = false;  // It answers a query. If the bus refuses it, an error takes its place.
+  bool may_wait = false;    // It leaves with the next message that may not, or after a short time.
+  bool is_reply = false;    // It answers a query. If the bus refuses it, an error takes its place.
+  bool is_outcome = false;  // It also goes to the followers' brokers.
+  std::string follower = {};  // It goes only to this follower's broker.
 };
 struct Persist {
   std::uint64_t token = 0;

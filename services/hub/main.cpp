@@ -1,5 +1,6 @@
 // hyps-hub: wiring only.
 #include "common/base/proc_file.hpp"
+#include "common/cluster/runtime/memory_limit.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/service/program.hpp"
 #include "common/cluster/store/backups.hpp"
@@ -24,6 +25,7 @@ int main(int argc, char** argv) {
   hub::Config config;
   config.machine = machine_id();
   config.cores = engine::allowed_cpus();
+  config.memory_bytes = runtime::memory_limit_bytes();
   runtime::Schema* keys = nullptr;
   const auto declare = [&](runtime::Schema& schema) {
     keys = &schema;

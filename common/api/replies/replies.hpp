@@ -72,12 +72,13 @@ struct Model : ModelState {
   std::string keep = "all", weights = "full", precision = "fp32", durability = "full";
   std::int64_t partitions = 0, jobs_waiting = 0, jobs_running = 0, jobs_done = 0, jobs_failed = 0,
                jobs_superseded = 0;
-  bool available = false, submit = false, fast = false, fits_nowhere = false;
+  bool available = false, submit = false, fast = false, fits_nowhere = false, short_results = false;
   Texts then{};
   std::optional<int> max_crops{};
   HYPS_MORE_KEYS(ModelState, plan, revision, objective, keep, weights, precision, durability,
                  partitions, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
-                 available, submit, kIfSet, windows, replaces, fast, fits_nowhere, then, max_crops)
+                 available, submit, kIfSet, windows, replaces, fast, fits_nowhere, then, max_crops,
+                 short_results)
 };
 
 struct File {
@@ -306,6 +307,12 @@ struct Frames {
   HYPS_KEYS(asked_fps, computed_fps, reused_fps, limited_by)
 };
 
+struct Broker {
+  bool keeps_sessions = false;
+  std::int64_t subscribers = 0, results_kept = 0, images_refused = 0, messages_dropped = 0;
+  HYPS_KEYS(keeps_sessions, subscribers, results_kept, images_refused, messages_dropped)
+};
+
 struct ControlNode {
   std::string name{}, host{}, state{};
   int port = 0, page_port = 0;
@@ -340,6 +347,7 @@ struct ClusterStatus {
   std::optional<Control> control{};
   std::optional<Rechecks> rechecks{};
   std::optional<Frames> frames{};
+  std::optional<Broker> broker{};
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
@@ -347,7 +355,7 @@ struct ClusterStatus {
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
-            control, rechecks, frames, loopback_only, machine, cores)
+            control, rechecks, frames, loopback_only, machine, cores, broker)
 };
 
 // What the dashboard polls, in one reply.

@@ -19,6 +19,7 @@ struct ModelOptions {
   bool fp16 = false;         // Workers that have fp16 arithmetic use it.
   bool int8 = false;         // The client has rounded all quantised activations.
   bool scaled_jpeg = false;  // The setting `jpeg: scaled`, which earlier managers would refuse.
+  bool short_results = false;
   // Planning constraints, in the syntax of the command line. Empty strings constrain nothing.
   std::string strategy = {};
   std::string pins = {};

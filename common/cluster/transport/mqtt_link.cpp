@@ -219,7 +219,8 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
       }
       const auto response = token->get_subscribe_response();
       for (const auto code : response.get_reason_codes()) {
-        if (static_cast<int>(code) >= kRefused) {
+        // A broker may keep its statistics to itself.
+        if (static_cast<int>(code) >= kRefused && !filter.starts_with("$SYS/")) {
           return Error{ErrorKind::invalid, fmt::format("the broker refuses {} (reason {:#x})",
                                                        filter, static_cast<unsigned>(code))};
         }

@@ -6,53 +6,38 @@
 
 #include <array>
 #include <condition_variable>
-#include <cstdlib>
 #include <mutex>
 #include <thread>
 
 #include "common/cluster/transport/mosquitto_client.hpp"
+#include "common/cluster/transport/mosquitto_properties.hpp"
 #include "common/cluster/transport/session.hpp"
 
 namespace hyps::bus {
 namespace {
 
-// Returns a copy of a string that libmosquitto has allocated, and frees that.
-std::string take_text(char* text) {
-  std::string copy = text == nullptr ? "" : text;
-  std::free(text);
-  return copy;
-}
-
 Message from_mosquitto(const mosquitto_message& in, const mosquitto_property* properties) {
   const std::span payload(static_cast<const std::byte*>(in.payload),
                           static_cast<std::size_t>(in.payloadlen));
   Message message{in.topic, Blob::copy_of(payload), in.retain};
-  char* topic = nullptr;
-  mosquitto_property_read_string(properties, MQTT_PROP_RESPONSE_TOPIC, &topic, false);
-  message.response_topic = take_text(topic);
-  void* correlation = nullptr;
-  std::uint16_t size = 0;
-  mosquitto_property_read_binary(properties, MQTT_PROP_CORRELATION_DATA, &correlation, &size,
-                                 false);
-  if (correlation != nullptr) message.correlation.assign(static_cast<char*>(correlation), size);
-  std::free(correlation);
-  while (properties != nullptr) {
-    char* key = nullptr;
-    char* value = nullptr;
-    properties =
-        mosquitto_property_read_string_pair(properties, MQTT_PROP_USER_PROPERTY, &key, &value,
-                                            /*skip_first=*/!message.properties.empty());
-    if (properties != nullptr) message.properties.emplace_back(take_text(key), take_text(value));
-  }
+  message.is_expendable = in.qos == 0;
+  read_properties(properties, message);
   return message;
+}
+
+void publish_with(mosquitto* client, const Message& message) {
+  mosquitto_property* properties = make_properties(message);
+  mosquitto_publish_v5(client, nullptr, message.topic.c_str(),
+                       static_cast<int>(message.payload.size()), message.payload.data(),
+                       message.is_expendable ? 0 : 1, message.retained, properties);
+  mosquitto_property_free_all(&properties);
 }
 
 class MqttSession final : public Session {
  public:
-  MqttSession(MqttOptions options, Handlers handlers, SessionLife life)
+  MqttSession(MqttOptions options, Handlers handlers)
       : options_(std::move(options)),
         handlers_(std::move(handlers)),
-        life_(life),
         thread_([this](const std::stop_token& stop) {
           keep_connecting(options_, stop, [&](const Address& broker, const std::string& host) {
             serve(host, broker.port, stop);
@@ -74,6 +59,13 @@ class MqttSession final : public Session {
     is_acknowledged_ = true;
     acknowledged_.notify_one();
   }
+  void publish(Message message) override {
+    const std::lock_guard lock(mutex_);
+    if (!is_connected_ || outgoing_bytes_ > options_.max_queued_bytes) return;
+    outgoing_bytes_ += message.payload.size();
+    outgoing_.push_back(std::move(message));
+    ::eventfd_write(wakeup_, 1);
+  }
 
  private:
   // No ping is sent while a batch waits for a slow disk.
@@ -92,6 +84,8 @@ class MqttSession final : public Session {
     const std::lock_guard lock(mutex_);
     is_connected_ = is_connected;
     requests_.clear();
+    outgoing_.clear();
+    outgoing_bytes_ = 0;
   }
 
   bool connect(mosquitto* client, const std::string& host, int port) const {
@@ -100,15 +94,16 @@ class MqttSession final : public Session {
       static_cast<MqttSession*>(self)->set_connected(true);
       static_cast<MqttSession*>(self)->handlers_.connected();
     });
-    mosquitto_message_v5_callback_set(
-        client, [](mosquitto*, void* self, const mosquitto_message* in,
-                   const mosquitto_property* properties) {
-          if (in->qos > 0) static_cast<MqttSession*>(self)->add(from_mosquitto(*in, properties));
-        });
+    mosquitto_message_v5_callback_set(client,
+                                      [](mosquitto*, void* self, const mosquitto_message* in,
+                                         const mosquitto_property* properties) {
+                                        auto& session = *static_cast<MqttSession*>(self);
+                                        if (in->qos > 0 || session.handlers_.expendable)
+                                          session.add(from_mosquitto(*in, properties));
+                                      });
     mosquitto_property* properties = nullptr;
     mosquitto_property_add_int16(&properties, MQTT_PROP_RECEIVE_MAXIMUM, kMaxBatch);
-    mosquitto_property_add_int32(&properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL,
-                                 life_ == SessionLife::unlimited ? UINT32_MAX : 0);
+    mosquitto_property_add_int32(&properties, MQTT_PROP_SESSION_EXPIRY_INTERVAL, UINT32_MAX);
     const int code = mosquitto_connect_bind_v5(client, host.c_str(), port, kKeepAliveSeconds,
                                                nullptr, properties);
     mosquitto_property_free_all(&properties);
@@ -132,6 +127,8 @@ class MqttSession final : public Session {
       is_wanted ? mosquitto_subscribe_v5(client, nullptr, filter.c_str(), 1, flags, nullptr)
                 : mosquitto_unsubscribe(client, nullptr, filter.c_str());
     }
+    for (const Message& message : std::exchange(outgoing_, {})) publish_with(client, message);
+    outgoing_bytes_ = 0;
     return mosquitto_loop_misc(client) == MOSQ_ERR_SUCCESS &&
            mosquitto_loop_write(client, 1) == MOSQ_ERR_SUCCESS;
   }
@@ -139,10 +136,12 @@ class MqttSession final : public Session {
   // Takes what has arrived. TLS may hold a packet that poll() does not show.
   bool read(mosquitto* client) {
     std::array<pollfd, 2> files{{{mosquitto_socket(client), POLLIN, 0}, {wakeup_, POLLIN, 0}}};
+    if (mosquitto_want_write(client)) files[0].events |= POLLOUT;
     const bool may_have_more = std::exchange(batch_bytes_, 0) > 0;
     ::poll(files.data(), files.size(), may_have_more ? 0 : kIdleMs);
     eventfd_t ignored = 0;
     if (files[1].revents != 0) ::eventfd_read(wakeup_, &ignored);
+    files[0].events = POLLIN;
     batch_.clear();
     for (std::size_t reads = 0; reads < kMaxBatch && batch_bytes_ < kMaxBatchBytes; ++reads) {
       const std::size_t before = batch_.size();
@@ -168,28 +167,29 @@ class MqttSession final : public Session {
   void add(Message message) {
     if (is_live(message.topic)) message.published_retained = std::exchange(message.retained, false);
     batch_bytes_ += message.payload.size();
+    if (message.is_expendable) return handlers_.expendable(std::move(message));
     batch_.push_back(std::move(message));
   }
 
   const MqttOptions options_;
   const Handlers handlers_;
-  const SessionLife life_;
   const int wakeup_ = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::vector<Message> batch_;  // These two belong to the thread.
   std::size_t batch_bytes_ = 0;
-  std::mutex mutex_;  // Guards the next four.
+  std::mutex mutex_;  // Guards the next six.
   std::condition_variable_any acknowledged_;
   bool is_acknowledged_ = false;
   bool is_connected_ = false;
   std::vector<std::pair<std::string, bool>> requests_;  // Filters, and whether each is wanted.
+  std::vector<Message> outgoing_;
+  std::size_t outgoing_bytes_ = 0;
   std::jthread thread_;
 };
 
 }  // namespace
 
-std::unique_ptr<Session> open_mqtt_session(MqttOptions options, Session::Handlers handlers,
-                                           SessionLife life) {
-  return std::make_unique<MqttSession>(std::move(options), std::move(handlers), life);
+std::unique_ptr<Session> open_mqtt_session(MqttOptions options, Session::Handlers handlers) {
+  return std::make_unique<MqttSession>(std::move(options), std::move(handlers));
 }
 
 }  // namespace hyps::bus

@@ -13,6 +13,7 @@ class Session {
     std::function<void()> connected;
     // QoS 1 messages, in order. No handler is called again before acknowledge().
     std::function<void(std::vector<Message>)> batch;
+    std::function<void(Message)> expendable = {};  // QoS 0 messages. Without it, they are dropped.
   };
 
   // Disconnects, and leaves the session at the broker.
@@ -22,12 +23,11 @@ class Session {
   virtual void subscribe(const std::string& filter) = 0;
   virtual void unsubscribe(const std::string& filter) = 0;
   virtual void acknowledge() = 0;
+  // Sends the message once, if the session is connected. It waits behind an unacknowledged batch.
+  virtual void publish(Message message) = 0;
 };
 
-enum class SessionLife : std::uint8_t { unlimited, ends_with_connection };
-
 // Connects, and keeps connecting. The client ID names the session.
-std::unique_ptr<Session> open_mqtt_session(MqttOptions options, Session::Handlers handlers,
-                                           SessionLife life = SessionLife::unlimited);
+std::unique_ptr<Session> open_mqtt_session(MqttOptions options, Session::Handlers handlers);
 
 }  // namespace hyps::bus

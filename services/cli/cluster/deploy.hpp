@@ -23,6 +23,7 @@ struct DeployOptions {
   std::string replica_mode = "majority";
   std::vector<std::string> known;  // images
   std::string keep = "all";
+  bool short_results = false;
   std::string durability = "full";
   int timeout_s = kUntilKnown;
   bool no_wait = false;

@@ -91,7 +91,10 @@ std::vector<std::pair<std::string, SettingTable>> sections_of(DeployOptions& opt
           .one_of({"all", "newest"}).since(2),
       Setting("durability", &options.durability, "full stores every job on disk; none, for live "
               "frames, writes nothing and loses the frames in flight if the hub crashes")
-          .one_of({"full", "none"})};
+          .one_of({"full", "none"}),
+      Setting("short_results", &options.short_results, "Also publish each outcome on "
+              "hyps/MODEL/output/short, in a packet of at most 256 bytes for microcontrollers")
+          .since(7)};
   const SettingTable redundancy{
       Setting("replicas", &options.replication.replicas,
               "Number of workers that compute each partition").between(1, partition::kMaxReplicas),
@@ -148,6 +151,7 @@ protocol::ModelOptions model_options(const DeployOptions& given, const Model& mo
       .fp16 = given.files.precision == "fp16",
       .int8 = given.files.precision == "int8",
       .scaled_jpeg = model.preprocess.scales_jpeg,
+      .short_results = given.short_results,
       .windows = given.pipeline.windows_of(model),
       .then = given.pipeline.then,
       .max_crops = given.pipeline.max_crops};
@@ -165,6 +169,7 @@ void correct(DeployOptions& options, const reply::ModelDetails& model) {
   options.files.precision = model.precision;
   options.fast.is_on = model.fast;
   options.keep = model.keep;
+  options.short_results = model.short_results;
   options.durability = model.durability;
   options.pipeline.then = model.then;
   options.pipeline.max_crops = model.max_crops.value_or(options.pipeline.max_crops);

@@ -89,6 +89,20 @@ std::string control_text(const reply::Control& control) {
                                      : "NOT REDUNDANT: " + control.problem);
 }
 
+std::string broker_text(const reply::Broker& broker) {
+  Texts parts;
+  if (broker.subscribers > 0) {
+    parts.push_back(fmt::format("{} persistent subscriber{}, {} unconfirmed results",
+                                broker.subscribers, broker.subscribers == 1 ? "" : "s",
+                                broker.results_kept));
+  }
+  if (broker.images_refused > 0)
+    parts.push_back(fmt::format("{} images refused for lack of space", broker.images_refused));
+  if (broker.messages_dropped > 0)
+    parts.push_back(fmt::format("{} messages dropped", broker.messages_dropped));
+  return parts.empty() ? "" : row_text("broker   {}", fmt::format("{}", fmt::join(parts, "; ")));
+}
+
 std::string frames_text(const reply::Frames& frames) {
   static const std::map<std::string, std::string> kLimits{
       {"workers", "the workers; add some, or use a smaller model or --motion on"},
@@ -249,6 +263,7 @@ std::string shown(const reply::ClusterStatus& status) {
   if (status.frames) out += frames_text(*status.frames);
   if (status.rechecks) out += rechecks_text(*status.rechecks);
   if (status.control) out += control_text(*status.control);
+  if (status.broker) out += broker_text(*status.broker);
   if (const auto bytes = status.disk_written_bytes_per_day)
     out += row_text("disk     {:.1f} GB written per day, at the rate of the last minutes",
                     static_cast<double>(*bytes) / 1e9);

@@ -39,6 +39,29 @@ std::string why_unused(const State& s, const Worker& worker) {
          "`hyps deploy --objective throughput` does so immediately.";
 }
 
+void add_broker_advice(const BrokerHealth& broker, std::vector<std::string>& advice) {
+  if (broker.has_plugin && !broker.keeps_sessions) {
+    advice.emplace_back(
+        "The subscribers' sessions are not kept when the broker restarts, because it cannot write "
+        "to a lasting folder. Give its container a volume at /var/lib/hyps/broker, or free some "
+        "disk space; see docs/upgrade.md.");
+  }
+  if (broker.messages_dropped > 0) {
+    advice.push_back(
+        fmt::format("The broker has dropped {} messages since it started, because a client's queue "
+                    "was full. {}",
+                    broker.messages_dropped,
+                    broker.has_plugin ? "A subscriber may be too slow."
+                                      : "Images or results may be missing; see docs/promises.md."));
+  }
+  if (!broker.overtaken.empty()) {
+    advice.push_back(fmt::format(
+        "The oldest results for {} absent or slow subscriber(s), such as '{}', have been deleted. "
+        "To end a session that you no longer need, subscribe once with its ID and a clean session.",
+        broker.overtaken.size(), broker.overtaken.front().substr(0, 64)));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> advice_of(const State& s) {
@@ -62,6 +85,7 @@ std::vector<std::string> advice_of(const State& s) {
       advice.push_back(fmt::format("The accelerator {} serves, but {}.", name.text, text));
   }
   if (!s.session.advice.empty()) advice.push_back(s.session.advice);
+  add_broker_advice(s.broker, advice);
   if (const double bytes = s.io.disk_usage().bytes_per_day(); s.io.disk_usage().wears_card()) {
     advice.push_back(
         fmt::format("The hub has written heavily for over an hour, now at {:.0f} GB per day. If "

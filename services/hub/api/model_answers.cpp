@@ -119,6 +119,7 @@ reply::Model model_reply(const State& s, const protocol::ModelRecord& model) {
   if (!model.options.durable) out.durability = "none";
   out.available = is_available(s, model);
   out.submit = true;
+  out.short_results = model.options.short_results;
   out.fast = std::ranges::count(model.files, protocol::kFastFile, &protocol::FileRef::name) > 0;
   out.windows = model.options.windows;
   out.then = model.options.then;

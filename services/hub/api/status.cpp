@@ -219,6 +219,10 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   add_models(s, status);
   add_gateways(health, status);
   if (!s.control.nodes.empty()) json_of(s.control).get_to(status.control.emplace());
+  if (const BrokerHealth& broker = s.broker; broker != BrokerHealth()) {
+    status.broker = {broker.keeps_sessions, broker.subscribers, broker.results_kept,
+                     broker.images_refused, broker.messages_dropped};
+  }
   if (has_frames(s)) status.frames = frame_rates(s);
   return status;
 }

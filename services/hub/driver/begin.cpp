@@ -179,6 +179,7 @@ void begin(JobPath& path, Restored restored) {
   for (const auto& what : restored.damaged) {
     s.io.log(Log::Level::error, "record.damaged", {{"record", what}});
   }
+  path.outbox.restore(std::move(restored.outbox), restored.subscribers);
   begin_models(s, restored);
   begin_jobs(path, restored);
   supersede_overtaken_frames(path);

@@ -182,6 +182,7 @@ struct Handle {
   }
   void operator()(const BusDisconnected&) const {
     s.io.set_connected(false);
+    path.outbox.on_report({});
     path.delivery.forget_relays();  // it may be there again before the round ends
   }
   void operator()(const FromPeer& e) const {
@@ -215,6 +216,7 @@ struct Handle {
                   {{"response_topic", e.response_topic}, {"why", answered.error().message}});
   }
   void operator()(const ForeignMessage& e) const {
+    if (e.topic == bus::plugin::kDroppedTopic) return path.outbox.on_drop_count(e.payload.text());
     s.gateways.take(e.topic, e.payload.text(), s.now.steady);
     on_camera_switch(api, e.topic, e.payload);
     if (api.home_assistant.on_message(e.topic, e.payload, api.records))
@@ -267,6 +269,7 @@ struct Handle {
     s.session = e;
     s.due.status = true;
   }
+  void operator()(const BrokerReported& e) const { path.outbox.on_report(e); }
   void operator()(const Tick& e) const {
     s.lag = e.lag;
     path.dispatcher.update_frame_load(e.has_backlog);
@@ -347,6 +350,7 @@ void Core::tick() {
   path_.migration.tick();
   s.io.tick();
   path_.publisher.tick();
+  path_.outbox.tick();
   api_.home_assistant.tick();
   api_.events.tick();
   expire_files(s);

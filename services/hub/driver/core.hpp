@@ -25,7 +25,8 @@ namespace hyps::hub {
 struct JobPath {
   State& state;
   JobStore store{state};
-  Publisher publisher{state, store};
+  Outbox outbox{state};
+  Publisher publisher{state, store, outbox};
   Lifecycle lifecycle{state, store, publisher};
   Intake intake{state, store, publisher, lifecycle};
   Migration migration{state, store, lifecycle};

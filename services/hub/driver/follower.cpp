@@ -11,8 +11,8 @@
 #include "services/hub/api/metrics.hpp"
 #include "services/hub/api/user_queries.hpp"
 #include "services/hub/driver/endpoint.hpp"
-#include "services/hub/driver/input_session.hpp"
-#include "services/hub/jobs/results.hpp"
+#include "services/hub/driver/follower_links.hpp"
+#include "services/hub/jobs/intake.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -20,6 +20,8 @@ namespace {
 // A client that follows the leader may have sent an accepted job again before it heard of the
 // change. It must not be told that the job is refused.
 constexpr Milliseconds kRefusalDelay{2000};
+// After this time, the leader counts as unable to read this broker, as one before 0.7.0 is.
+constexpr Milliseconds kLeaderTimeout{15'000};
 
 class Follower {
  public:
@@ -33,7 +35,8 @@ class Follower {
             [this](const auto& path) { return reply_as_follower(announced_, path); }) {}
 
   void run(const std::atomic<bool>& stopped) {
-    host_.subscribe(bus::kAllInputs);
+    if (session_.name().empty()) host_.subscribe(bus::kAllInputs);
+    host_.subscribe(kLeaderTopic);
     host_.subscribe(bus::kQueries);
     host_.subscribe(kCameraSwitches);
     host_.subscribe(bus::status_topic("manager", "+"));
@@ -43,7 +46,7 @@ class Follower {
                .connected =
                    [this] {
                      has_broker_ = true;
-                     drain_until_.reset();
+                     leader_heard_at_ = runtime::now().steady;
                      announced_ = {};
                    },
                .disconnected =
@@ -52,7 +55,12 @@ class Follower {
                      session_.close();
                      online_.clear();
                    },
-               .tick = [this] { tick(); }},
+               .tick = [this] { tick(); },
+               .intercept =
+                   [this](const bus::Message& message) {
+                     if (message.topic == kLeaderTopic) leader_heard_at_ = runtime::now().steady;
+                     return message.topic == kLeaderTopic;
+                   }},
               stopped);
   }
 
@@ -60,17 +68,20 @@ class Follower {
   void tick() {
     if (node_.leader_store() || node_.is_dissolved()) return host_.stop();
     endpoint_.open(runtime::now().steady);
-    drain_session();
+    const bool refused_before = session_.get() != nullptr;
+    update_session();
     bus::Announcement announcement = node_.tick(/*is_serving=*/false, has_broker_,
                                                 {.manager = online_[bus::Role::manager].empty(),
                                                  .voter = online_[bus::Role::voter].empty()});
-    if (announcement == announced_) return;
+    if (announcement == announced_ && refused_before == (session_.get() != nullptr)) return;
+    if (announcement.leader != announced_.leader) leader_heard_at_ = runtime::now().steady;
     announced_ = std::move(announcement);
     runtime::log_info("control.following",
                       {{"leader", announced_.leader}, {"problem", announced_.problem}});
     if (!has_broker_) return;
-    const nlohmann::json status{
-        {"accepting", false}, {"problem", announced_.refusal()}, {"control", json_of(announced_)}};
+    const nlohmann::json status{{"accepting", !refuses_images()},
+                                {"problem", announced_.refusal()},
+                                {"control", json_of(announced_)}};
     publish({bus::kAnnouncementTopic, encode(announced_), true});
     publish({bus::kClusterStatus, status.dump(), true});
   }
@@ -90,25 +101,30 @@ class Follower {
     return !is_electing && runtime::now().steady - since_ >= kRefusalDelay;
   }
 
-  // Refuses the images that this node's broker has kept, and then ends the session, so that a later
-  // term cannot run them.
-  void drain_session() {
-    static constexpr Milliseconds kDrainTime{3000};
-    if (drain_until_ && runtime::now().steady > *drain_until_) session_.close();
-    if (drain_until_ || !has_broker_ || !may_refuse() || session_.name().empty()) return;
-    drain_until_ = runtime::now().steady + kDrainTime;
-    const auto on_batch = [this](std::vector<bus::Message> batch) {
-      for (bus::Message& message : batch) {
-        const auto input = bus::parse_input_topic(message.topic);
-        if (!input) continue;
-        session_.get()->unsubscribe(bus::input_topic(input->model) + "/#");
+  [[nodiscard]] bool refuses_images() const {
+    const Milliseconds silence = runtime::now().steady - leader_heard_at_;
+    return may_refuse() &&
+           (announced_.leader.empty() || session_.name().empty() || silence > kLeaderTimeout);
+  }
+
+  // The leader reads this broker's input session. While none can, this hub reads it, and refuses.
+  void update_session() {
+    if (!has_broker_ || !refuses_images() || session_.name().empty()) return session_.close();
+    if (session_.get() != nullptr) return;
+    const auto on_message = [this](bus::Message message) {
+      if (bus::parse_input_topic(message.topic))
         host_.inbox().take(std::move(message), runtime::now().steady);
-        drain_until_ = runtime::now().steady + kDrainTime;
-      }
-      session_.get()->acknowledge();
     };
-    session_.open({[this] { session_.get()->unsubscribe(bus::kAllInputs); }, on_batch},
-                  bus::SessionLife::ends_with_connection);
+    const auto on_batch = [this, on_message](std::vector<bus::Message> batch) {
+      batches_.add(batch);
+      for (bus::Message& message : batch) on_message(std::move(message));
+      batches_.acknowledge(*session_.get());
+    };
+    const auto on_connected = [this] {
+      batches_.on_connected();
+      session_.get()->subscribe(bus::kAllInputs);
+    };
+    session_.open({on_connected, on_batch, on_message});
   }
 
   void refuse(const bus::News& news) {
@@ -117,10 +133,7 @@ class Follower {
       const Error error{ErrorKind::disconnected, announced_.refusal()};
       if (auto reply = refuse_query(config_, *query, error)) publish(std::move(*reply));
     } else if (const auto* input = std::get_if<UserInput>(&news)) {
-      JobSummary job;
-      job.model = input->model;
-      if (is_valid_name(input->job_id)) job.id = JobId(input->job_id);
-      if (is_valid_name(input->source)) job.source = input->source;
+      const JobSummary job = describe(*input);
       const bool has_own_topic = is_answer_topic(config_, input->response_topic);
       publish({has_own_topic ? input->response_topic : bus::output_topic(job.model),
                failure_text(job, "refused", announced_.refusal()), false, input->correlation});
@@ -142,7 +155,8 @@ class Follower {
   std::map<bus::Role, std::set<std::string>> online_;  // This node's managers and voters.
   bus::Host host_;
   InputSession session_{config_, host_};
-  std::optional<Milliseconds> drain_until_;
+  InputBatches batches_;
+  Milliseconds leader_heard_at_{0};
   Endpoint endpoint_;
 };
 

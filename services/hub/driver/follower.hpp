@@ -1,5 +1,5 @@
 // The hub of a control node that does not lead. It announces the leader, serves its metrics, and
-// refuses the images and queries of clients that do not follow the announcement.
+// refuses queries. It refuses images only while no leader reads its broker.
 #pragma once
 
 #include <atomic>

@@ -6,10 +6,15 @@
 
 namespace hyps::hub {
 
-InputSession::InputSession(const Config& config, bus::Host& host)
+InputSession::InputSession(const Config& config, bus::Host& host, const bus::Address& broker)
     : host_(host),
       options_(service::mqtt_options("hub", config.id, config.broker, bus::kInputConnection)) {
   options_.client_id = bus::kInputSession;
+  if (!broker.host.empty()) {
+    options_.host = broker.host;
+    options_.port = broker.port;
+    options_.tracker.reset();
+  }
   // A secured broker allows each certificate one connection.
   if (config.broker.certificate.empty()) {
     name_ = options_.client_id;
@@ -18,7 +23,7 @@ InputSession::InputSession(const Config& config, bus::Host& host)
   }
 }
 
-bus::Session& InputSession::open(const bus::Session::Handlers& handlers, bus::SessionLife life) {
+bus::Session& InputSession::open(const bus::Session::Handlers& handlers) {
   const auto post = [this, closings = closings_](std::function<void()> work) {
     host_.post([this, closings, work = std::move(work)] {
       if (closings == closings_) work();
@@ -27,7 +32,13 @@ bus::Session& InputSession::open(const bus::Session::Handlers& handlers, bus::Se
   const auto on_batch = [post, handlers](std::vector<bus::Message> batch) {
     post([handlers, batch = std::move(batch)]() mutable { handlers.batch(std::move(batch)); });
   };
-  session_ = bus::open_mqtt_session(options_, {[=] { post(handlers.connected); }, on_batch}, life);
+  bus::Session::Handlers posted{[=] { post(handlers.connected); }, on_batch};
+  if (handlers.expendable) {
+    posted.expendable = [post, take = handlers.expendable](bus::Message message) {
+      post([take, message = std::move(message)]() mutable { take(std::move(message)); });
+    };
+  }
+  session_ = bus::open_mqtt_session(options_, std::move(posted));
   return *session_;
 }
 

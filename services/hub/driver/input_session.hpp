@@ -4,6 +4,7 @@
 #include <future>
 
 #include "common/cluster/messaging/host.hpp"
+#include "common/cluster/transport/announcement.hpp"
 #include "common/cluster/transport/session.hpp"
 #include "services/hub/config.hpp"
 
@@ -11,12 +12,13 @@ namespace hyps::hub {
 
 class InputSession {
  public:
-  InputSession(const Config& config, bus::Host& host);
+  // The default broker is the hub's own.
+  InputSession(const Config& config, bus::Host& host, const bus::Address& broker = {});
 
   // It is empty if the hub's certificates allow no session.
   [[nodiscard]] const std::string& name() const { return name_; }
   // REQUIRES: it has a name, and is closed.
-  bus::Session& open(const bus::Session::Handlers& handlers, bus::SessionLife life);
+  bus::Session& open(const bus::Session::Handlers& handlers);
   // No handler runs afterwards.
   void close();
   [[nodiscard]] bus::Session* get() const { return session_.get(); }

@@ -6,8 +6,6 @@ namespace {
 constexpr Milliseconds kSessionTimeout{3000};
 constexpr std::size_t kMessageOverhead = 1024;
 
-std::string inputs_of(const ModelName& model) { return bus::input_topic(model) + "/#"; }
-
 Digest identity_of(const bus::Message& message) {
   std::string text = digest_of(message.payload.bytes()).hex();
   const auto add = [&](const std::string& part) { text.append(part).push_back('\0'); };
@@ -67,21 +65,15 @@ void Redelivery::take_first_copy(bus::Message message, Copy copy) {
   const bool is_first = (entry->second += static_cast<int>(copy)) * static_cast<int>(copy) > 0;
   if (entry->second == 0) unpaired_.erase(entry);
   if (!is_first) return;
-  bus::Inbox parser({}, {}, [&](bus::News news) {
-    if (auto* input = std::get_if<UserInput>(&news)) {
-      input->has_waited = is_catching_up_ && (copy == Copy::session || has_backlog_);
-      take_(std::move(*input));
-    } else if (auto* query = std::get_if<UserQuery>(&news)) {
-      take_(std::move(*query));
-    }
-  });
-  parser.take(std::move(message), s_.now.steady);
+  parse_input(std::move(message), is_catching_up_ && (copy == Copy::session || has_backlog_),
+              take_);
 }
 
 // ---- The session --------------------------------------------------------------------------------
 
 void Redelivery::on_session_connected() {
   subscribed_.clear();
+  batches_.on_connected();
   follow_models();
   session_->unsubscribe(bus::kAllInputs);  // A broker starts with this subscription.
   session_->subscribe(bus::kHubStatuses);
@@ -96,7 +88,7 @@ void Redelivery::follow_models() {
 }
 
 void Redelivery::on_batch(std::vector<bus::Message> batch) {
-  has_new_batch_ = true;
+  batches_.add(batch);
   std::set<ModelName> unwanted;
   for (bus::Message& message : batch) {
     if (message.topic == bus::kHubClaim) {
@@ -142,12 +134,9 @@ void Redelivery::take_claim(const bus::Message& message) {
 }
 
 void Redelivery::end_round() {
-  if (std::exchange(has_new_batch_, false)) awaited_sync_ = s_.io.requested_syncs();
-  if (!awaited_sync_ || s_.io.completed_syncs() < *awaited_sync_) return;
-  awaited_sync_.reset();
+  if (session_ == nullptr || !batches_.end_round(s_.io, *session_)) return;
   heard_at_ = s_.now.steady;
   has_acknowledged_ = true;
-  session_->acknowledge();
 }
 
 void Redelivery::tick() {
@@ -155,7 +144,7 @@ void Redelivery::tick() {
   if (state.overflow_shown_until < s_.now.steady) state.overflow_shown_until.reset();
   if (session_ != nullptr) follow_models();
   const bool is_silent =
-      is_catching_up_ && !awaited_sync_ && s_.io.is_connected() &&
+      is_catching_up_ && !batches_.awaits_sync() && s_.io.is_connected() &&
       s_.silence_since(heard_at_.emplace(heard_at_.value_or(s_.now.steady))) > kSessionTimeout;
   if (is_silent) {
     heard_at_ = s_.now.steady;

@@ -8,7 +8,7 @@
 #include <optional>
 #include <set>
 
-#include "common/cluster/transport/session.hpp"
+#include "services/hub/driver/input_batches.hpp"
 #include "services/hub/state/state.hpp"
 
 namespace hyps::hub {
@@ -59,9 +59,8 @@ class Redelivery {
   std::size_t bytes_after_claim_ = 0;     // It counts the live images.
   std::optional<Milliseconds> heard_at_;  // From the session.
 
-  bool has_new_batch_ = false;
+  InputBatches batches_;
   bool has_acknowledged_ = false;
-  std::optional<std::uint64_t> awaited_sync_;  // The batch is acknowledged after this one.
 };
 
 }  // namespace hyps::hub

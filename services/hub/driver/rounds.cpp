@@ -393,7 +393,10 @@ struct Act {
     }
   }
 
-  void operator()(Publish& e) const { hub.outgoing_.add(std::move(e)); }
+  void operator()(Publish& e) const {
+    hub.ports_.forward(e);
+    if (e.follower.empty()) hub.outgoing_.add(std::move(e));
+  }
 
   void operator()(Persist& e) const {
     hub.write_bytes_ += e.batch.value_bytes();

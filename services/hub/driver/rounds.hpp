@@ -58,6 +58,8 @@ class Rounds {
     std::string alias_key = {};  // see Aliases
     // Whether messages wait for the hub's thread. If this is set, the hub also probes its lag.
     std::function<bool()> has_backlog = {};
+    // Sees each publication, and passes on those that the followers' brokers need.
+    std::function<void(const Publish&)> forward = [](const Publish&) {};
   };
 
   // `seed` should differ at each start: streams are numbered from there on.

@@ -82,7 +82,8 @@ Rounds::Ports Shell::ports(std::string alias_key) {
           .aside = [this](const char* kind, auto work) { aside(kind, std::move(work)); },
           .log = runtime::log,
           .alias_key = std::move(alias_key),
-          .has_backlog = [this] { return host_.load().waiting > 0; }};
+          .has_backlog = [this] { return host_.load().waiting > 0; },
+          .forward = [this](const Publish& message) { followers_.forward(message); }};
 }
 
 Status Shell::run(const std::atomic<bool>& stopped, Control control) {
@@ -95,6 +96,8 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   host_.subscribe(bus::kAllNamedClients);
   host_.subscribe(bus::kAllStatus);
   host_.subscribe(bus::kHubClaim);
+  host_.subscribe(bus::plugin::kReportTopic);
+  host_.subscribe(bus::plugin::kDroppedTopic);
   host_.subscribe(kEchoTopic);
   host_.subscribe(control::kJoinTopic);
   host_.subscribe(bus::kAllInputs);
@@ -113,8 +116,8 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.intercept = [this](const bus::Message& message) {
     heard_at_ = runtime::now().steady;
     if (message.topic.starts_with(kVoterTopics)) voter_heard_at_ = heard_at_;
-    return take_claim(message) || take_join(message) || rounds_.take_echo(message) ||
-           (redelivery_ && redelivery_->take_live(message));
+    return take_claim(message) || take_join(message) || take_report(message) ||
+           rounds_.take_echo(message) || (redelivery_ && redelivery_->take_live(message));
   };
   handlers.connected = [this] {
     announce(/*is_due=*/true);
@@ -132,11 +135,13 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
       rounds_.take(ForeignMessage{topic, Blob::of(std::move(command.payload))});
     rounds_.tick();
     if (redelivery_) redelivery_->tick();
+    followers_.tick();
     endpoint_.open(runtime::now().steady);
   };
   handlers.end_round = [this] {
     rounds_.end();
     if (redelivery_) redelivery_->end_round();
+    followers_.end_round();
   };
   reset_session();
   pulse_->start(bus::kAllBeats, [this](const std::string& topic, Blob frame) {
@@ -153,6 +158,7 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
       session_.get()->acknowledge();
   }
   session_.close();
+  followers_.close();
   control_.cancel();
   pulse_.reset();
   if (violation) std::rethrow_exception(violation);
@@ -189,6 +195,12 @@ bool Shell::take_join(const bus::Message& message) {
   if (!message.retained && message.response_topic.starts_with(message.topic + "/")) {
     (void)host_.publish({message.response_topic, Blob::of(control_.join(message.payload.text()))});
   }
+  return true;
+}
+
+bool Shell::take_report(const bus::Message& message) {
+  if (message.topic != bus::plugin::kReportTopic) return false;
+  rounds_.take(BrokerReported{{}, message.payload});
   return true;
 }
 
@@ -234,8 +246,7 @@ void Shell::open_session() {
   if (!redelivery_ || session_.get() != nullptr) return;
   redelivery_->attach(
       session_.open({std::bind_front(&Redelivery::on_session_connected, &*redelivery_),
-                     std::bind_front(&Redelivery::on_batch, &*redelivery_)},
-                    bus::SessionLife::unlimited));
+                     std::bind_front(&Redelivery::on_batch, &*redelivery_)}));
 }
 
 void Shell::aside(const char* kind, std::function<Event()> work) {

@@ -16,6 +16,7 @@
 #include "services/control/election.hpp"
 #include "services/control/node.hpp"
 #include "services/hub/driver/endpoint.hpp"
+#include "services/hub/driver/follower_links.hpp"
 #include "services/hub/driver/input_session.hpp"
 #include "services/hub/driver/redelivery.hpp"
 #include "services/hub/driver/rounds.hpp"
@@ -52,6 +53,7 @@ class Shell {
   control::Shortages shortages();
   void announce(bool is_due);
   bool take_join(const bus::Message& message);
+  bool take_report(const bus::Message& message);
   bool take_claim(const bus::Message& message);
   void reset_session();
   void open_session();
@@ -64,6 +66,7 @@ class Shell {
   Rounds rounds_;
   Control control_;
   InputSession session_;
+  FollowerLinks followers_{rounds_.state(), host_, std::bind_front(&Rounds::take, &rounds_)};
   std::optional<Redelivery> redelivery_;  // Unless the session is unavailable.
   bool is_seated_ = false;           // the broker has our "online", and had no other hub's before
   const std::string claim_;          // Identifies this process (README.md, "One hub at a time").

@@ -7,6 +7,7 @@
 
 #include "common/base/json_text.hpp"
 #include "common/base/units.hpp"
+#include "common/vision/image/identity.hpp"
 #include "common/vision/image/image.hpp"
 #include "services/hub/storage/keys.hpp"
 
@@ -14,8 +15,28 @@ namespace hyps::hub {
 
 namespace {
 
-// A full queue still admits a source with fewer than max_waiting_jobs / kSharesPerQueue jobs.
+// A full queue still admits a source with fewer than a tenth of its jobs, until it is twice as
+// full.
 constexpr std::int64_t kSharesPerQueue = 10;
+
+// How full the model's queue is; 1 is its limit. Without a configured one, a model may take as much
+// disk space and memory as it leaves to the others.
+double fill_of(const State& s, const ModelName& model) {
+  constexpr std::int64_t kAlwaysAdmitted = 16;
+  // A waiting job's record. Control nodes also hold it in their ledger and in etcd.
+  const std::int64_t bytes_per_job = s.control.nodes.empty() ? 2048 : 8192;
+  const auto ratio = [](std::int64_t used, std::int64_t limit) {
+    return static_cast<double>(used) / static_cast<double>(std::max<std::int64_t>(limit, 1));
+  };
+  const std::int64_t jobs = s.jobs.count(model).total();
+  if (s.config.max_waiting_jobs > 0) return ratio(jobs, s.config.max_waiting_jobs);
+  if (jobs < kAlwaysAdmitted) return 0;
+  const double of_memory =
+      ratio(jobs, s.config.memory_bytes / 2 / bytes_per_job - std::ssize(s.jobs));
+  if (s.disk.total() == 0) return of_memory;
+  return std::max(of_memory,
+                  ratio(s.jobs.waiting_bytes(model), s.disk.free() - s.config.disk_reserve_bytes));
+}
 
 // A model with a short queue may exceed the limit, so that another's backlog cannot lock it out.
 bool has_volatile_space(const State& s, const ModelName& model) {
@@ -85,8 +106,9 @@ std::string fault_of(const State& s, const UserInput& input) {
 }
 
 bool is_durable(const State& s, const UserInput& input) {
-  return input.durability.empty() ? s.models.at(input.model).options.durable
-                                  : input.durability != "none";
+  if (!input.durability.empty()) return input.durability != "none";
+  const auto* model = s.models.find(input.model);
+  return model == nullptr || model->options.durable;
 }
 
 // A client that sends NumPy arrays (.npy or .npz), as a parent cluster does, expects arrays back.
@@ -125,10 +147,9 @@ Status check_replay(const State& s, const protocol::Replay& replay) {
 }  // namespace
 
 std::string queue_problem(const State& s, const ModelName& model) {
-  if (std::ssize(s.jobs) < s.config.max_waiting_jobs) return {};
-  const std::int64_t jobs = s.jobs.count(model).total();
-  if (jobs < s.config.max_waiting_jobs) return {};
-  return fmt::format("the queue is full: {} jobs wait for {}", jobs, model.text);
+  if (fill_of(s, model) < 1) return {};
+  return fmt::format("the queue is full: {} jobs wait for {}", s.jobs.count(model).total(),
+                     model.text);
 }
 
 std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
@@ -142,10 +163,11 @@ std::string refusal_reason(const State& s, const ModelName& model, const std::st
   }
   std::string problem = queue_problem(s, model);
   if (problem.empty()) return {};
-  const std::int64_t limit = s.config.max_waiting_jobs;
+  const std::int64_t limit =
+      s.config.max_waiting_jobs > 0 ? s.config.max_waiting_jobs : s.jobs.count(model).total();
   const bool is_within_share = s.jobs.count({model, source}) * kSharesPerQueue < limit;
   // Clients choose the names of sources, so the shares need a common bound.
-  if (is_within_share && s.jobs.count(model).total() < 2 * limit) return {};
+  if (is_within_share && fill_of(s, model) < 2) return {};
   return problem;
 }
 
@@ -163,6 +185,19 @@ std::int64_t count_violations(const State& s, const JobId& job) {
   return std::ranges::count(s.violations, job, &InvariantViolation::job);
 }
 
+JobSummary describe(const UserInput& input) {
+  // A gateway knows its frames by their IDs, and hashing them would slow the hub.
+  const auto identity = input.is_discoverable ? image::identify(input.payload) : image::Identity();
+  JobSummary job;
+  job.model = input.model;
+  const std::string& id = input.job_id.empty() ? identity.job_id : input.job_id;
+  if (is_valid_name(id)) job.id = JobId(id);
+  if (is_valid_name(input.source)) job.source = input.source;
+  job.name = (input.name.empty() ? identity.name : input.name).substr(0, image::kMaxNameBytes);
+  job.image_sha256 = identity.sha256;
+  return job;
+}
+
 Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle)
     : Rules(state),
       jobs_(state.jobs),
@@ -175,23 +210,28 @@ Intake::Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& l
       lifecycle_(lifecycle) {}
 
 void Intake::on_user_input(const UserInput& input) {
-  if (const std::string fault = fault_of(s_, input); !fault.empty()) return refuse(input, fault);
-  const Digest image = digest_of(input.payload.bytes());
+  JobSummary job = describe(input);
+  job.is_durable = is_durable(s_, input);
+  const Asker asker = asker_of(s_, input);
+  if (const std::string fault = fault_of(s_, input); !fault.empty())
+    return refuse(job, asker, fault);
+  const Digest image = job.image = digest_of(input.payload.bytes());
   const std::string* retained =
       may_be_ignored(input) ? lookup(retained_, retained_key(input)) : nullptr;
   if (retained != nullptr && *retained == image.hex()) return;
-  if (!input.job_id.empty() && answer_repeated(input, image)) return;
-  const std::string reason = refusal_reason(s_, input.model, input.source, is_durable(s_, input));
+  if (!job.id.empty() && answer_repeated(input, job)) return;
+  const std::string reason = refusal_reason(s_, input.model, input.source, job.is_durable);
   if (!reason.empty()) {
     due_.status = true;
-    return refuse(input, reason);
+    return refuse(job, asker, reason);
   }
   const std::int64_t rate = s_.config.user_jobs_per_second;
   if (rate > 0 && !input.has_waited && !allowance_.take(input.user, rate, s_.now.steady)) {
-    return refuse(input, fmt::format("{} sent more than {} images per second",
-                                     input.user.empty() ? "anonymous clients" : input.user, rate));
+    return refuse(job, asker,
+                  fmt::format("{} sent more than {} images per second",
+                              input.user.empty() ? "anonymous clients" : input.user, rate));
   }
-  accept(input, image, {}, [](const Status&) {});
+  accept(input, std::move(job), {}, [](const Status&) {});
   if (may_be_ignored(input)) remember_retained(input, image);
 }
 
@@ -199,15 +239,7 @@ void Intake::refuse(const JobSummary& job, const Asker& asker, const std::string
   ++tally_.refused;
   io_.log(Log::Level::warn, "job.refused",
           {{"model", job.model.text}, {"job", job.id.text}, {"error", why}});
-  publisher_.publish({}, job.model, failure_text(job, "refused", why), asker);
-}
-
-void Intake::refuse(const UserInput& input, const std::string& why) {
-  JobSummary job;
-  job.model = input.model;
-  if (is_valid_name(input.job_id)) job.id = JobId(input.job_id);
-  if (is_valid_name(input.source)) job.source = input.source;
-  refuse(job, asker_of(s_, input), why);
+  publisher_.publish_refusal(job, why, asker);
 }
 
 void Intake::refuse_unstored(const Job& job, const Error& error) {
@@ -217,21 +249,21 @@ void Intake::refuse_unstored(const Job& job, const Error& error) {
 }
 
 // A job ID that has been seen names the same job. Returns false if the ID is new.
-bool Intake::answer_repeated(const UserInput& input, const Digest& image) {
-  const JobId id(input.job_id);
-  const JobSummary* known = s_.find_summary(id);
+bool Intake::answer_repeated(const UserInput& input, const JobSummary& job) {
+  const Asker asker = asker_of(s_, input);
+  const JobSummary* known = s_.find_summary(job.id);
   if (known == nullptr) {
-    if (count_violations(s_, id) < kMaxViolations) return false;
-    refuse(input, kViolationError);
-  } else if (known->model != input.model || known->image != image) {
-    refuse(input, "this job-id was used before, for another model or input");
-  } else if (Job* unfinished = jobs_.find(id)) {
-    unfinished->add_asker(asker_of(s_, input));
+    if (count_violations(s_, job.id) < kMaxViolations) return false;
+    refuse(job, asker, kViolationError);
+  } else if (known->model != job.model || known->image != job.image) {
+    refuse(job, asker, "this job-id was used before, for another model or input");
+  } else if (Job* unfinished = jobs_.find(job.id)) {
+    unfinished->add_asker(asker);
   } else {
-    read_job(s_, io_, id, [this, input](const Result<JobRecord>& job) {
-      if (!job.ok())
-        return refuse(input, "the stored result cannot be read: " + job.error().message);
-      publisher_.publish(job->summary.id, input.model, job->answer, asker_of(s_, input));
+    read_job(s_, io_, job.id, [this, job, asker](const Result<JobRecord>& stored) {
+      if (!stored.ok())
+        return refuse(job, asker, "the stored result cannot be read: " + stored.error().message);
+      publisher_.publish(stored->summary, stored->answer, asker);
     });
   }
   return true;
@@ -257,20 +289,15 @@ JobId Intake::new_job_id() {
 }
 
 // `then` is called once the job is accepted, or with the reason why it is not.
-void Intake::accept(const UserInput& input, const Digest& image, const std::string& detail,
+void Intake::accept(const UserInput& input, JobSummary described, const std::string& detail,
                     const Io::OnStatus& then) {
-  constexpr std::size_t kMaxNameBytes = 100;
-  const JobId id = input.job_id.empty() ? new_job_id() : JobId(input.job_id);
-  JobRecord record;
+  JobRecord record{std::move(described)};
   JobSummary& job = record.summary;
-  job.id = id;
-  job.model = input.model;
+  if (job.id.empty()) job.id = new_job_id();
+  const JobId id = job.id;
   job.is_promised = false;
   job.sequence = jobs_.next_sequence();
   job.accepted_unix_ms = s_.now.unix_ms;
-  job.image = image;
-  job.source = input.source;
-  job.name = input.name.substr(0, kMaxNameBytes);
   job.keeps_newest =
       input.keep.empty() ? models_.at(input.model).options.keep_newest : input.keep == kNewest;
   job.is_durable = is_durable(s_, input);
@@ -381,7 +408,9 @@ void Intake::accept_replay(const JobSummary& original, const JobId& id, const Re
   if (const std::string fault = fault_of(s_, input); !fault.empty()) return then(invalid(fault));
   const std::string reason = refusal_reason(s_, input.model, input.source, is_durable(s_, input));
   if (!reason.empty()) return then(Error{ErrorKind::overloaded, reason});
-  accept(input, original.image, "replay of " + original.id.text, then);
+  JobSummary job = describe(input);
+  job.image = original.image;
+  accept(input, std::move(job), "replay of " + original.id.text, then);
 }
 
 void Intake::on_cancel(const Peer& peer, const protocol::Cancel& cancel) {

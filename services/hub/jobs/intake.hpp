@@ -22,6 +22,9 @@ inline constexpr std::int64_t kMaxViolations = 2;
 inline constexpr const char* kViolationError =
     "this job caused an internal error in the hub twice; please report the hub's log";
 
+// What every outcome says about this input, including the name and job ID in a JSON payload.
+JobSummary describe(const UserInput& input);
+
 class Intake : Rules {
  public:
   Intake(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle);
@@ -38,11 +41,10 @@ class Intake : Rules {
  private:
   JobId new_job_id();
   void refuse(const JobSummary& job, const Asker& asker, const std::string& why);
-  void refuse(const UserInput& input, const std::string& why);
   void refuse_unstored(const Job& job, const Error& error);
-  bool answer_repeated(const UserInput& input, const Digest& image);
+  bool answer_repeated(const UserInput& input, const JobSummary& job);
   void remember_retained(const UserInput& input, const Digest& image);
-  void accept(const UserInput& input, const Digest& image, const std::string& detail,
+  void accept(const UserInput& input, JobSummary described, const std::string& detail,
               const Io::OnStatus& then);
   void on_written(const JobId& id, const Status& status, const Io::OnStatus& then);
   void on_synced(const JobId& id, const Status& status);

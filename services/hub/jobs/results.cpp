@@ -7,6 +7,7 @@
 #include "common/cluster/messaging/access.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/vision/types/codec.hpp"
+#include "services/hub/jobs/short_result.hpp"
 
 namespace hyps::hub {
 
@@ -17,6 +18,8 @@ namespace {
 json header_of(const JobSummary& job, const char* state) {
   json header{{"job", job.id.text}, {"model", job.model.text}, {"state", state}};
   if (!job.source.empty()) header["source"] = job.source;
+  if (!job.name.empty()) header["name"] = job.name;
+  if (!job.image_sha256.empty()) header["image_sha256"] = job.image_sha256;
   if (!job.is_durable) header["durability"] = "none";
   if (job.ended != 0) header["sequence"] = job.ended;
   return header;
@@ -56,7 +59,8 @@ std::string failure_text(const JobSummary& job, const char* state, const std::st
 std::string as_failure(std::string_view result, const std::string& error) {
   const json whole = parse_json_or_discard(result);
   json failure{{"state", "failed"}, {"error", error}};
-  for (const char* key : {"job", "model", "source", "durability", "sequence"}) {
+  for (const char* key :
+       {"job", "model", "source", "name", "image_sha256", "durability", "sequence"}) {
     if (whole.contains(key)) failure[key] = whole[key];
   }
   return dump(failure);
@@ -118,15 +122,32 @@ void Publisher::add(Finished job) {
   due_.prune = true;
 }
 
-void Publisher::publish(const JobId& job, const ModelName& model, const std::string& result,
-                        const Asker& asker) {
-  std::string topic =
-      asker.response_topic.empty() ? bus::output_topic(model) : asker.response_topic;
-  finished_.begin_message(job);
-  Publish message{std::move(topic), result, false, asker.correlation, job};
-  const Finished* finished = finished_.find(job);
-  message.may_wait = finished != nullptr && finished->summary.state == JobState::superseded;
+void Publisher::publish(const JobSummary& job, const std::string& outcome, const Asker& asker) {
+  Publish message{
+      .topic = asker.response_topic.empty() ? bus::output_topic(job.model) : asker.response_topic,
+      .payload = outcome,
+      .correlation = asker.correlation,
+      .may_wait = job.state == JobState::superseded,
+      .is_outcome = true};
+  if (is_finished(job.state)) {  // A refused image has no job.
+    message.answer_of = job.id;
+    finished_.begin_message(job.id);
+  }
+  if (job.is_durable) outbox_.keep(message);
   io_.emit(std::move(message));
+}
+
+void Publisher::publish_short(const JobSummary& job, const std::string& outcome) {
+  const auto* model = s_.models.find(job.model);
+  if (model == nullptr || !model->options.short_results) return;
+  const std::string topic = bus::short_output_topic(job.model);
+  publish(job, short_result(outcome, topic), {topic, {}});
+}
+
+void Publisher::publish_refusal(const JobSummary& job, const std::string& why, const Asker& asker) {
+  const std::string outcome = failure_text(job, "refused", why);
+  publish(job, outcome, asker);
+  if (asker.response_topic.empty()) publish_short(job, outcome);
 }
 
 void Publisher::publish_to_all(const JobId& id) {
@@ -136,11 +157,11 @@ void Publisher::publish_to_all(const JobId& id) {
   for (const Asker& asker : job.askers) {
     if (asker.response_topic.empty()) subscribers = asker;
   }
-  publish(id, job.summary.model, job.answer, subscribers);
+  publish(job.summary, job.answer, subscribers);
+  publish_short(job.summary, job.answer);
   for (const Asker& asker : job.askers) {
     // A job that an earlier release accepted may name a topic that is reserved now.
-    if (is_answer_topic(s_.config, asker.response_topic))
-      publish(id, job.summary.model, job.answer, asker);
+    if (is_answer_topic(s_.config, asker.response_topic)) publish(job.summary, job.answer, asker);
   }
 }
 

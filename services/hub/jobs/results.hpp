@@ -1,6 +1,7 @@
 // What is published of a job: its events, and its result at least once (docs/API.md).
 #pragma once
 
+#include "services/hub/jobs/outbox.hpp"
 #include "services/hub/storage/job_store.hpp"
 
 namespace hyps::hub {
@@ -25,25 +26,27 @@ bool is_answer_topic(const Config& config, const std::string& topic);
 
 class Publisher : Rules {
  public:
-  Publisher(State& state, JobStore& store)
-      : Rules(state), finished_(state.finished), store_(store) {}
+  Publisher(State& state, JobStore& store, Outbox& outbox)
+      : Rules(state), finished_(state.finished), store_(store), outbox_(outbox) {}
 
   // Adds an event to a job's topic, unless the job is internal or not accepted yet.
   void publish_event(const JobSummary& job, const TimelineEvent& event);
   // Keeps the finished job, and publishes its result for every requester.
   void add(Finished job);
   // Publishes on the requester's response topic or, without one, on the model's output topic.
-  void publish(const JobId& job, const ModelName& model, const std::string& result,
-               const Asker& asker);
+  void publish(const JobSummary& job, const std::string& outcome, const Asker& asker);
+  void publish_refusal(const JobSummary& job, const std::string& why, const Asker& asker);
   // Repeats what the bus has refused, and notes what the broker has acknowledged.
   void tick();
 
  private:
+  void publish_short(const JobSummary& job, const std::string& outcome);
   void publish_to_all(const JobId& id);
   void publish_pending();
 
   FinishedJobs& finished_;
   JobStore& store_;
+  Outbox& outbox_;
 };
 
 }  // namespace hyps::hub

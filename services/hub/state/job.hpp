@@ -108,8 +108,9 @@ struct JobSummary {
   std::string sample_for;  // The accelerator that its result tests (workers/accelerators.hpp).
   bool is_known_sample = false;  // Its image is that accelerator's known image.
   JobId superseded_by;
-  std::string name;  // of the picture, for people; empty: nobody said
-  std::string best;  // JSON: of its answer what a list of jobs tells
+  std::string name;          // of the picture, for people; empty: nobody said
+  std::string image_sha256;  // Camera frames have none.
+  std::string best;          // JSON: of its answer what a list of jobs tells
 };
 // The hub created the job itself. It has no events and no published result.
 inline bool is_internal(const JobSummary& job) {

@@ -91,6 +91,11 @@ std::int64_t JobTable::waiting_sources(const ModelName& model) const {
   return queue == queues_.end() ? 0 : queue->second.order.sources();
 }
 
+std::int64_t JobTable::waiting_bytes(const ModelName& model) const {
+  const Queue* queue = lookup(queues_, model);
+  return queue == nullptr ? 0 : queue->bytes;
+}
+
 Job* JobTable::next_waiting(const ModelName& model,
                             const std::function<bool(const Job&)>& can_start) {
   Queue& queue = queues_[model];
@@ -125,6 +130,7 @@ JobTable::ByPlace::node_type JobTable::extract(const Job& job) {
   if (newest != newest_.end() && newest->second == job.summary().id) newest_.erase(newest);
   Queue& queue = queues_.at(job.summary().model);
   queue.order.remove(job.summary().source, job.place_);
+  queue.bytes -= job.is_durable() ? job.image_bytes() : 0;
   queue.internal -= is_internal(job.summary()) ? 1 : 0;
   return queue.jobs.extract(job.place_);
 }
@@ -135,6 +141,7 @@ Job& JobTable::insert(ByPlace::node_type node) {
   if (!is_queued(job.summary().state)) return active_.insert(std::move(node)).position->second;
   Queue& queue = queues_[job.summary().model];
   queue.order.add(job.summary().source, job.place_);
+  queue.bytes += job.is_durable() ? job.image_bytes() : 0;
   queue.internal += is_internal(job.summary()) ? 1 : 0;
   return queue.jobs.insert(std::move(node)).position->second;
 }

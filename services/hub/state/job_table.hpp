@@ -48,6 +48,7 @@ class JobTable {
   Range active() { return {active_.begin(), active_.end()}; }
   [[nodiscard]] const ByPlace& waiting(const ModelName& model) const;
   [[nodiscard]] std::int64_t waiting_sources(const ModelName& model) const;
+  [[nodiscard]] std::int64_t waiting_bytes(const ModelName& model) const;  // Of durable images.
   // The one waiting frame of each camera.
   [[nodiscard]] const std::map<Line, JobId>& newest() const { return newest_; }
   // All jobs, for a loop that may end or move them.
@@ -85,6 +86,7 @@ class JobTable {
     ByPlace jobs;
     FairQueue order;
     std::int64_t internal = 0;
+    std::int64_t bytes = 0;
   };
   static bool is_queued(JobState state) {
     return state == JobState::accepting || state == JobState::waiting;

@@ -53,6 +53,18 @@ struct Managers {
   Milliseconds next_snapshot{0};
 };
 
+// What the brokers have reported, and what the outbox holds for their subscribers.
+struct BrokerHealth {
+  bool has_plugin = false;
+  bool keeps_sessions = false;
+  std::int64_t subscribers = 0;
+  std::int64_t results_kept = 0;
+  std::int64_t images_refused = 0;
+  std::int64_t messages_dropped = 0;
+  std::vector<std::string> overtaken = {};  // Subscribers whose oldest results were deleted.
+  bool operator==(const BrokerHealth&) const = default;
+};
+
 struct State {
   State(Config configuration, std::uint64_t seed)
       : config(std::move(configuration)), random(seed) {}
@@ -101,6 +113,7 @@ struct State {
   Managers managers;                             // models/snapshots
   bus::Announcement control;                     // driver/core
   SessionChanged session;                        // driver/core
+  BrokerHealth broker;                           // jobs/outbox
   std::vector<InvariantViolation> violations;    // driver/begin; they have restarted the hub.
 };
 

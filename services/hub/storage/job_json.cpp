@@ -96,6 +96,7 @@ JobRecord job_from_json(const json& in) {
   summary.keeps_newest = in.value("keep", "") == kNewest;
   summary.superseded_by = JobId(in.value("superseded_by", ""));
   summary.name = in.value("name", "");
+  summary.image_sha256 = in.value("image_sha256", "");
   summary.is_durable = in.value("durability", "") != "none";
   summary.keeps_outputs = in.value("outputs", "") == "keep";
   summary.keeps_checkpoints = in.value("checkpoints", "") == "keep";
@@ -135,6 +136,7 @@ Blob encode_job(const JobRecord& job) {
   out.key("finished").add(summary.finished_unix_ms);
   if (!job.fused_deployment.empty()) out.key("fused").add(job.fused_deployment);
   out.key("image").add(summary.image.hex());
+  if (!summary.image_sha256.empty()) out.key("image_sha256").add(summary.image_sha256);
   out.key("job").add(summary.id.text);
   if (summary.keeps_newest) out.key("keep").add(kNewest);
   if (summary.known_image) out.key("known_image").add(*summary.known_image);

@@ -43,6 +43,8 @@ std::string file_part_key(const Digest& file, std::uint64_t offset) {
   return fmt::format("{}{:016x}", file_parts_of(file), offset);
 }
 
+std::string outbox_key(std::int64_t number) { return fmt::format("{}{:016}", kOutbox, number); }
+
 std::string camera_event_key(std::uint64_t sequence) {
   return fmt::format("{}{:016x}", kCameraEvents, sequence);
 }

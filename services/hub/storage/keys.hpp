@@ -37,6 +37,8 @@ inline constexpr const char* kEventPictures = "g/";
 inline constexpr const char* kScenes = "h/";
 inline constexpr const char* kCounts = "k/";
 inline constexpr const char* kKnownImages = "q/";
+inline constexpr const char* kOutbox = "v/";
+inline constexpr const char* kSubscribers = "subscribers";
 inline constexpr const char* kIncidents = "incidents";
 inline constexpr const char* kDevices = "devices";
 inline constexpr const char* kFormat = "format";
@@ -62,6 +64,7 @@ std::string totals_key(const ModelName& model);
 std::string reputation_key(const WorkerId& worker);
 std::string unconfirmed_key(const JobId& job, const PartitionName& partition);
 std::string last_answer_key(const ModelName& model, const std::string& source);
+std::string outbox_key(std::int64_t number);
 std::string camera_event_key(std::uint64_t sequence);
 std::string event_picture_key(std::uint64_t sequence);
 

@@ -171,6 +171,11 @@ Result<Restored> read_records(const Store& store) {
   HYPS_CHECK(read_texts(store, kRetainedInputs, out, out.retained_inputs));
   HYPS_CHECK(read_texts(store, kCameraEvents, out, out.camera_events));
   HYPS_CHECK(read_texts(store, kCounts, out, out.counts));
+  HYPS_CHECK(each_record(store, kOutbox, out, [&](const std::string& number, const Blob& result) {
+    out.outbox[std::strtoll(number.c_str(), nullptr, 10)] = std::ssize(result.bytes());
+    return Status();
+  }));
+  if (const auto subscribers = store.get(kSubscribers)) out.subscribers = subscribers->text();
   if (const auto incidents = store.get(kIncidents)) out.incidents = incidents->text();
   if (const auto devices = store.get(kDevices)) out.devices = devices->text();
   HYPS_CHECK(store.scan_keys(kEventPictures, [&](std::string_view key) {

@@ -35,6 +35,8 @@ struct Restored {
   std::map<std::string, std::string> retained_inputs;
   std::map<std::string, std::string> camera_events;
   std::map<std::string, std::string> counts;
+  std::map<std::int64_t, std::int64_t> outbox;  // The size of each result, by its number.
+  std::string subscribers;
   std::string incidents;
   std::string devices;
   std::set<std::string> event_pictures;  // Their keys.

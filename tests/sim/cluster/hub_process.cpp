@@ -108,6 +108,7 @@ class HubProcess::Session final : public bus::Session {
   void unsubscribe(const std::string& filter) override {
     if (queue_.reader == this) queue_.filters.erase(filter);
   }
+  void publish(bus::Message /*message*/) override {}  // The simulated broker has no plugin.
   void acknowledge() override {
     hub_.may_die();
     for (; unacknowledged_ > 0 && queue_.reader == this; --unacknowledged_)

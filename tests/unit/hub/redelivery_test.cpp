@@ -18,6 +18,7 @@ class Redelivering : public testing::Test, public bus::Session {
   void subscribe(const std::string& /*filter*/) override {}
   void unsubscribe(const std::string& /*filter*/) override {}
   void acknowledge() override { ++acknowledged; }
+  void publish(bus::Message message) override { published.push_back(std::move(message)); }
 
   static bus::Message image(const char* text) { return {"hyps/net/input", Blob::copy_of(text)}; }
   static bus::Message claim(const char* text = kClaim) {
@@ -27,6 +28,7 @@ class Redelivering : public testing::Test, public bus::Session {
   World w;
   std::string taken;
   int acknowledged = 0;
+  std::vector<bus::Message> published;
   Redelivery inputs{w.state(), kClaim, [this](const Event& event) {
                       if (const auto* input = std::get_if<UserInput>(&event))
                         taken += input->payload.text();
