@@ -389,7 +389,8 @@ Result<int> deploy(const Cli& cli, const DeployOptions& given) {
   HYPS_CHECK(takes_options ? client->request(extended) : client->request(order));
   remember_deployment(*client, name, given, references);
   if (options.no_wait) {
-    fmt::print("{} is deployed; `hyps get models` tells when it is ready\n", name);
+    fmt::print("{} is deployed; `hyps get models` tells when it is ready{}\n", name,
+               older_plan_note(*client, name));
     return kOk;
   }
   HYPS_TRY(const auto ready, wait_until_ready(*client, name, options.timeout_s,

@@ -153,14 +153,24 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
   return files;
 }
 
+std::string older_plan_note(Client& client, const std::string& name) {
+  const auto model = reply::ask<reply::ModelDetails>(client, name, Milliseconds(2000));
+  if (!model || model->replaces.empty()) return {};
+  return fmt::format(
+      ". Meanwhile, the previous deployment of {} still serves, with its old plan and options",
+      name);
+}
+
 Result<reply::ModelDetails> wait_until_ready(Client& client, const std::string& name, int given_s,
                                              std::int64_t weight_bytes) {
   const bool is_default = given_s == kUntilKnown;
   const int timeout_s =
       is_default ? kUsualTimeout + static_cast<int>(weight_bytes / kWeightBytesPerSecond) : given_s;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
-  HYPS_TRY(auto model, wait_until_routed(client, name, timeout_s, is_default));
-  wait_until_loaded(client, name, model.plan, deadline);
+  auto model = wait_until_routed(client, name, timeout_s, is_default);
+  if (!model)
+    return Error{model.error().kind, model.error().message + older_plan_note(client, name)};
+  wait_until_loaded(client, name, model->plan, deadline);
   return model;
 }
 

@@ -20,6 +20,9 @@ Result<Files> files_of(const Model& model, const std::filesystem::path& scratch)
 // Instead of seconds: no longer than it takes to know that it fits nowhere.
 inline constexpr int kUntilKnown = -1;
 
+// A sentence to append to a message if an earlier deployment of the model still serves, or else "".
+std::string older_plan_note(Client& client, const std::string& name);
+
 // The model, as the hub describes it, once it is ready and loaded. A model that waits for something
 // says for what.
 Result<reply::ModelDetails> wait_until_ready(Client& client, const std::string& name, int timeout_s,
