@@ -38,6 +38,7 @@ Result<std::unique_ptr<Experiment>> Experiment::make(const Cli& cli, std::unique
   }
   HYPS_TRY(experiment->options_.model, choose_model(*experiment->client_, options.model));
   HYPS_CHECK(experiment->load_payloads());
+  HYPS_CHECK(experiment->connect_plain_clients(cli));
   return experiment;
 }
 
@@ -49,6 +50,20 @@ Status Experiment::load_payloads() {
     HYPS_TRY(payloads.emplace_back(), read_file(image, kMaxPictureBytes));
   }
   load_.emplace(payloads.empty() ? noise_pictures(kPictures) : std::move(payloads));
+  return {};
+}
+
+// With control nodes, they use a follower, which stands for an address that outlasts the leader.
+Status Experiment::connect_plain_clients(const Cli& cli) {
+  HYPS_TRY(bus::MqttOptions options, plain_options(cli));
+  HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(*client_));
+  const reply::Control control = status.control.value_or(reply::Control());
+  for (const reply::ControlNode& node : control.nodes) {
+    if (node.name == control.leader || node.state != "online") continue;
+    options.host = node.host;
+    if (options.tls.authority.empty()) options.port = node.port;  // That is the services' port.
+  }
+  plain_.emplace(std::move(options), bus::output_topic(ModelName(options_.model)));
   return {};
 }
 
@@ -141,6 +156,8 @@ Experiment::Summary Experiment::summary() {
   Summary summary;
   summary.jobs = load_->counts();
   summary.once = load_->counts_once();
+  // An image that the broker has not acknowledged is still with its publisher.
+  if (plain_) summary.once.asked = std::max(plain_->acknowledged(), summary.once.answered);
   read_reputations(summary);
   summary.first_error = load_->first_error();
   summary.pause_before_ms = pause_before_ms_;
@@ -185,15 +202,23 @@ void Experiment::ask() {
 
 void Experiment::publish_once_if_due() {
   constexpr double kPeriodMs = 200;
-  if (!asking_ || !load_->has_learned() || now_ms() < publish_once_ms_) return;
+  if (!asking_ || !load_->has_learned() || !plain_->has_subscribed() || now_ms() < publish_once_ms_)
+    return;
   publish_once_ms_ = now_ms() + kPeriodMs;
   const auto image = load_->next_once(now_ms());
   if (!image) return;
-  (void)client_->publish({.topic = client_->input_topic(ModelName(options_.model)),
-                          .payload = image->payload,
-                          .response_topic = client_->answer_topic(),
-                          .correlation = image->job,
-                          .properties = {{"keep", "all"}}});
+  plain_->publish(client_->input_topic(ModelName(options_.model)), image->payload,
+                  run_ + image->job);
+}
+
+void Experiment::take_plain_results() {
+  if (!plain_) return;
+  for (const bus::Message& message : plain_->take_results()) {
+    if (!message.correlation.starts_with(run_)) continue;
+    const auto answer = parse_json_or_discard(message.payload.text());
+    if (answer.is_object())
+      load_->take_answer(message.correlation.substr(run_.size()), answer, now_ms());
+  }
 }
 
 void Experiment::ask_again_if_due() {
@@ -229,6 +254,7 @@ void Experiment::pump(double until_ms) {
   while (now_ms() < until_ms && !runtime::stop_requested().load()) {
     ask();
     publish_once_if_due();
+    take_plain_results();
     ask_again_if_due();
     const auto rest = Milliseconds(static_cast<int>(until_ms - now_ms()) + 1);
     if (const auto message = client_->next_message(std::min(rest, kSlice))) take(*message);

@@ -11,6 +11,7 @@
 
 #include "services/cli/chaos/load.hpp"
 #include "services/cli/chaos/nodes.hpp"
+#include "services/cli/chaos/plain_clients.hpp"
 #include "services/cli/chaos/timeline.hpp"
 #include "services/cli/cluster/client_connection.hpp"
 
@@ -67,10 +68,12 @@ class Experiment {
       : client_(std::move(client)), nodes_(std::move(nodes)), options_(options) {}
 
   Status load_payloads();
+  Status connect_plain_clients(const Cli& cli);
   [[nodiscard]] double now_ms() const;
   void ask();
   void read_reputations(Summary& summary);
   void publish_once_if_due();
+  void take_plain_results();
   void publish(const Question& question);
   void ask_again_if_due();
   void take(const bus::Message& message);
@@ -82,6 +85,7 @@ class Experiment {
   Options options_;
   const std::string run_ = "chaos-" + random_name().substr(0, 6);  // its jobs begin so
   std::optional<ChaosLoad> load_;
+  std::optional<PlainClients> plain_;
   ChaosTimeline timeline_;
   std::chrono::steady_clock::time_point begin_ = std::chrono::steady_clock::now();
   bool asking_ = true;

@@ -151,6 +151,13 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
   }
 }
 
+Result<bus::MqttOptions> plain_options(const Cli& cli) {
+  HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
+  HYPS_TRY(Client::Options options, client_options(broker));
+  options.mqtt.tracker.reset();
+  return options.mqtt;
+}
+
 Result<std::string> trusted_authority(const Cli& cli) {
   HYPS_TRY(const BrokerAddress broker, find_broker(cli.broker));
   if (!broker.has_tls) return std::string();

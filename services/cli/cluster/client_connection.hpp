@@ -16,6 +16,9 @@ using client::random_name;  // NOLINT(misc-unused-using-decls)
 Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds timeout,
                                                const std::vector<std::string>& watched = {});
 
+// The options of a connection that stays with the given broker, with the user's credentials.
+Result<bus::MqttOptions> plain_options(const Cli& cli);
+
 // The file of the authority that the command trusts. It is empty if the broker has no TLS.
 Result<std::string> trusted_authority(const Cli& cli);
 
