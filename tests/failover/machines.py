@@ -96,7 +96,9 @@ class Machine:
             if name in self.processes and self.processes[name].poll() is None:
                 continue
             if name == "broker":
-                self.spawn(name, "mosquitto", "-c", self.site.broker_settings)
+                self.spawn(name, BIN / "hyps-gateway", "--launch-broker", self.site.broker_settings,
+                           self.site.folder / f"{self.name}-run", "mosquitto",
+                           HYPS_SESSIONS_FOLDER=str(self.disk / "broker"))
             else:
                 self.start_service(name)
 

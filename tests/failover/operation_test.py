@@ -40,12 +40,12 @@ def is_online(site, worker):
     return any(one["id"] == worker and one["online"] for one in listed(site, "workers"))
 
 
-def start_keepalived(site):
+def start_keepalived(site, machines=None):
     # keepalived refuses a script in a folder that others can write.
     script = Path("/run/floating-address")
     shutil.copy(ROOT / "deploy/package/floating-address", script)
     script.parent.chmod(0o755)
-    for machine in site.machines:
+    for machine in machines or site.machines:
         settings = machine.disk / "keepalived.conf"
         settings.write_bytes(subprocess.check_output(
             [*machine.inside, script, FLOATING, machine.disk / "hub"]))

@@ -72,13 +72,18 @@ class Open(Case):
             self.assertEqual(status(site)["problem"], "")
         self.assertEqual(list(site.home.rglob("*.db*")), [])
 
-    def test_the_status_reports_an_overflow(self):
-        site = self.start(broker="max_queued_bytes 23000000\n")
+    def test_the_status_reports_an_overflow_of_a_broker_without_the_plugin(self):
+        site = self.start()
+        site.kill("broker")
+        site.broker("broker", site.port, "max_queued_bytes 23000000\n")
+        eventually(lambda: site.log("hub").count("bus.connected") > 1)
+        site.hyps("infer", STAR)
+        self.expect_done(site, 1)
         site.kill("hub")
         publish_stars(site, 30, padding=1_000_000)
         site.restart("hub")
         eventually(lambda: "queue was full" in status(site)["problem"])
-        self.expect_done(site, 23)
+        self.expect_done(site, 2 + 23)
 
     def test_a_hub_does_not_repeat_what_another_has_served(self):
         site = self.start()

@@ -1,0 +1,160 @@
+// The outbox together with the broker's plugin, whose subscriber reads when the test says so.
+#include <gmock/gmock.h>
+
+#include "common/base/random.hpp"
+#include "services/broker/router.hpp"
+#include "services/hub/jobs/short_result.hpp"
+#include "world.hpp"
+
+namespace hyps::hub {
+namespace {
+
+class Subscribed : public testing::Test {
+ protected:
+  static constexpr const char* kOutput = "hyps/net/output";
+
+  void SetUp() override {
+    w.add_worker("w1", true);
+    w.deploy();
+    start_broker();
+    connect();
+    run(3);
+  }
+  void start_broker() {
+    router.emplace(broker::Options{.max_queued_messages = max_queued}, saved);
+    queue.clear();
+    client.connection = nullptr;
+    is_connected = false;
+    routed = w.published.size();
+  }
+  void connect() {
+    client.connection = &connections.emplace_back();
+    is_connected = true;
+    router->on_subscribe(client, kOutput, 1);
+  }
+  void disconnect() {
+    if (std::exchange(is_connected, false)) router->on_disconnect(client);
+  }
+  void route(const Publish& one) {
+    const bus::Message message{
+        .topic = one.topic, .payload = Blob::copy_of(one.payload), .properties = one.properties};
+    router->on_message({"hub"}, message);
+    if (one.topic == kOutput && router->may_read(client, one.topic, message.payload.text()))
+      queue.push_back(nlohmann::json::parse(one.payload).at("job"));
+  }
+  void run(int seconds) {
+    for (int step = 0; step < 4 * seconds; ++step) {
+      while (routed < w.published.size()) route(w.published[routed++]);
+      for (; is_connected && reads && !queue.empty(); queue.pop_front()) ++received[queue.front()];
+      const broker::Client statistics{broker::kStatisticsClient};
+      router->may_read(statistics, broker::kUptimeTopic, "1");
+      router->may_read(statistics, broker::kStoredTopic, std::to_string(queue.size()));
+      auto effects = router->tick(w.now.steady, 1, /*keeps_sessions=*/true);
+      saved = effects.sessions.value_or(saved);
+      for (const bus::Message& message : effects.messages) report = message.payload;
+      if (!effects.messages.empty()) w.step(BrokerReported{{}, report});
+      w.advance(250);
+      w.beat();
+      w.run_dry();
+    }
+  }
+  void compute(int count) {
+    while (count-- > 0) w.infer("j" + std::to_string(jobs++));
+    w.settle();
+  }
+  void cut_power() {
+    w.crash_hub();
+    start_broker();
+    w.start_hub();
+  }
+
+  World w;
+  std::int64_t max_queued = 20'000;
+  std::optional<broker::Router> router;
+  std::vector<bus::plugin::Session> saved;
+  Blob report;
+  std::deque<char> connections;
+  broker::Client client{"sub"};
+  bool is_connected = false;
+  bool reads = true;
+  std::deque<std::string> queue;
+  std::map<std::string, int> received;
+  std::size_t routed = 0;
+  int jobs = 0;
+};
+
+TEST_F(Subscribed, EveryResultArrivesThroughRandomFaults) {
+  Random random(1);
+  for (int round = 0; round < 150; ++round) {
+    compute(static_cast<int>(random.next() % 3));
+    const std::uint64_t fault = random.next() % 8;
+    if (fault == 0) cut_power();
+    if (fault == 1) start_broker();
+    if (fault == 2) disconnect();
+    if (fault == 3) reads = !reads;
+    if (fault == 4) routed = w.published.size();  // A follower's link has lost them.
+    if (fault > 4 && !is_connected) connect();
+    run(static_cast<int>(random.next() % 3));
+  }
+  reads = true;
+  if (!is_connected) connect();
+  run(12);
+  EXPECT_EQ(std::ssize(received), jobs);
+  EXPECT_EQ(w.state().broker.results_kept, 0);
+}
+
+TEST_F(Subscribed, AcknowledgedResultsAreNotRepeated) {
+  compute(5);
+  run(3);
+  compute(1);  // Its sync covers the subscriber's position.
+  cut_power();
+  connect();
+  run(3);
+  EXPECT_EQ(received, (std::map<std::string, int>{
+                          {"j0", 1}, {"j1", 1}, {"j2", 1}, {"j3", 1}, {"j4", 1}, {"j5", 1}}));
+}
+
+TEST_F(Subscribed, AFullOutboxKeepsTheLatestAndTheStatusSaysSo) {
+  max_queued = 10;
+  start_broker();
+  run(1);
+  compute(20);
+  run(3);
+  EXPECT_THAT(w.query("status")["advice"].dump(), testing::HasSubstr("such as 'sub'"));
+  connect();
+  run(4);
+  EXPECT_THAT(received.size(), testing::AllOf(testing::Ge(9U), testing::Le(10U)));
+  EXPECT_TRUE(w.state().broker.overtaken.empty());
+}
+
+TEST(Backlog, AModelLeavesDiskSpaceAndMemoryToTheOthers) {
+  const auto accepted = [](std::int64_t memory_bytes, std::int64_t free_bytes) {
+    Config config = counted_config();
+    config.memory_bytes = memory_bytes;
+    World w(config);
+    w.add_worker("w1", true);
+    w.deploy();
+    w.kill_worker("w1");
+    w.step(DiskFree{config.disk_reserve_bytes + free_bytes, 1LL << 40});
+    for (int i = 0; i < 120; ++i) w.infer("j" + std::to_string(i), std::string(1000, 'x'));
+    return std::ssize(w.state().jobs) - w.state().jobs.count(kNet).running;
+  };
+  EXPECT_GT(accepted(1 << 30, 1 << 30), 110);
+  EXPECT_EQ(accepted(1 << 30, 50'000), 50);
+  EXPECT_THAT(accepted(4 * 2048 * 40, 1 << 30), testing::AllOf(testing::Gt(30), testing::Le(40)));
+}
+
+TEST(ShortResults, TheyFitWhateverTheOutcomeHolds) {
+  EXPECT_EQ(short_result(R"({"state":"done","job":"j","outputs":[1],"detections":)"
+                         R"([{"label":"dog","score":0.8,"id":3,"box":[1,2,3,4]},{}]})",
+                         "t"),
+            R"({"box":[1,2,3,4],"count":2,"job":"j","label":"dog","score":0.8,"state":"done"})");
+  const std::string topic = bus::short_output_topic(ModelName(std::string(64, 'm')));
+  nlohmann::json outcome{{"state", "refused"}};
+  for (const char* key : {"name", "error", "job", "source", "image_sha256", "text"})
+    outcome[key] = std::string(300, '"');
+  EXPECT_LE(9 + topic.size() + short_result(outcome.dump(), topic).size(), 256U);
+}
+
+}  // namespace
+}  // namespace hyps::hub
