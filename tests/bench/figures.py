@@ -492,10 +492,27 @@ def folder():
     return table(["", "Measured"], body) + sources("folder")
 
 
+def power_cuts():
+    rows = script_rows("power-cuts")
+    faults = {"first_machine": "Ten power cuts of the only hub's machine, at 2 images/s",
+              "broker_with_backlog": "Ten kills of the broker, each just after 150 images",
+              "floating_address": "Eight power cuts of control nodes, with a floating address",
+              "follower": "A cut of the leader, and one of the follower that the clients use",
+              "unsynced_window": "Ten power cuts at 50 images/s, with syncs 20 ms slower"}
+    return (table(["Faults", "Images", "Missing", "Lost in the last second", "Repeated results"],
+                  [[text, *rows[name][:4]] for name, text in faults.items()])
+            + sources("power-cuts"))
+
+
+def bursts():
+    _, _, *body = ([name, cells[0]] for name, cells in script_rows("bursts").items())
+    return table(["", "Measured"], body) + sources("bursts")
+
+
 BLOCKS = {block.__name__: block for block in (
     headline, cameras, events, footage, live, recheck, recheck_delay, regions, estimates, accuracy,
     recovery, memory, footprint, hybrid, tile_speedups, tiles, tile_baseline, end_edge, cuts,
-    profile, ncnn, accelerators, camera_memory, split, folder)}
+    profile, ncnn, accelerators, camera_memory, split, folder, power_cuts, bursts)}
 
 
 def generate(other_blocks: dict[str, Callable[[], str]]) -> dict[Path, str]:

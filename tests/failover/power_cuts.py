@@ -12,6 +12,7 @@ from operation_test import FLOATING, floating_address_holders, start_keepalived
 sys.path.insert(0, str(ROOT / "tests/recovery"))
 from plain import Publisher, Subscriber, count  # noqa: E402
 
+QUICK = "first_machine", "floating_address", "follower"
 SPLIT = "--memory", "4M", "--objective", "throughput"
 
 
@@ -19,8 +20,9 @@ class Trial(contextlib.ExitStack):
     def __init__(self, site, host, options):
         super().__init__()
         self.site, self.cuts, self.is_streaming = site, [], False
-        self.subscriber = self.enter_context(contextlib.closing(
-            Subscriber((host, 1883), version=options.mqtt, keepalive=options.keepalive)))
+        # With one broker, the subscriber relies on its session, and subscribes only once.
+        self.subscriber = self.enter_context(contextlib.closing(Subscriber(
+            (host, 1883), version=options.mqtt, keepalive=options.keepalive, once=host != FLOATING)))
         self.publisher = self.enter_context(contextlib.closing(
             Publisher((host, 1883), options.keepalive)))
         wait_until(lambda: site.status().get("broker", {}).get("subscribers"), "the session")
@@ -105,7 +107,8 @@ def broker_with_backlog(site, options):
 
 
 def unsynced_window(site, options):
-    """At 50 images per second, the oldest lost image shows how long one stays unsynced."""
+    """At 50 images per second, the oldest lost image shows how long one stays unsynced.
+    strace makes each sync as slow as a card's."""
     first = start_single_hub(site)
     with Trial(site, first.address, options) as trial:
         for _ in range(options.cuts):
@@ -143,7 +146,7 @@ def floating_address(site, options):
 
 
 def follower(site, options):
-    """The clients stay with a follower, which may become the leader."""
+    """The clients stay with a follower, which may become the leader. Then it loses power too."""
     site.machines[0].start()
     leader, node, _ = site.heal()
     site.deploy(*SPLIT)
@@ -152,6 +155,9 @@ def follower(site, options):
             trial.wait_for_new_results()
             trial.cut(leader, options.off)
             trial.cuts.clear()  # Their broker lives, so no image may be lost.
+            site.wait_until_redundant()
+            trial.wait_for_new_results()
+            trial.cut(node, options.off)
             site.wait_until_redundant()
             trial.wait_for_new_results()
         return trial.finish()
@@ -166,16 +172,22 @@ def main():
     parser.add_argument("--off", type=float, default=25, help="seconds without power")
     parser.add_argument("--keepalive", type=int, default=60)
     parser.add_argument("--mqtt", type=int, choices=(3, 5), default=3)
-    parser.add_argument("--sync-ms", type=int, default=0, help="delay in unsynced_window")
+    parser.add_argument("--sync-ms", type=int, default=20, help="delay in unsynced_window")
     parser.add_argument("--quick", action="store_true", help="one short cut in each trial")
     options = parser.parse_args()
     if options.quick:
         options.cuts, options.off, options.keepalive = 1, 5, 10
     has_failed = False
-    for name in options.trials or ("first_machine", "floating_address", "follower"):
+    print("| Trial | Images | Missing | Unsynced | Twice | Second jobs |\n" + "|---" * 6 + "|")
+    for name in options.trials or (QUICK if options.quick else trials):
         with Site() as site:
-            print(name, counts := trials[name](site, options), flush=True)
-        has_failed |= any(counts[key] for key in ("missing", "refused", "wrong"))
+            counts = trials[name](site, options)
+        age = " (up to {oldest_unsynced_s} s old)" if counts["unsynced"] else ""
+        print(("| {name} | {images:,} | {missing} | {unsynced}" + age +
+               " | {repeats} | {second_jobs} |").format(name=name, **counts), flush=True)
+        if any(counts[key] for key in ("missing", "refused", "wrong")):
+            print("FAILED:", counts)
+            has_failed = True
     return has_failed
 
 

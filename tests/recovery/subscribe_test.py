@@ -144,6 +144,13 @@ class Sessions(Case):
             eventually(lambda: ("sessions are not kept" in site.hyps("get", "status"))
                        == (folder != "run"))
 
+    def test_the_broker_starts_although_its_settings_cannot_be_written(self):
+        site = self.enterContext(Installation())
+        (site.home / "run").touch()
+        self.start(site)
+        self.expect(self.subscribe(), self.compute(1))
+        self.assertFalse(self.broker()["keeps_sessions"])
+
     def test_frames_without_durability_are_not_kept(self):
         site = self.start()
         site.hyps("deploy", SHAPES, "--name", "frames", "--durability", "none")
@@ -267,6 +274,9 @@ class Images(Case):
             self.assertEqual([outcome[key] for key in ("state", "name", "job", "image_sha256")],
                              [state, "a/b.jpg", "first", digest])
         self.assertEqual(status(site)["jobs_done"], 1)
+        full.client.publish("hyps/shapes/input", payload.replace("a/b", "c"), 1)
+        self.assertEqual((other := full.next())["state"], "done")
+        self.assertNotEqual(other["job"], "first")
         outcome = short.next()
         self.assertEqual([outcome[key] for key in ("label", "name", "image_sha256")],
                          ["star", "a/b.jpg", digest[:16]])

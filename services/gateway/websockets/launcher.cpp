@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <netdb.h>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -199,6 +200,14 @@ Result<std::vector<int>> take_over_listeners(const BrokerSettings& settings) {
   return ports;
 }
 
+// Returns the path of a file in memory that survives exec().
+Result<std::string> write_to_memory(const std::string& text) {
+  const int fd = ::memfd_create("hyps-settings", 0);
+  if (fd < 0 || ::write(fd, text.data(), text.size()) != std::ssize(text))
+    return system_error("cannot keep the broker's settings");
+  return fmt::format("/proc/self/fd/{}", fd);
+}
+
 std::string variable(const char* name) {
   const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): there is one thread.
   return value == nullptr ? "" : value;
@@ -231,13 +240,15 @@ Status launch_broker(const std::filesystem::path& file, const std::filesystem::p
   const std::string session =
       session_settings(settings.all_lines(), plugin, lasting.empty() ? folder : lasting);
   preload(plugin);
+  const std::string changed = settings.with_inner_ports(ports) + session;
   if (ports.empty() && session.empty()) {
     copy = file;
-  } else {
-    HYPS_CHECK(write_private_file(copy, settings.with_inner_ports(ports) + session));
-    HYPS_CHECK(write_private_file(folder / "added.conf", session));
-    HYPS_CHECK(
-        write_private_file(folder / "inner-ports", fmt::format("{}", fmt::join(ports, " "))));
+  } else if (!write_private_file(copy, changed) ||
+             !write_private_file(folder / "added.conf", session) ||
+             !write_private_file(folder / "inner-ports",
+                                 fmt::format("{}", fmt::join(ports, " ")))) {
+    // The disk may be full. A reload then finds no changes.
+    HYPS_TRY(copy, write_to_memory(changed));
   }
   std::string option = "-c";
   std::vector<char*> words(command.begin(), command.end());

@@ -103,8 +103,8 @@ class Follower {
 
   [[nodiscard]] bool refuses_images() const {
     const Milliseconds silence = runtime::now().steady - leader_heard_at_;
-    return may_refuse() &&
-           (announced_.leader.empty() || session_.name().empty() || silence > kLeaderTimeout);
+    const Milliseconds timeout = announced_.leader.empty() ? kRefusalDelay : kLeaderTimeout;
+    return may_refuse() && (session_.name().empty() || silence > timeout);
   }
 
   // The leader reads this broker's input session. While none can, this hub reads it, and refuses.

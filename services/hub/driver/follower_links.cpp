@@ -16,7 +16,7 @@ void FollowerLinks::tick() {
   for (Link& link : links_) {
     if (link.session.get() == nullptr) continue;
     if (std::ranges::any_of(s_.control.nodes, [&](auto& node) { return is_to(link, node); })) {
-      link.session.get()->publish({.topic = kLeaderTopic, .is_expendable = true});
+      keep_alive(link);
     } else {
       link.session.close();
       take_(BrokerReported{link.node});
@@ -26,18 +26,30 @@ void FollowerLinks::tick() {
     if (node.name == s_.control.node || node.broker.host.empty() ||
         std::ranges::any_of(links_, [&](const Link& link) { return is_to(link, node); }))
       continue;
-    open(links_.emplace_back(s_, host_, node));
+    Link& link = links_.emplace_back(s_, host_, node);
+    link.session.name().empty() ? links_.pop_back() : open(link);
   }
 }
 
 void FollowerLinks::open(Link& link) {
-  if (link.session.name().empty()) return links_.pop_back();
+  link.heard_at = s_.now.steady;
   const auto on_batch = [this, &link](std::vector<bus::Message> batch) {
     link.batches.add(batch);
     for (bus::Message& message : batch) on_message(link, std::move(message));
   };
   link.session.open({[this, &link] { on_connected(link); }, on_batch,
                      [this, &link](bus::Message one) { on_message(link, std::move(one)); }});
+}
+
+// After a follower's power cut, TCP would take minutes to notice that the connection has ended.
+void FollowerLinks::keep_alive(Link& link) {
+  constexpr Milliseconds kMaxSilence{5000};
+  if (link.batches.awaits_sync()) link.heard_at = s_.now.steady;  // The session reads nothing then.
+  if (s_.silence_since(link.heard_at) < kMaxSilence)
+    return link.session.get()->publish({.topic = kLeaderTopic, .is_expendable = true});
+  link.session.close();
+  link.batches = {};
+  open(link);
 }
 
 void FollowerLinks::on_connected(Link& link) {
@@ -49,11 +61,13 @@ void FollowerLinks::on_connected(Link& link) {
   for (const auto& [name, model] : s_.models) session.unsubscribe(inputs_of(name));
   session.subscribe(bus::kHubClaim);
   session.subscribe(bus::plugin::kReportTopic);
+  session.subscribe(kLeaderTopic);
   session.publish({.topic = kLeaderTopic, .is_expendable = true});
 }
 
 void FollowerLinks::on_message(Link& link, bus::Message message) {
   constexpr std::size_t kMaxResponseTopics = 256;
+  link.heard_at = s_.now.steady;
   if (message.topic == bus::plugin::kReportTopic)
     return take_(BrokerReported{link.node, std::move(message.payload)});
   if (!bus::parse_input_topic(message.topic)) return;

@@ -11,6 +11,7 @@
 namespace hyps::hub {
 
 // The leader publishes on it every second, so that a follower knows that its images are read.
+// Its echo shows the leader that the connection works.
 inline constexpr const char* kLeaderTopic = "hyps/hub/leader";
 
 class FollowerLinks {
@@ -32,10 +33,12 @@ class FollowerLinks {
     bus::Address broker;
     InputSession session;
     InputBatches batches;
+    Milliseconds heard_at{0};
     std::deque<std::string> response_topics;  // The latest ones of its clients.
   };
 
   void open(Link& link);
+  void keep_alive(Link& link);
   void on_connected(Link& link);
   void on_message(Link& link, bus::Message message);
 

@@ -219,6 +219,9 @@ void Intake::on_user_input(const UserInput& input) {
   const std::string* retained =
       may_be_ignored(input) ? lookup(retained_, retained_key(input)) : nullptr;
   if (retained != nullptr && *retained == image.hex()) return;
+  // Before 0.7.0, this key of a JSON payload had no meaning, so a publisher may reuse its value.
+  const JobSummary* known = input.job_id.empty() ? s_.find_summary(job.id) : nullptr;
+  if (known != nullptr && (known->model != job.model || known->image != image)) job.id = {};
   if (!job.id.empty() && answer_repeated(input, job)) return;
   const std::string reason = refusal_reason(s_, input.model, input.source, job.is_durable);
   if (!reason.empty()) {

@@ -109,7 +109,7 @@ struct JobSummary {
   bool is_known_sample = false;  // Its image is that accelerator's known image.
   JobId superseded_by;
   std::string name;          // of the picture, for people; empty: nobody said
-  std::string image_sha256;  // Camera frames have none.
+  std::string image_sha256;  // Images from gateways have none.
   std::string best;          // JSON: of its answer what a list of jobs tells
 };
 // The hub created the job itself. It has no events and no published result.
