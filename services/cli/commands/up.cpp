@@ -117,8 +117,12 @@ Status start_control_node(Children& children, const UpOptions& options, const fs
   };
   HYPS_TRY(const std::string mosquitto, find_mosquitto());
   HYPS_CHECK(write_file(path("mosquitto.conf"), mosquitto_config(ports, page_folder())));
-  HYPS_CHECK(start("mosquitto", {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"),
-                                 path("mosquitto"), mosquitto}));
+  std::vector<std::string> server{mosquitto, "-c", path("mosquitto.conf")};
+  if (!page_folder().empty()) {
+    server = {program("hyps-gateway"), "--launch-broker", path("mosquitto.conf"), path("mosquitto"),
+              mosquitto};
+  }
+  HYPS_CHECK(start("mosquitto", std::move(server)));
   const std::string broker = fmt::format("broker_port={}", ports.broker);
   // Not as --set, which a hub of an earlier release would refuse, and one may stand beside this.
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
