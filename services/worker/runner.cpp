@@ -12,6 +12,7 @@
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/image/image.hpp"
 #include "services/worker/fast/part.hpp"
+#include "services/worker/process_memory.hpp"
 #include "services/worker/region_runners.hpp"
 
 namespace hyps::worker {
@@ -319,6 +320,7 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
   } else if (auto* step = std::get_if<bundle::Step>(&bundle.content)) {
     runner = open_step(std::move(bundle.manifest), std::move(*step));
   } else {
+    give_back_unused();  // The pages of the ONNX reader would add to the peak of compiling.
     auto network = open_network(bundle, engine, packing, image_bytes, arithmetic);
     if (!network) return network.error().about("bundle " + dir.string());
     if (kind == "region")
