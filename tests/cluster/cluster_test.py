@@ -80,7 +80,8 @@ class Cluster(unittest.TestCase):
 
     def assert_printed_commands_work(self, report):
         subscribe, publish = re.findall(r"^  (mosquitto_.*)", report, re.M)
-        with in_background(subscribe + " -C 1") as listener:
+        # A new session has no results from before.
+        with in_background(f"{subscribe} -C 1 -i hyps-{time.monotonic_ns()}") as listener:
             wait_until(lambda: shell(publish + "; sleep 1") or listener.poll() is not None,
                        "a result")
             self.assertEqual(json.loads(listener.stdout.read())["top"][0]["label"], "star")
