@@ -9,6 +9,7 @@ namespace hyps::broker {
 namespace {
 
 constexpr std::int64_t kOtherMemoryBytes = 16 << 20;  // The programs, results and feature maps.
+constexpr std::int64_t kLargeImageBytes = 512 << 10;
 constexpr std::int64_t kBytesPerMessage = 1024;
 constexpr std::int64_t kSpareMessages = 50;  // For the claims and statuses of hubs.
 
@@ -26,7 +27,7 @@ bool InputQueue::takes(const std::string& topic) const {
   return std::ranges::any_of(filters_, [&](auto& filter) { return bus::matches(filter, topic); });
 }
 
-// The broker holds an arriving packet, and copies what is in flight for each of the hub's two
+// The broker holds an arriving packet, and may copy what is in flight for each of the hub's two
 // connections.
 bool InputQueue::fits_memory(std::int64_t waiting, std::int64_t bytes) const {
   const std::int64_t in_flight = std::min(waiting, options_.max_inflight_bytes) + bytes;
@@ -46,10 +47,18 @@ std::string InputQueue::problem(std::int64_t bytes, bool is_queued) const {
          " images wait for the hub; send this one again later";
 }
 
-std::int64_t InputQueue::add(std::int64_t bytes) {
+// Small images follow a large one that still waits, so that they do not overtake it.
+InputQueue::Serial InputQueue::add(std::int64_t bytes) {
   sizes_.push_back(bytes);
   bytes_ += bytes;
-  return ++serial_;
+  ++serial_;
+  if (bytes >= kLargeImageBytes) last_large_ = serial_;
+  return {serial_, has_reader_ && last_large_ > serial_ - std::ssize(sizes_)};
+}
+
+void InputQueue::on_taken(std::int64_t serial) {
+  has_reader_ = true;
+  remove_until(serial);
 }
 
 void InputQueue::remove_until(std::int64_t serial) {

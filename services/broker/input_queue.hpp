@@ -17,16 +17,22 @@ class InputQueue {
 
   // These follow the subscriptions of the hub's session.
   void subscribe(const std::string& filter) { filters_.insert(filter); }
+  void disconnect() { has_reader_ = false; }
   void unsubscribe(const std::string& filter) { filters_.erase(filter); }
   [[nodiscard]] bool takes(const std::string& topic) const;
 
   // Why an image must be refused, or an empty string.
   [[nodiscard]] std::string problem(std::int64_t bytes, bool is_queued) const;
-  std::int64_t add(std::int64_t bytes);  // Returns the image's serial number.
-  void remove_until(std::int64_t serial);
+  struct Serial {
+    std::int64_t number = 0;
+    bool is_only_copy = false;  // The hub's main connection does not get the image.
+  };
+  Serial add(std::int64_t bytes);
+  void on_taken(std::int64_t serial);
   void keep_latest(std::size_t count) { remove_until(serial_ - static_cast<std::int64_t>(count)); }
 
  private:
+  void remove_until(std::int64_t serial);
   [[nodiscard]] bool fits_memory(std::int64_t waiting, std::int64_t bytes) const;
 
   const Options options_;
@@ -34,6 +40,8 @@ class InputQueue {
   std::deque<std::int64_t> sizes_;  // The last is that of serial_.
   std::int64_t bytes_ = 0;
   std::int64_t serial_ = 0;
+  std::int64_t last_large_ = 0;  // The serial of the latest large image.
+  bool has_reader_ = false;      // The connected hub has shown that it may read the session.
 };
 
 // The outcome of an image that the broker does not pass on, as the hub would publish it.

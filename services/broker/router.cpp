@@ -6,6 +6,7 @@ namespace hyps::broker {
 namespace {
 
 constexpr Milliseconds kReportPeriod{1000};
+constexpr const char* kNobodysTopic = "$resume";  // No wildcard matches it.
 
 std::int64_t number_in(std::string_view text) {
   std::int64_t number = 0;
@@ -26,7 +27,7 @@ bool Router::needs_properties(std::string_view topic) {
 void Router::settle() {
   subscribers_.end_result();
   routed_topic_.clear();
-  is_refused_ = false;
+  is_refused_ = is_only_for_session_ = false;
   // The first samples add retained messages between the two counts.
   if (!std::exchange(statistics_.is_new, false) || statistics_.samples <= 2) return;
   const std::int64_t held = statistics_.stored - statistics_.retained;
@@ -35,38 +36,42 @@ void Router::settle() {
   inputs_.keep_latest(static_cast<std::size_t>(held));  // An older hub does not say what it took.
 }
 
-std::optional<std::int64_t> Router::on_message(const Client& sender, const bus::Message& message) {
+std::string Router::on_message(const Client& sender, const bus::Message& message) {
   settle();
-  if (!needs_properties(message.topic)) return std::nullopt;
+  if (!needs_properties(message.topic)) return {};
   routed_topic_ = message.topic;
   routed_payload_ = message.payload.data();
   if (const auto input = bus::parse_input_topic(message.topic)) return on_input(message, *input);
   if (message.topic == bus::plugin::kTakenTopic)
-    inputs_.remove_until(number_in(message.payload.text()));
-  if (message.topic == bus::plugin::kResumeTopic) {
+    inputs_.on_taken(number_in(message.payload.text()));
+  const bool is_resume = message.topic == bus::plugin::kResumeTopic;
+  if (is_resume) {
     const auto resume = bus::plugin::decode<bus::plugin::Resume>(message.payload.text());
-    if (!resume) return std::nullopt;
+    if (!resume) return {};
     hub_ = {std::string(sender.id), std::string(sender.user)};
     subscribers_.resume(*resume);
     owes_report_ = true;
   }
   if (message.properties.empty() || sender.id != hub_.first || sender.user != hub_.second)
-    return std::nullopt;
+    return {};
   if (const auto mark = bus::plugin::Mark::parse(message.property(bus::plugin::kMarkProperty)))
-    subscribers_.begin_result(message.topic, *mark);
-  return std::nullopt;
+    subscribers_.begin_result(is_resume ? kNobodysTopic : message.topic, *mark);
+  return {};
 }
 
-std::optional<std::int64_t> Router::on_input(const bus::Message& image,
-                                             const bus::InputTopic& input) {
+std::string Router::on_input(const bus::Message& image, const bus::InputTopic& input) {
   const std::int64_t bytes = std::ssize(image.payload.bytes());
   const bool is_queued = !image.is_expendable && inputs_.takes(image.topic);
   const std::string problem = inputs_.problem(bytes, is_queued);
-  if (problem.empty()) return is_queued ? std::optional(inputs_.add(bytes)) : std::nullopt;
-  is_refused_ = true;
-  ++refused_;
-  effects_.messages.push_back(refusal_of(image, input, problem));
-  return std::nullopt;
+  is_refused_ = !problem.empty();
+  if (is_refused_) {
+    ++refused_;
+    effects_.messages.push_back(refusal_of(image, input, problem));
+  }
+  if (is_refused_ || !is_queued) return {};
+  const InputQueue::Serial serial = inputs_.add(bytes);
+  is_only_for_session_ = serial.is_only_copy && image.property("durability") != "none";
+  return std::to_string(serial.number).append(is_only_for_session_ ? bus::plugin::kOnlyCopy : "");
 }
 
 void Router::take_statistic(std::string_view topic, std::string_view payload) {
@@ -84,13 +89,18 @@ bool Router::may_read(const Client& client, std::string_view topic, std::string_
     return false;
   }
   subscribers_.see(client);
+  // A subscriber to all topics would otherwise get these every second.
+  if (topic == bus::plugin::kResumeTopic || topic == bus::plugin::kTakenTopic) return false;
+  if (topic == bus::plugin::kReportTopic) return report_readers_.contains(client.id);
   // The broker also checks the waiting messages of a client that returns.
   if (payload.data() != routed_payload_ || topic != routed_topic_) return true;
+  if (is_only_for_session_ && client.id == hub_.first) return client.id == options_.input_session;
   return !is_refused_ && subscribers_.may_receive(client);
 }
 
 void Router::on_subscribe(const Client& client, const std::string& filter, int qos) {
   settle();
+  if (filter == bus::plugin::kReportTopic) report_readers_.emplace(client.id);
   if (client.id == options_.input_session) return inputs_.subscribe(filter);
   if (!filter.starts_with("$share/")) subscribers_.subscribe(client, filter, qos);
 }
@@ -102,7 +112,11 @@ void Router::on_unsubscribe(const Client& client, const std::string& filter) {
 }
 
 // A client can be disconnected while a message is being routed, so this does not settle.
-void Router::on_disconnect(const Client& client) { subscribers_.disconnect(client); }
+void Router::on_disconnect(const Client& client) {
+  if (client.id == options_.input_session) inputs_.disconnect();
+  report_readers_.erase(std::string(client.id));
+  subscribers_.disconnect(client);
+}
 
 Router::Effects Router::tick(Milliseconds steady, std::int64_t day, bool keeps_sessions) {
   subscribers_.set_time(steady, day);

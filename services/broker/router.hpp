@@ -14,8 +14,8 @@ class Router {
   // Whether on_message() needs the properties of a message on this topic.
   static bool needs_properties(std::string_view topic);
   // The broker is about to route the message, whose payload is valid only during the call. Returns
-  // the serial number that it must carry, if it has one.
-  std::optional<std::int64_t> on_message(const Client& sender, const bus::Message& message);
+  // the value of its kSerialProperty, or an empty string if it needs none.
+  std::string on_message(const Client& sender, const bus::Message& message);
   // Returns false to withhold a message. True leaves the decision to the access list.
   bool may_read(const Client& client, std::string_view topic, std::string_view payload);
   void on_subscribe(const Client& client, const std::string& filter, int qos);
@@ -38,7 +38,7 @@ class Router {
     bool is_new = false;
   };
 
-  std::optional<std::int64_t> on_input(const bus::Message& image, const bus::InputTopic& input);
+  std::string on_input(const bus::Message& image, const bus::InputTopic& input);
   void take_statistic(std::string_view topic, std::string_view payload);
   void settle();
 
@@ -47,10 +47,12 @@ class Router {
   Subscribers subscribers_;
   Statistics statistics_;
   std::pair<std::string, std::string> hub_;  // Its client ID and user. Only its marks count.
+  std::set<std::string, std::less<>> report_readers_;  // They have named that topic.
   // The message that is being routed, if the plugin decides who gets it.
   std::string routed_topic_;
   const void* routed_payload_ = nullptr;
   bool is_refused_ = false;
+  bool is_only_for_session_ = false;
 
   Effects effects_;
   std::int64_t refused_ = 0;

@@ -16,6 +16,8 @@ inline constexpr const char* kResumeTopic = "hyps/hub/resume";  // A Resume.
 inline constexpr const char* kTakenTopic = "hyps/hub/taken";    // The last synced input's serial.
 inline constexpr const char* kMarkProperty = "hyps-result";
 inline constexpr const char* kSerialProperty = "hyps-input";
+// It follows the serial number of an image that the hub gets only through its session.
+inline constexpr std::string_view kOnlyCopy = " only";
 inline constexpr const char* kDroppedTopic = "$SYS/broker/publish/messages/dropped";
 
 // A subscriber that stays away for longer may be forgotten.

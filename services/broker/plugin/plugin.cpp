@@ -62,12 +62,10 @@ int take_message(Plugin& plugin, mosquitto_evt_message& in) {
   const std::span payload(static_cast<const std::byte*>(in.payload), in.payloadlen);
   bus::Message message{.topic = in.topic, .payload = {{}, payload}, .is_expendable = in.qos == 0};
   if (Router::needs_properties(message.topic)) bus::read_properties(in.properties, message);
-  if (const auto serial = plugin.router.on_message(client_of(in.client), message)) {
-    return mosquitto_property_add_string_pair(&in.properties, MQTT_PROP_USER_PROPERTY,
-                                              bus::plugin::kSerialProperty,
-                                              std::to_string(*serial).c_str());
-  }
-  return MOSQ_ERR_SUCCESS;
+  const std::string serial = plugin.router.on_message(client_of(in.client), message);
+  if (serial.empty()) return MOSQ_ERR_SUCCESS;
+  return mosquitto_property_add_string_pair(&in.properties, MQTT_PROP_USER_PROPERTY,
+                                            bus::plugin::kSerialProperty, serial.c_str());
 }
 
 int disconnect(Plugin& plugin, mosquitto_evt_disconnect& event) {

@@ -5,6 +5,21 @@
 #include "common/cluster/messaging/broker_plugin.hpp"
 
 namespace hyps::hub {
+namespace {
+
+// The plugin's property follows all those of the publisher.
+std::string serial_text_of(const bus::Message& image) {
+  const auto& properties = image.properties;
+  const bool has_one =
+      !properties.empty() && properties.back().first == bus::plugin::kSerialProperty;
+  return has_one ? properties.back().second : "";
+}
+
+}  // namespace
+
+bool is_only_copy(const bus::Message& image) {
+  return serial_text_of(image).ends_with(bus::plugin::kOnlyCopy);
+}
 
 void parse_input(bus::Message message, bool has_waited,
                  const std::function<void(const Event&)>& take) {
@@ -22,11 +37,8 @@ void parse_input(bus::Message message, bool has_waited,
 void InputBatches::add(std::vector<bus::Message>& batch) {
   is_new_ = true;
   std::erase_if(batch, [this](const bus::Message& message) {
-    // The plugin's property follows all those of the publisher.
-    const auto& properties = message.properties;
-    if (properties.empty() || properties.back().first != bus::plugin::kSerialProperty) return false;
-    const std::int64_t serial = std::strtoll(properties.back().second.c_str(), nullptr, 10);
-    return std::exchange(serial_, serial) == serial;
+    const std::int64_t serial = std::strtoll(serial_text_of(message).c_str(), nullptr, 10);
+    return serial != 0 && std::exchange(serial_, serial) == serial;
   });
 }
 

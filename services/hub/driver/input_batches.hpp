@@ -12,6 +12,9 @@ inline std::string inputs_of(const ModelName& model) { return bus::input_topic(m
 void parse_input(bus::Message message, bool has_waited,
                  const std::function<void(const Event&)>& take);
 
+// Whether the broker's plugin has withheld this image from the hub's main connection.
+bool is_only_copy(const bus::Message& image);
+
 // Acknowledges a batch once the jobs that it has caused are synced.
 class InputBatches {
  public:

@@ -41,6 +41,7 @@ bool Redelivery::is_kept(const bus::Message& message) const {
 bool Redelivery::take_live(const bus::Message& message) {
   constexpr std::size_t kMaxHeldBytes = 16U << 20U;
   if (!is_kept(message)) return false;
+  if (is_only_copy(message)) return true;  // The plugin does not know this connection yet.
   held_.push_back(message);
   held_bytes_ += message.payload.size() + kMessageOverhead;
   if (session_ != nullptr) bytes_after_claim_ += message.payload.size() + kMessageOverhead;
@@ -98,7 +99,11 @@ void Redelivery::on_batch(std::vector<bus::Message> batch) {
       if (model == nullptr || !model->options.durable) unwanted.insert(input->model);
       if (!other_hub_.empty()) continue;
       has_backlog_ = true;
-      if (is_kept(message)) take_first_copy(std::move(message), Copy::session);
+      if (is_only_copy(message)) {
+        parse_input(std::move(message), is_catching_up_, take_);
+      } else if (is_kept(message)) {
+        take_first_copy(std::move(message), Copy::session);
+      }
     } else if (message.topic == bus::status_topic("hub", other_hub_) &&
                message.payload.text() == bus::kOffline) {
       other_hub_.clear();

@@ -51,6 +51,26 @@ TEST(Routing, WhatTheHubHasTakenMakesSpaceAndFramesNeedNone) {
   EXPECT_EQ(count_admitted(router, image_of(1), 60), 20);
 }
 
+TEST(Routing, ALargeImageAndThoseBehindItReachTheHubOnlyThroughAConnectedSession) {
+  Router router(limits(96), {});
+  const Client hub{"hub", "hub"};
+  router.on_message(hub, {bus::plugin::kResumeTopic, Blob::copy_of("{}")});
+  const auto route = [&](std::int64_t bytes) {
+    const bus::Message image = image_of(bytes);
+    const std::string serial = router.on_message({"camera"}, image);
+    EXPECT_TRUE(router.may_read(kHubsSession, image.topic, image.payload.text()));
+    return serial + (router.may_read(hub, image.topic, image.payload.text()) ? ", live" : "");
+  };
+  EXPECT_EQ(route(kMegabyte), "1, live");
+  router.on_message(kHubsSession, {bus::plugin::kTakenTopic, Blob::copy_of("1")});
+  EXPECT_EQ(route(kMegabyte), "2 only");
+  EXPECT_EQ(route(1), "3 only");
+  router.on_message(kHubsSession, {bus::plugin::kTakenTopic, Blob::copy_of("2")});
+  EXPECT_EQ(route(1), "4, live");
+  router.on_disconnect(kHubsSession);
+  EXPECT_EQ(route(kMegabyte), "5, live");
+}
+
 TEST(Routing, ARefusalNamesItsImageAndGoesToNoTopicOfTheCluster) {
   bus::Message image{"hyps/net/input/door", Blob::copy_of("abc"), false, "", "tag",
                      {{"name", "n"}}};

@@ -36,6 +36,21 @@ class Redelivering : public testing::Test, public bus::Session {
                     }};
 };
 
+TEST_F(Redelivering, ThePluginsNumbersRemoveCopiesAndAreReportedBack) {
+  inputs.attach(*this);
+  inputs.on_batch({claim()});
+  inputs.end_round();
+  bus::Message large = image("a");
+  large.properties = {{bus::plugin::kSerialProperty, "7 only"}};
+  inputs.take_live(large);
+  EXPECT_EQ(taken, "");
+  inputs.on_batch({large, large});
+  inputs.end_round();
+  EXPECT_EQ(taken, "a");
+  ASSERT_EQ(published.size(), 1U);
+  EXPECT_EQ(published[0].payload.text(), "7");
+}
+
 TEST_F(Redelivering, TheBacklogComesFirstAndEachImageOnce) {
   inputs.take_live(image("b"));
   inputs.attach(*this);
