@@ -17,7 +17,8 @@ RECHECKED = 40  # Each new leader is asked for so many of the latest.
 
 
 def violations(history):
-    """Each entry is (kind, job, detail), and the kinds are those that Recorder appends."""
+    """Each entry is (kind, job, detail), and the kinds are those that Recorder appends.
+    The detail of an acceptance is its time, and that of `unknown` the time of the question."""
     seen = defaultdict(lambda: defaultdict(list))
     for kind, job, detail in history:
         seen[job][kind].append(detail)
@@ -27,7 +28,9 @@ def violations(history):
                    for result in of["result"]}
         if len(results) > 1:
             found.append(f"{job} has {len(results)} different results")
-        if (of["accepted"] or results) and of["unknown"]:
+        # An image that has waited at a former leader's broker can be accepted after the question.
+        accepted_ms = min(of["accepted"], default=0)
+        if (of["accepted"] or results) and any(ms >= accepted_ms for ms in of["unknown"]):
             found.append(f"{job} was accepted, but the leader does not know it")
         elif of["accepted"] and not results:
             found.append(f"{job} was accepted, but has no result")
@@ -95,11 +98,11 @@ class Recorder:
                 if message.topic == "hyps/hub/control":
                     self._follow(client, said)
                 elif message.topic == "replies":
-                    self._take_reply(client, message.properties.CorrelationData.decode(), said)
+                    self._take_reply(client, said, *json.loads(message.properties.CorrelationData))
                 elif message.topic.endswith("output"):
                     self._take_outcome(said)
                 elif said["event"] == "accepted":
-                    self.history.append(("accepted", said["job"], None))
+                    self.history.append(("accepted", said["job"], said["unix_ms"]))
             self._fill_window()
 
     def _follow(self, client, announcement):
@@ -112,11 +115,11 @@ class Recorder:
         self._interrupted = list(self._open)
         self._open = dict.fromkeys([*self._open, *earlier, *kept[-RECHECKED:]], 0)
 
-    def _take_reply(self, client, job, reply):
+    def _take_reply(self, client, reply, job, asked_ms):
         if client is not self._leader or job not in self._open:
             return
         if reply.get("kind") == "not found":
-            self.history.append(("unknown", job, None))
+            self.history.append(("unknown", job, asked_ms))
             del self._open[job]
         elif reply.get("answer"):
             self._take_outcome(reply["answer"])
@@ -152,6 +155,6 @@ class Recorder:
                     self._open[job] = time.monotonic()
                     properties = Properties(PacketTypes.PUBLISH)
                     properties.ResponseTopic = "replies"
-                    properties.CorrelationData = job.encode()
+                    properties.CorrelationData = json.dumps([job, int(time.time() * 1000)]).encode()
                     self._leader.publish("hyps/query", json.dumps({"what": "job", "name": job}),
                                          properties=properties)

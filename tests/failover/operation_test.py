@@ -61,9 +61,10 @@ def floating_address_holders(site):
 class Checker(unittest.TestCase):
     def test_it_finds_each_kind_of_violation(self):
         result = {"state": "done", "top": [{"label": "star"}], "sequence": 1}
-        good = [("sent", "j", "star"), ("accepted", "j", None), ("result", "j", result)]
+        good = [("sent", "j", "star"), ("accepted", "j", 5), ("result", "j", result)]
         self.assertEqual(violations(good + [("result", "j", {**result, "latency_ms": 5})]), [])
-        for history in (good[:2], good + [("unknown", "j", None)], good + [("refused", "j", {})],
+        self.assertEqual(violations(good + [("unknown", "j", 4)]), [])
+        for history in (good[:2], good + [("unknown", "j", 5)], good + [("refused", "j", {})],
                         good + [("result", "j", {**result, "sequence": 2})],
                         [("sent", "j", "ring")] + good[1:]):
             self.assertEqual(len(violations(history)), 1, history)
