@@ -8,7 +8,7 @@
 namespace hyps::broker {
 namespace {
 
-constexpr std::int64_t kOtherMemoryBytes = 16 << 20;  // The programs, results and feature maps.
+constexpr std::int64_t kOtherMemoryBytes = 16 << 20;  // The programs and their buffers.
 constexpr std::int64_t kLargeImageBytes = 512 << 10;
 constexpr std::int64_t kBytesPerMessage = 1024;
 constexpr std::int64_t kSpareMessages = 50;  // For the claims and statuses of hubs.
@@ -31,12 +31,13 @@ bool InputQueue::takes(const std::string& topic) const {
 // connections.
 bool InputQueue::fits_memory(std::int64_t waiting, std::int64_t bytes) const {
   const std::int64_t in_flight = std::min(waiting, options_.max_inflight_bytes) + bytes;
-  return waiting + 2 * bytes + 2 * in_flight <= options_.memory_bytes - kOtherMemoryBytes;
+  return other_bytes_ + waiting + 2 * bytes + 2 * in_flight <=
+         options_.memory_bytes - kOtherMemoryBytes;
 }
 
 std::string InputQueue::problem(std::int64_t bytes, bool is_queued) const {
   if (!fits_memory(0, bytes))
-    return "the image is too large for the broker's memory; send a smaller one, or raise its limit";
+    return "the broker has too little free memory for this image; shrink it, or raise that limit";
   if (!is_queued || sizes_.empty()) return {};
   const std::int64_t count = std::ssize(sizes_);
   if (count < options_.max_queued_messages - kSpareMessages &&

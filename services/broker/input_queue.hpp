@@ -2,6 +2,7 @@
 // would drop it or run out of memory (README.md, "Images"). It is pure.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <set>
 
@@ -30,6 +31,10 @@ class InputQueue {
   Serial add(std::int64_t bytes);
   void on_taken(std::int64_t serial);
   void keep_latest(std::size_t count) { remove_until(serial_ - static_cast<std::int64_t>(count)); }
+  // What the broker holds for all its clients.
+  void set_stored_bytes(std::int64_t bytes) {
+    other_bytes_ = std::max<std::int64_t>(0, bytes - bytes_);
+  }
 
  private:
   void remove_until(std::int64_t serial);
@@ -39,6 +44,7 @@ class InputQueue {
   std::set<std::string> filters_{bus::kAllInputs};
   std::deque<std::int64_t> sizes_;  // The last is that of serial_.
   std::int64_t bytes_ = 0;
+  std::int64_t other_bytes_ = 0;
   std::int64_t serial_ = 0;
   std::int64_t last_large_ = 0;  // The serial of the latest large image.
   bool has_reader_ = false;      // The connected hub has shown that it may read the session.

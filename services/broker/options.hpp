@@ -12,6 +12,7 @@ inline constexpr const char* kPluginFile = "hyps-broker.so";
 inline constexpr const char* kStatisticsClient = "hyps-broker-statistics";
 inline constexpr const char* kUptimeTopic = "$SYS/broker/uptime";
 inline constexpr const char* kStoredTopic = "$SYS/broker/store/messages/count";
+inline constexpr const char* kStoredBytesTopic = "$SYS/broker/store/messages/bytes";
 inline constexpr const char* kRetainedTopic = "$SYS/broker/retained messages/count";
 
 struct Options {

@@ -27,13 +27,14 @@ bool Router::needs_properties(std::string_view topic) {
 void Router::settle() {
   subscribers_.end_result();
   routed_topic_.clear();
-  is_refused_ = is_only_for_session_ = false;
+  is_result_ = is_refused_ = is_only_for_session_ = false;
   // The first samples add retained messages between the two counts.
   if (!std::exchange(statistics_.is_new, false) || statistics_.samples <= 2) return;
   const std::int64_t held = statistics_.stored - statistics_.retained;
   if (held < 0) return;
   subscribers_.confirm(static_cast<std::size_t>(held));
   inputs_.keep_latest(static_cast<std::size_t>(held));  // An older hub does not say what it took.
+  inputs_.set_stored_bytes(statistics_.stored_bytes);
 }
 
 std::string Router::on_message(const Client& sender, const bus::Message& message) {
@@ -41,6 +42,7 @@ std::string Router::on_message(const Client& sender, const bus::Message& message
   if (!needs_properties(message.topic)) return {};
   routed_topic_ = message.topic;
   routed_payload_ = message.payload.data();
+  is_expendable_ = message.is_expendable;
   if (const auto input = bus::parse_input_topic(message.topic)) return on_input(message, *input);
   if (message.topic == bus::plugin::kTakenTopic)
     inputs_.on_taken(number_in(message.payload.text()));
@@ -54,8 +56,9 @@ std::string Router::on_message(const Client& sender, const bus::Message& message
   }
   if (message.properties.empty() || sender.id != hub_.first || sender.user != hub_.second)
     return {};
-  if (const auto mark = bus::plugin::Mark::parse(message.property(bus::plugin::kMarkProperty)))
-    subscribers_.begin_result(is_resume ? kNobodysTopic : message.topic, *mark);
+  const auto mark = bus::plugin::Mark::parse(message.property(bus::plugin::kMarkProperty));
+  is_result_ = mark.has_value();
+  if (mark) subscribers_.begin_result(is_resume ? kNobodysTopic : message.topic, *mark);
   return {};
 }
 
@@ -76,6 +79,7 @@ std::string Router::on_input(const bus::Message& image, const bus::InputTopic& i
 
 void Router::take_statistic(std::string_view topic, std::string_view payload) {
   if (topic == kStoredTopic) statistics_.stored = number_in(payload);
+  if (topic == kStoredBytesTopic) statistics_.stored_bytes = number_in(payload);
   if (topic == kRetainedTopic) statistics_.retained = number_in(payload);
   if (topic == bus::plugin::kDroppedTopic) statistics_.dropped = number_in(payload);
   if (topic != kUptimeTopic) return;
@@ -95,7 +99,9 @@ bool Router::may_read(const Client& client, std::string_view topic, std::string_
   // The broker also checks the waiting messages of a client that returns.
   if (payload.data() != routed_payload_ || topic != routed_topic_) return true;
   if (is_only_for_session_ && client.id == hub_.first) return client.id == options_.input_session;
-  return !is_refused_ && subscribers_.may_receive(client);
+  if (is_result_) return subscribers_.may_receive(client);
+  if (!is_refused_ && !is_expendable_) subscribers_.note_other_message(client, payload.size());
+  return !is_refused_;
 }
 
 void Router::on_subscribe(const Client& client, const std::string& filter, int qos) {

@@ -32,6 +32,7 @@ class Router {
   // The broker's counts of its messages. It publishes them each second, if they have changed.
   struct Statistics {
     std::int64_t stored = 0;
+    std::int64_t stored_bytes = 0;
     std::int64_t retained = 0;
     std::int64_t dropped = 0;
     std::int64_t samples = 0;
@@ -51,6 +52,8 @@ class Router {
   // The message that is being routed, if the plugin decides who gets it.
   std::string routed_topic_;
   const void* routed_payload_ = nullptr;
+  bool is_result_ = false;
+  bool is_expendable_ = false;
   bool is_refused_ = false;
   bool is_only_for_session_ = false;
 

@@ -14,6 +14,14 @@ constexpr std::size_t kMaxSessionBytes = 8U << 10U;  // Of its names and filters
 constexpr std::size_t kMaxUnconfirmed = 50'000;      // More than a queue holds.
 // The access list may withhold some results from a wildcard, which makes counting them unreliable.
 constexpr Milliseconds kWildcardMargin{120'000};
+// With a longer backlog of other messages, a queue might drop results.
+constexpr Milliseconds kShortBacklog{2000};
+constexpr Milliseconds kLongestBacklog{120'000};
+
+// The broker has made up the ID, or one of hyps's own clients has, so it will not come again.
+bool is_random(std::string_view id) {
+  return id.starts_with("auto-") || id.starts_with("hyps-cli-") || id.starts_with("hyps-python-");
+}
 
 std::size_t bytes_of(const bus::plugin::Session& session) {
   constexpr std::size_t kBytesPerFilter = 8;
@@ -69,9 +77,11 @@ Subscribers::Subscriber* Subscribers::add(const Client& client) {
   subscribers_.erase(id);  // Another user may have had this ID.
   if (subscribers_.size() >= bus::plugin::kMaxSessions) {
     const auto oldest = std::ranges::min_element(subscribers_, {}, [](const auto& entry) {
-      return std::pair(entry.second.is_connected, entry.second.seen_day);
+      const Subscriber& one = entry.second;
+      return std::tuple(one.is_connected, !one.may_be_transient, one.seen_day);
     });
-    if (oldest->second.is_connected) return nullptr;
+    if (oldest->second.is_connected || (client.starts_clean && !oldest->second.may_be_transient))
+      return nullptr;
     end(oldest->second);
   }
   Subscriber& added = subscribers_[id] = {{id, std::string(client.user)}};
@@ -94,18 +104,22 @@ void Subscribers::see(const Client& client) {
   one->connection = client.connection;
   one->is_connected = true;
   one->is_paused = one->may_be_transient = false;
+  const Milliseconds backlog = std::exchange(one->backlog, {});
+  if (backlog > kShortBacklog) one->ready_at = now_ + std::min(backlog, kLongestBacklog);
   one->seen_day = today_;
   is_urgent_ = true;
 }
 
 void Subscribers::subscribe(const Client& client, const std::string& filter, int qos) {
-  // A new connection can have the address of one that has ended with its session.
-  if (Subscriber* known = find(client); known != nullptr && !known->is_connected)
-    known->connection = nullptr;
+  if (Subscriber* known = find(client); known != nullptr && !known->is_connected) {
+    known->connection = nullptr;  // A new connection can have the address of one that has ended.
+    if (!client.has_subscriptions) lose_queue(*known);
+  }
   see(client);
   Subscriber* one = find(client);
   const bool may_last =
-      !client.starts_clean || (client.is_mqtt5 && qos > 0 && may_match_results(filter));
+      !client.starts_clean ||
+      (client.is_mqtt5 && qos > 0 && !is_random(client.id) && may_match_results(filter));
   if (one == nullptr && may_last) one = add(client);
   if (one == nullptr) return;
   one->connection = client.connection;
@@ -134,10 +148,25 @@ void Subscribers::disconnect(const Client& client) {
 }
 
 bool Subscribers::is_current(const Subscriber& subscriber) const {
-  return today_ - subscriber.seen_day <= bus::plugin::kSessionDays;
+  return today_ - subscriber.seen_day <=
+         (subscriber.may_be_transient ? 1 : bus::plugin::kSessionDays);
 }
 
 // ---- Results ------------------------------------------------------------------------------------
+
+// The broker has dropped the session.
+void Subscribers::lose_queue(Subscriber& subscriber) {
+  if (!subscriber.unconfirmed.empty())
+    subscriber.position = subscriber.unconfirmed.front().number - 1;
+  subscriber.unconfirmed.clear();
+  subscriber.backlog = {};
+}
+
+// A slow client reads a megabyte or 1,000 messages per second.
+void Subscribers::note_other_message(const Client& client, std::size_t bytes) {
+  Subscriber* one = find(client);
+  if (one != nullptr && !one->is_connected) one->backlog += Milliseconds(1 + bytes / 1000);
+}
 
 void Subscribers::follow_run(std::int64_t run) {
   if (std::exchange(run_, run) == run) return;
@@ -163,7 +192,8 @@ bool Subscribers::may_receive(const Client& client) {
   if (one == nullptr || !queues(*one, result_->topic)) return !mark.is_repeat;
   one->was_offered = true;
   if (one->has_taken) return true;  // It has several matching filters.
-  if (one->is_paused) return false;
+  one->is_paused = one->is_paused || one->backlog > kShortBacklog;
+  if (one->is_paused || now_ < one->ready_at) return false;
   if (one->position == kUnknown) return !mark.is_repeat;
   if (one->position < mark.after || one->position >= mark.number) return false;
   one->position = mark.number;
@@ -185,9 +215,8 @@ void Subscribers::end_result() {
         one.position = std::max(one.position, result->mark.number);
     } else if (!one.was_offered && one.may_be_transient) {
       end(one);
-    } else if (!one.was_offered) {  // The broker has dropped the session, with its queue.
-      if (!one.unconfirmed.empty()) one.position = one.unconfirmed.front().number - 1;
-      one.unconfirmed.clear();
+    } else if (!one.was_offered) {
+      lose_queue(one);
       one.connection = nullptr;
       one.is_connected = false;
       one.is_paused = true;
@@ -215,8 +244,10 @@ void Subscribers::confirm(std::size_t held) {
   for (auto& [id, one] : subscribers_) {
     if (!one.is_connected) continue;
     const Milliseconds before = may_miss_by_rights(one) ? now_ - kWildcardMargin : now_;
-    while (one.unconfirmed.size() > held && one.unconfirmed.front().time <= before)
+    while (one.unconfirmed.size() > held && one.unconfirmed.front().time <= before) {
       one.unconfirmed.pop_front();
+      is_urgent_ = true;
+    }
   }
 }
 
@@ -227,7 +258,8 @@ bus::plugin::Report Subscribers::report() const {
     if (!is_current(one)) continue;
     report.sessions.emplace_back(one).acknowledged =
         one.unconfirmed.empty() ? one.position : one.unconfirmed.front().number - 1;
-    const bool is_behind = one.position != kUnknown && one.position < latest_ && !one.is_paused;
+    const bool is_behind = one.position != kUnknown && one.position < latest_ && !one.is_paused &&
+                           now_ >= one.ready_at;
     if (is_behind && (report.wants_after == kUnknown || one.position < report.wants_after))
       report.wants_after = one.position;
   }
@@ -238,7 +270,11 @@ std::vector<bus::plugin::Session> Subscribers::to_save() const {
   std::vector<bus::plugin::Session> sessions;
   for (const auto& [id, one] : subscribers_) {
     if (is_current(one) && one.has_all_filters)
-      sessions.push_back({one.id, one.user, one.filters, one.seen_day});
+      sessions.push_back({.id = one.id,
+                          .user = one.user,
+                          .filters = one.filters,
+                          .seen_day = one.seen_day,
+                          .may_be_transient = one.may_be_transient});
   }
   return sessions;
 }

@@ -18,6 +18,7 @@ struct Client {
   const void* connection = nullptr;  // It is null until a restored session's client connects.
   bool starts_clean = false;
   bool is_mqtt5 = false;
+  bool has_subscriptions = false;
 };
 
 class Subscribers {
@@ -35,6 +36,7 @@ class Subscribers {
   void begin_result(std::string topic, const bus::plugin::Mark& mark);
   [[nodiscard]] bool may_receive(const Client& client);
   void end_result();
+  void note_other_message(const Client& client, std::size_t bytes);
 
   void resume(const bus::plugin::Resume& resume);
   // The broker holds no more than this many messages for all its clients.
@@ -54,10 +56,12 @@ class Subscribers {
     bool is_connected = false;
     const void* connection = nullptr;  // The latest one.
     bool is_paused = false;            // It takes no results until its client returns.
-    bool may_be_transient = false;     // MQTT 5 does not show a plugin whether a session expires.
     bool has_all_filters = true;
     Position position = bus::plugin::kUnknown;  // Its queue has had every result up to this one.
     std::deque<Delivery> unconfirmed = {};
+    // An estimate of the time that its client will need for the other messages in its queue.
+    Milliseconds backlog{0};
+    Milliseconds ready_at{0};
     // About the current result.
     bool was_offered = false;
     bool has_taken = false;
@@ -70,6 +74,7 @@ class Subscribers {
   Subscriber* find(const Client& client);
   Subscriber* add(const Client& client);
   void end(const Subscriber& subscriber);
+  static void lose_queue(Subscriber& subscriber);
   void follow_run(std::int64_t run);
   [[nodiscard]] bool is_current(const Subscriber& subscriber) const;
 

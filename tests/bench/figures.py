@@ -495,7 +495,7 @@ def folder():
 def power_cuts():
     rows = script_rows("power-cuts")
     faults = {"first_machine": "Ten power cuts of the only hub's machine, at 2 images/s",
-              "broker_with_backlog": "Ten kills of the broker, each just after 150 images",
+              "broker_with_backlog": "Ten kills of the broker, each a second after 500 images",
               "floating_address": "Eight power cuts of control nodes, with a floating address",
               "follower": "A cut of the leader, and one of the follower that the clients use",
               "unsynced_window": "Ten power cuts at 50 images/s, with syncs 20 ms slower"}

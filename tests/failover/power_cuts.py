@@ -22,7 +22,8 @@ class Trial(contextlib.ExitStack):
         self.site, self.cuts, self.is_streaming = site, [], False
         # With one broker, the subscriber relies on its session, and subscribes only once.
         self.subscriber = self.enter_context(contextlib.closing(Subscriber(
-            (host, 1883), version=options.mqtt, keepalive=options.keepalive, once=host != FLOATING)))
+            (host, 1883), version=options.mqtt, keepalive=options.keepalive,
+            once=host != FLOATING)))
         self.publisher = self.enter_context(contextlib.closing(
             Publisher((host, 1883), options.keepalive)))
         wait_until(lambda: site.status().get("broker", {}).get("subscribers"), "the session")
@@ -44,6 +45,7 @@ class Trial(contextlib.ExitStack):
         first = len(self.publisher.digests)
         wait_until(lambda: len(self.subscriber.digests() & {*self.publisher.digests[first:]}) >= 4,
                    "new results", 240)
+        time.sleep(3)  # Otherwise, the subscriber's whole backlog would count as repeated.
 
     def cut(self, machine, seconds):
         self.cuts.append(time.time())
@@ -89,9 +91,11 @@ def first_machine(site, options):
 
 
 def burst(trial):
-    for _ in range(150):
+    for _ in range(500):
         trial.publisher.send()
     wait_until(trial.publisher.is_idle, "the acknowledgements", 240)
+    time.sleep(1)
+    assert len(trial.subscriber.digests()) < len(trial.publisher.digests), "there is no backlog"
 
 
 def broker_with_backlog(site, options):
@@ -116,7 +120,6 @@ def unsynced_window(site, options):
                 first.slow_syncs(options.sync_ms)
             with trial.streaming(50):
                 trial.wait_for_new_results()
-                time.sleep(3)
                 threading.Timer(0.5, setattr, (trial, "is_streaming", False)).start()
                 trial.cut(first, 1)
             trial.finish()

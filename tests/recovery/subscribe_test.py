@@ -111,6 +111,16 @@ class Sessions(Case):
         subscriber.may_read.set()
         self.expect(subscriber, digests)
 
+    def test_a_session_that_the_broker_drops_with_its_queue_loses_nothing(self):
+        """Mosquitto 2.0's bridges ask for such a session."""
+        self.start()
+        with socket.create_connection(self.address) as bridge:
+            bridge.sendall(b"\x10\x0e\0\4MQTT\5\0\0\x3c\0\0\1b"
+                           b"\x82\x18\0\1\0\0\x12hyps/shapes/output\1")
+            self.wait_until_kept(1)
+            digests = self.compute(5)
+        self.expect(self.subscribe(name="b"), digests)
+
     def test_a_clean_start_ends_the_session(self):
         self.start()
         for version in 3, 5:

@@ -55,13 +55,15 @@ struct Session {
   std::int64_t seen_day = 0;                // Days since 1970.
   Position acknowledged = kUnknown;         // It needs no result up to this one.
   bool is_new = false;  // Its client asked for a clean start, and is owed nothing.
+  // Its client started clean, and MQTT 5 does not show a plugin whether the session expires.
+  bool may_be_transient = false;
 
   // The broker allows no control characters in either part.
   [[nodiscard]] std::string key() const { return user + '\n' + id; }
   bool operator==(const Session&) const = default;
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Session, id, user, filters, seen_day, acknowledged,
-                                                is_new)
+                                                is_new, may_be_transient)
 
 struct Report {
   std::int64_t run = 0;

@@ -40,7 +40,9 @@ Client client_of(const mosquitto* client) {
   return {text_or_empty(mosquitto_client_id(client)),
           text_or_empty(mosquitto_client_username(client)),
           mosquitto_client_address(client) == nullptr ? nullptr : client,
-          mosquitto_client_clean_session(client), mosquitto_client_protocol_version(client) == 5};
+          mosquitto_client_clean_session(client),
+          mosquitto_client_protocol_version(client) == 5,
+          mosquitto_client_sub_count(client) > 0};
 }
 
 // Mosquitto 2.0 denies whatever all checks have deferred, and asks them in the order of their

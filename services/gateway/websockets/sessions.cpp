@@ -68,8 +68,8 @@ bus::plugin::Session session_of_hub(const std::vector<std::string>& lines) {
 
 bus::plugin::Session session_for_statistics() {
   bus::plugin::Session session{broker::kStatisticsClient};
-  for (const char* topic : {broker::kUptimeTopic, broker::kStoredTopic, broker::kRetainedTopic,
-                            bus::plugin::kDroppedTopic})
+  for (const char* topic : {broker::kUptimeTopic, broker::kStoredTopic, broker::kStoredBytesTopic,
+                            broker::kRetainedTopic, bus::plugin::kDroppedTopic})
     session.filters[topic] = 0;
   return session;
 }

@@ -43,10 +43,13 @@ void FollowerLinks::open(Link& link) {
 
 // After a follower's power cut, TCP would take minutes to notice that the connection has ended.
 void FollowerLinks::keep_alive(Link& link) {
-  constexpr Milliseconds kMaxSilence{5000};
+  constexpr Milliseconds kLongestSilence{160'000};
   if (link.batches.awaits_sync()) link.heard_at = s_.now.steady;  // The session reads nothing then.
-  if (s_.silence_since(link.heard_at) < kMaxSilence)
+  if (s_.silence_since(link.heard_at) < link.max_silence)
     return link.session.get()->publish({.topic = kLeaderTopic, .is_expendable = true});
+  // A large image may need longer than that on this network, and would begin again each time.
+  if (std::exchange(link.awaits_first_message, false))
+    link.max_silence = std::min(2 * link.max_silence, kLongestSilence);
   link.session.close();
   link.batches = {};
   open(link);
@@ -54,6 +57,7 @@ void FollowerLinks::keep_alive(Link& link) {
 
 void FollowerLinks::on_connected(Link& link) {
   link.batches.on_connected();
+  link.awaits_first_message = true;
   take_(BrokerReported{link.node});
   bus::Session& session = *link.session.get();
   session.subscribe(bus::kAllInputs);
@@ -67,6 +71,7 @@ void FollowerLinks::on_connected(Link& link) {
 
 void FollowerLinks::on_message(Link& link, bus::Message message) {
   constexpr std::size_t kMaxResponseTopics = 256;
+  link.awaits_first_message = false;
   link.heard_at = s_.now.steady;
   if (message.topic == bus::plugin::kReportTopic)
     return take_(BrokerReported{link.node, std::move(message.payload)});

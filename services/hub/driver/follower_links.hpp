@@ -34,6 +34,8 @@ class FollowerLinks {
     InputSession session;
     InputBatches batches;
     Milliseconds heard_at{0};
+    Milliseconds max_silence{5000};
+    bool awaits_first_message = false;
     std::deque<std::string> response_topics;  // The latest ones of its clients.
   };
 

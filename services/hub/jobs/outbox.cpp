@@ -104,11 +104,17 @@ void Outbox::on_report(const BrokerReported& event) {
   const plugin::Report& report = brokers_[event.node].report = std::move(*decoded);
   const bool is_current = report.run == run();
   bool needs_reply = !is_current || !report.ended.empty();
-  for (const std::string& key : report.ended) subscribers_.erase(key);
+  for (const std::string& key : report.ended) {
+    const auto has_it = [&](const auto& broker) {  // The subscriber may have moved there.
+      return std::ranges::count(broker.second.report.sessions, key, &plugin::Session::key) > 0;
+    };
+    if (std::ranges::none_of(brokers_, has_it)) subscribers_.erase(key);
+  }
   for (const plugin::Session& one : report.sessions) {
     if (track(one, is_current) > one.acknowledged || one.is_new) needs_reply = true;
   }
   if (needs_reply) resume(event.node);
+  next_upkeep_ = s_.now.steady;  // The sooner the positions are written, the less is repeated.
   update_health();
 }
 

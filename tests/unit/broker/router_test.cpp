@@ -40,6 +40,17 @@ TEST(Routing, ImagesAreAdmittedWhileTheQueueAndTheMemoryHoldThem) {
   EXPECT_EQ(admitted(59, 16 * kMegabyte), 0);
 }
 
+TEST(Routing, TheQueuesOfOtherClientsCountTowardsTheMemory) {
+  Router router(limits(96), {});
+  for (int second = 0; second < 3; ++second) {
+    router.may_read({kStatisticsClient}, kUptimeTopic, "1");
+    router.may_read({kStatisticsClient}, kStoredBytesTopic, "33000000");
+    router.tick({}, 0, true);
+  }
+  EXPECT_EQ(count_admitted(router, image_of(16 * kMegabyte), 1), 0);
+  EXPECT_EQ(count_admitted(router, image_of(3 * kMegabyte), 1), 1);
+}
+
 TEST(Routing, WhatTheHubHasTakenMakesSpaceAndFramesNeedNone) {
   Router router(limits(96), {});
   router.on_unsubscribe(kHubsSession, bus::kAllInputs);

@@ -106,6 +106,39 @@ TEST_F(Following, WhatADroppedSessionHeldIsWantedAgain) {
   EXPECT_EQ(book.report().wants_after, 0);
 }
 
+TEST_F(Following, OnlyAClientThatReturnsWithoutItsSessionGetsItsQueueAgain) {
+  route(1);
+  for (const bool has_session : {true, false}) {
+    book.disconnect(client);
+    client.has_subscriptions = has_session;
+    book.subscribe(client, kOutput, 1);
+    EXPECT_EQ(book.report().wants_after, has_session ? kUnknown : 0);
+  }
+}
+
+TEST_F(Following, ResultsWaitUntilAQueueOfOtherMessagesHasDrained) {
+  book.disconnect(client);
+  book.note_other_message(client, 30'000'000);
+  EXPECT_FALSE(route(1));
+  reconnect();
+  EXPECT_EQ(book.report().wants_after, kUnknown);
+  book.set_time(Milliseconds(31'000), 100);
+  EXPECT_EQ(book.report().wants_after, 0);
+}
+
+TEST_F(Following, PassingListenersDisplaceNoSession) {
+  book.disconnect(client);
+  for (int i = 0; i < 150; ++i) {
+    const std::string id = std::to_string(i);
+    const Client listener{id, "", &run, true, true};
+    book.subscribe(listener, kOutput, 1);
+    book.disconnect(listener);
+  }
+  book.set_time({}, 102);
+  ASSERT_EQ(book.to_save().size(), 1U);
+  EXPECT_EQ(book.to_save()[0].id, "sub");
+}
+
 TEST_F(Following, ACleanStartEndsTheSessionUnlessMqtt5KeepsIt) {
   client.starts_clean = true;
   reconnect();

@@ -31,6 +31,7 @@ class Subscribed : public testing::Test {
     client.connection = &connections.emplace_back();
     is_connected = true;
     router->on_subscribe(client, kOutput, 1);
+    client.has_subscriptions = true;
   }
   void disconnect() {
     if (std::exchange(is_connected, false)) router->on_disconnect(client);
