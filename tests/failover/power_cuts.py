@@ -107,6 +107,8 @@ def broker_with_backlog(site, options):
             first.kill("broker")
             time.sleep(1.5)
             first.start()
+            trial.finish()
+            time.sleep(3)
         return trial.finish()
 
 

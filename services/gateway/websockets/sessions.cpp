@@ -148,8 +148,8 @@ std::string session_settings(const std::vector<std::string>& lines,
   // Mosquitto warns of a file that others can read, but root's must stay readable for its user.
   if (::geteuid() != 0) ::fchmod(fd, S_IRUSR);
   // Mosquitto 2.1 would ignore a database behind a link.
-  ::setenv("MOSQUITTO_UNSAFE_ALLOW_SYMLINKS", "1",
-           1);  // NOLINT(concurrency-mt-unsafe): one thread.
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread.
+  ::setenv("MOSQUITTO_UNSAFE_ALLOW_SYMLINKS", "1", 1);
   return fmt::format("{}persistence true\nautosave_interval 0\npersistence_file /proc/self/fd/{}\n",
                      settings, fd);
 }
