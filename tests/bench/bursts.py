@@ -148,8 +148,8 @@ def largest():
 
 
 def cpu():
-    for name, rate, images, how in (("small image", 20, 400, {}),
-                                    ("photo of 3 MB", 2, 40, {"image": photo()})):
+    for name, rate, images, how in (("small image", 20, 200, {}),
+                                    ("photo of 3 MB", 2, 20, {"image": photo()})):
         samples = {releases()[-1].bin: [], BIN: []}
         for _ in range(5):
             for programs, times in samples.items():

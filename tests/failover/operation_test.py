@@ -47,6 +47,8 @@ def start_keepalived(site, machines=None):
     script.parent.chmod(0o755)
     for machine in machines or site.machines:
         settings = machine.disk / "keepalived.conf"
+        for ending in ".pid", ".vrrp":  # A real machine has them in memory.
+            Path(f"{settings}{ending}").unlink(missing_ok=True)
         settings.write_bytes(subprocess.check_output(
             [*machine.inside, script, FLOATING, machine.disk / "hub"]))
         machine.spawn("keepalived", "keepalived", "--dont-fork", "--vrrp", "-l", "-f", settings,
