@@ -123,8 +123,8 @@ def small():
 def away():
     with Pi() as pi:
         pi.subscriber.close()
-        pi.stream(500, 12_000)
-        eventually(lambda: time.sleep(1) or status(pi)["jobs_done"] == 12_000, 900)
+        pi.stream(250, 12_000)
+        eventually(lambda: time.sleep(1) or status(pi)["jobs_done"] == 12_000, 300)
         for name in "hub", "broker":
             pi.restart(name)
         eventually(lambda: pi.subscriber.connect() is None)
