@@ -18,7 +18,11 @@ bool is_only_copy(const bus::Message& image);
 // Acknowledges a batch once the jobs that it has caused are synced.
 class InputBatches {
  public:
-  void on_connected() { serial_ = reported_ = 0; }
+  // The first report, even without an image, shows the plugin that the hub can read the session.
+  void on_connected() {
+    serial_ = 0;
+    reported_ = -1;
+  }
   // Removes the second copy of an image that matches two subscriptions.
   void add(std::vector<bus::Message>& batch);
   // Also tells the broker's plugin that the images have left its queue.

@@ -38,6 +38,7 @@ class Redelivering : public testing::Test, public bus::Session {
 
 TEST_F(Redelivering, ThePluginsNumbersRemoveCopiesAndAreReportedBack) {
   inputs.attach(*this);
+  inputs.on_session_connected();
   inputs.on_batch({claim()});
   inputs.end_round();
   bus::Message large = image("a");
@@ -47,8 +48,9 @@ TEST_F(Redelivering, ThePluginsNumbersRemoveCopiesAndAreReportedBack) {
   inputs.on_batch({large, large});
   inputs.end_round();
   EXPECT_EQ(taken, "a");
-  ASSERT_EQ(published.size(), 1U);
-  EXPECT_EQ(published[0].payload.text(), "7");
+  ASSERT_EQ(published.size(), 2U);
+  EXPECT_EQ(published[0].payload.text(), "0");
+  EXPECT_EQ(published[1].payload.text(), "7");
 }
 
 TEST_F(Redelivering, TheBacklogComesFirstAndEachImageOnce) {
