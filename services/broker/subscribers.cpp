@@ -10,7 +10,7 @@ namespace {
 
 using bus::plugin::kUnknown;
 
-constexpr std::size_t kMaxSessionBytes = 8U << 10U;  // Of its names and filters.
+constexpr std::size_t kMaxSessionBytes = 8U << 10U;  // It limits the names and filters.
 constexpr std::size_t kMaxUnconfirmed = 50'000;      // More than a queue holds.
 // The access list may withhold some results from a wildcard, which makes counting them unreliable.
 constexpr Milliseconds kWildcardMargin{120'000};

@@ -62,7 +62,7 @@ class Subscribers {
     // An estimate of the time that its client will need for the other messages in its queue.
     Milliseconds backlog{0};
     Milliseconds ready_at{0};
-    // About the current result.
+    // These two refer to the result that is being routed.
     bool was_offered = false;
     bool has_taken = false;
   };

@@ -87,7 +87,7 @@ class Pi(Installation):
         return int(text.partition("VmHWM:")[2].split()[0]) / 1024
 
     def cpu_ms(self):
-        """Of the hub and the broker."""
+        """Returns the CPU time of the hub and the broker together."""
         fields = (Path(f"/proc/{self.processes[name].pid}/stat").read_text().split()
                   for name in ("hub", "broker"))
         return sum(int(one[13]) + int(one[14]) for one in fields) * 1000 / os.sysconf("SC_CLK_TCK")

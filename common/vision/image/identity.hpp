@@ -13,7 +13,7 @@ struct Identity {
   // These two are the top-level keys "name" and "job-id" of a JSON payload.
   std::string name = {};
   std::string job_id = {};
-  std::string sha256 = {};  // Of the image file, without its base64 or JSON.
+  std::string sha256 = {};  // It covers the image file, not its base64 or JSON.
 };
 
 Identity identify(const Blob& payload);

@@ -48,7 +48,8 @@ class JobTable {
   Range active() { return {active_.begin(), active_.end()}; }
   [[nodiscard]] const ByPlace& waiting(const ModelName& model) const;
   [[nodiscard]] std::int64_t waiting_sources(const ModelName& model) const;
-  [[nodiscard]] std::int64_t waiting_bytes(const ModelName& model) const;  // Of durable images.
+  // The size of the model's waiting durable images.
+  [[nodiscard]] std::int64_t waiting_bytes(const ModelName& model) const;
   // The one waiting frame of each camera.
   [[nodiscard]] const std::map<Line, JobId>& newest() const { return newest_; }
   // All jobs, for a loop that may end or move them.
