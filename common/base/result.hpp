@@ -23,11 +23,17 @@ enum class ErrorKind {
 const char* to_string(ErrorKind kind);
 
 struct Error {
+  // These mark an input that is invalid here, but that another machine may be able to process.
+  enum class Cause : unsigned char { other, no_memory, not_finite };
+
   ErrorKind kind = ErrorKind::invalid;
   std::string message;  // what happened, to what, what to do; one line, no trailing stop
+  Cause cause = Cause::other;
 
   // The same error, said about something: "<what>: <message>".
-  [[nodiscard]] Error about(const std::string& what) const { return {kind, what + ": " + message}; }
+  [[nodiscard]] Error about(const std::string& what) const {
+    return {kind, what + ": " + message, cause};
+  }
 };
 
 inline Error invalid(std::string message) { return {ErrorKind::invalid, std::move(message)}; }

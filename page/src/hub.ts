@@ -120,7 +120,7 @@ export class Hub {
     const [, service, id] = topic.split('/');
     const text = new TextDecoder().decode(payload);
     if (!service || !id) return this.takeStatus(text ? JSON.parse(text) : {});
-    this.listener.status(service, id, text === 'online');
+    if (text) this.listener.status(service, id, text === 'online');  // A deleted status is empty.
     if (service === 'hub' && text === 'online') [...this.asked.values()].forEach(({send}) => send());  // They went to a dead hub.
     this.listener.changed();
   }

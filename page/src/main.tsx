@@ -132,7 +132,7 @@ async function lookAtPictures() {
   if (state.view !== 'cameras') return hub.followResults(false);
   const reply = await hub.ask<{pictures: Job[]}>('pictures').catch((error: Error) => error);
   if (reply instanceof Error) {
-    if (reply.message.includes('show_pictures')) change({picturesAllowed: false, pictures: new Map()});
+    if (reply.cause === 'unsupported') change({picturesAllowed: false, pictures: new Map()});
     return;
   }
   noteSources(reply.pictures);

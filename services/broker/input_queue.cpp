@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/cluster/messaging/broker_plugin.hpp"
+#include "common/cluster/protocol/failure.hpp"
 #include "common/vision/image/identity.hpp"
 
 namespace hyps::broker {
@@ -80,8 +81,8 @@ bus::Message refusal_of(const bus::Message& image, const bus::InputTopic& input,
   nlohmann::json outcome{{"job", is_valid_name(job) ? job : ""},
                          {"model", input.model.text},
                          {"state", "refused"},
-                         {"error", why},
                          {"image_sha256", identity.sha256}};
+  protocol::add_failure(outcome, {protocol::FailureCode::broker_full, why});
   if (!name.empty()) outcome["name"] = name.substr(0, image::kMaxNameBytes);
   if (is_valid_name(source)) outcome["source"] = source;
   return {.topic = is_clients_own(image.response_topic) ? image.response_topic

@@ -125,8 +125,9 @@ std::shared_ptr<Replica> make_remote_replica(const http::Address& address,
 http::Reply serve_replica(Replica& replica, const std::string& path, const Blob& body) {
   auto result = execute(replica, path, body.text());
   if (result) return {200, std::move(*result), "application/octet-stream"};
-  const auto& [kind, message] = result.error();
-  return {kind == ErrorKind::not_found || kind == ErrorKind::corrupt ? kGone : 500, message};
+  const Error& error = result.error();
+  const bool is_gone = error.kind == ErrorKind::not_found || error.kind == ErrorKind::corrupt;
+  return {is_gone ? kGone : 500, error.message};
 }
 
 }  // namespace hyps::control

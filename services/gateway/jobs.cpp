@@ -1,5 +1,6 @@
 #include "services/gateway/jobs.hpp"
 
+#include "common/api/replies/replies.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/vision/types/codec.hpp"
 
@@ -17,11 +18,10 @@ std::optional<Json> run_job(client::Client& client, const std::string& model, co
 }
 
 Status check_outcome(const Json& outcome) {
-  if (outcome.at("state") == "done") return {};
-  // The hub's refusals have no code.
-  const std::string why = outcome.at("error");
-  const bool is_overload = why.starts_with("the queue is full") || why.ends_with("per second");
-  return Error{is_overload ? ErrorKind::overloaded : ErrorKind::invalid, why};
+  const auto read = outcome.get<reply::Outcome>();
+  if (read.is_done()) return {};
+  const bool is_overload = kind_of(read.error_code).is(protocol::FailureKind::kOverload);
+  return Error{is_overload ? ErrorKind::overloaded : ErrorKind::invalid, read.error};
 }
 
 Result<ImageResult> boxes_in(const Json& outcome) {

@@ -4,9 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/json.hpp"
 #include "common/base/units.hpp"
 #include "common/cluster/protocol/codec.hpp"
+#include "common/cluster/protocol/legacy_texts.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "common/model/npz/npz.hpp"
 
@@ -30,8 +32,7 @@ constexpr Milliseconds kUnwanted{60'000};   // until a model goes
 constexpr std::int64_t kMostInputBytes =
     static_cast<std::int64_t>(protocol::kMaxFrameBytes) - 65536;
 
-constexpr int kMostAttempts = 4;  // at outputs that are not kept
-constexpr const char* kNoSuchModel = "no model is called";
+constexpr int kMostAttempts = 4;
 constexpr Milliseconds kRestoreTimeout{300'000};
 
 std::int64_t bytes_of(const std::vector<cnn::Value>& values) {
@@ -200,7 +201,7 @@ void Core::on(const worker::Unload& event) {
   std::erase_if(jobs_, [&](const auto& entry) {
     const Job& job = entry.second;
     if (job.model != name.mapped()) return false;
-    tell(worker::ComputeFailed{job.task, false,
+    tell(worker::ComputeFailed{job.task, protocol::FailureCode::task_failed,
                                "the partition is no longer assigned to this cluster"});
     return true;
   });
@@ -276,10 +277,10 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
     }
     return;
   }
-  const std::string state = record->value("state", "");
+  const auto state = enum_named<protocol::ModelState>(record->value("state", ""));
   const std::string problem = record->value("problem", "");
   const Milliseconds waited = now_.steady - model.asked_at;
-  if (state == "ready") {
+  if (state == protocol::ModelState::ready) {
     for (const worker::Serial serial : std::exchange(model.loading, {})) {
       model.loaded.insert(serial);
       const auto bytes = static_cast<std::uint64_t>(model.manifest.memory_bytes);
@@ -290,11 +291,13 @@ void Core::look_after(const ModelName& name, Model& model, const json* record) {
       loaded.gains_from_batches = true;
       tell(loaded);
     }
-  } else if (state == "failed") {
+  } else if (state == protocol::ModelState::failed) {
     load_failed(model, problem);
     model.state = Model::State::unknown;
     publish(protocol::Remove{++last_request_, name});
-  } else if (waited >= (problem == protocol::kWaitsForPlan ? kPlanning : kPatience)) {
+  } else if (waited >= (protocol::model_wait_in(problem) == protocol::ModelWait::plan
+                            ? kPlanning
+                            : kPatience)) {
     load_failed(model, "its cluster " + problem);
   }
 }
@@ -303,12 +306,14 @@ void Core::on(const worker::Compute& event) {
   const auto name = model_of_.find(event.serial);
   for (const worker::Compute::Item& item : event.items) {
     if (name == model_of_.end()) {
-      tell(worker::ComputeFailed{item.task, false, "the partition is not loaded"});
+      tell(worker::ComputeFailed{item.task, protocol::FailureCode::task_failed,
+                                 "the partition is not loaded"});
       continue;
     }
     auto input = input_of(models_[name->second].manifest, item);
     if (!input) {
-      tell(worker::ComputeFailed{item.task, true, input.error().message});
+      tell(worker::ComputeFailed{item.task, protocol::FailureCode::bad_input,
+                                 input.error().message});
       continue;
     }
     Job job;
@@ -339,8 +344,8 @@ void Core::begin_again(Jobs::iterator found) {
   attempts_[job.inputs] = ++job.attempt;
   if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
   if (job.attempt % kMostAttempts == 0) {
-    return tell(
-        worker::ComputeFailed{job.task, false, "the nested cluster's hub does not keep outputs"});
+    return tell(worker::ComputeFailed{job.task, protocol::FailureCode::task_failed,
+                                      "the nested cluster's hub does not keep outputs"});
   }
   begin(std::move(job));
 }
@@ -359,16 +364,18 @@ void Core::on_job(const JobId& id, const json& answer) {
   const auto found = jobs_.find(id);
   if (found == jobs_.end() || found->second.is_done) return;
   Job& job = found->second;
-  const std::string state = answer.value("state", "");
-  if (state == "done") {
+  const auto outcome = reply::read<reply::Outcome>(answer);
+  if (!outcome) return fail(found, outcome.error().message);
+  if (outcome->is_done()) {
     job.is_done = true;
     fetch(id, job);
-  } else if (state == "refused" && answer.value("error", "").starts_with(kNoSuchModel) &&
+  } else if (outcome->error_code == protocol::FailureCode::unknown_model &&
              now_.steady - job.begun < kRestoreTimeout) {
     // The model has been removed. The next list of models restores it, and the job is sent again.
     query("models");
-  } else if (state == "failed" || state == "refused") {
-    fail(found, answer.value("error", ""));
+  } else if (outcome->state == protocol::JobState::failed ||
+             outcome->state == protocol::JobState::refused) {
+    fail(found, outcome->error);
   }
 }
 
@@ -422,7 +429,7 @@ void Core::fail(Jobs::iterator found, const std::string& why) {
   if (attempts_.size() > kMostRemembered) attempts_.erase(attempts_.begin());
   const worker::TaskId task = found->second.task;
   jobs_.erase(found);
-  tell(worker::ComputeFailed{task, false, "nested cluster: " + why});
+  tell(worker::ComputeFailed{task, protocol::FailureCode::task_failed, "nested cluster: " + why});
 }
 
 }  // namespace hyps::group

@@ -14,6 +14,7 @@
 #include "common/cluster/service/program.hpp"
 #include "common/cluster/transport/pulse.hpp"
 #include "common/model/engine/engine.hpp"
+#include "common/plan/partition/kind_names.hpp"
 #include "services/group/cluster.hpp"
 #include "services/worker/compute_thread.hpp"
 #include "services/worker/shell.hpp"
@@ -40,7 +41,7 @@ class Computer final : public worker::Computer {
   void add(worker::Work work) override {
     if (const auto* load = std::get_if<worker::Load>(&work)) {
       const std::string& kind = load->partition.kind;
-      if (kind == "ingest" || kind == "report") here_.insert(load->serial);
+      if (partition::is_ingest_or_report(kind)) here_.insert(load->serial);
     }
     if (!is_done_here(work)) return cluster_.add(work);
     if (!thread_) {

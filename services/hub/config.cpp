@@ -111,7 +111,8 @@ void declare_times(runtime::Schema& schema, Config& c) {
       "max_losses", &c.max_losses, 1, 1'000'000,
       "Limit on worker losses during one task, counting repeated losses of the same worker");
   schema.integer("max_workers_lost", &c.max_workers_lost, 1, 1'000'000,
-                 "Number of different workers lost during one task at which its job fails");
+                 "Number of different workers that crash during one task at which its job fails. "
+                 "Two more crashes suffice on fewer workers");
   schema.integer(
       "retry_delay_ms", &c.retry_delay_ms, 0, kDay,
       "Delay in ms before a failed task is retried, multiplied by its number of failures");

@@ -20,6 +20,7 @@
 namespace hyps::hub {
 
 using bus::Peer;
+using protocol::ModelState;
 
 // ---- events ------------------------------------------------------------------------------------
 

@@ -16,7 +16,6 @@ namespace {
 
 constexpr Milliseconds kHello{10'000};
 constexpr Milliseconds kRetry{10'000};
-constexpr const char* kFailed = "failed";
 constexpr int kMaxSends = 5;
 constexpr int kCalmsBeforeRetry = 32;
 constexpr const char* kNobody = "no worker is online";
@@ -246,7 +245,7 @@ bool Core::wants_repair(const ModelRecord& model) const {
 }
 
 bool Core::wants_preparation(const ModelRecord& model) const {
-  return (model.plan.empty() && model.state != kFailed) || wants_repair(model);
+  return (model.plan.empty() && model.state != protocol::ModelState::failed) || wants_repair(model);
 }
 
 // True when nothing needs to be prepared now: it was, or it cannot be yet.

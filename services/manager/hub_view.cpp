@@ -55,6 +55,7 @@ HubView::Change HubView::take(const protocol::Message& message) {
 }
 
 bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
+  auto avoided = std::exchange(next_avoided_, {});  // The list belongs to this snapshot alone.
   const bool older = snapshot_ && snapshot.version < snapshot_->version;
   if (older && !any_version_) return false;
   // Without its report the snapshot is incomplete. The next hello brings both again.
@@ -64,7 +65,7 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   }
   any_version_ = false;
   snapshot_ = snapshot;
-  avoided_ = std::exchange(next_avoided_, {});
+  avoided_ = std::move(avoided);
   streaming_.clear();
   volatile_.clear();
   scaling_.clear();

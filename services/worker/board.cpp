@@ -3,8 +3,6 @@
 #include <cstdlib>
 #include <utility>
 
-#include "common/cluster/protocol/board.hpp"
-
 namespace hyps::worker {
 namespace {
 
@@ -44,13 +42,11 @@ void BoardWatch::look(Milliseconds now) {
   if (number_in(kTemperature) >= throttling_millidegrees_) throttled_until_ = now + kMemory;
 }
 
-std::string BoardWatch::problem(const std::string& other, Milliseconds now) const {
-  std::string text;
-  const auto add = [&](const std::string& part) { text += (text.empty() ? "" : "; ") + part; };
-  if (now < under_voltage_until_) add(protocol::kUnderVoltage);
-  if (now < throttled_until_) add(protocol::kThermalThrottling);
-  if (!other.empty()) add(other);
-  return text;
+std::vector<protocol::WorkerProblem> BoardWatch::problems(Milliseconds now) const {
+  std::vector<protocol::WorkerProblem> found;
+  if (now < under_voltage_until_) found.push_back(protocol::kUnderVoltage);
+  if (now < throttled_until_) found.push_back(protocol::kThermalThrottling);
+  return found;
 }
 
 }  // namespace hyps::worker

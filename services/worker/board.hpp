@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/base/time.hpp"
+#include "common/cluster/protocol/board.hpp"
 #include "common/model/engine/cpus.hpp"
 
 namespace hyps::worker {
@@ -19,8 +20,7 @@ class BoardWatch {
   [[nodiscard]] bool has_sensors() const { return voltage_alarm_.has_value(); }
   // Call this often. It reads sysfs every two seconds, and never on other machines.
   void look(Milliseconds now);
-  // The phrases of common/cluster/protocol/board.hpp, followed by `other`.
-  [[nodiscard]] std::string problem(const std::string& other, Milliseconds now) const;
+  [[nodiscard]] std::vector<protocol::WorkerProblem> problems(Milliseconds now) const;
 
  private:
   [[nodiscard]] long number_in(const std::string& file) const;

@@ -133,20 +133,27 @@ Result<fs::path> BundleCache::make_bundle(std::uint64_t number,
   fs::remove_all(bundle, error);
   fs::create_directories(bundle, error);
   if (error) return failed("create", bundle, error);
+  // All damaged files are deleted at once, because a power cut rarely hits only one.
+  Status first_failure;
   for (const protocol::FileRef& file : files) {
     const bool whole = check == Check::all || !protocol::is_weights_file(file.name);
-    if (const Status status = link(file, bundle / file.name, whole); !status.ok()) {
-      remove_bundle(bundle);
-      return status.error();
-    }
+    const Status status = link(file, bundle / file.name, whole);
+    if (first_failure.ok()) first_failure = status;
   }
-  return bundle;
+  if (first_failure.ok()) return bundle;
+  remove_bundle(bundle);
+  return first_failure.error();
 }
 
 // Disks of cheap devices rot, and a wrong weight looks like any other.
 Status BundleCache::link(const protocol::FileRef& file, const fs::path& target, bool check) const {
   const fs::path source = files_folder() / file.digest.hex();
   std::error_code error;
+  // Another partition may share the file, and have found it damaged.
+  if (!fs::exists(source, error) && !error) {
+    return Error{ErrorKind::corrupt,
+                 "the cached file " + file.name + " is missing; it is fetched again"};
+  }
   const auto digest = check ? FileDigester(source).whole() : Result<Digest>(file.digest);
   if (!digest) return digest.error();
   if (*digest != file.digest) {

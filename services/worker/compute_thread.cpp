@@ -8,6 +8,7 @@
 
 #include "common/base/priority.hpp"
 #include "common/cluster/runtime/log.hpp"
+#include "common/plan/partition/kind_names.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/image/payload.hpp"
 #include "services/worker/corruption.hpp"
@@ -21,8 +22,12 @@ namespace {
 
 using Stopwatch = SharedClock::Stopwatch;
 
-bool is_fault_of_input(ErrorKind kind) {
-  return kind == ErrorKind::invalid || kind == ErrorKind::unsupported;
+protocol::FailureCode code_of(const Error& error) {
+  using enum protocol::FailureCode;
+  if (error.cause == Error::Cause::no_memory) return no_memory;
+  if (error.cause == Error::Cause::not_finite) return not_finite;
+  const bool is_of_input = error.kind == ErrorKind::invalid || error.kind == ErrorKind::unsupported;
+  return is_of_input ? bad_input : task_failed;
 }
 
 std::uint64_t bytes_of(const std::vector<cnn::Value>& values) {
@@ -156,7 +161,10 @@ void ComputeThread::work_on(const Load& load) {
   try {
     auto runner = open_cached(load, cache_, *engine_, mapped_, &images_);
     give_back_unused();
-    if (!runner) return post_(LoadFailed{load.serial, runner.error().message});
+    if (!runner) {
+      const Error& error = runner.error();
+      return post_(LoadFailed{load.serial, error.message, error.kind == ErrorKind::corrupt});
+    }
     const Needs needs = needs_of(**runner);
     const bool gains = (*runner)->gains_from_batches();
     Partition& partition = partitions_[load.serial] = {load, std::move(*runner), {}};
@@ -240,7 +248,7 @@ Status ComputeThread::run_stage(Serial serial, std::vector<std::vector<NamedBlob
   }
   const Partition& partition = found->second;
   const std::string& kind = partition.load.partition.kind;
-  if (kind == "ingest" || kind == "report") {
+  if (partition::is_ingest_or_report(kind)) {
     return beside_network([&] { return run_on(*partition.runner, kind, tensors); });
   }
   return with_network(serial, [&](Runner& runner) { return run_on(runner, kind, tensors); });
@@ -330,10 +338,11 @@ void ComputeThread::compute_alone(const Compute& compute, const Compute::Item& i
       post_(Computed{item.task, std::move(outputs->front()), us});
     } else {
       const Error& error = outputs.error();
-      post_(ComputeFailed{item.task, is_fault_of_input(error.kind), error.message});
+      post_(ComputeFailed{item.task, code_of(error), error.message});
     }
   } catch (const std::bad_alloc&) {
-    post_(ComputeFailed{item.task, false, "the system has no memory left to compute it"});
+    post_(ComputeFailed{item.task, protocol::FailureCode::task_failed,
+                        "the system has no memory left to compute it"});
   }
 }
 

@@ -7,6 +7,7 @@
 
 namespace hyps::worker {
 
+using protocol::FailureCode;
 using protocol::TaskKey;
 
 namespace {
@@ -95,6 +96,7 @@ void Core::on(const HubOnline&) {
 
 void Core::say_hello() {
   last_hello_ = now_.steady;
+  hub_reads_codes_ = false;
   publish(protocol::Hello{config_.info});
   publish(pace_);
   publish(protocol::GoesOn{});
@@ -115,7 +117,8 @@ protocol::Heartbeat Core::heartbeat() const {
 
 void Core::beat() {
   last_beat_ = now_.steady;
-  publish(heartbeat());
+  if (!hub_reads_codes_) return publish(heartbeat());
+  publish(protocol::HealthReport{heartbeat(), partitions_.problems()});
 }
 
 void Core::pulse() {
@@ -188,13 +191,15 @@ void Core::start_step(const Step& step) {
   const Tasks::Outcome outcome = tasks_.on_step(step, now_.steady);
   Task* task = tasks_.find(step.task);
   if (outcome == Tasks::Outcome::too_large) {
-    fail(step.task, step.epoch, false, "its inputs are larger than this worker's memory");
+    fail(step.task, step.epoch, FailureCode::task_failed,
+         "its inputs are larger than this worker's memory");
     return;
   }
   if (task == nullptr) return;
   if (partition != nullptr) task->assigned_once = true;
   if (partition != nullptr && partition->state == PartitionState::refused) {
-    fail(step.task, step.epoch, false, step.task.partition.text + " " + partition->problem);
+    fail(step.task, step.epoch, FailureCode::task_failed,
+         step.task.partition.text + " " + partition->problem);
     return;
   }
   const bool unanswered = task->streams.empty() || step.epoch > old_epoch;
@@ -217,6 +222,10 @@ void Core::on_message(const protocol::SayHello&) {
 }
 
 void Core::on_message(const protocol::ReadsPalettes&) { hub_reads_palettes_ = true; }
+
+void Core::on_message(const protocol::Capabilities& hub) {
+  hub_reads_codes_ = hub.has(protocol::capability::kFailureCodes);
+}
 
 // ---- bundles ----------------------------------------------------------------------------------
 
@@ -251,6 +260,14 @@ void Core::on(const Loaded& event) {
 
 void Core::on(const LoadFailed& event) {
   answered();
+  // The tasks wait, because the hub's copy of the files is probably intact.
+  if (Effects again = event.has_damaged_cache ? partitions_.refetch(event.serial) : Effects();
+      !again.empty()) {
+    log(Log::Level::warn, "cache.damaged",
+        {{"partition", to_string(partitions_.find(event.serial)->key())},
+         {"error", event.message}});
+    return add(std::move(again));
+  }
   if (!partitions_.on_load_failed(event.serial, event.message, now_.steady)) return;
   add(partitions_.retain());
   const Partition* partition = partitions_.find(event.serial);
@@ -305,7 +322,7 @@ void Core::on(const ComputeFailed& event) {
   const auto key = key_of_task(event.task);
   if (!key) return;
   send_results_of(key->job);  // that it has made of the job before
-  fail(*key, tasks_.find(*key)->epoch, event.permanent, event.message);
+  fail(*key, tasks_.find(*key)->epoch, event.code, event.message);
 }
 
 // ---- results ----------------------------------------------------------------------------------
@@ -371,10 +388,11 @@ void Core::resend_due() {
   tasks_.counters().expired += given_up.size();
 }
 
-void Core::fail(const TaskKey& key, Epoch epoch, bool permanent, const std::string& message) {
+void Core::fail(const TaskKey& key, Epoch epoch, FailureCode code, const std::string& message) {
   log(Log::Level::warn, "task.failed",
       {{"job", key.job.text}, {"partition", to_string(key_of(key))}, {"error", message}});
-  publish(protocol::TaskFailed{key, epoch, permanent, message});
+  const protocol::TaskFailure failure{key, epoch, code, message};
+  hub_reads_codes_ ? publish(failure) : publish(protocol::downgraded(failure));
   tasks_.erase(key);
 }
 
@@ -386,7 +404,7 @@ void Core::fail_tasks_of(const PartitionKey& partition, const std::string& messa
     }
   }
   for (const auto& [key, epoch] : failed) {
-    fail(key, epoch, false, key.partition.text + " " + message);
+    fail(key, epoch, FailureCode::task_failed, key.partition.text + " " + message);
   }
 }
 

@@ -68,6 +68,7 @@ class Core {
   void on_message(const protocol::Forget& forget);
   void on_message(const protocol::SayHello&);
   void on_message(const protocol::ReadsPalettes&);
+  void on_message(const protocol::Capabilities& hub);
   template <typename Other>
   void on_message(const Other& other);
 
@@ -100,7 +101,8 @@ class Core {
   void stop_sending(Task& task);
   void resend_all();
   void resend_due();
-  void fail(const protocol::TaskKey& key, Epoch epoch, bool permanent, const std::string& message);
+  void fail(const protocol::TaskKey& key, Epoch epoch, protocol::FailureCode code,
+            const std::string& message);
   void fail_tasks_of(const PartitionKey& partition, const std::string& message);
   void drop_unassigned();
   void report_drops();
@@ -114,6 +116,7 @@ class Core {
   Tasks tasks_;
   Partitions partitions_;
   bool connected_ = false;
+  bool hub_reads_codes_ = false;          // It says so after each Hello.
   bool hub_reads_palettes_ = false;       // this one; the next one says so itself
   std::size_t outstanding_ = 0;           // answers of the compute thread: it loads or computes
   Serial computing_ = 0;                  // the partition that it computed with last

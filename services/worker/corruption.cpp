@@ -4,8 +4,6 @@
 #include <atomic>
 #include <cstring>
 
-#include "common/cluster/protocol/board.hpp"
-
 namespace hyps::worker {
 namespace {
 
@@ -47,10 +45,7 @@ void install_corruption_signals() {
     sigaction(kFirstCorruptionSignal + i, &action, nullptr);
 }
 
-std::string with_corruption_warning(const std::string& problem) {
-  if (latest_signal.load() == kHealingSignal) return problem;
-  return protocol::kCorruptedOnPurpose + (problem.empty() ? "" : "; " + problem);
-}
+bool is_corrupted_on_purpose() { return latest_signal.load() != kHealingSignal; }
 
 Blob maybe_corrupted(std::string_view kind, const cnn::Value& output, Blob data) {
   if (!is_corrupted(kind) || data.empty()) return data;

@@ -18,8 +18,7 @@ inline constexpr int kFirstCorruptionSignal = 50;
 inline constexpr int kHealingSignal = SIGURG;  // Other processes and earlier releases ignore it.
 
 void install_corruption_signals();
-// Adds a warning to the worker's problem while it is corrupted.
-std::string with_corruption_warning(const std::string& problem);
+bool is_corrupted_on_purpose();
 // Returns the output of a partition of this kind: unchanged, or well-formed but wrong.
 Blob maybe_corrupted(std::string_view kind, const cnn::Value& output, Blob data);
 

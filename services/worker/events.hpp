@@ -79,6 +79,7 @@ struct Loaded {
 struct LoadFailed {
   Serial serial = 0;
   std::string message;
+  bool has_damaged_cache = false;  // The damaged files have been deleted.
 };
 struct Computed {
   TaskId task = 0;
@@ -88,7 +89,7 @@ struct Computed {
 };
 struct ComputeFailed {
   TaskId task = 0;
-  bool permanent = false;
+  protocol::FailureCode code = protocol::FailureCode::task_failed;
   std::string message;
 };
 struct Waited {  // the time of a Wait is over

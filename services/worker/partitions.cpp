@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/units.hpp"
+#include "common/plan/partition/kind_names.hpp"
 
 namespace hyps::worker {
 
@@ -48,7 +49,8 @@ bool needs(const protocol::TaskKey& task, const PartitionKey& partition) {
 std::string to_string(const PartitionKey& key) { return key.plan.text + "/" + key.partition.text; }
 
 std::optional<Digest> common_weights_of(const AssignedPartition& partition) {
-  if (partition.kind != "tile") return std::nullopt;
+  if (hyps::partition::kind_named(partition.kind) != hyps::partition::Kind::tile)
+    return std::nullopt;
   for (const protocol::FileRef& file : partition.files) {
     if (file.name == "weights.bin") return file.digest;
   }
@@ -167,6 +169,7 @@ bool Partitions::on_fetch_failed(Serial serial, const std::string& message, Mill
   if (partition == nullptr || partition->state != PartitionState::fetching) return false;
   partition->fetch_failed = true;
   partition->problem = "cannot be fetched: " + message;
+  partition->problem_code = protocol::ProblemCode::cannot_fetch;
   partition->retry_at = now + retry_;
   return true;
 }
@@ -181,9 +184,21 @@ bool Partitions::on_loaded(const Loaded& loaded) {
   partition->arithmetic = loaded.arithmetic;
   partition->batching.expect_cold_run();
   partition->retained = Partition::kAll;
+  partition->refetches = 0;
   partition->problem.clear();
   touch(*partition);
   return true;
+}
+
+Effects Partitions::refetch(Serial serial) {
+  constexpr int kMaxRefetches = 2;  // Its weights may be checked only after its other files.
+  Partition* partition = find(serial);
+  if (partition == nullptr || partition->refetches == kMaxRefetches) return {};
+  ++partition->refetches;
+  partition->state = PartitionState::fetching;
+  Effects effects = retain();
+  effects.emplace_back(Fetch{serial, partition->assigned.files});
+  return effects;
 }
 
 bool Partitions::on_load_failed(Serial serial, const std::string& message, Milliseconds now) {
@@ -193,6 +208,7 @@ bool Partitions::on_load_failed(Serial serial, const std::string& message, Milli
   partition->state = PartitionState::fetching;
   partition->fetch_failed = true;
   partition->problem = "cannot be loaded: " + message;
+  partition->problem_code = protocol::ProblemCode::cannot_load;
   partition->retry_at = now + retry_;
   return true;
 }
@@ -377,6 +393,15 @@ std::size_t Partitions::loading() const {
     count += partition.state == PartitionState::loading ? 1 : 0;
   }
   return count;
+}
+
+std::vector<protocol::WorkerProblem> Partitions::problems() const {
+  std::vector<protocol::WorkerProblem> found;
+  for (const auto& [key, partition] : partitions_) {
+    if (partition.problem.empty()) continue;
+    found.push_back({partition.problem_code, partition.problem, key.plan, key.partition});
+  }
+  return found;
 }
 
 std::string Partitions::problem() const {

@@ -49,7 +49,9 @@ struct Partition {
   Batching batching;                // what it gains
   std::uint64_t retained = kAll;    // of its streamable weights, as last told
   std::uint64_t last_used = 0;
-  std::string problem;        // why it cannot be fetched, loaded or accepted
+  std::string problem;  // why it cannot be fetched, loaded or accepted
+  protocol::ProblemCode problem_code = protocol::ProblemCode::cannot_hold;
+  int refetches = 0;          // Since it was last loaded.
   bool fetch_failed = false;  // to be asked for again, not before retry_at
   Milliseconds retry_at{0};
 
@@ -80,6 +82,8 @@ class Partitions {
   bool on_fetched(Serial serial);
   bool on_fetch_failed(Serial serial, const std::string& message, Milliseconds now);
   bool on_loaded(const Loaded& loaded);
+  // Fetches the damaged files of its cache at once. It returns nothing if that has not helped.
+  Effects refetch(Serial serial);
   bool on_load_failed(Serial serial, const std::string& message, Milliseconds now);
   // Fetches that failed and are due again.
   Effects retry(Milliseconds now);
@@ -103,7 +107,8 @@ class Partitions {
   [[nodiscard]] std::uint64_t used_bytes() const;  // of the budget, by those that do not stream
   [[nodiscard]] std::uint64_t spare_bytes();       // What is left when all weights are resident.
   [[nodiscard]] std::size_t loading() const;       // how many
-  [[nodiscard]] std::string problem() const;       // of all, for people; empty: none
+  [[nodiscard]] std::vector<protocol::WorkerProblem> problems() const;
+  [[nodiscard]] std::string problem() const;  // of all, for people; empty: none
 
  private:
   [[nodiscard]] Partition make(const protocol::AssignedPartition& assigned);

@@ -8,6 +8,7 @@
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/bundle/read.hpp"
 #include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/kind_names.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/vision/answer/answer.hpp"
 #include "common/vision/image/image.hpp"
@@ -323,7 +324,7 @@ Result<std::unique_ptr<Runner>> open_bundle(const std::filesystem::path& dir,
     give_back_unused();  // The pages of the ONNX reader would add to the peak of compiling.
     auto network = open_network(bundle, engine, packing, image_bytes, arithmetic);
     if (!network) return network.error().about("bundle " + dir.string());
-    if (kind == "region")
+    if (partition::kind_named(kind) == partition::Kind::region)
       return open_region(std::move(bundle), std::move(*network), image_bytes, kept);
     auto opened = open_graphs(std::move(bundle), std::move(*network), engine, packing, image_bytes);
     if (!opened) return opened.error().about("bundle " + dir.string());

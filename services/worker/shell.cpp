@@ -186,11 +186,22 @@ void Shell::step(const Event& event) {
 
 // ---- out --------------------------------------------------------------------------------------
 
+// Puts the problems of the whole machine before the core's in the text, and returns them.
+std::vector<protocol::WorkerProblem> Shell::add_own_problems(protocol::Heartbeat& heartbeat) const {
+  std::vector<protocol::WorkerProblem> own = board_.problems(runtime::now().steady);
+  if (is_corrupted_on_purpose()) own.push_back(protocol::kCorruptedOnPurpose);
+  for (auto one = own.rbegin(); one != own.rend(); ++one)
+    heartbeat.problem.insert(0, one->message + (heartbeat.problem.empty() ? "" : "; "));
+  return own;
+}
+
 void Shell::perform(const Publish& effect) {
   protocol::Message message = effect.message;
-  if (auto* heartbeat = std::get_if<protocol::Heartbeat>(&message))
-    heartbeat->problem =
-        board_.problem(with_corruption_warning(heartbeat->problem), runtime::now().steady);
+  if (auto* heartbeat = std::get_if<protocol::Heartbeat>(&message)) add_own_problems(*heartbeat);
+  if (auto* report = std::get_if<protocol::HealthReport>(&message)) {
+    const auto own = add_own_problems(report->heartbeat);
+    report->problems.insert(report->problems.begin(), own.begin(), own.end());
+  }
   link_.publish(message);
 }
 
@@ -198,8 +209,7 @@ void Shell::perform(const Pulse& effect) {
   const auto& id = options_.core.info.id;
   protocol::Heartbeat heartbeat = effect.heartbeat;
   heartbeat.arriving_rate = static_cast<std::uint64_t>(link_.link_rates().arriving);
-  heartbeat.problem =
-      board_.problem(with_corruption_warning(heartbeat.problem), runtime::now().steady);
+  add_own_problems(heartbeat);
   (void)pulse_->send(bus::beat_topic(id), protocol::encode(heartbeat));
 }
 

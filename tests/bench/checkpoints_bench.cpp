@@ -53,7 +53,7 @@ class Filler {
     job.summary.partitions = job.summary.stored = setup_.maps - 1;
     job.answer = R"({"job":"x","model":"other","state":"done"})";
     hub::TimelineEvent stored;
-    stored.event = "stored";
+    stored.event = protocol::EventKind::stored;
     job.timeline.resize(static_cast<std::size_t>(setup_.maps) * 2, stored);
     store::Batch batch;
     for (int map = 0; map < setup_.maps; ++map) {

@@ -171,7 +171,7 @@ Result<CameraAdmin::Report> CameraAdmin::remove(const std::string& name) const {
 Result<CameraAdmin::Report> CameraAdmin::forget(const std::string& name,
                                                 const std::string& visit) const {
   const auto reply = client.request(
-      protocol::Query{0, "delete_visits", visit.empty() ? name : name + "/" + visit});
+      protocol::Query{0, protocol::kDeleteVisits, visit.empty() ? name : name + "/" + visit});
   if (!reply)
     return reply.error().kind == ErrorKind::invalid
                ? invalid("the hub cannot delete visits; upgrade it to 0.6.0")

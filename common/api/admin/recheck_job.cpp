@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/api/replies/replies.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/image/cut_out.hpp"
 #include "common/vision/types/codec.hpp"
@@ -50,14 +51,14 @@ Result<protocol::SubmitWithOptions> recheck_job(const tracking::Rechecks::Reques
     jpeg = Blob::of(std::move(bytes));
   }
   return protocol::SubmitWithOptions{
-      .submit = {job, ModelName(model), source, "all", {}, std::move(jpeg), "recheck"},
+      .submit = {job, ModelName(model), source, "all", {}, std::move(jpeg), protocol::kRecheckName},
       .durable = false,
       .discoverable = false};
 }
 
 Result<ImageResult> recheck_result(const Json& outcome) {
   constexpr std::size_t kMaxReasonBytes = 200;
-  if (text_in(outcome, "state") == "done") return read_result(outcome);
+  if (reply::state_in(outcome) == protocol::JobState::done) return read_result(outcome);
   return invalid("the job failed: " + text_in(outcome, "error").substr(0, kMaxReasonBytes));
 }
 

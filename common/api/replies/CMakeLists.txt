@@ -1,1 +1,1 @@
-hyps_component(replies USES base LINKS nlohmann_json::nlohmann_json fmt::fmt)
+hyps_component(replies USES base protocol LINKS nlohmann_json::nlohmann_json fmt::fmt)

@@ -65,7 +65,8 @@ void to_json(Json& json, const T& value) {
       });
 }
 
-// A missing key leaves the default, because an earlier release may not have it.
+// A missing key leaves the default, because an earlier release may not have it. A struct can derive
+// such members from the others in its upgrade().
 template <Described T>
 void from_json(const Json& json, T& value) {
   const auto& object = json.get_ref<const Json::object_t&>();
@@ -77,6 +78,7 @@ void from_json(const Json& json, T& value) {
       (presence == kMerged ? json : object.at(key)).get_to(member);
     }
   });
+  if constexpr (requires { value.upgrade(); }) value.upgrade();
 }
 
 // Reads the whole reply, or the value of one key. Errors: corrupt.

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "common/api/replies/codec.hpp"
+#include "common/cluster/protocol/states.hpp"
+#include "common/cluster/protocol/worker.hpp"
 
 namespace hyps::reply {
 
@@ -9,7 +11,16 @@ struct Reputation {
   std::string worker{};
   std::uint64_t agreements = 0, agreements_in_a_row = 0, lies = 0;
   bool quarantined = false;
-  HYPS_KEYS(worker, agreements, agreements_in_a_row, lies, quarantined)
+  std::uint64_t quarantines = 0;
+  std::optional<std::uint64_t> agreements_needed{};  // In a row, to end its quarantine.
+  HYPS_KEYS(worker, agreements, agreements_in_a_row, lies, quarantined, quarantines, kIfSet,
+            agreements_needed)
+};
+
+struct Problem {
+  protocol::ProblemCode code{};
+  std::string message{}, plan{}, partition{};
+  HYPS_KEYS(code, message, kIfSet, plan, partition)
 };
 
 struct Worker {
@@ -26,6 +37,8 @@ struct Worker {
   std::map<std::string, double> model_gflops{};
   std::int64_t done = 0;
   Reputation reputation{};
+  std::vector<Problem> problems{};
+  void upgrade();
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
@@ -33,7 +46,7 @@ struct Worker {
   HYPS_KEYS(id, zone, isa, arithmetic, machine, problem, online, draining, sources, capabilities,
             loaded, assigned, cores, memory_bytes, resident_bytes, arriving_bytes_per_s, tasks,
             link_out_bytes_per_s, link_in_bytes_per_s, round_trip_ms, slowdown, gflops,
-            part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow)
+            part_of_machine, compute_ms, model_gflops, done, reputation, kIfSet, slow, problems)
 };
 
 struct Verdict {
@@ -61,7 +74,9 @@ struct Votes {
 };
 
 struct ModelState {
-  std::string name{}, state{}, problem{};
+  std::string name{};
+  protocol::ModelState state{};
+  std::string problem{};
   bool degraded = false;  // It serves, while it waits for missing replicas.
   HYPS_KEYS(name, state, problem, kIfSet, degraded)
 };
@@ -125,7 +140,10 @@ struct ModelDetails : Model {
 // A partition on one worker, or on none.
 struct Copy {
   static constexpr const char* kList = "partitions";
-  std::string model{}, plan{}, partition{}, kind{}, replica_mode{}, worker{}, state{}, arithmetic{};
+  enum class State : std::uint8_t { unassigned, assigned, loaded };
+  std::string model{}, plan{}, partition{}, kind{}, replica_mode{}, worker{};
+  State state{};
+  std::string arithmetic{};
   bool safe_zone = false;
   int replicas = 1, quorum = 1, running = 0;
   std::int64_t memory_bytes = 0, runs = 0;
@@ -135,13 +153,34 @@ struct Copy {
             running, memory_bytes, runs, epoch, kIfSet, arithmetic, own_runs)
 };
 
+constexpr auto enum_names(Copy::State /*state*/) {
+  return std::array{"unassigned", "assigned", "loaded"};
+}
+
 // The keys that a job's summary shares with its published outcome.
 struct Outcome {
-  std::string job{}, model{}, state{}, error{};
+  std::string job{}, model{};
+  protocol::JobState state{};
+  std::string error{};
   std::int64_t recoveries = 0;
   std::optional<std::int64_t> latency_ms{};
-  HYPS_KEYS(job, model, state, error, recoveries, latency_ms)
+  protocol::FailureCode error_code{};  // It is none for a code of a later release.
+  protocol::Culprit culprit{};
+  std::optional<bool> retryable{};
+
+  [[nodiscard]] bool is_done() const { return state == protocol::JobState::done; }
+  // Whether the failure concerns only this image, and would happen again.
+  [[nodiscard]] bool is_failure_of_image() const;
+  void set_code(protocol::FailureCode code);
+  void upgrade();
+  HYPS_KEYS(job, model, state, error, recoveries, latency_ms, kIfSet, error_code, culprit,
+            retryable)
 };
+
+// Reads only the state of an outcome.
+inline protocol::JobState state_in(const Json& outcome) {
+  return enum_named<protocol::JobState>(text_in(outcome, "state"));
+}
 
 struct Job : Outcome {
   static constexpr const char* kList = "jobs";
@@ -163,22 +202,44 @@ struct Output {
 };
 
 struct JobEvent {
-  std::string event{}, id{}, job{}, model{}, partition{}, worker{}, detail{}, durability{};
+  protocol::EventKind event{};
+  std::string id{}, job{}, model{}, partition{}, worker{}, detail{}, durability{};
   std::int64_t n = 0, ms = 0, unix_ms = 0;
   std::optional<double> compute_ms{}, load_ms{};
   std::optional<std::int64_t> sent_at_ms{}, computed_at_ms{};
+  Texts agree{}, differ{};
+  std::string taken_from{};
+  void upgrade();
   HYPS_KEYS(event, id, job, model, n, ms, unix_ms, kIfSet, partition, worker, detail, durability,
-            compute_ms, load_ms, sent_at_ms, computed_at_ms)
+            compute_ms, load_ms, sent_at_ms, computed_at_ms, agree, differ, taken_from)
 };
 using Timeline = std::vector<JobEvent>;
 
 // One worker's work on a partition, or a downtime of the hub.
 struct Span {
-  std::string partition{}, worker{}, outcome{}, text{};
+  enum class End : std::uint8_t {
+    unused,
+    running,
+    interrupted,
+    stored,
+    discarded,
+    lost,
+    agreed,
+    outvoted,
+    down,
+  };
+  std::string partition{}, worker{};
+  End outcome{};
+  std::string text{};
   std::int64_t from_ms = 0, to_ms = 0;
   bool failure = false, saved = false, again = false;
   HYPS_KEYS(partition, worker, outcome, text, from_ms, to_ms, kIfSet, failure, saved, again)
 };
+
+constexpr auto enum_names(Span::End /*end*/) {
+  return std::array{"unused", "running", "interrupted", "stored", "discarded",
+                    "lost",   "agreed",  "outvoted",    "down"};
+}
 
 struct Checkpoint {
   static constexpr const char* kList = "checkpoints";
@@ -255,7 +316,8 @@ struct Rechecks {
 
 struct CameraSummary {
   static constexpr const char* kList = "cameras";
-  std::string name{}, model{}, state{};
+  std::string name{}, model{};
+  protocol::CameraState state{};
   HYPS_KEYS(name, model, state)
 };
 
@@ -295,7 +357,9 @@ struct Gateway {
 };
 
 struct Accelerator {
-  std::string name{}, address{}, model{}, state{}, problem{}, host{}, format{};
+  std::string name{}, address{}, model{};
+  protocol::AcceleratorState state{};
+  std::string problem{}, host{}, format{};
   double compute_ms = 0, load = 0;
   std::int64_t done = 0;
   HYPS_KEYS(name, address, model, state, problem, host, format, compute_ms, load, done)
@@ -348,6 +412,9 @@ struct ClusterStatus {
   std::optional<Rechecks> rechecks{};
   std::optional<Frames> frames{};
   std::optional<Broker> broker{};
+  Texts missing_services{};
+  std::map<std::string, std::int64_t> refused{};       // Images, by their error code.
+  std::map<std::string, std::uint64_t> quarantines{};  // By worker.
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
@@ -355,7 +422,8 @@ struct ClusterStatus {
             disk_bytes_per_s, link_bytes_per_s, workers_online, workers_offline, votes_open, voters,
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
-            control, rechecks, frames, loopback_only, machine, cores, broker)
+            control, rechecks, frames, loopback_only, machine, cores, broker, missing_services,
+            refused, quarantines)
 };
 
 // What the dashboard polls, in one reply.

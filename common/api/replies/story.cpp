@@ -5,13 +5,14 @@
 
 #include <set>
 
-#include "common/base/text.hpp"
-
 namespace hyps::reply {
 namespace {
 
+using End = Span::End;
+using protocol::EventKind;
+
 bool is_open(const Span& span) {
-  return span.outcome == "running" || span.outcome == "interrupted";
+  return span.outcome == End::running || span.outcome == End::interrupted;
 }
 
 void add_once(Texts& names, const std::string& name) {
@@ -23,16 +24,15 @@ class Narrator {
   explicit Narrator(JobDetails& job) : spans_(job.spans), is_durable_(job.durability != "none") {}
 
   void take(const JobEvent& event) {
-    if (event.event == "resumed") on_resumed(event);
+    if (event.event == EventKind::resumed) on_resumed(event);
     for (Span& span : spans_) {
-      if (span.outcome == "running") span.to_ms = event.ms;
+      if (span.outcome == End::running) span.to_ms = event.ms;
     }
-    if (event.event == "started") on_started(event);
-    if (event.event == "stored") on_stored(event);
-    if (event.event == "recovered") on_recovered(event);
-    if (event.event == "vote") on_vote(event);
-    if (event.event == "failed" || event.event == "superseded" || event.event == "answered")
-      end_running("unused");
+    if (event.event == EventKind::started) on_started(event);
+    if (event.event == EventKind::stored) on_stored(event);
+    if (event.event == EventKind::recovered) on_recovered(event);
+    if (event.event == EventKind::vote) on_vote(event);
+    if (ends_job(event.event)) end_running(End::unused);
     previous_ms_ = event.ms;
   }
 
@@ -44,7 +44,7 @@ class Narrator {
       span.text = text_of(span);
       if (span.saved) saved.push_back(span.partition);
       if (span.saved) saved_ms += compute_ms_[span.partition];
-      if (span.again && span.outcome == "stored")
+      if (span.again && span.outcome == End::stored)
         again.push_back(span.partition + " on " + span.worker);
     }
     for (const auto& [worker, partitions] : outvoted_)
@@ -61,9 +61,9 @@ class Narrator {
   }
 
  private:
-  void end_running(const char* outcome) {
+  void end_running(End outcome) {
     for (Span& span : spans_) {
-      if (span.outcome == "running") span.outcome = outcome;
+      if (span.outcome == End::running) span.outcome = outcome;
     }
   }
 
@@ -77,31 +77,31 @@ class Narrator {
   void on_started(const JobEvent& event) {
     // A task that was taken from a worker's queue never ran there.
     std::erase_if(spans_, [&](const Span& span) {
-      return span.partition == event.partition && is_open(span) &&
-             event.detail.starts_with("taken from " + span.worker + ",");
+      return span.partition == event.partition && is_open(span) && span.worker == event.taken_from;
     });
     bool again = false;
     for (Span& span : spans_) {
       if (span.partition != event.partition) continue;
-      if (span.outcome == "stored") span.outcome = "discarded";
+      if (span.outcome == End::stored) span.outcome = End::discarded;
       span.saved = false;
-      again = again || span.outcome == "lost" || span.outcome == "discarded";
-      if (span.outcome != "interrupted") continue;
+      again = again || span.outcome == End::lost || span.outcome == End::discarded;
+      if (span.outcome != End::interrupted) continue;
       // A worker keeps its tasks and outputs while the hub is down.
       if (span.worker == event.worker)
         add_once(sentences_, span.worker + " kept its work on " + span.partition + ".");
     }
     spans_.push_back(
-        {event.partition, event.worker, "running", "", event.ms, event.ms, false, false, again});
+        {event.partition, event.worker, End::running, "", event.ms, event.ms, false, false, again});
   }
 
   void on_stored(const JobEvent& event) {
     for (Span& span : spans_) {
-      if (span.partition == event.partition && span.outcome == "running") span.outcome = "unused";
+      if (span.partition == event.partition && span.outcome == End::running)
+        span.outcome = End::unused;
     }
     Span* own = latest(event.partition, event.worker);
     if (own == nullptr) return;  // A long timeline has lost its beginning.
-    own->outcome = "stored";
+    own->outcome = End::stored;
     own->to_ms = event.ms;
     own->text = is_durable_ && event.detail != "fused" ? "checkpointed" : "computed";
     compute_ms_[event.partition] = event.compute_ms.value_or(0);
@@ -112,7 +112,7 @@ class Narrator {
       if (span.partition != event.partition || !is_open(span) ||
           (!event.worker.empty() && span.worker != event.worker))
         continue;
-      span.outcome = "lost";
+      span.outcome = End::lost;
       span.failure = true;
     }
     add_once(sentences_,
@@ -123,39 +123,39 @@ class Narrator {
   }
 
   void on_resumed(const JobEvent& event) {
-    end_running("interrupted");
-    spans_.push_back({"", "hub", "down", "", previous_ms_, event.ms, true});
+    end_running(End::interrupted);
+    spans_.push_back({"", "hub", End::down, "", previous_ms_, event.ms, true});
     sentences_.push_back("The hub was down for up to " + duration_text(event.ms - previous_ms_) +
                          ".");
     mark_saved();
   }
 
   void on_vote(const JobEvent& event) {
-    const Verdict verdict = verdict_in(event.detail);
-    for (const std::string& worker : verdict.agree) {
+    for (const std::string& worker : event.agree) {
       Span* span = latest(event.partition, worker);
-      if (span != nullptr && span->outcome != "stored") span->outcome = "agreed";
+      if (span != nullptr && span->outcome != End::stored) span->outcome = End::agreed;
     }
-    for (const std::string& worker : verdict.differ) {
+    for (const std::string& worker : event.differ) {
       add_once(outvoted_[worker], event.partition);
       Span* span = latest(event.partition, worker);
       if (span == nullptr) continue;
-      span->outcome = "outvoted";
-      span->text = verdict.agree.empty() ? "wrong" : "outvoted by " + in_words(verdict.agree);
+      span->outcome = End::outvoted;
+      span->text = event.agree.empty() ? "wrong" : "outvoted by " + in_words(event.agree);
       span->failure = true;
       span->saved = false;
     }
   }
 
   void mark_saved() {
-    for (Span& span : spans_) span.saved = span.outcome == "stored" && span.text == "checkpointed";
+    for (Span& span : spans_)
+      span.saved = span.outcome == End::stored && span.text == "checkpointed";
   }
 
   static std::string text_of(const Span& span) {
     if (span.saved) return "checkpoint reused";
-    if (span.outcome == "stored") return span.again ? "computed again" : span.text;
-    if (span.outcome == "outvoted") return span.text;
-    return span.outcome == "unused" ? "no result used" : span.outcome;
+    if (span.outcome == End::stored) return span.again ? "computed again" : span.text;
+    if (span.outcome == End::outvoted) return span.text;
+    return span.outcome == End::unused ? "no result used" : enum_name(span.outcome);
   }
 
   std::vector<Span>& spans_;
@@ -180,16 +180,6 @@ std::string vote_detail(const Verdict& verdict) {
   return verdict.differ.empty()
              ? agree
              : fmt::format("{}; {} differs", agree, fmt::join(verdict.differ, ", "));
-}
-
-Verdict verdict_in(const std::string& detail) {
-  Verdict verdict;
-  for (const std::string& clause : split(detail, ';')) {
-    std::string names = clause.substr(0, clause.rfind(' '));
-    std::erase(names, ' ');
-    (clause.ends_with(" agree") ? verdict.agree : verdict.differ) = split(names, ',');
-  }
-  return verdict;
 }
 
 std::vector<Verdict> notable_verdicts(std::vector<Verdict> verdicts) {

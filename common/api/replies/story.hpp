@@ -8,9 +8,8 @@ namespace hyps::reply {
 // Sets `spans` and `story`. The story is empty if nothing has gone wrong.
 void explain(JobDetails& job, const Timeline& timeline);
 
-// The `detail` of a vote's event, and the workers that it names.
+// The `detail` of a vote's event.
 std::string vote_detail(const Verdict& verdict);
-Verdict verdict_in(const std::string& detail);
 
 // Of verdicts that are newest first, keeps the last few dissents and the last few others.
 std::vector<Verdict> notable_verdicts(std::vector<Verdict> verdicts);

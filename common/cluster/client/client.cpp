@@ -76,13 +76,15 @@ Status Client::connect() {
   bus::MqttOptions mqtt = options_.mqtt;
   mqtt.report = [this](std::string_view event, const auto& fields) {
     if (options_.mqtt.report) options_.mqtt.report(event, fields);
-    for (const auto& field : fields) {
-      if (field.first != "reason") continue;
-      update([&] {
-        if (event == "bus.message_dropped") dropped_reason_ = field.second;
-        if (event == "bus.waiting" || event == "seal.missing") waiting_reason_ = field.second;
-      });
-    }
+    update([&] {
+      if (event == "bus.waiting") obstacle_ = bus::Obstacle::unreachable;
+      for (const auto& [key, value] : fields) {
+        if (key == "obstacle") obstacle_ = enum_named<bus::Obstacle>(value);
+        if (key != "reason") continue;
+        if (event == "bus.message_dropped") dropped_reason_ = value;
+        if (event == "bus.waiting" || event == "seal.missing") waiting_reason_ = value;
+      }
+    });
   };
   mqtt.refused = [this](const std::string& topic) {
     update([&] {
@@ -102,6 +104,7 @@ Status Client::connect() {
           [this] {
             update([this] {
               ++connections_;
+              obstacle_ = bus::Obstacle::unreachable;
               refused_.clear();
             });
           },
@@ -122,7 +125,7 @@ void Client::receive(bus::Message message) {
   if (is_hub_status && message.payload.text() == bus::kOnline) {
     online_hubs_.insert(message.topic);
     ++hub_arrivals_;
-  } else if (is_hub_status) {
+  } else if (is_hub_status && !message.payload.empty()) {
     online_hubs_.erase(message.topic);
   }
   if (is_hub_status ? is_watched(options_.watched, message.topic) : !consume(message)) {
@@ -183,6 +186,11 @@ void Client::tick() {
   forbidden_.clear();
 }
 
+bus::Obstacle Client::obstacle() const {
+  const Lock lock(mutex_);
+  return obstacle_;
+}
+
 bool Client::is_hub_online() const {
   const Lock lock(mutex_);
   return !online_hubs_.empty();
@@ -205,9 +213,11 @@ bool Client::is_forbidden(const std::string& topic) const {
 
 bool is_refusal(const Error& error) { return error.kind == ErrorKind::unsupported; }
 
-// Paho writes MQTT 5's reason codes so: bad user name or password, and not authorised.
-bool is_login_refusal(const std::string& reason) {
-  return reason.find("[134]") != std::string::npos || reason.find("[135]") != std::string::npos;
+Error slow_hub(const std::string& host, int port, Milliseconds waited) {
+  return {ErrorKind::disconnected,
+          fmt::format("the hub at broker {}:{} is online, but has not answered within {} s; it may "
+                      "be overloaded or frozen, so try again, and check its machine if this lasts",
+                      host, port, waited.count() / 1000)};
 }
 
 std::string random_name() { return fmt::format("{:016x}", random_number()); }
@@ -309,6 +319,7 @@ Result<nlohmann::json> Client::exchange(const bus::Message& message, std::uint64
   const auto reply = std::move(replies_.extract(number).mapped());
   if (!reply && is_refused()) return may_not();
   lock.unlock();
+  if (!reply && is_hub_online()) return slow_hub(options_.mqtt.host, options_.mqtt.port, timeout);
   if (!reply) {
     return Error{ErrorKind::disconnected,
                  fmt::format("no hub answers at broker {}:{} within {} s", options_.mqtt.host,

@@ -44,6 +44,7 @@ class Client {
 
   // On a timeout, the error's message is the reason that the bus gave, and may be empty.
   Status wait_for_broker(Milliseconds timeout);
+  [[nodiscard]] bus::Obstacle obstacle() const;  // Why wait_for_broker() has failed.
   [[nodiscard]] bool is_hub_online() const;
   // A long-lived client calls this regularly, to renew its keys and retry refused topics.
   void tick();
@@ -149,7 +150,8 @@ class Client {
   int hub_arrivals_ = 0;
   int record_changes_ = 0;
   std::set<std::string> online_hubs_;
-  std::string waiting_reason_;             // why there is no connection, as the bus says it
+  std::string waiting_reason_;  // why there is no connection, as the bus says it
+  bus::Obstacle obstacle_ = bus::Obstacle::unreachable;
   std::string dropped_reason_;             // why the broker did not take what was last refused
   std::set<std::string> forbidden_;        // Topics on which the broker has refused a message.
   std::set<std::string> refused_;          // Like forbidden_, but tick() does not clear it.
@@ -167,8 +169,8 @@ class Client {
 
 // The broker lets this user publish pictures, and order nothing.
 bool is_refusal(const Error& error);
-// Whether the reason from wait_for_broker() is a wrong user name or password.
-bool is_login_refusal(const std::string& reason);
+// The error for a hub that is connected to its broker, but has not replied in time.
+Error slow_hub(const std::string& host, int port, Milliseconds waited);
 
 // A new random name for a job or client: 16 hex digits.
 std::string random_name();

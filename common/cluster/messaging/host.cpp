@@ -22,19 +22,19 @@ void Host::run(Handlers handlers, const std::atomic<bool>& stopped) {
     inbox_.drop_silent(runtime::now().steady);
     handlers_.tick();
   };
-  const auto close = [this] {
+  const auto close = [this](bool is_orderly) {
     loop_.stop();
-    publish_status(kOffline);
+    publish_status(kOffline, is_orderly);
     bus_->stop(options_.goodbye_ms);
   };
   try {
     loop_.run({[](const Work& work) { work(); }, handlers_.end_round, tick}, options_.tick,
               stopped);
   } catch (...) {
-    close();
+    close(/*is_orderly=*/false);
     throw;
   }
-  close();
+  close(/*is_orderly=*/true);
 }
 
 void Host::connect() {
@@ -67,12 +67,14 @@ void Host::take(News news) {
   handlers_.news(std::move(news));
 }
 
-void Host::publish_status(const char* status) {
+void Host::publish_status(const char* status, bool is_orderly_stop) {
   if (options_.status_topic.empty()) return;
   Message message;
   message.topic = options_.status_topic;
   message.payload = Blob::copy_of(std::string_view(status));
   message.retained = true;
+  message.properties = {{kProcessProperty, this_process()}};
+  if (is_orderly_stop) message.properties.emplace_back(kStoppedProperty, "1");
   (void)publish(std::move(message));
 }
 

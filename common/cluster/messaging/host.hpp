@@ -59,7 +59,7 @@ class Host final : public Outlet {
   // A refusal is logged.
   Status publish(Message message) override;
   Status send(std::string topic, Source source) override;
-  void publish_status(const char* status);
+  void publish_status(const char* status, bool is_orderly_stop = false);
   void wake() override { bus_->wake(); }
   void stop() { loop_.stop(); }  // ends run()
   [[nodiscard]] Inbox& inbox() { return inbox_; }

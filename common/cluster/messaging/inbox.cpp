@@ -32,12 +32,12 @@ Inbox::Inbox(std::string from_hub, Bounds bounds, std::function<void(News)> take
 
 void Inbox::take(Message message, Milliseconds now) {
   if (message.topic == from_hub_) {
-    take_packet(kHub, message.payload, now);
+    take_packet(kHub, message, now);
   } else if (const auto peer = peer_of_outbox(message.topic)) {
     if (peer->role == Role::client && message.payload.text().starts_with('{') &&
         !message.response_topic.empty())
       return take_query(std::move(message));
-    take_packet(*peer, message.payload, now);
+    take_packet(*peer, message, now);
   } else if (const auto input = parse_input_topic(message.topic)) {
     take_input(*input, std::move(message));
   } else if (message.topic == kQueries) {
@@ -54,13 +54,13 @@ void Inbox::take(Message message, Milliseconds now) {
   }
 }
 
-void Inbox::take_packet(const Peer& peer, const Blob& packet, Milliseconds now) {
-  unpack(packet, [&](Result<protocol::Message> message) {
+void Inbox::take_packet(const Peer& peer, const Message& packet, Milliseconds now) {
+  unpack(packet.payload, [&](Result<protocol::Message> message) {
     if (!message.ok()) return take_(FrameDropped{to_string(peer), message.error().message});
     if (const auto* chunk = std::get_if<protocol::Chunk>(&*message)) {
       return take_chunk(peer, *chunk, now);
     }
-    take_(FromPeer{peer, std::move(message).value()});
+    take_(FromPeer{peer, std::move(message).value(), packet.is_from_operator});
   });
 }
 
@@ -141,15 +141,30 @@ void Inbox::take_query(Message message) {
                   message.topic != kQueries});
 }
 
+// A service's last will counts only if it is from the process that has last said "online".
+bool Inbox::is_outdated(const Peer& peer, const Message& status) {
+  constexpr std::size_t kMaxServices = 4096;
+  const std::string process = status.property(kProcessProperty);
+  const bool is_online = status.payload.text() == kOnline;
+  const auto known = processes_.find(peer);
+  if (!is_online && known != processes_.end() && known->second != process) return true;
+  processes_.erase(peer);
+  if (is_online && !process.empty() && processes_.size() < kMaxServices) processes_[peer] = process;
+  return false;
+}
+
 void Inbox::take_status(const StatusTopic& of, const Message& message) {
+  if (message.payload.empty()) return;  // The retained message was deleted, which stops no service.
   const bool online = message.payload.text() == kOnline;
   for (const Role role : {Role::hub, Role::worker, Role::manager, Role::voter}) {
     if (of.service != service_of(role)) continue;
+    if (role != Role::hub && is_outdated({role, of.id}, message)) return;
     // A worker that is gone, or another hub than the one that was there, sends no chunk more.
     const bool came_up = online && !message.retained;
     if (role == Role::hub && came_up) streams_.drop_sender(to_string(kHub));
     if (role == Role::worker && !online) streams_.drop_sender(to_string(Peer{role, of.id}));
-    take_(PeerStatus{{role, of.id}, online, message.retained});
+    take_(PeerStatus{
+        {role, of.id}, online, message.retained, !message.property(kStoppedProperty).empty()});
   }
 }
 
@@ -165,6 +180,7 @@ void Inbox::drop_silent(Milliseconds now) {
 void Inbox::drop_all() {
   streams_ = no_streams(bounds_);
   submits_ = no_submits();
+  processes_.clear();
 }
 
 }  // namespace hyps::bus

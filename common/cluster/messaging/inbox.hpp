@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@ namespace hyps::bus {
 struct FromPeer {  // never a Chunk
   Peer peer;
   protocol::Message message;
+  bool is_from_operator = false;  // See Message.
 };
 struct TensorComing {  // a chunk of a feature map is here, the first or not the last one
   Peer peer;
@@ -75,6 +77,7 @@ struct PeerStatus {
   Peer peer;
   bool online = false;
   bool retained = false;  // so it was before we asked
+  bool is_orderly_stop = false;
 };
 struct FrameDropped {  // bytes that are no message, or not for the sender to send
   std::string from;
@@ -107,18 +110,20 @@ class Inbox {
   void drop(const Peer& from, std::uint64_t stream) { streams_.drop(to_string(from), stream); }
 
  private:
-  void take_packet(const Peer& peer, const Blob& packet, Milliseconds now);
+  void take_packet(const Peer& peer, const Message& packet, Milliseconds now);
   void take_chunk(const Peer& peer, const protocol::Chunk& chunk, Milliseconds now);
   void take_part_of_submit(const Peer& peer, const protocol::Chunk& chunk, Milliseconds now);
   void take_input(const InputTopic& to, Message message);
   void take_query(Message message);
   void take_status(const StatusTopic& of, const Message& message);
+  bool is_outdated(const Peer& peer, const Message& status);
 
   const std::string from_hub_;
   const Bounds bounds_;
   const std::function<void(News)> take_;
   StreamReader streams_;
-  StreamReader submits_;  // of clients: they take no room from results
+  StreamReader submits_;                   // of clients: they take no room from results
+  std::map<Peer, std::string> processes_;  // The IDs of the services that are online.
 };
 
 }  // namespace hyps::bus

@@ -83,7 +83,7 @@ class SealedHubBus : public Bus {
   // False: it is not for the hub.
   bool open(Message& message) {
     if (const auto status = parse_status_topic(message.topic)) {
-      note_status(*status, message.payload.text() == kOnline);
+      if (message.payload.text() == kOffline) note_gone(*status);
       return true;
     }
     const auto from = partner_of(message.topic);
@@ -95,11 +95,11 @@ class SealedHubBus : public Bus {
     }
     if (!taken.message) return false;
     message.payload = std::move(*taken.message);
+    message.is_from_operator = taken.is_from_operator;
     return true;
   }
 
-  void note_status(const StatusTopic& of, bool is_online) {
-    if (is_online) return;
+  void note_gone(const StatusTopic& of) {
     for (const Role role : {Role::worker, Role::manager, Role::voter}) {
       if (of.service == service_of(role)) side_->left(address_of(inbox({role, of.id})));
     }

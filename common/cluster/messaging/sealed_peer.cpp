@@ -86,6 +86,7 @@ class SealedPeerBus : public Bus {
 
   // That a hub has come is told when it can be spoken to. For moments there may be two.
   void take_status(const Message& message) {
+    if (message.payload.empty()) return;  // The retained message was deleted.
     if (message.payload.text() == kOnline) {
       online_[message.topic] = message;
       return speak_to(message);

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/random.hpp"
+
 namespace hyps::bus {
 
 namespace {
@@ -104,6 +106,11 @@ std::optional<WorkerId> worker_of_beat(const std::string& topic) {
                     levels[3] == "beat";
   if (!fits || !is_valid_name(levels[2])) return std::nullopt;
   return WorkerId(levels[2]);
+}
+
+const std::string& this_process() {
+  static const std::string id = std::to_string(random_number());
+  return id;
 }
 
 std::string status_topic(const std::string& service, const std::string& id) {

@@ -38,6 +38,11 @@ inline constexpr const char* kAllBeats = "hyps/w/+/beat";
 std::string status_topic(const std::string& service, const std::string& id);  // retained, will
 inline constexpr const char* kOnline = "online";
 inline constexpr const char* kOffline = "offline";
+// These are user properties of a status. The first ties a last will to the process that was online,
+// because a bridge may bring an old one back. The second marks an orderly stop.
+inline constexpr const char* kProcessProperty = "hyps-process";
+inline constexpr const char* kStoppedProperty = "hyps-stopped";
+const std::string& this_process();  // A random ID.
 struct StatusTopic {
   std::string service;  // "hub", "manager", "worker", "voter"
   std::string id;

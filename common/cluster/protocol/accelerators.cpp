@@ -10,8 +10,6 @@
 namespace hyps::protocol {
 namespace {
 
-constexpr std::array kStateNames{"starting", "unreachable", "trial", "serving", "set_aside"};
-
 nlohmann::json accelerator_json(const Accelerator& one) {
   return {{"name", one.name},   {"address", one.address}, {"model", one.model},
           {"known", one.known}, {"fault", one.fault},     {"percent", one.percent}};
@@ -110,14 +108,10 @@ std::optional<AcceleratorOrders> orders_in(const PutRecord& record) {
   });
 }
 
-const char* to_string(AcceleratorState state) {
-  return kStateNames.at(static_cast<std::size_t>(state));
-}
-
 PutRecord to_record(const AcceleratorReport& report) {
   return {0, "report",
           dump({{"name", report.name},
-                {"state", to_string(report.state)},
+                {"state", report.state},
                 {"problem", report.problem},
                 {"format", report.format},
                 {"advice", report.advice},
@@ -127,11 +121,11 @@ PutRecord to_record(const AcceleratorReport& report) {
 std::optional<AcceleratorReport> report_in(const PutRecord& record) {
   return read_record(record, "report", [](const nlohmann::json& json) {
     constexpr std::size_t kMaxText = 300;
-    // A state of a later release counts as the last one, which gets no tasks.
-    const auto* const state =
-        std::find(kStateNames.begin(), kStateNames.end() - 1, json.value("state", ""));
+    // A state of a later release gets no tasks.
+    const std::string name = json.value("state", "");
+    const auto state = enum_named<AcceleratorState>(name);
     return AcceleratorReport{json.at("name"),
-                             static_cast<AcceleratorState>(state - kStateNames.begin()),
+                             name == enum_name(state) ? state : AcceleratorState::set_aside,
                              json.value("problem", "").substr(0, kMaxText),
                              json.value("format", "").substr(0, kMaxText),
                              json.value("advice", "").substr(0, kMaxText),

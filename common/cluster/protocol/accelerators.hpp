@@ -9,6 +9,7 @@
 
 #include "common/base/result.hpp"
 #include "common/cluster/protocol/client.hpp"
+#include "common/cluster/protocol/states.hpp"
 
 namespace hyps::protocol {
 
@@ -55,9 +56,6 @@ struct AcceleratorOrder {
 using AcceleratorOrders = std::vector<AcceleratorOrder>;
 PutRecord to_record(const AcceleratorOrders& orders);
 std::optional<AcceleratorOrders> orders_in(const PutRecord& record);
-
-enum class AcceleratorState : std::uint8_t { starting, unreachable, trial, serving, set_aside };
-const char* to_string(AcceleratorState state);
 
 // A worker that has reached the server, but is not its host, reports `starting`.
 struct AcceleratorReport {

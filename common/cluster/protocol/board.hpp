@@ -1,11 +1,15 @@
-// Phrases in Heartbeat::problem that the hub recognises. They are text, so that the hubs of earlier
-// releases show them too.
+// The problems that concern a whole worker. Hubs before 0.7.0 recognise them by their messages.
 #pragma once
+
+#include "common/cluster/protocol/worker.hpp"
 
 namespace hyps::protocol {
 
-inline constexpr const char* kUnderVoltage = "under-voltage: use a stronger power supply";
-inline constexpr const char* kThermalThrottling = "thermal throttling: improve the cooling";
-inline constexpr const char* kCorruptedOnPurpose = "computes wrongly until `hyps chaos heal`";
+inline const WorkerProblem kUnderVoltage{ProblemCode::under_voltage,
+                                         "under-voltage: use a stronger power supply"};
+inline const WorkerProblem kThermalThrottling{ProblemCode::thermal_throttling,
+                                              "thermal throttling: improve the cooling"};
+inline const WorkerProblem kCorruptedOnPurpose{ProblemCode::corrupted_on_purpose,
+                                               "computes wrongly until `hyps chaos heal`"};
 
 }  // namespace hyps::protocol

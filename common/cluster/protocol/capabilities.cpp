@@ -9,7 +9,8 @@ namespace hyps::protocol {
 Capabilities worker_capabilities() {
   return {{capability::kPicture, capability::kKeptResults, capability::kChaining,
            capability::kPalettes, capability::kFusion, capability::kResidentOutputs,
-           capability::kAssignments, capability::kRegions, capability::kLargeModels}};
+           capability::kAssignments, capability::kRegions, capability::kLargeModels,
+           capability::kFailureCodes}};
 }
 
 Capabilities hub_capabilities() {
@@ -17,7 +18,7 @@ Capabilities hub_capabilities() {
            capability::kModelOptions, capability::kGateways, capability::kOverlaps,
            capability::kLevels, capability::kOffers, capability::kFp16, capability::kEvents,
            capability::kRegions, capability::kLargeModels, capability::kAccelerators,
-           capability::kSplitStreams}};
+           capability::kSplitStreams, capability::kFailureCodes}};
 }
 
 }  // namespace hyps::protocol

@@ -19,6 +19,8 @@ inline constexpr const char* kAssignments = "assignments";           // Accepts 
 // Workers and hubs:
 inline constexpr const char* kPalettes = "palettes";  // Reads palette-compressed chunks.
 inline constexpr const char* kRegions = "regions";    // Runs plans with windows and crops.
+// The worker sends HealthReport and TaskFailure once the hub has replied with its Capabilities.
+inline constexpr const char* kFailureCodes = "failure-codes";
 // A worker has fp16 arithmetic. A hub keeps ModelOptions::fp16.
 inline constexpr const char* kFp16 = "fp16";
 // Hubs:

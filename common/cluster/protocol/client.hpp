@@ -153,6 +153,9 @@ struct Submit {
   }
 };
 
+// A gateway gives this name to the image of a recheck, and makes it not discoverable.
+inline constexpr const char* kRecheckName = "recheck";
+
 // Replaces Submit for hubs that have capability::kGateways.
 struct SubmitWithOptions {
   Submit submit;
@@ -258,6 +261,11 @@ struct RecordsChanged {
   template <typename A>
   void serialize(A& /*a*/) {}
 };
+
+// These queries change the hub's state, and only operators may send them.
+inline constexpr const char* kDeleteVisits = "delete_visits";
+inline constexpr const char* kReleaseWorker = "release_worker";
+inline constexpr const char* kForgetWorker = "forget_worker";
 
 // what: "workers" | "models" | "jobs" | "failed_jobs" | "partitions" | "worker" | "model" | "job" |
 // "status" | "profile" | "samples"

@@ -2,6 +2,7 @@
 
 #include "common/cluster/protocol/accelerators.hpp"
 #include "common/cluster/protocol/large_models.hpp"
+#include "common/cluster/protocol/legacy_texts.hpp"
 
 namespace hyps::protocol {
 
@@ -54,6 +55,18 @@ Hello upgraded(Hello hello) {
   const std::string prefix = hello.info.isa + " ";
   if (!hello.info.arithmetic.starts_with(prefix)) hello.info.arithmetic.insert(0, prefix);
   return hello;
+}
+
+HealthReport upgraded(const Heartbeat& heartbeat) {
+  return {heartbeat, problems_in(heartbeat.problem)};
+}
+
+TaskFailure upgraded(const TaskFailed& failed) {
+  return {failed.task, failed.epoch, failure_code_in(failed), failed.message};
+}
+
+TaskFailed downgraded(const TaskFailure& failure) {
+  return {failure.task, failure.epoch, failure.is_permanent(), failure.message};
 }
 
 TaskAssignment upgraded(const Run& run) {

@@ -24,6 +24,11 @@ DeployWithOptions upgraded(const Deploy& deploy);
 // Workers of 0.1.0 leave the instruction set out of their fingerprint.
 Hello upgraded(Hello hello);
 
+// Releases before 0.7.0 describe problems and failures only in text.
+HealthReport upgraded(const Heartbeat& heartbeat);
+TaskFailure upgraded(const TaskFailed& failed);
+TaskFailed downgraded(const TaskFailure& failure);
+
 // Releases before 0.4.0 send one message for each step of an assignment.
 TaskAssignment upgraded(const Run& run);
 TaskAssignment upgraded(const GoOn& next);

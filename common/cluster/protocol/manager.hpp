@@ -9,6 +9,7 @@
 #include "common/cluster/protocol/capabilities.hpp"
 #include "common/cluster/protocol/model_options.hpp"
 #include "common/cluster/protocol/refs.hpp"
+#include "common/cluster/protocol/states.hpp"
 #include "common/cluster/protocol/worker.hpp"
 
 namespace hyps::protocol {
@@ -47,7 +48,7 @@ struct ModelRecord {
   std::string wanted_plan_json;  // from Deploy, as the next: empty: the manager plans
   std::string wanted_replication;
   std::string wanted_objective;
-  std::string state;    // "waiting" (for a plan), "ready", "failed"
+  ModelState state = ModelState::none;
   std::string problem;  // why it waits or failed; what is missing
   PlanId plan;          // empty until there is one
   std::string plan_json;
@@ -57,8 +58,8 @@ struct ModelRecord {
   bool operator==(const ModelRecord&) const = default;
   template <typename A>
   void serialize(A& a) {
-    a(name, files, wanted_plan_json, wanted_replication, wanted_objective, state, problem, plan,
-      plan_json, bundles, routes);
+    a(name, files, wanted_plan_json, wanted_replication, wanted_objective, ByName(state), problem,
+      plan, plan_json, bundles, routes);
   }
 };
 

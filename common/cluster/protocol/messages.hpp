@@ -25,7 +25,7 @@ struct Message
                    SourceWorkers, GoesOn, GoOn, PictureSizes, ModelPaces, Capabilities,
                    DeployWithOptions, HubReport, SubmitWithOptions, PutRecord, FrameOffer,
                    FramePermit, CameraReport, RecordsChanged, TaskAssignment, PutEvents,
-                   CameraUrgent, ObservedCosts, AvoidedWorkers> {
+                   CameraUrgent, ObservedCosts, AvoidedWorkers, HealthReport, TaskFailure> {
   using variant::variant;
   Message(const Message& other);
   Message(Message&& other) noexcept;

@@ -7,6 +7,7 @@
 
 #include "common/base/digest.hpp"
 #include "common/base/ids.hpp"
+#include "common/cluster/protocol/failure.hpp"
 #include "common/cluster/protocol/refs.hpp"
 
 namespace hyps::protocol {
@@ -54,6 +55,44 @@ struct Heartbeat {
   }
 };
 
+enum class ProblemCode : std::uint8_t {
+  other,
+  under_voltage,
+  thermal_throttling,
+  corrupted_on_purpose,
+  // These three name a partition.
+  cannot_fetch,
+  cannot_load,
+  cannot_hold,
+};
+constexpr auto enum_names(ProblemCode /*code*/) {
+  return std::array{"other",        "under_voltage", "thermal_throttling", "corrupted_on_purpose",
+                    "cannot_fetch", "cannot_load",   "cannot_hold"};
+}
+
+struct WorkerProblem {
+  ProblemCode code = ProblemCode::other;
+  std::string message;
+  PlanId plan = {};
+  PartitionName partition = {};
+  bool operator==(const WorkerProblem&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(ByName(code), message, plan, partition);
+  }
+};
+
+// Replaces Heartbeat on the main connection, for hubs that have capability::kFailureCodes.
+struct HealthReport {
+  Heartbeat heartbeat;
+  std::vector<WorkerProblem> problems;
+  bool operator==(const HealthReport&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(heartbeat, problems);
+  }
+};
+
 // The outputs travel as Chunk streams of the same task; order between them and this is free.
 struct TaskDone {
   TaskKey task;
@@ -78,6 +117,24 @@ struct TaskFailed {
   template <typename A>
   void serialize(A& a) {
     a(task, epoch, permanent, message);
+  }
+};
+
+// Replaces TaskFailed for hubs that have capability::kFailureCodes.
+struct TaskFailure {
+  TaskKey task;
+  Epoch epoch = 0;
+  FailureCode code = FailureCode::task_failed;  // Or bad_input, no_memory or not_finite.
+  std::string message;
+  // Whether this worker would fail in the same way again.
+  [[nodiscard]] bool is_permanent() const {
+    return code == FailureCode::bad_input || code == FailureCode::no_memory ||
+           code == FailureCode::not_finite;
+  }
+  bool operator==(const TaskFailure&) const = default;
+  template <typename A>
+  void serialize(A& a) {
+    a(task, epoch, ByName(code), message);
   }
 };
 

@@ -23,9 +23,16 @@ HubSide::Taken HubSide::take(const Partner& from, const std::string& topic, cons
   if (channel == nullptr) return {.answer = packed({*id, Greeting::Step::unknown})};
   auto message = channel->open(topic, packet);
   if (!message.ok()) return {.problem = message.error().message};
-  if (channel->records() < rekey_after_) return {.message = std::move(*message)};
+  Taken taken{.message = std::move(*message), .is_from_operator = is_operator(from.address)};
   // This makes a peer of any release start a new handshake.
-  return {.message = std::move(*message), .answer = packed({*id, Greeting::Step::unknown})};
+  if (channel->records() >= rekey_after_) taken.answer = packed({*id, Greeting::Step::unknown});
+  return taken;
+}
+
+bool HubSide::is_operator(const std::string& address) {
+  const std::lock_guard lock(mutex_);
+  const auto line = lines_.find(address);
+  return line != lines_.end() && line->second.is_operator;
 }
 
 HubSide::Taken HubSide::take_unsealed(const Partner& from, const Blob& packet) {
@@ -62,8 +69,9 @@ HubSide::Taken HubSide::take_greeting(const Partner& from, const Greeting& greet
   if (!goes_on) return {};  // it came late, or twice
   auto channel = finish(from.holder, greeting, begun->second);
   if (!channel.ok()) return refuse(channel.error());
+  const bool is_operator = is_a("operator", begun->second.handshake->other());
   begun_.erase(begun);
-  return keep(from, std::move(*channel));
+  return keep(from, std::move(*channel), is_operator);
 }
 
 Result<std::shared_ptr<Channel>> HubSide::finish(const Holder& expected, const Greeting& greeting,
@@ -79,7 +87,8 @@ Result<std::shared_ptr<Channel>> HubSide::finish(const Holder& expected, const G
   return begun.handshake->channel(greeting.channel);
 }
 
-HubSide::Taken HubSide::keep(const Partner& partner, std::shared_ptr<Channel> channel) {
+HubSide::Taken HubSide::keep(const Partner& partner, std::shared_ptr<Channel> channel,
+                             bool is_operator) {
   const std::lock_guard lock(mutex_);
   if (partner.holder.kind.empty()) people_.push_back(partner.address);
   if (people_.size() > kMostPeople) {
@@ -87,7 +96,7 @@ HubSide::Taken HubSide::keep(const Partner& partner, std::shared_ptr<Channel> ch
     people_.pop_front();
   }
   Line& line = lines_[partner.address];
-  line = {std::move(channel), std::move(line.now)};
+  line = {std::move(channel), std::move(line.now), /*is_gone=*/false, is_operator};
   // The first packet of the channel tells the other end that it stands.
   return {.answer = line.now->seal(Lane::pulse, partner.address + "/in", {})};
 }

@@ -32,6 +32,7 @@ class HubSide {
         message{};                 // to be handed on; none: it was not for us, or not to be trusted
     std::optional<Blob> answer{};  // for the peer, as it is
     std::string problem{};         // why it was refused
+    bool is_from_operator = false;  // The certificate of the message's channel says so.
   };
   Taken take(const Partner& from, const std::string& topic, const Blob& packet);
   // As it is for who has no channel; nullopt: it must not be sent.
@@ -45,6 +46,7 @@ class HubSide {
     std::shared_ptr<Channel> now;
     std::shared_ptr<Channel> before;  // what was under way when a new one was made
     bool is_gone = false;
+    bool is_operator = false;
   };
   struct Begun {
     std::uint64_t channel = 0;
@@ -56,7 +58,8 @@ class HubSide {
   Taken take_greeting(const Partner& from, const Greeting& greeting);
   Result<std::shared_ptr<Channel>> finish(const Holder& expected, const Greeting& greeting,
                                           const Begun& begun);
-  Taken keep(const Partner& partner, std::shared_ptr<Channel> channel);
+  Taken keep(const Partner& partner, std::shared_ptr<Channel> channel, bool is_operator);
+  bool is_operator(const std::string& address);
   Taken take_unsealed(const Partner& from, const Blob& packet);
   [[nodiscard]] bool must_seal(const Partner& partner) const {
     return required_ && !partner.holder.kind.empty();

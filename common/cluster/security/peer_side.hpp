@@ -5,6 +5,7 @@
 //     └──── it is there, and does not ────▶ open, unsealed; where sealing is required: away
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -39,6 +40,8 @@ class PeerSide {
 
   // As it is for a hub that does not seal; nullopt: no hub has been spoken to yet.
   std::optional<Blob> seal(Lane lane, const std::string& topic, const Blob& message);
+  // Whether a hub is online, but has not finished the handshake. Any thread may call this.
+  [[nodiscard]] bool awaits_hub() const { return state_ == State::greeting; }
 
  private:
   enum class State : std::uint8_t { away, greeting, open };
@@ -57,7 +60,7 @@ class PeerSide {
   const std::uint64_t rekey_after_;  // In records.
   bool is_connected_ = false;
   Hub hub_ = Hub::none;
-  State state_ = State::away;
+  std::atomic<State> state_ = State::away;
   Milliseconds since_{0};  // of the state
   std::uint64_t id_ = 0;   // of the channel that is being made
   std::unique_ptr<Handshake> handshake_;

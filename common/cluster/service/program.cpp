@@ -56,6 +56,7 @@ bus::MqttOptions mqtt_options(const std::string& service, const std::string& id,
   mqtt.tls = bus::tls_of({broker.authority, broker.certificate, broker.key}, connection);
   mqtt.will_topic = bus::status_topic(service, id);
   mqtt.will_payload = bus::kOffline;
+  mqtt.will_properties = {{bus::kProcessProperty, bus::this_process()}};
   mqtt.live_filter = bus::kAllInputs;
   // Services start in any order, so a short wait for the broker is normal. A longer one is reported
   // again.

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "common/base/blob.hpp"
+#include "common/base/enum_names.hpp"
 #include "common/base/result.hpp"
 
 namespace hyps::bus {
@@ -37,6 +38,8 @@ struct Message {
   bool published_retained = false;
   // It is sent with QoS 0, which saves two acknowledgements, because its loss is soon repaired.
   bool is_expendable = false;
+  // The hub's end-to-end encryption has verified that an operator's certificate sent it.
+  bool is_from_operator = false;
 
   [[nodiscard]] std::string property(const std::string& name) const;  // "" when absent
 };
@@ -88,6 +91,12 @@ class Bus : public Outlet {
   virtual void stop(int ms) = 0;
 };
 
+// Why there is no connection. The event bus.waiting has the last three as its field "obstacle".
+enum class Obstacle : std::uint8_t { unreachable, tls, login, not_leader };
+constexpr auto enum_names(Obstacle /*obstacle*/) {
+  return std::array{"unreachable", "tls", "login", "not_leader"};
+}
+
 // Where the bus says what befalls it: runtime::log_warn fits. Events: bus.waiting, bus.connected,
 // bus.lost, bus.message_dropped, bus.bad_filter; each at a bounded rate.
 using Report = std::function<void(std::string_view event,
@@ -118,6 +127,7 @@ struct MqttOptions {
   // Retained; the broker publishes it when this client vanishes.
   std::string will_topic;
   std::string will_payload;
+  std::vector<std::pair<std::string, std::string>> will_properties{};
   std::size_t max_queued_messages = 20'000;
   std::size_t max_queued_bytes = 64U << 20U;
   Report report{};  // none: lines on standard error

@@ -137,7 +137,8 @@ class MqttBus : public Bus {
       if (has_moved() || (link.ok() && !wait_for_leader())) continue;
       if (!link.ok()) {
         const std::string cause = is_over() ? "" : diagnose_tls(target);
-        reporter_.waiting(cause.empty() ? link.error().message : cause, now());
+        reporter_.waiting(cause.empty() ? link.error().message : cause, now(),
+                          cause.empty() ? obstacle_in(link.error()) : Obstacle::tls);
         pause(kRefusedPause);
         continue;
       }
@@ -147,6 +148,14 @@ class MqttBus : public Bus {
       short_lives = Clock::now() - since < kShortLife ? short_lives + 1 : 0;
       if (short_lives > kMaxShortLives) pause(kRefusedPause);
     }
+  }
+
+  // Paho has MQTT 5's reason codes only in its text: a bad name or password, and not authorised.
+  static Obstacle obstacle_in(const Error& error) {
+    const auto has = [&](const char* code) {
+      return error.message.find(code) != std::string::npos;
+    };
+    return has("[134]") || has("[135]") ? Obstacle::login : Obstacle::unreachable;
   }
 
   MqttOptions choose_broker() {
@@ -168,7 +177,8 @@ class MqttBus : public Bus {
       if (options_.tracker->update() != broker_) return false;
       const std::string refusal = options_.tracker->refusal();
       if (refusal.empty()) break;
-      if (Clock::now() - since > kShortLife) reporter_.waiting(refusal, now());
+      if (Clock::now() - since > kShortLife)
+        reporter_.waiting(refusal, now(), Obstacle::not_leader);
       pause(kProbePeriod);
       const std::lock_guard lock(mutex_);
       if (is_over_locked() || !lost_reason_.empty()) return false;
@@ -280,7 +290,8 @@ class MqttBus : public Bus {
     if (options_.will_topic.empty()) return std::nullopt;
     return Message{.topic = options_.will_topic,
                    .payload = Blob::copy_of(std::string_view(options_.will_payload)),
-                   .retained = true};
+                   .retained = true,
+                   .properties = options_.will_properties};
   }
 
   // False if there is nothing to send, or no room. REQUIRES: the lock is held; it is let go while a

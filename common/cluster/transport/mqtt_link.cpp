@@ -199,7 +199,10 @@ class PahoLink : public MqttLink, private mqtt::iaction_listener {
     }
     if (!options.tls.authority.empty()) connect.set_ssl(ssl_options(options.tls));
     if (!options.will_topic.empty()) {
-      connect.set_will(mqtt::message(options.will_topic, options.will_payload, kQos, true));
+      connect.set_will(*to_paho({.topic = options.will_topic,
+                                 .payload = Blob::copy_of(std::string_view(options.will_payload)),
+                                 .retained = true,
+                                 .properties = options.will_properties}));
     }
     return connect;
   }

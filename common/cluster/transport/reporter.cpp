@@ -21,14 +21,17 @@ void to_standard_error(std::string_view event,
 Reporter::Reporter(Report report, std::string broker)
     : report_(report ? std::move(report) : Report(to_standard_error)), broker_(std::move(broker)) {}
 
-void Reporter::waiting(const std::string& reason, Milliseconds now) {
+void Reporter::waiting(const std::string& reason, Milliseconds now, Obstacle obstacle) {
   {
     const std::lock_guard lock(mutex_);
     if (reason == waiting_reason_ && now - waiting_said_ < kWaitingPeriod) return;
     waiting_reason_ = reason;
     waiting_said_ = now;
   }
-  report_("bus.waiting", {{"broker", broker_}, {"reason", reason}});
+  std::vector<std::pair<std::string_view, std::string>> fields{{"broker", broker_},
+                                                               {"reason", reason}};
+  if (obstacle != Obstacle::unreachable) fields.emplace_back("obstacle", enum_name(obstacle));
+  report_("bus.waiting", fields);
 }
 
 void Reporter::connected() {

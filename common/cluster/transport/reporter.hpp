@@ -18,7 +18,8 @@ class Reporter {
   // The thread that calls waiting(), connected() and lost() may change the broker.
   void set_broker(std::string broker) { broker_ = std::move(broker); }
   // At the first time, at another reason, and every kWaitingPeriod.
-  void waiting(const std::string& reason, Milliseconds now);
+  void waiting(const std::string& reason, Milliseconds now,
+               Obstacle obstacle = Obstacle::unreachable);
   void connected();
   void lost(const std::string& reason);
   // One a second at most; the next says how many were left out.

@@ -6,6 +6,7 @@
 #include "common/base/text.hpp"
 #include "common/model/onnx/onnx.hpp"
 #include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/kind_names.hpp"
 #include "common/plan/partition/regions.hpp"
 #include "common/vision/answer/labels.hpp"
 
@@ -143,18 +144,20 @@ Result<Bundle> read_any(const std::filesystem::path& dir, const std::string& kin
     return Error{ErrorKind::corrupt,
                  "its manifest says '" + bundle.manifest.kind + "', but expected '" + kind + "'"};
   }
+  using partition::Kind;
+  const std::optional<Kind> known = partition::kind_named(kind);
   if (std::filesystem::exists(dir / kStepFile)) {
     HYPS_TRY(bundle.content, read_step_with_reader(dir, bundle.manifest));
-    if (bundle.manifest.outputs.size() != (kind == "report" ? 1 : 2)) {
+    if (bundle.manifest.outputs.size() != (known == Kind::report ? 1 : 2)) {
       return Error{ErrorKind::corrupt, "manifest.json and step.json disagree on outputs"};
     }
-  } else if (kind == "region") {
+  } else if (known == Kind::region) {
     HYPS_CHECK(read_region(dir, keep_fp16, bundle));
-  } else if (kind == "ingest") {
+  } else if (known == Kind::ingest) {
     HYPS_TRY(bundle.content, read_settings(dir));
-  } else if (kind == "report") {
+  } else if (known == Kind::report) {
     HYPS_TRY(bundle.content, read_reader(dir, partition::joined_bands(bundle.manifest.inputs)));
-  } else if (kind == "vertical" || kind == "horizontal" || kind == "tile") {
+  } else if (known == Kind::vertical || known == Kind::horizontal || known == Kind::tile) {
     HYPS_TRY(bundle.content, read_graph(dir, bundle.manifest, keep_fp16));
     if (bundle.manifest.network_input) {
       HYPS_TRY(bundle.reading, read_settings(dir));

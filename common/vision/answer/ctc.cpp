@@ -7,6 +7,7 @@
 #include <numeric>
 #include <span>
 
+#include "common/vision/answer/not_finite.hpp"
 #include "common/vision/answer/portable_math.hpp"
 
 namespace hyps::answer {
@@ -56,7 +57,7 @@ Result<Text> decode_ctc(const cnn::Tensor& scores, const std::vector<std::string
     const auto id = static_cast<std::size_t>(std::ranges::max_element(step) - step.begin());
     if (!std::isfinite(step[id]) ||
         std::ranges::any_of(step, [](float x) { return std::isnan(x); })) {
-      return invalid("the scores of the text are NaN or infinite; check the model's preprocessing");
+      return not_finite("the scores of the text are");
     }
     if (id != 0) {
       if (id != previous) {

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "common/vision/answer/candidates.hpp"
+#include "common/vision/answer/not_finite.hpp"
 #include "common/vision/answer/portable_math.hpp"
 #include "common/vision/answer/rows.hpp"
 
@@ -128,7 +129,7 @@ class Decoder {
         layout_(outputs.table.layout),
         grids_(std::move(grids)) {}
 
-  std::vector<Candidate> run() && {
+  Result<std::vector<Candidate>> run() && {
     for (const Level& level : outputs_.table.levels) {
       const std::vector<float> highest = highest_scores(level);
       for (std::int64_t cell = 0; cell < level.cells; ++cell) {
@@ -140,12 +141,14 @@ class Decoder {
       }
       ++level_;
     }
+    if (has_nan_) return not_finite("the scores of the boxes are");
     return std::move(found_);
   }
 
  private:
-  // Negative scores pass too, so that validation can report them. NaN does not.
-  [[nodiscard]] bool is_candidate(double score) const {
+  // Negative scores pass too, so that validation can report them. NaN fails the whole image.
+  bool is_candidate(double score) {
+    has_nan_ = has_nan_ || std::isnan(score);
     return score >= detector_.score || (detector_.validates && score < -kScoreSlack);
   }
 
@@ -183,7 +186,7 @@ class Decoder {
       const double score = combined(activated(row[Column::score][0]));
       const double id = row.level[Column::class_id].width > 0 ? row[Column::class_id][0] : 0;
       // Such models fill unused rows with zeros or negative numbers.
-      if (score >= detector_.score)
+      if (is_candidate(score) && score >= detector_.score)
         add(row, id >= 0 && id <= kMaxClassId ? static_cast<int>(id) : 0, score);
       return;
     }
@@ -311,6 +314,7 @@ class Decoder {
   Grids grids_;
   std::size_t level_ = 0;
   std::vector<Candidate> found_;
+  bool has_nan_ = false;
 };
 
 }  // namespace

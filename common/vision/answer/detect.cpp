@@ -8,6 +8,7 @@
 #include "common/vision/answer/candidates.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/masks.hpp"
+#include "common/vision/answer/not_finite.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -26,6 +27,13 @@ cnn::Tensor as_floats(const cnn::Tensor& tensor) {
   });
 }
 
+bool is_finite(const Candidate& candidate) {
+  const auto& [x1, y1, x2, y2] = candidate.box;
+  const auto is_number = [](double value) { return std::isfinite(value); };
+  return std::ranges::all_of(std::array{x1, y1, x2, y2, candidate.score}, is_number) &&
+         std::ranges::all_of(candidate.extra, is_number);
+}
+
 Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Table& table,
                                              std::vector<cnn::Tensor> tensors,
                                              const image::Placement& placement) {
@@ -35,6 +43,7 @@ Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Tab
     outputs.values.push_back(tensor.f32().data());
   }
   HYPS_TRY(auto found, decode(detector, outputs));
+  if (!std::ranges::all_of(found, is_finite)) return not_finite("the boxes or their scores are");
   if (!detector.validates) return found;
   HYPS_CHECK(validate_rows(detector, outputs));
   HYPS_CHECK(validate_candidates(detector, outputs, found));
@@ -44,9 +53,7 @@ Result<std::vector<Candidate>> candidates_of(const Detector& detector, const Tab
 
 bool is_box(const Candidate& candidate) {
   const auto& [x1, y1, x2, y2] = candidate.box;
-  const auto is_finite = [](double value) { return std::isfinite(value); };
-  return std::ranges::all_of(std::array{x1, y1, x2, y2}, is_finite) && x1 < x2 && y1 < y2 &&
-         std::ranges::all_of(candidate.extra, is_finite);
+  return x1 < x2 && y1 < y2;
 }
 
 // Of boxes of a class that overlap the best stays. REQUIRES: best first.

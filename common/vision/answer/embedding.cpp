@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "common/vision/answer/not_finite.hpp"
+
 namespace hyps::answer {
 namespace {
 
@@ -46,7 +48,7 @@ Result<std::vector<double>> normalise_embedding(const cnn::Tensor& output, Pooli
   double squares = 0;
   for (const double value : values) squares += value * value;
   if (!std::isfinite(squares)) {
-    return invalid("the embedding has NaN or infinite values; check the model's preprocessing");
+    return not_finite("the embedding has", " values");
   }
   if (squares == 0) return values;
   for (double& value : values) value /= std::sqrt(squares);

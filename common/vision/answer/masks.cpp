@@ -6,6 +6,7 @@
 
 #include "common/model/cnn/ops/support/elements.hpp"
 #include "common/vision/answer/candidates.hpp"
+#include "common/vision/answer/not_finite.hpp"
 
 namespace hyps::answer {
 namespace {
@@ -184,6 +185,9 @@ bool is_class_map(const cnn::Value& output) {
 
 Result<std::vector<Detection>> segments_of(const cnn::Tensor& map,
                                            const image::Placement& placement) {
+  const auto is_nan = [](float score) { return std::isnan(score); };
+  if (map.type == cnn::DType::f32 && std::ranges::any_of(map.f32(), is_nan))
+    return not_finite("the scores of the segments are");
   const ClassGrid grid =
       is_class_map({"", map.type, map.shape}) ? class_grid(map.shape, placement) : ClassGrid();
   if (grid.columns == 0) {

@@ -15,6 +15,7 @@
 #include "common/vision/answer/embedding.hpp"
 #include "common/vision/answer/labels.hpp"
 #include "common/vision/answer/masks.hpp"
+#include "common/vision/answer/not_finite.hpp"
 #include "common/vision/types/codec.hpp"
 
 namespace hyps::answer {
@@ -210,7 +211,11 @@ Result<ImageResult> postprocess(const std::vector<cnn::Value>& declared,
   } else if (reader.task != Task::tensors && classifies(outputs)) {
     result.kind = Kind::classes;
     for (const std::size_t id : best(tensors[0].f32(), top)) {
-      result.detections.push_back({static_cast<int>(id), json_number(tensors[0].f32()[id])});
+      const float score = tensors[0].f32()[id];
+      // A network may mask the classes that it excludes.
+      if (score == -HUGE_VALF && !result.detections.empty()) break;
+      if (!std::isfinite(score)) return not_finite("the scores of the classes are");
+      result.detections.push_back({static_cast<int>(id), json_number(score)});
     }
   }
   for (Detection& found : result.detections) {

@@ -64,7 +64,8 @@ Status read_within(const Memory& memory, Decoder& decoder, const TakeRow& take) 
                     "MB are available; send it as a JPEG, or smaller, or give the safe zone more "
                     "memory",
                     decoder.size.width, decoder.size.height, static_cast<double>(needed) / kMega,
-                    static_cast<double>(memory.most) / kMega)};
+                    static_cast<double>(memory.most) / kMega),
+        Error::Cause::no_memory};
   }
   return decoder.read(take, memory.most - needed);
 }

@@ -230,6 +230,7 @@ void Experiment::ask_again_if_due() {
 
 void Experiment::take(const bus::Message& message) {
   if (const auto status = bus::parse_status_topic(message.topic)) {
+    if (message.payload.empty()) return;
     return timeline_.take_status(now_ms(), status->id, message.payload.text() == bus::kOnline);
   }
   if (message.topic == bus::kAnnouncementTopic) {
@@ -245,7 +246,7 @@ void Experiment::take(const bus::Message& message) {
   std::istringstream lines{std::string(message.payload.text())};
   for (std::string line; std::getline(lines, line);) {
     const auto event = reply::read<reply::JobEvent>(parse_json_or_discard(line));
-    if (event && event->event == "accepted") load_->take_accepted(event->job);
+    if (event && event->event == protocol::EventKind::accepted) load_->take_accepted(event->job);
     if (event) timeline_.take_event(now_ms(), *event);
   }
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <cmath>
 
+#include "common/api/replies/replies.hpp"
 #include "common/cluster/voting/audit.hpp"
 #include "common/vision/answer/agreement.hpp"
 #include "common/vision/types/codec.hpp"
@@ -89,10 +90,11 @@ bool ChaosLoad::take_answer(const std::string& job, const nlohmann::json& answer
   if (!question) return false;
   answers_.push_back({question.mapped().ms, ms});
   count(question.mapped(), answer, ms, counts_);
-  if (answer.value("state", "") == "done") {
+  const auto outcome = reply::read<reply::Outcome>(answer);
+  if (outcome && outcome->is_done()) {
     accepted_.insert(job);
   } else if (first_error_.empty()) {
-    first_error_ = answer.value("error", answer.dump());
+    first_error_ = outcome && !outcome->error.empty() ? outcome->error : answer.dump();
   }
   return true;
 }
@@ -100,7 +102,7 @@ bool ChaosLoad::take_answer(const std::string& job, const nlohmann::json& answer
 void ChaosLoad::count(const Asked& asked, const nlohmann::json& answer, double ms, Counts& counts) {
   latest_ = {asked.ms, ms};
   ++counts.answered;
-  if (answer.value("state", "") != "done") {
+  if (reply::state_in(answer) != protocol::JobState::done) {
     ++counts.failed;
   } else if (const auto [known, first] = learned_.emplace(asked.payload, answer);
              !first && !same_answer(known->second, answer)) {

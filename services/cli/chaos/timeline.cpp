@@ -21,19 +21,19 @@ void ChaosTimeline::note(double ms, std::string text) {
 }
 
 void ChaosTimeline::take_event(double ms, const reply::JobEvent& event) {
-  const std::string& what = event.event;
-  if (what == "recovered") return take_recovered(ms, event);
-  if (what == "stored") return take_stored(ms, event);
-  if (what == "resumed") {
+  const protocol::EventKind what = event.event;
+  if (what == protocol::EventKind::recovered) return take_recovered(ms, event);
+  if (what == protocol::EventKind::stored) return take_stored(ms, event);
+  if (what == protocol::EventKind::resumed) {
     ++resumed_;
     note(ms, fmt::format("resumed    job {}: {}", event.job, event.detail));
   }
   const std::string& detail = event.detail;
-  if (what == "vote" && detail.ends_with(" differs") &&
+  if (what == protocol::EventKind::vote && !event.differ.empty() &&
       outvoted_at_.insert(event.partition).second) {
     note(ms, fmt::format("vote       {} of job {}: {}", event.partition, event.job, detail));
   }
-  if (what == "failed") {
+  if (what == protocol::EventKind::failed) {
     note(ms, fmt::format("failed     job {}: {}", event.job, event.detail));
   }
 }

@@ -8,13 +8,13 @@
 #include <filesystem>
 #include <thread>
 
+#include "common/api/replies/codec.hpp"
 #include "common/base/file.hpp"
 #include "common/base/text.hpp"
 #include "common/cluster/messaging/sealed.hpp"
 #include "common/cluster/security/certs.hpp"
 #include "common/cluster/transport/leader_tracker.hpp"
 #include "common/cluster/transport/probe.hpp"
-#include "common/cluster/transport/tls_diagnosis.hpp"
 #include "services/cli/cluster/authority.hpp"
 #include "services/cli/local/cluster_note.hpp"
 
@@ -55,6 +55,9 @@ std::shared_ptr<seal::PeerSide> side_of(const bus::Tls& tls) {
   return std::make_shared<seal::PeerSide>(std::move(*own), is_required);
 }
 
+// The end-to-end encryption, which only operators have.
+using Sealing = std::shared_ptr<seal::PeerSide>;
+
 Result<Client::Options> client_options(const BrokerAddress& broker) {
   Client::Options options;
   bus::MqttOptions& mqtt = options.mqtt;
@@ -75,20 +78,21 @@ Result<Client::Options> client_options(const BrokerAddress& broker) {
   }
   mqtt.tracker =
       std::make_shared<bus::LeaderTracker>(mqtt, broker.fallbacks, bus::control_nodes_folder());
-  options.make_bus = [](const bus::MqttOptions& settings, const bus::Peer& self) {
-    auto plain = bus::make_mqtt_bus(settings);
-    auto side = side_of(settings.tls);
-    return side ? bus::sealed(std::move(plain), std::move(side), self, settings.report)
-                : std::move(plain);
-  };
   return options;
 }
 
-Error no_broker(const BrokerAddress& broker, const std::string& reason, bool is_electing) {
-  if (reason.starts_with(bus::kTlsFailure) || reason.starts_with(bus::kRefusalPrefix)) {
+std::unique_ptr<bus::Bus> make_bus(const Sealing& sealing, const bus::MqttOptions& settings,
+                                   const bus::Peer& self) {
+  auto plain = bus::make_mqtt_bus(settings);
+  return sealing ? bus::sealed(std::move(plain), sealing, self, settings.report) : std::move(plain);
+}
+
+Error no_broker(const BrokerAddress& broker, bus::Obstacle obstacle, const std::string& reason,
+                bool is_electing) {
+  if (obstacle == bus::Obstacle::tls || obstacle == bus::Obstacle::not_leader) {
     return {ErrorKind::disconnected, reason};
   }
-  if (client::is_login_refusal(reason)) {
+  if (obstacle == bus::Obstacle::login) {
     return {ErrorKind::disconnected,
             fmt::format("the MQTT broker at {}:{} refuses this user name or password; "
                         "set HYPS_BROKER_USERNAME and HYPS_BROKER_PASSWORD",
@@ -125,6 +129,8 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
     HYPS_TRY(Client::Options options, client_options(broker));
     options.watched = watched;
     const auto tracker = options.mqtt.tracker;
+    const Sealing sealing = side_of(options.mqtt.tls);
+    options.make_bus = std::bind_front(make_bus, sealing);
     HYPS_TRY(auto client, Client::start(std::move(options)));
     // A `hyps up` that was begun just before says only now where its broker is.
     for (bool is_elsewhere = false; !is_elsewhere;) {
@@ -144,8 +150,13 @@ Result<std::unique_ptr<Client>> connect_client(const Cli& cli, Milliseconds time
         if (connected) std::this_thread::sleep_for(kLookAgain);
       } else if (connected) {
         if (!is_elsewhere) return client;
-      } else if (reason.starts_with(bus::kTlsFailure) || now >= deadline) {
-        return no_broker(broker, reason, is_electing);
+      } else if (sealing && sealing->awaits_hub()) {
+        // The handshake is a request, so it gets as much time as any other.
+        if (now < std::max(deadline, start + reply::kTimeout)) continue;
+        return client::slow_hub(broker.host, broker.port,
+                                std::chrono::duration_cast<Milliseconds>(now - start));
+      } else if (client->obstacle() == bus::Obstacle::tls || now >= deadline) {
+        return no_broker(broker, client->obstacle(), reason, is_electing);
       }
     }
   }

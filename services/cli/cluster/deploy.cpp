@@ -15,6 +15,7 @@
 #include "common/cluster/protocol/linked_files.hpp"
 #include "common/model/cnn/weight_scales.hpp"
 #include "common/model/onnx/onnx.hpp"
+#include "common/plan/partition/kind_names.hpp"
 #include "common/vision/image/yaml.hpp"
 #include "services/cli/cluster/camera_frames.hpp"
 #include "services/cli/cluster/client_connection.hpp"
@@ -123,11 +124,10 @@ void print_arithmetic(Client& client, const std::string& name, const std::string
   if (!reply) return;
   std::map<std::string, std::set<std::string>> workers;
   for (const auto& part : *reply) {
-    const std::string& kind = part.kind;
-    if (part.plan != plan || part.state != "loaded" || kind == "ingest" || kind == "report" ||
-        kind == "join") {
+    const auto kind = partition::kind_named(part.kind);
+    if (part.plan != plan || part.state != reply::Copy::State::loaded ||
+        (kind && !partition::has_layers(*kind)))
       continue;
-    }
     workers[part.arithmetic].insert(printable(part.worker));
   }
   for (const auto& [arithmetic, names] : workers) {

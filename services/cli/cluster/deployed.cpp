@@ -97,7 +97,7 @@ Deployed deployed_as(const reply::ModelDetails& model, const std::string& text) 
   DeployOptions& options = deployed.options;
   const auto record = reply::read<DeploymentRecord>(parse_json_or_discard(text));
   // Meanwhile, the record describes the successor, and the hub the model that still serves.
-  const bool is_replacing = !model.replaces.empty() && model.state != "failed";
+  const bool is_replacing = !model.replaces.empty() && model.state != protocol::ModelState::failed;
   // An earlier release may have replaced the model without a new record.
   if (!record || (record->revision != digest_of(digests).hex() && !is_replacing)) {
     options.files.model = model.name + ".onnx";

@@ -100,10 +100,11 @@ Result<reply::ModelDetails> wait_until_routed(Client& client, const std::string&
   std::string problem = "no manager has answered yet";
   while (std::chrono::steady_clock::now() < deadline && !runtime::stop_requested().load()) {
     HYPS_TRY(auto model, reply::ask<reply::ModelDetails>(client, name));
-    const std::string& state = model.state;
+    const protocol::ModelState state = model.state;
     if (!model.problem.empty()) problem = model.problem;
-    if (state == "failed") return Error{ErrorKind::invalid, name + ": " + problem};
-    if (state == "ready") return model;
+    if (state == protocol::ModelState::failed)
+      return Error{ErrorKind::invalid, name + ": " + problem};
+    if (state == protocol::ModelState::ready) return model;
     if (ends_if_known && model.fits_nowhere) {
       HYPS_TRY(const bool is_known, crowd.stays());
       if (is_known) {

@@ -24,14 +24,9 @@ namespace {
 // Whether sending the file again would end the same way. Other outcomes are not saved, so that
 // the next run retries them.
 bool is_final(const reply::Outcome& outcome, const Frames::Frame& frame) {
-  const auto says = [&](const char* text) { return outcome.error.find(text) != std::string::npos; };
   std::error_code unknown;  // A file that is missing may be on a disk that returns.
   if (!frame.data) return std::filesystem::exists(frame.name, unknown);
-  if (outcome.state == "refused") return says("the input is empty") || says("the input has ");
-  const auto of_cluster = {"workers were lost", "did not succeed in", "cancelled", " again",
-                           "was removed"};
-  return outcome.state == "done" ||
-         (outcome.state == "failed" && std::ranges::none_of(of_cluster, says));
+  return outcome.is_done() || outcome.is_failure_of_image();
 }
 
 class Inference {
@@ -146,7 +141,7 @@ class Inference {
     if (!frame.data && DeferredSignal::has_arrived())
       return {};  // The signal has ended ffmpeg too.
     HYPS_TRY(const auto outcome, reply::read<reply::Outcome>(json));
-    const auto result = outcome.state == "done"
+    const auto result = outcome.is_done()
                             ? read_result(json)
                             : invalid(outcome.error.empty() ? "no result" : outcome.error);
     if (result) {
@@ -154,7 +149,7 @@ class Inference {
         return invalid("--coco needs a detector");
       summary_.add(*result);
       draw(frame, *result);
-    } else if (outcome.state != "superseded") {
+    } else if (outcome.state != protocol::JobState::superseded) {
       summary_.add_failure(frame.name, result.error().message);
       code_ = kBadResult;
     }

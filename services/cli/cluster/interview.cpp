@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/json.hpp"
 #include "common/base/printable.hpp"
 #include "services/cli/local/deferred_signal.hpp"
@@ -47,7 +48,7 @@ Status Interview::run(Frames& frames, int timeout_s) {
 }
 
 Status Interview::give_up(const Frames& frames, const std::string& error) {
-  const nlohmann::json outcome{{"state", "unanswered"}, {"error", error}};
+  const nlohmann::json outcome{{"state", protocol::JobState::unanswered}, {"error", error}};
   for (const auto& [job, question] : open_) {
     nlohmann::json own = outcome;
     own["job"] = job;
@@ -80,8 +81,9 @@ Result<bool> Interview::ask(Frames& frames) {
     if (has_read_all_) return false;
     if (!listener_.wants(frame->name)) return true;
     if (!frame->data) {
-      HYPS_CHECK(listener_.take(asked_++, *frame,
-                                {{"state", "not sent"}, {"error", frame->data.error().message}}));
+      HYPS_CHECK(listener_.take(
+          asked_++, *frame,
+          {{"state", protocol::JobState::not_sent}, {"error", frame->data.error().message}}));
       return true;
     }
     next_ = Question{asked_++, random_name(), std::move(*frame)};
@@ -99,8 +101,7 @@ Status Interview::ask_again(bool all) {
     if (!all) {
       const auto known = client_.query("job", job, Milliseconds(1000));
       if (!known && known.error().kind == ErrorKind::disconnected) break;
-      const std::string state = known ? known->value("state", "") : "";
-      if (state == "waiting" || state == "running") continue;
+      if (known && is_unfinished(reply::state_in(*known))) continue;
     }
     HYPS_TRY(const bool is_on_its_way, publish(question));
     if (!is_on_its_way) break;

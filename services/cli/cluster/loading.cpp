@@ -31,8 +31,8 @@ LoadingState loading_state(const std::vector<reply::Copy>& routes, const std::st
   for (const auto& route : routes) {
     if (route.plan != plan) continue;
     Count& count = counts[route.partition];
-    count = {count.routes + 1, count.loaded + (route.state == "loaded" ? 1 : 0), route.replicas,
-             static_cast<std::uint64_t>(route.memory_bytes)};
+    count = {count.routes + 1, count.loaded + (route.state == reply::Copy::State::loaded ? 1 : 0),
+             route.replicas, static_cast<std::uint64_t>(route.memory_bytes)};
   }
   LoadingState state;
   for (const auto& [name, count] : counts) {
@@ -51,11 +51,9 @@ bool has_problem(Client& client, const std::vector<std::string>& partitions) {
   const auto reply = reply::list<reply::Worker>(client);
   if (!reply) return false;
   for (const auto& worker : *reply) {
-    const std::string& problem = worker.problem;
-    const auto is_named = [&](const std::string& name) {
-      return problem.find("/" + name + " ") != std::string::npos;
-    };
-    if (std::ranges::any_of(partitions, is_named)) return true;
+    for (const reply::Problem& problem : worker.problems) {
+      if (std::ranges::count(partitions, problem.partition) > 0) return true;
+    }
   }
   return false;
 }

@@ -35,12 +35,13 @@ Result<cnn::DType> type_named(const std::string& name) {
 
 // The answer's list of outputs.
 Result<std::vector<cnn::Value>> outputs_of(const reply::JobDetails& reply, const std::string& job) {
-  const std::string& state = reply.state;
-  if (state == "failed") {
+  const protocol::JobState state = reply.state;
+  if (state == protocol::JobState::failed) {
     return Error{ErrorKind::invalid, "job " + job + " failed: " + reply.error};
   }
-  if (state != "done") {
-    return Error{ErrorKind::invalid, "job " + job + " is not finished yet, it is " + state};
+  if (state != protocol::JobState::done) {
+    return Error{ErrorKind::invalid,
+                 "job " + job + " is not finished yet, it is " + enum_name(state)};
   }
   if (reply.answer.contains("accelerators")) {
     return invalid("an accelerator computed job " + job +

@@ -27,7 +27,8 @@ Result<reply::Outcome> result_of(Client& client, const ModelName& model, const B
     const auto message = client.next_message(Milliseconds(1000));
     if (!message || message->correlation != job) continue;
     auto outcome = reply::read<reply::Outcome>(parse_json_or_discard(message->payload.text()));
-    return !outcome || outcome->state == "done" ? outcome : invalid(outcome->error);
+    return !outcome || outcome->state == protocol::JobState::done ? outcome
+                                                                  : invalid(outcome->error);
   }
   return Error{ErrorKind::disconnected, "timed out waiting for the result"};
 }

@@ -7,6 +7,7 @@
 #include "common/cluster/runtime/process.hpp"
 #include "services/cli/cluster/accelerators.hpp"
 #include "services/cli/commands/options.hpp"
+#include "services/cli/output/lists.hpp"
 #include "services/cli/output/table.hpp"
 
 namespace hyps::cli {
@@ -18,12 +19,13 @@ Result<reply::Accelerator> await_verdict(Client& client, const protocol::Acceler
   while (runtime::now().steady < deadline && !runtime::stop_requested().load()) {
     HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
     for (const reply::Accelerator& one : status.accelerators) {
-      const std::string& state = one.state;
+      const protocol::AcceleratorState state = one.state;
       const std::string problem = printable(one.problem);
-      if (one.name != accelerator.name || state == "starting") continue;
-      if (state == "unreachable") return Error{ErrorKind::disconnected, problem};
+      if (one.name != accelerator.name || state == protocol::AcceleratorState::starting) continue;
+      if (state == protocol::AcceleratorState::unreachable)
+        return Error{ErrorKind::disconnected, problem};
       if (!problem.empty()) return invalid(problem);
-      if (state == "serving" || accelerator.known.empty()) return one;
+      if (state == protocol::AcceleratorState::serving || accelerator.known.empty()) return one;
     }
     std::this_thread::sleep_for(Milliseconds(100));
   }
@@ -47,7 +49,7 @@ Result<int> add_and_test(const Cli& cli, protocol::Accelerator accelerator) {
   }
   if (cli.json()) {
     fmt::print("{}\n", Json(*state).dump(2));
-  } else if (state->state == "serving") {
+  } else if (state->state == protocol::AcceleratorState::serving) {
     fmt::print("{} agrees with a CPU worker, and computes {} from now on\n{} sends it {}\n",
                accelerator.name, accelerator.model, state->host, state->format);
   } else {
@@ -61,10 +63,9 @@ Result<int> list_accelerators(const Cli& cli) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
   HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(*client));
   Table table({"ACCELERATOR", "ADDRESS", "MODEL", "STATE", "HOST", "FORMAT", "DONE", "PROBLEM"});
-  for (reply::Accelerator one : status.accelerators) {
-    std::ranges::replace(one.state, '_', ' ');
-    table.add({one.name, one.address, one.model, one.state, one.host, one.format,
-               std::to_string(one.done), one.problem});
+  for (const reply::Accelerator& one : status.accelerators) {
+    table.add({one.name, one.address, one.model, as_words(enum_name(one.state)), one.host,
+               one.format, std::to_string(one.done), one.problem});
   }
   fmt::print("{}", cli.json() ? Json(status.accelerators).dump(2) + "\n" : table.text());
   return kOk;

@@ -211,7 +211,9 @@ Result<int> report(const Cli& cli, BenchOptions options) {
     }
   }
   BoardFacts facts = board_facts(read);
-  const std::string problem = watch.problem("", runtime::now().steady);
+  std::string problem;
+  for (const auto& one : watch.problems(runtime::now().steady))
+    problem += (problem.empty() ? "" : "; ") + one.message;
   facts.insert(
       facts.end(),
       {{"throttling", !watch.has_sensors() ? "unknown"

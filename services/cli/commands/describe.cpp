@@ -101,7 +101,7 @@ Result<int> run(const Cli& cli, const DescribeOptions& options) {
     return kOk;
   }
   HYPS_TRY(const auto job, reply::read<reply::JobDetails>(json));
-  if (job.state == "done" && job.answer.is_object())
+  if (job.state == protocol::JobState::done && job.answer.is_object())
     fmt::print("{:<18} {}\n", "answer", in_one_line(findings_in(job.answer, 0)));
   fmt::print("\n{}", timeline_text(job.timeline));
   HYPS_TRY(const std::string forecast, forecast_of_job(*client, job, options.model_file));

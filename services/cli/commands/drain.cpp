@@ -17,6 +17,8 @@ namespace {
 struct DrainOptions {
   std::string worker;
   bool undo = false;
+  bool release = false;
+  bool forget = false;
   int timeout_s = 60;
 };
 
@@ -32,8 +34,22 @@ Result<std::string> problems(Client& client) {
   return all;
 }
 
+Result<int> release_or_forget(Client& client, const DrainOptions& options) {
+  // The hub forgets an unknown worker without complaint, which would hide a mistake in the name.
+  if (options.forget) HYPS_CHECK(reply::ask<reply::Worker>(client, options.worker));
+  const char* what = options.forget ? protocol::kForgetWorker : protocol::kReleaseWorker;
+  const auto reply = client.request(protocol::Query{0, what, options.worker});
+  if (!reply && reply.error().kind == ErrorKind::invalid)
+    return Error{ErrorKind::unsupported, "this needs hyps 0.7.0 on the hub; upgrade the hub"};
+  HYPS_CHECK(reply);
+  fmt::print("{} {}\n", options.worker,
+             options.forget ? "is no longer listed" : "is not quarantined any more");
+  return kOk;
+}
+
 Result<int> drain(const Cli& cli, const DrainOptions& options) {
   HYPS_TRY(const auto client, connect_client(cli, Milliseconds(5000)));
+  if (options.release || options.forget) return release_or_forget(*client, options);
   HYPS_TRY(const auto reply,
            client->request(protocol::Drain{0, WorkerId(options.worker), options.undo}));
   if (options.undo) {
@@ -65,6 +81,13 @@ void add_drain(Cli& cli) {
       cli.add_verb("drain", "Move all partitions off a worker before maintenance", false);
   verb.option("worker", &options->worker, "Name in the cluster").required();
   verb.flag("--undo", &options->undo, "Return the worker to service");
+  verb.flag("--release", &options->release, "Instead, end the worker's quarantine");
+  verb.flag("--forget", &options->forget, "Instead, remove a worker that is offline from the list");
+  verb.check([options] {
+    const bool are_several =
+        options->undo ? options->release || options->forget : options->release && options->forget;
+    return std::string(are_several ? "choose one of --undo, --release and --forget" : "");
+  });
   verb.option("--timeout", &options->timeout_s, "Seconds to wait").show_default();
   cli.when_given(verb, [&cli, options] { return drain(cli, *options); });
 }

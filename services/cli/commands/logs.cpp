@@ -60,8 +60,7 @@ Result<int> follow_job(const Cli& cli, Client& client, const std::string& job) {
       told = number;
       print_now(line_of(cli, event));
     }
-    const std::string& state = reply.state;
-    if (state != "waiting" && state != "running") return kOk;
+    if (!is_unfinished(reply.state)) return kOk;
     std::this_thread::sleep_for(kPause);
   }
 }

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/api/replies/replies.hpp"
 #include "common/base/text.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/cli/output/some_names.hpp"
@@ -75,7 +76,7 @@ Status write_coco(const std::string& results, const CocoIds& ids, const std::str
     const Json json = parse_json_or_discard(line);
     if (!json.is_object())
       return invalid(results + " has a damaged line; delete it, and repeat the command");
-    if (text_in(json, "state") != "done") continue;
+    if (reply::state_in(json) != protocol::JobState::done) continue;
     HYPS_TRY(const ImageResult result, read_result(json));
     if (!result.is(ImageResult::Kind::boxes)) return invalid("--coco needs a detector");
     const Json image = coco_image_id(ids, text_in(json, "image"));

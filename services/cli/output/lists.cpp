@@ -32,7 +32,9 @@ std::string worker_state(const reply::Worker& worker) {
 std::string shown(const reply::Votes& votes) {
   Table workers({"WORKER", "AGREEMENTS", "IN A ROW", "LIES", "QUARANTINED"});
   for (const auto& w : votes.workers) {
-    workers.add({w.worker, to_string(w.agreements), to_string(w.agreements_in_a_row),
+    workers.add({w.worker, to_string(w.agreements),
+                 to_string(w.agreements_in_a_row) +
+                     (w.agreements_needed ? " of " + to_string(*w.agreements_needed) : ""),
                  to_string(w.lies), w.quarantined ? "yes" : "no"});
   }
   Table checks({"SPOT CHECK", "IMAGE", "OUTCOME", "LIARS", "TOOK PART", "DETAIL"});
@@ -58,9 +60,9 @@ std::string shown(const std::vector<reply::Model>& models) {
   Table table(
       {"MODEL", "STATE", "FOR", "PARTITIONS", "WAITING", "RUNNING", "DONE", "FAILED", "PROBLEM"});
   for (const auto& m : models) {
-    table.add({m.name, m.degraded ? "degraded" : m.state, m.objective, to_string(m.partitions),
-               to_string(m.jobs_waiting), to_string(m.jobs_running), to_string(m.jobs_done),
-               to_string(m.jobs_failed),
+    table.add({m.name, m.degraded ? "degraded" : enum_name(m.state), m.objective,
+               to_string(m.partitions), to_string(m.jobs_waiting), to_string(m.jobs_running),
+               to_string(m.jobs_done), to_string(m.jobs_failed),
                m.problem + (m.replaces.empty() ? "" : "; the previous version is serving")});
   }
   return table.text();
@@ -96,8 +98,6 @@ std::string broker_text(const reply::Broker& broker) {
                                 broker.subscribers, broker.subscribers == 1 ? "" : "s",
                                 broker.results_kept));
   }
-  if (broker.images_refused > 0)
-    parts.push_back(fmt::format("{} images refused for lack of space", broker.images_refused));
   if (broker.messages_dropped > 0)
     parts.push_back(fmt::format("{} messages dropped", broker.messages_dropped));
   return parts.empty() ? "" : row_text("broker   {}", fmt::format("{}", fmt::join(parts, "; ")));
@@ -150,16 +150,48 @@ std::string gateways_text(const std::vector<reply::Gateway>& gateways) {
          requests;
 }
 
-std::string accelerator_text(reply::Accelerator one) {
-  std::ranges::replace(one.state, '_', ' ');
-  if (one.state == "serving") {
-    one.state += fmt::format(" through {}, {:.0f} ms per image, {:.0f} % busy", one.host,
-                             one.compute_ms, 100 * one.load);
+std::string accelerator_text(const reply::Accelerator& one) {
+  std::string state = as_words(enum_name(one.state));
+  if (one.state == protocol::AcceleratorState::serving) {
+    state += fmt::format(" through {}, {:.0f} ms per image, {:.0f} % busy", one.host,
+                         one.compute_ms, 100 * one.load);
   }
-  return row_text("accelerator {} for {}: {}", one.name, one.model, one.state);
+  return row_text("accelerator {} for {}: {}", one.name, one.model, state);
+}
+
+std::string quarantine_text(const reply::ClusterStatus& status) {
+  std::string out;
+  if (!status.workers_quarantined.empty()) {
+    out = row_text(
+              "         quarantined for wrong results: {}; see `hyps get votes`, or end it with "
+              "`hyps drain WORKER --release`",
+              names(status.workers_quarantined)) +
+          "         a worker returns once it passes the hub's tests, or with `hyps drain WORKER "
+          "--release`\n";
+  }
+  Texts record;
+  for (const auto& [worker, count] : status.quarantines) {
+    if (count > 1 || std::ranges::count(status.workers_quarantined, worker) == 0)
+      record.push_back(count == 1 ? worker + " once" : fmt::format("{} {} times", worker, count));
+  }
+  return record.empty()
+             ? out
+             : out + row_text("         caught with wrong results so far: {}", names(record));
+}
+
+std::string refusals_text(const std::map<std::string, std::int64_t>& refused) {
+  Texts reasons;
+  for (const auto& [code, count] : refused)
+    reasons.push_back(fmt::format("{} {}", count, as_words(code)));
+  return row_text("refused  {}; see `hyps get incidents`", names(reasons));
 }
 
 }  // namespace
+
+std::string as_words(std::string name) {
+  std::ranges::replace(name, '_', ' ');
+  return name;
+}
 
 std::string shown(const std::vector<reply::Worker>& workers) {
   Table table({"WORKER", "STATE", "ZONE", "CORES", "ISA", "MEMORY", "USED", "PARTITIONS", "LOADED",
@@ -177,8 +209,8 @@ std::string shown(const std::vector<reply::Worker>& workers) {
 std::string shown(const std::vector<reply::Job>& jobs) {
   Table table({"JOB", "MODEL", "STATE", "STORED", "MS", "RECOVERIES", "ANSWER", "PICTURE"});
   for (const auto& j : jobs) {
-    table.add({j.job, j.model, j.state, fmt::format("{} of {}", j.stored, j.partitions),
-               j.state == "done" ? fmt::format("{}.0", j.latency_ms.value_or(0)) : "-",
+    table.add({j.job, j.model, enum_name(j.state), fmt::format("{} of {}", j.stored, j.partitions),
+               j.is_done() ? fmt::format("{}.0", j.latency_ms.value_or(0)) : "-",
                std::to_string(j.recoveries), answer_text(j), j.name});
   }
   return table.text();
@@ -188,9 +220,9 @@ std::string shown(const std::vector<reply::Copy>& copies) {
   Table table(
       {"MODEL", "PARTITION", "KIND", "WORKER", "STATE", "EPOCH", "MEMORY", "RUNS", "ARITHMETIC"});
   for (const auto& p : copies) {
-    table.add({p.model, p.partition, p.kind, or_dash(p.worker), p.state, std::to_string(p.epoch),
-               format_bytes(p.memory_bytes), std::to_string(p.own_runs.value_or(p.runs)),
-               p.arithmetic});
+    table.add({p.model, p.partition, p.kind, or_dash(p.worker), enum_name(p.state),
+               std::to_string(p.epoch), format_bytes(p.memory_bytes),
+               std::to_string(p.own_runs.value_or(p.runs)), p.arithmetic});
   }
   table.drop_if_empty("ARITHMETIC");
   return table.text();
@@ -247,15 +279,14 @@ std::string shown(const std::vector<reply::FeatureMap>& maps) {
 std::string shown(const reply::ClusterStatus& status) {
   std::string out =
       row_text("workers  {} online, {} offline", status.workers_online, status.workers_offline);
-  if (!status.workers_quarantined.empty())
-    out += row_text("         quarantined for wrong results: {}; see `hyps get votes`",
-                    names(status.workers_quarantined));
+  out += quarantine_text(status);
   out += row_text("jobs     {} running, {} waiting, {} done, {} failed", status.jobs_running,
                   status.jobs_waiting, status.jobs_done, status.jobs_failed);
   if (const auto count = status.jobs_superseded; count > 0)
     out += row_text("         {} superseded by a newer image from the same source", count);
+  if (!status.refused.empty()) out += refusals_text(status.refused);
   for (const auto& [name, state, problem, degraded] : status.models)
-    out += row_text("model    {}: {}{}", name, degraded ? "degraded" : state,
+    out += row_text("model    {}: {}{}", name, degraded ? "degraded" : enum_name(state),
                     problem.empty() ? "" : ", " + problem);
   for (const auto& one : status.accelerators) out += accelerator_text(one);
   if (!status.gateways.empty()) out += gateways_text(status.gateways);
@@ -296,7 +327,7 @@ Result<std::string> shown(const std::string& what, const Json& json) {
 }
 
 std::string event_text(const reply::JobEvent& event) {
-  std::string line = fmt::format("{:>7}.0 ms  {:<10}", event.ms, event.event);
+  std::string line = fmt::format("{:>7}.0 ms  {:<10}", event.ms, enum_name(event.event));
   if (!event.partition.empty()) line += fmt::format(" {:<8}", event.partition);
   if (!event.worker.empty()) line += " " + event.worker;
   if (event.compute_ms) line += fmt::format("  computed in {:.1f} ms", *event.compute_ms);

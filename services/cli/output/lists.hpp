@@ -10,6 +10,9 @@ Result<std::string> shown(const std::string& what, const Json& json);
 std::string shown(const std::vector<reply::Verdict>& verdicts);
 std::string shown(const std::vector<reply::Checkpoint>& checkpoints);
 std::string shown(const std::vector<reply::Incident>& incidents);
+
+// Turns "set_aside" into "set aside".
+std::string as_words(std::string name);
 std::string shown(const reply::ClusterStatus& status);
 std::string shown(const std::vector<reply::Worker>& workers);
 std::string shown(const std::vector<reply::Job>& jobs);

@@ -25,14 +25,14 @@ std::vector<planning::Slot> measured_slots(const reply::Timeline& timeline,
   std::map<std::pair<std::string, std::string>, double> given_s;  // last, by partition and worker
   std::map<std::string, planning::Slot> stored;
   for (const reply::JobEvent& event : timeline) {
-    const std::string what = event.event;
+    const protocol::EventKind what = event.event;
     const std::string name = event.partition;
     const std::string worker = event.worker;
     const double at_s = static_cast<double>(event.ms) / 1000;
-    if (what == "started") given_s[{name, worker}] = at_s;
+    if (what == protocol::EventKind::started) given_s[{name, worker}] = at_s;
     const partition::Partition* part = plan.find(protocol::main_stage_of(PartitionName(name)));
     const auto given = given_s.find({name, worker});
-    if (what != "stored" || part == nullptr || given == given_s.end()) continue;
+    if (what != protocol::EventKind::stored || part == nullptr || given == given_s.end()) continue;
     const double in = bytes_in(part->inputs);
     const double out = bytes_in(part->outputs);
     const double busy_s = event.compute_ms.value_or(0) / 1000 + event.load_ms.value_or(0) / 1000;

@@ -14,7 +14,7 @@ namespace {
 std::map<std::string, reply::JobEvent> stored_events(const reply::Timeline& timeline) {
   std::map<std::string, reply::JobEvent> stored;
   for (const reply::JobEvent& event : timeline) {
-    if (event.event == "stored") stored[event.partition] = event;
+    if (event.event == protocol::EventKind::stored) stored[event.partition] = event;
   }
   return stored;
 }

@@ -134,7 +134,7 @@ Result<std::int64_t> ResultFile::read_records() {
 Status ResultFile::append(Json result, const reply::Outcome& outcome) {
   const std::string image = result.at("image");
   const std::string key = fmt::format("{}{:0{}x}", prefix_, key_of(image), kKeyDigits);
-  const bool is_done = outcome.state == "done";
+  const bool is_done = outcome.is_done();
   const char* state = is_done ? "done" : "failed";
   if (is_csv_) {
     return write(fmt::format("{},{},{},{},{}\n", key, state, text_cell(image),

@@ -16,20 +16,22 @@ void ResultPrinter::add(const Json& result, const reply::Outcome& outcome) {
     fmt::print("{}\n  {}", count_ == 1 ? "[" : ",", fmt::join(lines, "\n  "));
     return flush_output();
   }
-  const auto& [job, model, state, error, recoveries, latency_ms] = outcome;
   std::string image = result.at("image");
   const std::string time =
       result.contains("time_s") ? fmt::format("{:.3f} s", result.value("time_s", 0.0)) : "";
-  if (state != "done") return table_.add({image, state, "", "", "", "", job, time, error});
+  if (!outcome.is_done()) {
+    return table_.add(
+        {image, enum_name(outcome.state), "", "", "", "", outcome.job, time, outcome.error});
+  }
   const std::vector<Finding> findings = findings_in(result, top_);
   Texts notes;
-  if (recoveries > 0) notes.push_back(fmt::format("{} recoveries", recoveries));
+  if (outcome.recoveries > 0) notes.push_back(fmt::format("{} recoveries", outcome.recoveries));
   for (const auto& [key, noun] : {std::pair("detections", "boxes"), {"segments", "segments"}}) {
     if (result.contains(key) && result[key].size() > findings.size())
       notes.push_back(
           fmt::format("{} of {} {}; see --top", findings.size(), result[key].size(), noun));
   }
-  Texts rest{fmt::format("{}.0", latency_ms.value_or(0)), job, time,
+  Texts rest{fmt::format("{}.0", outcome.latency_ms.value_or(0)), outcome.job, time,
              fmt::format("{}", fmt::join(notes, "; "))};
   for (const Finding& found : findings) {
     table_.add({std::exchange(image, ""), found.what, found.score, found.box, found.then, rest[0],

@@ -121,23 +121,24 @@ class Tracks {
 
  private:
   void take(const reply::JobEvent& event) {
-    const std::string what = event.event;
+    const protocol::EventKind what = event.event;
     const double ms = static_cast<double>(event.ms);
     last_ = std::max(last_, ms);
     const std::pair place(event.worker, event.partition);
-    if (what == "started") {
+    if (what == protocol::EventKind::started) {
       open_.insert_or_assign(place, ms);
       if (!first_start_) first_start_ = ms;
     }
-    if (what == "vote") votes_[place.second] = ms;
-    if (what != "stored" && what != "recovered") return;
+    if (what == protocol::EventKind::vote) votes_[place.second] = ms;
+    if (what != protocol::EventKind::stored && what != protocol::EventKind::recovered) return;
     const auto started = open_.find(place);
     if (started == open_.end()) return;  // its beginning made room in a long timeline
     const double begin = started->second;
     open_.erase(started);
     stays_[place.first].push_back(
-        what == "stored" ? stored_stay(event, begin)
-                         : Stay{place.second, begin, ms, {}, "taken back: " + event.detail});
+        what == protocol::EventKind::stored
+            ? stored_stay(event, begin)
+            : Stay{place.second, begin, ms, {}, "taken back: " + event.detail});
   }
 
   static void write(json& events, int track, const Stay& stay) {
@@ -156,7 +157,7 @@ class Tracks {
 
 // What is no stay of a partition: a mark on the hub's track.
 json mark(const reply::JobEvent& event) {
-  std::string name = event.event;
+  std::string name = enum_name(event.event);
   if (!event.partition.empty()) name += " " + event.partition;
   json out = {{"ph", "i"},   {"s", "t"},     {"pid", kProcess},
               {"tid", kHub}, {"name", name}, {"ts", microseconds(static_cast<double>(event.ms))}};
@@ -178,8 +179,9 @@ json trace_of(const reply::JobDetails& job) {
   events.push_back(slice(kHub, "job " + id, 0, tracks.last()));
   write_stage(events, kHub, {"waiting", 0, tracks.first_start()});
   for (const reply::JobEvent& event : job.timeline) {
-    const std::string what = event.event;
-    if (what != "started" && what != "stored") events.push_back(mark(event));
+    const protocol::EventKind what = event.event;
+    if (what != protocol::EventKind::started && what != protocol::EventKind::stored)
+      events.push_back(mark(event));
   }
   tracks.write(events);
   return {{"traceEvents", std::move(events)}, {"displayTimeUnit", "ms"}};

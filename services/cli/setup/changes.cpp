@@ -86,8 +86,10 @@ class ChangePlanner {
     if (exists) {
       const reply::Model& actual = present->second.model;
       HYPS_TRY(const bool matches, present->second.matches(options, source.keys));
-      if (matches && actual.state == "waiting") unready_.push_back(options.name);
-      if (matches && (actual.state != "failed" || !actual.replaces.empty())) return {};
+      if (matches && actual.state == protocol::ModelState::waiting)
+        unready_.push_back(options.name);
+      if (matches && (actual.state != protocol::ModelState::failed || !actual.replaces.empty()))
+        return {};
     }
     written_.insert({kDeploymentRecords + options.name, kDefaultDetectorRecord});
     HYPS_TRY(const Model model, check_deployment(cli_, options));

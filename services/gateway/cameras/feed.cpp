@@ -123,7 +123,7 @@ void Feed::on_outcome(Json outcome) {
     recheck_job_ = {};
     return step(Monitor::Rechecked{recheck_result(outcome)});
   }
-  auto sent = sampler_.on_outcome(job, text_in(outcome, "state"), steady_now());
+  auto sent = sampler_.on_outcome(job, reply::state_in(outcome), steady_now());
   step(Monitor::Outcome{std::move(outcome), std::move(sent)});
 }
 

@@ -84,6 +84,8 @@ void Fleet::receive(const bus::Message& message) {
     if (feed != feeds_.end()) feed->second.on_permit(*permit);
   } else if (message.topic.ends_with("/beat")) {
     take_heartbeat(sender, parse_json_or_discard(message.payload.text()));
+  } else if (message.payload.empty()) {
+    return;  // A retained status was deleted, which stops no gateway.
   } else if (message.payload.text() != bus::kOnline) {
     heartbeats_.erase(sender);
     schedule_history_checks();

@@ -143,15 +143,17 @@ void Monitor::on(const SourceFailed& failure) {
 }
 
 void Monitor::on(const Outcome& outcome) {
-  const std::string state = text_in(outcome.json, "state");
-  if (state == "superseded" || (state == "done" && !outcome.frame)) return;
+  const protocol::JobState state = reply::state_in(outcome.json);
+  if (state == protocol::JobState::superseded ||
+      (state == protocol::JobState::done && !outcome.frame))
+    return;
   auto result = read_result(outcome.json);
   if (result && result->is(ImageResult::Kind::boxes) && !result->picture) {
     result = invalid("it has no 'picture'");
   }
   if (!result) {
     job_problem_ = "a worker returned a malformed result: " + result.error().message;
-  } else if (state == "done") {
+  } else if (state == protocol::JobState::done) {
     take_result(std::move(*result), *outcome.frame);
   } else {
     job_problem_ = text_in(outcome.json, "error").substr(0, 300);

@@ -72,10 +72,10 @@ Sampler::Effects Sampler::on_permit(Milliseconds now, double idle_share) {
   return {.submit = submit(now)};
 }
 
-std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_view state,
+std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, protocol::JobState state,
                                                  Milliseconds now) {
-  if (state != "done") permitted_until_ = Milliseconds(0);
-  if (state == "superseded") {
+  if (state != protocol::JobState::done) permitted_until_ = Milliseconds(0);
+  if (state == protocol::JobState::superseded) {
     paused_until_ = now + kResendInterval;
   } else {
     paused_until_ = now;
@@ -83,13 +83,13 @@ std::optional<Sampler::Sent> Sampler::on_outcome(const JobId& job, std::string_v
   }
   if (const auto late = std::ranges::find(overdue_, job, &Sent::job); late != overdue_.end()) {
     Sent sent = std::move(*late);
-    overdue_.erase(state == "done" ? overdue_.begin() : late, late + 1);
+    overdue_.erase(state == protocol::JobState::done ? overdue_.begin() : late, late + 1);
     return sent;
   }
   const auto found = std::ranges::find(pending_, job, [](const Pending& p) { return p.sent.job; });
   if (found == pending_.end()) return std::nullopt;
   Sent sent = std::move(found->sent);
-  if (state == "done") {
+  if (state == protocol::JobState::done) {
     reference_ = std::move(found->thumbnail);
     pending_.erase(pending_.begin(), found + 1);  // Results arrive in order.
     overdue_.clear();

@@ -6,6 +6,7 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
+#include "common/cluster/protocol/states.hpp"
 #include "common/vision/regions/regions.hpp"
 #include "common/vision/tracking/pipeline.hpp"
 #include "common/vision/video/frame_parser.hpp"
@@ -43,7 +44,7 @@ class Sampler {
   // `idle_share` is the spare time of the workers, as the permit reports it.
   Effects on_permit(Milliseconds now, double idle_share = 0);
   // Returns the job's frame. There is none for a repeated outcome, or for a job of another reader.
-  std::optional<Sent> on_outcome(const JobId& job, std::string_view state, Milliseconds now);
+  std::optional<Sent> on_outcome(const JobId& job, protocol::JobState state, Milliseconds now);
   // The hub or the broker has restarted, so offers and jobs may be lost.
   void reset();
 

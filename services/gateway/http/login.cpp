@@ -28,7 +28,7 @@ Result<std::unique_ptr<client::Client>> connect_user(const runtime::BrokerConfig
   HYPS_TRY(auto client, client::Client::start(std::move(link)));
   // Waiting also after a refusal slows down the guessing of passwords.
   if (const Status connected = client->wait_for_broker(Milliseconds(5000)); !connected) {
-    return Error{ErrorKind::disconnected, client::is_login_refusal(connected.error().message)
+    return Error{ErrorKind::disconnected, client->obstacle() == bus::Obstacle::login
                                               ? "the broker refuses this user name or password"
                                               : "the broker is offline; see `hyps get status`"};
   }

@@ -67,7 +67,7 @@ void add_broker_advice(const BrokerHealth& broker, std::vector<std::string>& adv
 std::vector<std::string> advice_of(const State& s) {
   std::map<std::string, int> unused;
   if (std::any_of(s.models.begin(), s.models.end(),
-                  [](const auto& model) { return model.second.state == "ready"; })) {
+                  [](const auto& model) { return model.second.state == ModelState::ready; })) {
     for (const auto& [id, worker] : s.workers) ++unused[why_unused(s, worker)];
   }
   std::vector<std::string> advice;

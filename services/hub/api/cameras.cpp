@@ -55,7 +55,7 @@ std::string cameras_text(const Api& api) {
   for (const std::string& name : api.records.cameras()) {
     const auto found = health.find(name);
     list.push_back({name, text_in(definition_of(api.records, name), "model"),
-                    found == health.end() ? "starting" : found->second.state});
+                    found == health.end() ? protocol::CameraState::starting : found->second.state});
   }
   return list_text(list);
 }

@@ -3,7 +3,6 @@
 #include <cmath>
 #include <cstring>
 
-#include "common/api/replies/story.hpp"
 #include "common/model/cnn/npy.hpp"
 #include "services/hub/api/job_answers.hpp"
 #include "services/hub/api/pictures.hpp"
@@ -26,9 +25,9 @@ void with_record(const State& s, Io& io, const JobId& id, const Replier& reply,
 
 Checkpoints checkpoints_of(const State& s, const JobRecord& job) {
   Checkpoints all;
-  std::map<std::string, std::string> votes;  // The latest, by partition.
+  std::map<std::string, protocol::EventFacts> votes;  // The latest, by partition.
   for (const TimelineEvent& event : job.timeline) {
-    if (event.event == "vote") votes[event.partition] = event.detail;
+    if (event.event == EventKind::vote) votes[event.partition] = event.facts;
     for (const CheckpointNote& note : event.checkpoints) {
       const cnn::Value& value = note.value;
       std::erase_if(all, [&](const auto& replaced) { return replaced.tensor == value.name; });
@@ -37,11 +36,10 @@ Checkpoints checkpoints_of(const State& s, const JobRecord& job) {
     }
   }
   for (const reply::JobEvent& event : late_votes(s, job.summary))
-    votes[event.partition] = event.detail;
+    votes[event.partition] = {event.agree, event.differ, {}};
   for (reply::Checkpoint& one : all) {
-    const reply::Verdict verdict = reply::verdict_in(votes[one.partition]);
-    one.agree = verdict.agree;
-    one.differ = verdict.differ;
+    one.agree = votes[one.partition].agree;
+    one.differ = votes[one.partition].differ;
   }
   return all;
 }

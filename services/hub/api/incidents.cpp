@@ -1,5 +1,9 @@
 #include "services/hub/api/incidents.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 #include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
@@ -11,22 +15,37 @@ constexpr int kIncidentWriteBurst = 10;
 constexpr Milliseconds kQuickRecovery{5000};
 constexpr const char* kOffline = " is offline";
 constexpr const char* kQuarantined = " is quarantined";
+constexpr Milliseconds kShortestFreeze{3000};
+constexpr Milliseconds kBurstPause{600'000};
+constexpr Milliseconds kLately{600};  // A worker sends three heartbeats in this time.
+
+using Of = Outage::Of;
+
+const char* loss_text(Loss loss) {
+  if (loss == Loss::crashed) return " crashed or was stopped.";
+  if (loss == Loss::stopped) return " was stopped.";
+  return loss == Loss::silent ? " stopped responding." : " restarted.";
+}
 
 }  // namespace
 
 void Incidents::restore(const std::string& record) {
   if (record.empty() && s_.models.empty()) return;
+  std::string cause = "The hub restarted.";
   try {
     const nlohmann::json stored = parse_json(record.empty() ? text() : record);
     stored.at(reply::Incident::kList).get_to(incidents_);
     stored.at("troubles").get_to(troubles_);
+    if (stored.value("machine", s_.config.machine) != s_.config.machine)
+      cause = "The hub's machine restarted, perhaps after a power cut.";
   } catch (const nlohmann::json::exception&) {
     io_.log(Log::Level::error, "record.damaged", {{"record", kIncidents}});
   }
   add("the hub has restarted, or another control node has taken over", false);
-  begin_recovery({}, s_.config.control_name.empty()
-                         ? "The hub restarted."
-                         : "The hub on " + s_.config.control_name + " took over.");
+  if (!s_.config.control_name.empty())
+    cause = "The hub on " + s_.config.control_name + " took over.";
+  begin_recovery({}, cause);
+  start_ = added_;
   for (const auto& [place, job] : s_.jobs.active()) add_job(added_, job.summary());
   list_named_jobs();
 }
@@ -37,6 +56,117 @@ void Incidents::add(std::string text, bool is_failure) {
   if (++added_ > kMaxIncidents) recoveries_.erase(added_ - kMaxIncidents);
   needs_write_ = true;
 }
+
+void Incidents::retell(std::size_t number, const std::string& story) {
+  if (added_ - number >= incidents_.size()) return;
+  if (std::exchange(numbered(number).story, story) != story) needs_write_ = true;
+}
+
+// ---- Outages ------------------------------------------------------------------------------------
+
+void Incidents::begin_outage(Of of, std::string text, std::string cause, Milliseconds began) {
+  if (outages_.contains(of)) return;
+  add(std::move(text), true);
+  incidents_.front().unix_ms -= (s_.now.steady - began).count();
+  outages_.emplace(of, OpenOutage{added_, {of, std::move(cause), began}});
+  follow_outages();
+}
+
+void Incidents::end_outage(Of of) {
+  auto open = outages_.extract(of);
+  if (!open) return;
+  auto& [number, outage] = open.mapped();
+  outage.follow(s_);
+  outage.end(s_.now.steady);
+  retell(number, outage.story());
+  if (of == Of::network) excused_since_ = s_.now.steady;
+}
+
+void Incidents::follow_outages() {
+  for (auto& [of, open] : outages_) {
+    open.outage.follow(s_);
+    retell(open.number, open.outage.story());
+  }
+}
+
+void Incidents::watch_clock() {
+  if (!last_event_) return;
+  const Milliseconds last = std::exchange(*last_event_, s_.now.steady);
+  if (s_.now.steady - last < kShortestFreeze) return;
+  begin_outage(Of::hub, "the hub was frozen", "The hub was frozen, or waited for its disk.", last);
+  end_outage(Of::hub);
+  thawed_at_ = s_.now.steady;
+}
+
+void Incidents::on_connected() {
+  if (last_event_) excused_since_ = s_.now.steady;
+  last_event_ = s_.now.steady;
+  end_outage(Of::broker);
+}
+
+void Incidents::on_disconnected() {
+  if (!last_event_) return;
+  for (const Worker& worker : s_.workers.devices()) {
+    if (worker.online) excuse(worker.info.id);
+  }
+  // The broker drops a hub that has been frozen for long.
+  if (thawed_at_ && s_.now.steady - *thawed_at_ < kShortestFreeze) return;
+  begin_outage(Of::broker, "the broker is unreachable",
+               "The broker stopped, or the hub lost its connection to it.", s_.now.steady);
+}
+
+bool Incidents::watch_services() {
+  if (!s_.io.is_connected()) return false;
+  bool has_changed = false;
+  for (const bus::Role role : Services::kRoles) {
+    const Of of = role == bus::Role::voter ? Of::voter : Of::manager;
+    const Services::Presence& presence = s_.services.of(role);
+    const bool is_gone = is_missing(s_, role);
+    if (is_gone == outages_.contains(of) || (!is_gone && !presence.is_heard)) continue;
+    has_changed = true;
+    const std::string name = bus::service_of(role);
+    const Loss loss = presence.has_stopped_orderly ? Loss::stopped : Loss::crashed;
+    const std::string cause =
+        "The " + name + (presence.was_seen ? loss_text(loss) : " has not started.");
+    is_gone ? begin_outage(of, "the " + name + kOffline, cause, s_.now.steady) : end_outage(of);
+  }
+  return has_changed;
+}
+
+void Incidents::excuse(const WorkerId& worker) {
+  excused_.insert(worker);
+  excused_since_.reset();
+}
+
+// If all workers that need the network fall silent together, none of them is at fault.
+void Incidents::watch_network(const WorkerId& lost) {
+  std::vector<WorkerId> silent;
+  std::size_t heard = 0;
+  bool has_lost_local = false;
+  for (const Worker& worker : s_.workers.devices()) {
+    const WorkerId& id = worker.info.id;
+    const bool is_local = worker.pace && worker.pace->machine == s_.config.machine;
+    const std::string* trouble = lookup(troubles_, id.text);
+    if (!worker.known || (!worker.online && trouble != nullptr && *trouble == kOffline)) continue;
+    if (worker.online && !worker.detector.is_silent_for(s_.now.steady, kLately)) {
+      if (!is_local) return;
+      ++heard;
+    } else {
+      silent.push_back(id);
+      has_lost_local = has_lost_local || is_local;
+    }
+  }
+  if (silent.size() < 2 || (has_lost_local && heard > 1)) return;
+  for (const WorkerId& id : silent) excuse(id);
+  begin_outage(Of::network, "the hub has lost contact with its workers",
+               fmt::format("The hub lost contact with {} workers at once, so {} may have failed.",
+                           silent.size(),
+                           heard == 0 ? "the broker or the hub's network link"
+                                      : "its network link, a switch or their power supply"),
+               s_.workers.at(lost).detector.last_heard());
+}
+
+// ---- Workers and jobs ---------------------------------------------------------------------------
 
 void Incidents::begin_recovery(const WorkerId& worker, const std::string& cause) {
   incidents_.front().story =
@@ -65,22 +195,66 @@ void Incidents::list_named_jobs() {
   }
 }
 
+void Incidents::take_lost_worker(const Worker& worker, Loss loss) {
+  const WorkerId& id = worker.info.id;
+  const std::string* trouble = lookup(troubles_, id.text);
+  if (trouble != nullptr && *trouble == kOffline) return;
+  if (loss == Loss::replaced_unseen && recoveries_.contains(start_))
+    return recoveries_.at(start_).count_restarted_worker();
+  if (loss == Loss::silent && !excused_.contains(id) && !s_.control.is_from_leader())
+    watch_network(id);
+  if (excused_.contains(id)) return;
+  compare(id.text, kOffline, troubles_);
+  begin_recovery(id, id.text + loss_text(loss));
+}
+
+void Incidents::count_lost_images(protocol::JobState state, const Failure& failure,
+                                  std::int64_t count) {
+  constexpr std::size_t kMaxMessageBytes = 300;
+  const bool is_refusal = state == protocol::JobState::refused;
+  Burst& burst = bursts_[{state, failure.code}];
+  if (burst.count == 0 || s_.now.steady - burst.last > kBurstPause ||
+      added_ - burst.number >= kMaxIncidents) {
+    add(fmt::format("{}: {}", is_refusal ? "images are refused" : "jobs fail",
+                    enum_name(failure.code)),
+        true);
+    burst = {added_};
+  }
+  burst.count += count;
+  burst.last = s_.now.steady;
+  const bool is_one = burst.count == 1;
+  const char* what = is_one ? "job failed" : "jobs failed";
+  if (is_refusal) what = is_one ? "image was refused" : "images were refused";
+  retell(burst.number,
+         fmt::format("{} {} ({}){} {}.", burst.count, what, enum_name(failure.code),
+                     is_one ? ":" : ". The latest:", failure.message.substr(0, kMaxMessageBytes)));
+}
+
 void Incidents::take(const Notice& notice) {
   using enum Notice::Kind;
   const WorkerId& id = notice.worker;
-  if (notice.kind == worker_lost ||
-      (notice.kind == worker_wrong && s_.workers.is_quarantined(id))) {
+  if (notice.kind == refused)
+    return count_lost_images(protocol::JobState::refused, {notice.code, notice.what}, 1);
+  if (notice.kind == worker_lost || notice.kind == worker_wrong) {
     const Worker* worker = s_.workers.find(id);
-    if (worker == nullptr || is_accelerator(*worker) ||
-        (notice.kind == worker_wrong && !worker->online))
-      return;
+    if (worker == nullptr || is_accelerator(*worker)) return;
+    if (notice.kind == worker_lost) return take_lost_worker(*worker, notice.loss);
     const std::size_t before = added_;
-    compare(id.text, notice.kind == worker_lost ? kOffline : kQuarantined, troubles_);
+    if (worker->online && s_.workers.is_quarantined(id)) compare(id.text, kQuarantined, troubles_);
     if (added_ == before) return;
     begin_recovery(id, id.text + " " + notice.what + ".");
     const JobSummary* job = s_.find_summary(notice.job);
     if (job != nullptr && !is_internal(*job)) name_job(incidents_.front(), job->id);
     return;
+  }
+  // A bad image or a cancelled job is no incident of the cluster.
+  if (const JobSummary* job =
+          notice.kind == finished && !notice.result ? s_.find_summary(notice.job) : nullptr) {
+    const protocol::Culprit culprit = kind_of(job->error_code).culprit;
+    if (culprit == protocol::Culprit::cluster || culprit == protocol::Culprit::model) {
+      count_lost_images(protocol::JobState::failed, {job->error_code, job->error}, 1);
+      name_job(numbered(bursts_.at({protocol::JobState::failed, job->error_code}).number), job->id);
+    }
   }
   const JobSummary* job = recoveries_.empty() ? nullptr : s_.find_summary(notice.job);
   for (auto at = recoveries_.rbegin(); job != nullptr && at != recoveries_.rend(); ++at) {
@@ -99,12 +273,12 @@ void Incidents::time_recoveries() {
 void Incidents::follow_recoveries() {
   for (auto& [number, recovery] : recoveries_) {
     recovery.follow(s_);
-    const std::string story = recovery.story();
-    if (std::exchange(numbered(number).story, story) != story) needs_write_ = true;
+    retell(number, recovery.story());
   }
   // After a restart of the hub, a lost attempt is noticed only when its task starts again.
   std::erase_if(recoveries_, [&](const auto& entry) {
-    return entry.second.is_over() && s_.now.steady - entry.second.began() > kQuickRecovery;
+    const Milliseconds least = entry.first == start_ ? 2 * kTimeToReconnect : kQuickRecovery;
+    return entry.second.is_over() && s_.now.steady - entry.second.began() > least;
   });
 }
 
@@ -122,34 +296,72 @@ void Incidents::compare(const std::string& subject, const std::optional<std::str
   if (now != before) add(subject + (now.empty() ? " is back" : now), !now.empty());
 }
 
-void Incidents::update() {
+void Incidents::compare_all() {
+  // Whatever is away during an outage of the broker or the network has time to return.
+  const bool is_cut_off = outages_.contains(Of::network) ||
+                          (excused_since_ && s_.now.steady - *excused_since_ < kTimeToReconnect);
+  std::erase_if(excused_, [&](const WorkerId& id) {
+    const Worker* worker = s_.workers.find(id);
+    return !is_cut_off || worker == nullptr ||
+           (excused_since_ && worker->online && worker->detector.last_heard() > *excused_since_);
+  });
   std::map<std::string, std::string> troubles;
   for (const Worker& worker : s_.workers.devices()) {
     const WorkerId& id = worker.info.id;
     const bool is_quarantined = s_.workers.is_quarantined(id);
     const char* trouble = !worker.online ? kOffline : is_quarantined ? kQuarantined : "";
-    compare(id.text, worker.known ? std::optional<std::string>(trouble) : std::nullopt, troubles);
+    const bool is_clear = worker.known && !excused_.contains(id);
+    compare(id.text, is_clear ? std::optional<std::string>(trouble) : std::nullopt, troubles);
   }
   for (const auto& [name, accelerator] : s_.accelerators) {
     std::optional<std::string> trouble;
     if (accelerator.is_serving()) trouble = "";
-    if (accelerator.has_failed()) trouble = " is set aside";
+    if (accelerator.has_failed() && !is_cut_off) trouble = " is set aside";
     compare("the accelerator " + name.text, trouble, troubles);
   }
   const GatewayTable::Health& health = s_.gateways.health();
   for (const auto& [name, gateway] : health.gateways) {
-    compare("the gateway " + name, gateway.is_online ? "" : kOffline, troubles);
+    std::optional<std::string> trouble = gateway.is_online ? "" : kOffline;
+    if (!gateway.is_online && is_cut_off) trouble.reset();
+    compare("the gateway " + name, trouble, troubles);
   }
   for (const auto& [name, camera] : health.cameras) {
     std::optional<std::string> trouble;
-    if (camera.state == "online") trouble = "";
-    if (camera.state == "failed") trouble = ": " + camera.problem;
+    if (camera.state == protocol::CameraState::online) trouble = "";
+    if (camera.state == protocol::CameraState::failed && !is_cut_off)
+      trouble = ": " + camera.problem;
     compare("the camera " + name, trouble, troubles);
   }
   for (const bus::Announcement::Node& node : s_.control.nodes) {
     compare("the control node " + node.name, node.state == "offline" ? kOffline : "", troubles);
   }
+  compare("the hub's disk", s_.disk.is_full() ? " is full" : "", troubles);
+  compare("the broker's queue",
+          s_.session.overflow_shown_until ? " overflowed, so images were lost" : "", troubles);
   troubles_ = std::move(troubles);
+}
+
+void Incidents::update() {
+  if (const auto network = outages_.find(Of::network); network != outages_.end()) {
+    const Milliseconds since = network->second.outage.began() + 2 * kLately;
+    const auto is_back = [&](const WorkerId& id) {
+      const Worker* worker = s_.workers.find(id);
+      return worker != nullptr && worker->online && worker->detector.last_heard() > since;
+    };
+    if (excused_.empty() || std::ranges::any_of(excused_, is_back)) end_outage(Of::network);
+  }
+  s_.io.is_connected() ? compare_all() : on_disconnected();
+  // The count begins again when the broker restarts, and is unknown while its plugin is silent.
+  if (const std::int64_t count = s_.broker.images_refused; s_.broker.has_plugin) {
+    const std::optional<std::int64_t> before = std::exchange(refused_by_broker_, count);
+    if (before && count > *before) {
+      count_lost_images(
+          protocol::JobState::refused,
+          {FailureCode::broker_full, "the broker has no room for them; publish more slowly"},
+          count - *before);
+    }
+  }
+  follow_outages();
   follow_recoveries();
   const Milliseconds earliest = s_.now.steady - kIncidentWriteBurst * kIncidentWritePause;
   if (!needs_write_ || s_.now.steady < writable_at_.value_or(earliest)) return;
@@ -160,7 +372,9 @@ void Incidents::update() {
 }
 
 std::string Incidents::text() const {
-  return dump({{reply::Incident::kList, incidents_}, {"troubles", troubles_}});
+  return dump({{reply::Incident::kList, incidents_},
+               {"troubles", troubles_},
+               {"machine", s_.config.machine}});
 }
 
 }  // namespace hyps::hub

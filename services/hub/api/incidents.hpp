@@ -1,4 +1,4 @@
-// The latest failures and recoveries of workers, gateways and cameras, and the hub's starts.
+// The latest events that have stopped or lost work, and the recoveries (README.md, "Incidents").
 #pragma once
 
 #include <deque>
@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "services/hub/api/outage.hpp"
 #include "services/hub/api/recovery.hpp"
 
 namespace hyps::hub {
@@ -19,6 +20,12 @@ class Incidents {
   // Compares the state with the latest call's.
   void update();
   void take(const Notice& notice);
+  void on_connected();
+  void on_disconnected();
+  // Call it before each event, so that a freeze is known before its consequences.
+  void watch_clock();
+  // Returns whether the manager or the voter has gone or returned.
+  bool watch_services();
   // Call it after each round, so that a quick recovery gets its exact time.
   void time_recoveries();
   [[nodiscard]] std::vector<reply::Incident> latest(std::size_t count) const;
@@ -28,7 +35,27 @@ class Incidents {
   [[nodiscard]] std::string text() const;
 
  private:
+  // Images that were refused or failed for one reason, without a long pause between them.
+  struct Burst {
+    std::size_t number = 0;  // It identifies the incident, as below.
+    std::int64_t count = 0;
+    Milliseconds last{0};
+  };
+  struct OpenOutage {
+    std::size_t number = 0;
+    Outage outage;
+  };
+
   void add(std::string text, bool is_failure);
+  void retell(std::size_t number, const std::string& story);
+  void begin_outage(Outage::Of of, std::string text, std::string cause, Milliseconds began);
+  void end_outage(Outage::Of of);
+  void excuse(const WorkerId& worker);
+  void watch_network(const WorkerId& lost);
+  void follow_outages();
+  void take_lost_worker(const Worker& worker, Loss loss);
+  void count_lost_images(protocol::JobState state, const Failure& failure, std::int64_t count);
+  void compare_all();
   void begin_recovery(const WorkerId& worker, const std::string& cause);
   void add_job(std::size_t number, const JobSummary& job);
   void name_job(reply::Incident& incident, const JobId& job);
@@ -45,6 +72,15 @@ class Incidents {
   std::map<std::string, std::string> troubles_;  // By subject.
   std::size_t added_ = 0;                        // The newest incident's number.
   std::map<std::size_t, Recovery> recoveries_;   // By their incident's number.
+  std::size_t start_ = 0;  // The incident of this process's start, if it has one.
+  std::map<Outage::Of, OpenOutage> outages_;
+  std::map<std::pair<protocol::JobState, FailureCode>, Burst> bursts_;
+  std::optional<std::int64_t> refused_by_broker_;
+  // An outage explains why these workers are away, until they are heard after `excused_since_`.
+  std::set<WorkerId> excused_;
+  std::optional<Milliseconds> excused_since_;  // The end of the latest such outage.
+  std::optional<Milliseconds> last_event_;     // It is empty until the first connection.
+  std::optional<Milliseconds> thawed_at_;
   std::set<JobId> named_jobs_;
   bool needs_write_ = false;
   std::optional<Milliseconds> writable_at_;  // It is empty until the first write.

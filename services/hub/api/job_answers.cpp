@@ -10,7 +10,8 @@
 namespace hyps::hub {
 
 reply::Job job_reply(const JobSummary& job) {
-  reply::Job out{{job.id.text, job.model.text, to_string(job.state), job.error, job.recoveries}};
+  reply::Job out{{job.id.text, job.model.text, public_state(job.state), job.error, job.recoveries}};
+  out.set_code(job.error_code);
   out.plan = job.plan.text;
   out.accepted_unix_ms = job.accepted_unix_ms;
   out.votes = job.votes;
@@ -44,13 +45,14 @@ std::vector<reply::Job> jobs_reply(const State& s, const Question& question) {
     }
   };
   add_newest(s.jobs.active());
-  const bool wants_waiting = state.empty() || state == to_string(JobState::waiting);
+  const auto wants = [&](JobState one) { return state.empty() || state == to_string(one); };
   for (const auto& [name, record] : s.models) {  // thousands, maybe
-    if (wants_waiting && (model.empty() || name.text == model)) add_newest(s.jobs.waiting(name));
+    if (wants(JobState::waiting) && (model.empty() || name.text == model))
+      add_newest(s.jobs.waiting(name));
   }
   const bool wants_finished =
-      state != "running" && state != "waiting" &&
-      (state != "failed" || !s.finished.kept(JobState::failed).jobs.empty());
+      wants(JobState::done) || wants(JobState::superseded) ||
+      (wants(JobState::failed) && !s.finished.kept(JobState::failed).jobs.empty());
   for (auto job = s.finished.begin(); wants_finished && job != s.finished.end(); ++job)
     add(job->second.summary);
   const auto newest_first = [](const JobSummary* a, const JobSummary* b) {
@@ -68,11 +70,11 @@ reply::Timeline late_votes(const State& s, const JobSummary& job) {
   reply::Timeline votes;
   for (const VerdictNote& note : s.ballots.verdicts()) {
     if (note.task.job != job.id || !is_finished(job.state)) continue;
-    votes.push_back({.event = "vote",
+    votes.push_back({.event = EventKind::vote,
                      .partition = note.task.partition.text,
-                     .detail = reply::vote_detail(
-                         {.agree = list_of(note.agree), .differ = list_of(note.differ)}),
-                     .ms = job.latency_ms});
+                     .ms = job.latency_ms,
+                     .agree = list_of(note.agree),
+                     .differ = list_of(note.differ)});
   }
   return votes;
 }

@@ -65,7 +65,11 @@ constexpr Measure<Hub> kOfHub[] = {
      "Task results that arrived when they were no longer needed",
      [](const Hub& h) { return number(h.state.tally.stale_results); }},
     {"hyps_jobs_refused_total", kCounter, "Inputs that the hub refused",
-     [](const Hub& h) { return number(h.state.tally.refused); }},
+     [](const Hub& h) {
+       std::int64_t total = 0;
+       for (const auto& [code, count] : h.state.tally.refused) total += count;
+       return number(total);
+     }},
     {"hyps_checkpoints_total", kCounter, "Feature maps that were stored",
      [](const Hub& h) { return number(h.state.tally.checkpoints); }},
     {"hyps_checkpoint_bytes_total", kCounter, "Bytes of feature maps that were stored",
@@ -98,6 +102,12 @@ constexpr Measure<Hub> kOfHub[] = {
      [](const Hub& h) { return number(h.state.tally.wrong); }},
     {"hyps_suspects", kGauge, "Unfinished tasks that may be crashing their workers (poison tasks)",
      [](const Hub& h) { return number(h.state.suspects.size()); }},
+};
+
+constexpr Measure<std::int64_t> kOfRefusals[] = {
+    {"hyps_images_refused_total", kCounter,
+     "Images that the hub or the broker refused, by error code",
+     [](const std::int64_t& count) { return number(count); }},
 };
 
 // ---- models -------------------------------------------------------------------------------------
@@ -134,7 +144,7 @@ constexpr Measure<Model> kOfModels[] = {
        return number(plan == nullptr ? 0 : plan->declared().size());
      }},
     {"hyps_model_ready", kGauge, "1 if the model is ready to run jobs",
-     [](const Model& m) { return number(m.record.state == "ready"); }},
+     [](const Model& m) { return number(m.record.state == ModelState::ready); }},
     {"hyps_model_troubled", kGauge, "1 if `hyps get models` reports a problem",
      [](const Model& m) {
        return number(!problem_of(m.state, last_deployed(m.state, m.record)).empty());
@@ -161,10 +171,6 @@ ClientMetric histogram(const Latencies& latencies, Labels labels) {
 struct Known {
   const Worker& worker;
   voting::Reputation reputation;
-
-  [[nodiscard]] bool reports(const char* problem) const {
-    return worker.online && worker.problem.find(problem) != std::string::npos;
-  }
 };
 
 constexpr Measure<Known> kOfWorkers[] = {
@@ -192,10 +198,10 @@ constexpr Measure<Known> kOfWorkers[] = {
      [](const Known& k) { return number(k.reputation.lies); }},
     {"hyps_worker_under_voltage", kGauge,
      "1 if the Pi's supply voltage was too low in the last ten minutes",
-     [](const Known& k) { return number(k.reports(protocol::kUnderVoltage)); }},
+     [](const Known& k) { return number(reports(k.worker, protocol::kUnderVoltage.code)); }},
     {"hyps_worker_thermal_throttling", kGauge,
      "1 if the Pi was throttled by heat in the last ten minutes",
-     [](const Known& k) { return number(k.reports(protocol::kThermalThrottling)); }},
+     [](const Known& k) { return number(reports(k.worker, protocol::kThermalThrottling.code)); }},
     {"hyps_worker_quarantined", kGauge,
      "1 if the worker is quarantined and its results are ignored",
      [](const Known& k) { return number(k.reputation.quarantined); }},
@@ -213,7 +219,9 @@ constexpr Measure<Accelerator> kOfAccelerators[] = {
 constexpr Measure<GatewayTable::Camera> kOfCameras[] = {
     {"hyps_camera_online", kGauge,
      "1 if the camera gets results, 0 if it is starting or has failed",
-     [](const GatewayTable::Camera& c) { return number(c.state == "online"); }},
+     [](const GatewayTable::Camera& c) {
+       return number(c.state == protocol::CameraState::online);
+     }},
 };
 
 constexpr Measure<GatewayTable::Gateway> kOfGateways[] = {
@@ -249,7 +257,9 @@ void add(std::vector<MetricFamily>& families, const Measure<Of> (&measures)[coun
 void add_gateways(std::vector<MetricFamily>& families, const GatewayTable::Health& health) {
   std::vector<std::pair<std::string, GatewayTable::Camera>> cameras;
   for (const auto& [name, camera] : health.cameras) {
-    if (camera.state != "unknown" && camera.state != "off") cameras.emplace_back(name, camera);
+    if (camera.state != protocol::CameraState::unknown &&
+        camera.state != protocol::CameraState::off)
+      cameras.emplace_back(name, camera);
   }
   add(families, kOfCameras, "camera", cameras);
   add(families, kOfGateways, "gateway", {health.gateways.begin(), health.gateways.end()});
@@ -299,6 +309,14 @@ http::Reply reply_with(const std::string& path, const std::function<std::string(
 std::string metrics_text(const State& s, const bus::Load& load) {
   std::vector<MetricFamily> families = common_families(s.control);
   add<Hub>(families, kOfHub, "", {{"", Hub{s, load}}});
+  std::vector<std::pair<std::string, std::int64_t>> refusals;
+  // An alert on a rate needs the counter before its first increment.
+  auto counts = count_refusals(s);
+  for (const auto code :
+       {FailureCode::queue_full, FailureCode::broker_full, FailureCode::disk_full})
+    counts.try_emplace(code);
+  for (const auto& [code, count] : counts) refusals.emplace_back(enum_name(code), count);
+  add(families, kOfRefusals, "reason", refusals);
 
   static const ModelTally kNothing;
 

@@ -88,7 +88,6 @@ reply::Copy unassigned_copy(const PlanState& plan, std::size_t index, int runnin
           .partition = partition.name.text,
           .kind = partition::to_string(partition.kind),
           .replica_mode = partition::to_string(partition.replication.mode),
-          .state = "unassigned",
           .safe_zone = partition.safe_zone,
           .replicas = partition.replication.replicas,
           .quorum = partition.replication.quorum,
@@ -165,7 +164,9 @@ std::vector<reply::Copy> copies_reply(const State& s, const std::string& model) 
         copy.worker = route.worker.text;
         copy.epoch = route.epoch;
         copy.own_runs = own_runs(plan, i, route.worker) + own_runs(plan, plan.fused, route.worker);
-        copy.state = worker != nullptr && has_loaded(*worker, id, name) ? "loaded" : "assigned";
+        copy.state = worker != nullptr && has_loaded(*worker, id, name)
+                         ? reply::Copy::State::loaded
+                         : reply::Copy::State::assigned;
         copy.arithmetic = arithmetic_on(s, plan, name, route.worker);
       }
     }

@@ -133,7 +133,7 @@ void on_query(Api& api, const Peer& peer, const protocol::Query& query) {
   Io& io = api.io;
   if (query.what == reply::Still::kQuery)
     return io.send(peer, protocol::Reply{query.request, api.stills.next(query.name)});
-  if (query.what == "delete_visits") return api.events.delete_visits(peer, query);
+  if (query.what == protocol::kDeleteVisits) return api.events.delete_visits(peer, query);
   if (query.what == "records") {
     return io.send(peer, protocol::Reply{query.request, dump(records_json(api, query.name))});
   }

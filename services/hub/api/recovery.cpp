@@ -70,6 +70,10 @@ std::string Recovery::jobs_sentence() const {
                      failed_ == 0 ? "none" : std::to_string(failed_));
 }
 
-std::string Recovery::story() const { return cause_ + partitions_sentence() + jobs_sentence(); }
+std::string Recovery::story() const {
+  std::string others = restarted_ == 1 ? " One worker restarted too." : "";
+  if (restarted_ > 1) others = fmt::format(" {} workers restarted too.", restarted_);
+  return cause_ + others + partitions_sentence() + jobs_sentence();
+}
 
 }  // namespace hyps::hub

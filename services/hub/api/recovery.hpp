@@ -12,6 +12,7 @@ class Recovery {
 
   void add_job(const JobSummary& job);
   void finish_job(const JobSummary& job);
+  void count_restarted_worker() { ++restarted_; }  // While the hub was down.
   // Looks which workers hold the partitions now.
   void follow(const State& s);
 
@@ -32,7 +33,7 @@ class Recovery {
   std::set<WorkerId> takers_;
   Milliseconds took_{0};
   std::set<JobId> unfinished_;
-  std::size_t jobs_ = 0, from_checkpoints_ = 0, failed_ = 0;
+  std::size_t jobs_ = 0, from_checkpoints_ = 0, failed_ = 0, restarted_ = 0;
 };
 
 }  // namespace hyps::hub

@@ -8,6 +8,7 @@
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/board.hpp"
 #include "services/hub/api/advice.hpp"
+#include "services/hub/api/outage.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/jobs/intake.hpp"
 #include "services/hub/models/models.hpp"
@@ -54,7 +55,7 @@ void add_gateways(const GatewayTable::Health& health, reply::ClusterStatus& stat
   if (health.cameras.empty()) return;
   status.cameras = {{"starting", 0}, {"online", 0}, {"failed", 0}, {"unknown", 0}};
   for (const auto& [name, camera] : health.cameras) {
-    ++status.cameras[camera.state];
+    ++status.cameras[enum_name(camera.state)];
     if (!camera.rechecks) continue;
     reply::Rechecks& sum = status.rechecks ? *status.rechecks : status.rechecks.emplace();
     sum.confirmed += camera.rechecks->confirmed;
@@ -70,11 +71,12 @@ void add_workers(const State& s, reply::ClusterStatus& status) {
     ++(worker.online ? status.workers_online : status.workers_offline);
   for (const auto& [id, reputation] : s.workers.reputations()) {
     if (reputation.quarantined) status.workers_quarantined.push_back(id.text);
+    if (reputation.quarantines > 0) status.quarantines[id.text] = reputation.quarantines;
   }
   for (const auto& [name, one] : s.accelerators) {
     const Worker* worker = s.workers.find(name);
     status.accelerators.push_back(
-        {name.text, one.definition.address, one.definition.model, to_string(one.report.state),
+        {name.text, one.definition.address, one.definition.model, one.report.state,
          one.report.problem, one.host.text, one.report.format, std::round(one.compute_ms * 10) / 10,
          hundredths(std::min(one.busy_share, 1.0)), worker == nullptr ? 0 : worker->done});
   }
@@ -93,6 +95,31 @@ void add_models(const State& s, reply::ClusterStatus& status) {
   }
 }
 
+// Says what waits for a service that is missing.
+std::string service_problem(const State& s, bus::Role role) {
+  const bool is_voter = role == bus::Role::voter;
+  const std::int64_t jobs =
+      Outage::count_waiting(s, is_voter ? Outage::Of::voter : Outage::Of::manager);
+  return fmt::format(
+      "no {0} is running, so {1}{2}; start hyps-{0}", bus::service_of(role),
+      is_voter ? "models with replicas get no results"
+               : "no model is planned, and no partition leaves a lost worker",
+      jobs == 0 ? "" : fmt::format(", and {} {}", jobs, jobs == 1 ? "job waits" : "jobs wait"));
+}
+
+std::string vote_problem(const State& s, const protocol::ModelRecord& model) {
+  const PlanState* plan = s.plans.find(model.plan);
+  if (plan == nullptr || partition::first_voted(plan->plan) == nullptr) return {};
+  if (is_missing(s, bus::Role::voter)) return "its jobs wait for a voter";
+  const auto is_tied = [](const Task& task) {
+    return task.tie().count > 0 && !task.is(Task::State::stored);
+  };
+  const bool has_tie = std::ranges::any_of(s.jobs.active(), [&](const auto& entry) {
+    return entry.second.model() == model.name && std::ranges::any_of(entry.second.tasks(), is_tied);
+  });
+  return has_tie ? "its replicas disagree, so its jobs wait for the vote of a missing worker" : "";
+}
+
 // What the broker has asked of the hub, it asks of every client.
 const char* access_of(const runtime::BrokerConfig& broker) {
   if (!broker.certificate.empty()) return "certificates";
@@ -100,6 +127,12 @@ const char* access_of(const runtime::BrokerConfig& broker) {
 }
 
 }  // namespace
+
+std::map<FailureCode, std::int64_t> count_refusals(const State& s) {
+  std::map<FailureCode, std::int64_t> counts = s.tally.refused;
+  if (s.broker.images_refused > 0) counts[FailureCode::broker_full] = s.broker.images_refused;
+  return counts;
+}
 
 std::string problem_of(const State& s) {
   if (std::string reason = overload_reason(s); !reason.empty()) return reason;
@@ -110,11 +143,11 @@ std::string problem_of(const State& s) {
 }
 
 std::string problem_of(const State& s, const protocol::ModelRecord& model) {
-  const bool loads = model.state == "waiting" && model.problem.empty();
+  const bool loads = model.state == ModelState::waiting && model.problem.empty();
   std::string problem = loads ? "workers are loading the model" : model.problem;
   for (const std::string& more :
        {damage_of(s, model), link_problem(s, model), spot_check_problem(s, model.name),
-        queue_problem(s, model.name)}) {
+        queue_problem(s, model.name), vote_problem(s, model)}) {
     if (!more.empty()) problem += (problem.empty() ? "" : "; ") + more;
   }
   return problem;
@@ -138,7 +171,7 @@ int holders_needed(const partition::Partition& part) {
 reply::ModelState state_of(const State& s, const protocol::ModelRecord& model) {
   reply::ModelState state{model.name.text, model.state, problem_of(s, model)};
   const PlanState* plan = s.plans.find(model.plan);
-  if (plan == nullptr || model.state != "waiting" || &model != s.models.find(model.name))
+  if (plan == nullptr || model.state != ModelState::waiting || &model != s.models.find(model.name))
     return state;
   std::set<std::pair<std::ptrdiff_t, int>> shortages;
   for (const partition::Partition& part : plan->declared()) {
@@ -176,6 +209,12 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   const auto add_trouble = [&](const std::string& text) {
     trouble += (trouble.empty() ? "" : "; ") + text;
   };
+  Texts missing;
+  for (const bus::Role role : Services::kRoles) {
+    if (!is_missing(s, role)) continue;
+    missing.emplace_back(bus::service_of(role));
+    add_trouble(service_problem(s, role));
+  }
   for (const auto& [name, model] : s.models) {
     for (const std::string& found : {damage_of(s, model), spot_check_problem(s, name)}) {
       if (!found.empty()) add_trouble(name.text + ": " + found);
@@ -188,8 +227,8 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
   for (const auto& [id, worker] : s.workers) {
     if (const std::string failure = failure_of(s, id); !failure.empty())
       add_trouble("the worker " + id.text + " " + failure);
-    if (worker.online && worker.problem.find(protocol::kCorruptedOnPurpose) != std::string::npos)
-      add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose);
+    if (reports(worker, protocol::kCorruptedOnPurpose.code))
+      add_trouble("the worker " + id.text + " " + protocol::kCorruptedOnPurpose.message);
   }
   if (s.session.overflow_shown_until) {
     add_trouble(
@@ -214,7 +253,9 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .accepting = problem.empty(),
       .loopback_only = s.config.loopback_only,
       .machine = s.config.machine,
-      .cores = s.config.cores};
+      .cores = s.config.cores,
+      .missing_services = missing};
+  for (const auto& [code, count] : count_refusals(s)) status.refused[enum_name(code)] = count;
   add_workers(s, status);
   add_models(s, status);
   add_gateways(health, status);

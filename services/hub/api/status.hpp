@@ -5,6 +5,8 @@
 
 namespace hyps::hub {
 
+// The images that the hub and the broker have refused since each started, by reason.
+std::map<FailureCode, std::int64_t> count_refusals(const State& s);
 // What keeps the hub from taking jobs; empty: nothing.
 std::string problem_of(const State& s);
 // Of a model; empty: all is well.

@@ -9,7 +9,13 @@ namespace {
 
 reply::Reputation reputation_reply(const State& s, const WorkerId& worker) {
   const voting::Reputation& r = s.workers.reputation(worker);
-  return {worker.text, r.agreements, r.in_a_row, r.lies, r.quarantined};
+  return {worker.text,
+          r.agreements,
+          r.in_a_row,
+          r.lies,
+          r.quarantined,
+          r.quarantines,
+          r.quarantined ? std::optional(r.agreements_needed()) : std::nullopt};
 }
 
 // What it says itself, and what only the hub can see.
@@ -73,6 +79,8 @@ reply::Worker worker_reply(const State& s, const Worker& worker) {
                     .compute_ms = static_cast<double>(worker.compute_us) / 1000.0,
                     .done = worker.done,
                     .reputation = reputation_reply(s, worker.info.id)};
+  for (const protocol::WorkerProblem& one : worker.problems)
+    out.problems.push_back({one.code, one.message, one.plan.text, one.partition.text});
   for (const auto& name : worker.loaded) {
     if (name.text.find('=') == std::string::npos) out.loaded.push_back(name.text);
   }

@@ -41,6 +41,15 @@ bool are_the_outputs(const partition::Partition& partition,
          });
 }
 
+// Workers before 0.7.0 report a score that is not finite, which JSON shows as null.
+bool has_null_score(const nlohmann::json& result) {
+  const auto is_null = [](const nlohmann::json& one) {
+    return one.contains("score") && one["score"].is_null();
+  };
+  const auto top = result.find("top");
+  return top != result.end() && top->is_array() && std::any_of(top->begin(), top->end(), is_null);
+}
+
 std::vector<CheckpointNote> checkpoint_notes(const Task& task) {
   std::vector<CheckpointNote> notes;
   for (const protocol::TensorRef& ref : task.attempts().front().done->outputs) {
@@ -62,7 +71,8 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
   const PartitionName& main_stage = stages[stages.size() / 2];
   std::vector<TimelineEvent> events;
   for (const PartitionName& stage : stages) {
-    TimelineEvent event{.event = "stored", .partition = stage.text, .worker = attempt.worker.text};
+    TimelineEvent event{
+        .event = EventKind::stored, .partition = stage.text, .worker = attempt.worker.text};
     if (attempt.sent) event.sent_at = (*attempt.sent - accepted_at).count();
     if (attempt.told) event.computed_at = (*attempt.told - accepted_at).count();
     event.compute_ms =
@@ -79,7 +89,7 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
 
 Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
                      Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
-                     Accelerators& accelerators)
+                     Accelerators& accelerators, SecondTries& second_tries)
     : Rules(state),
       jobs_(state.jobs),
       workers_(state.workers),
@@ -93,7 +103,8 @@ Collector::Collector(State& state, JobStore& store, Publisher& publisher, Lifecy
       replicas_(replicas),
       attempts_(attempts),
       voting_(voting),
-      accelerators_(accelerators) {}
+      accelerators_(accelerators),
+      second_tries_(second_tries) {}
 
 void Collector::on_task_done(const WorkerId& worker, const protocol::TaskDone& done) {
   update_costs(worker, done);
@@ -154,18 +165,18 @@ void Collector::on_tensor(const WorkerId& worker, const bus::Arrival& arrival) {
   if (!voting_.on_output(worker, arrival) && attempt == nullptr) ++tally_.stale_results;
 }
 
-void Collector::on_task_failed(const WorkerId& worker, const protocol::TaskFailed& failed) {
-  const std::string why = failed.message.substr(0, 1000);
+void Collector::on_task_failed(const WorkerId& worker, protocol::TaskFailure failed) {
+  failed.message = failed.message.substr(0, 1000);
   Task* task = jobs_.find_task(failed.task);
   const Attempt* replica = s_.ballots.find_replica(failed.task, worker);
   if (find_running(task, worker, failed.epoch) != nullptr) {
     // A replica cannot fail a job by itself.
     const bool decides = replica == nullptr && abilities_of(workers_.at(worker)).is_exact;
-    if (!failed.permanent || !decides) return attempts_.fail(*task, worker, why);
-    return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + why);
+    if (!failed.is_permanent() || !decides) return attempts_.fail(*task, worker, failed.message);
+    return second_tries_.on_rejected(*task, worker, failed);
   }
   if (replica == nullptr || replica->epoch != failed.epoch) return drop_stale(worker, failed.task);
-  voting_.on_replica_failed(worker, {failed.task, failed.epoch, failed.permanent, why});
+  voting_.on_replica_failed(worker, failed);
 }
 
 void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done) {
@@ -221,7 +232,10 @@ void Collector::adopt_chained(Job& job) {
     Attempt& attempt = task.become_dispatched(attempts_.begin(task, std::move(chained)));
     attempt.given -= Milliseconds(done.compute_us / 1000);
     attempt.made_of = done.made_of;
+    // A second try replaces the job's tasks.
+    const bool is_last = has_tensor(task.partition().outputs, partition::kAnswerTensor);
     on_task_done(WorkerId(attempt.worker), done);
+    if (is_last) return;
   }
 }
 
@@ -244,8 +258,7 @@ void Collector::store_if_complete(Task& task, const Attempt& attempt) {
   };
   if (!abilities_of(workers_.at(attempt.worker)).is_exact &&
       std::ranges::any_of(attempt.received, is_doubtful))
-    return attempts_.fail(task, WorkerId(attempt.worker),
-                          "the accelerator may have missed the object");
+    return attempts_.ask_second_opinion(task, WorkerId(attempt.worker));
   store_outputs(task, attempt);
 }
 
@@ -260,7 +273,17 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
     if (ref.tensor != partition::kAnswerTensor) continue;
     result = std::make_shared<nlohmann::json>(parse_json_or_discard(data->text()));
     if (!result->is_object()) {
-      return lifecycle_.fail(task.job(), key.partition.text + ": the result is not a JSON object");
+      return lifecycle_.fail(
+          task.job(),
+          {FailureCode::internal_error, key.partition.text + ": the result is not a JSON object"});
+    }
+    if (has_null_score(*result)) {
+      const protocol::TaskFailure failure{
+          key, attempt.epoch, FailureCode::not_finite,
+          "the scores are NaN or infinite; check the model's preprocessing"};
+      if (s_.ballots.contains(key))
+        return lifecycle_.fail(task.job(), final_failure(s_, attempt.worker, failure));
+      return on_task_failed(WorkerId(attempt.worker), failure);
     }
   }
   const Worker& worker = workers_.at(attempt.worker);

@@ -1,6 +1,7 @@
 // Collector: verifies what workers return, stores it and acknowledges it (README.md, "Outputs").
 #pragma once
 
+#include "services/hub/tasks/second_tries.hpp"
 #include "services/hub/verification/voting.hpp"
 #include "services/hub/workers/accelerators.hpp"
 
@@ -10,10 +11,10 @@ class Collector : Rules {
  public:
   Collector(State& state, JobStore& store, Publisher& publisher, Lifecycle& lifecycle,
             Delivery& delivery, Replicas& replicas, Attempts& attempts, Voting& voting,
-            Accelerators& accelerators);
+            Accelerators& accelerators, SecondTries& second_tries);
 
   void on_task_done(const WorkerId& worker, const protocol::TaskDone& done);
-  void on_task_failed(const WorkerId& worker, const protocol::TaskFailed& failed);
+  void on_task_failed(const WorkerId& worker, protocol::TaskFailure failed);
   void on_tensor(const WorkerId& worker, const bus::Arrival& arrival);
 
  private:
@@ -39,6 +40,7 @@ class Collector : Rules {
   Attempts& attempts_;
   Voting& voting_;
   Accelerators& accelerators_;
+  SecondTries& second_tries_;
 };
 
 }  // namespace hyps::hub

@@ -19,7 +19,9 @@ bool may_have_more(const partition::Plan& plan, const partition::Partition& part
 }
 
 bool waits(const State& s, const Task& task) {
-  if (!may_have_more(task.plan().plan, task.partition())) return false;
+  if (!may_have_more(task.plan().plan, task.partition()) ||
+      task.job().pinned(task.key().partition) != nullptr)
+    return false;
   if (task.is_waiting()) return task.is_due(s.now.steady) && task.is_ready();
   const Attempt* attempt = movable_attempt(s, task);
   if (attempt == nullptr) return false;

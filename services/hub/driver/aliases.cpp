@@ -68,6 +68,15 @@ void Aliases::reveal(protocol::Heartbeat& heartbeat) {
 void Aliases::reveal(protocol::Message& message) {
   if (auto* beat = std::get_if<protocol::Heartbeat>(&message)) {
     reveal(*beat);
+  } else if (auto* report = std::get_if<protocol::HealthReport>(&message)) {
+    reveal(report->heartbeat);
+    for (protocol::WorkerProblem& problem : report->problems) {
+      problem.plan.text = name_of(problem.plan.text);
+      reveal_in(problem.message);
+    }
+  } else if (auto* failure = std::get_if<protocol::TaskFailure>(&message)) {
+    reveal(failure->task);
+    reveal_in(failure->message);
   } else if (auto* done = std::get_if<protocol::TaskDone>(&message)) {
     reveal(done->task);
   } else if (auto* failed = std::get_if<protocol::TaskFailed>(&message)) {

@@ -31,7 +31,7 @@ void begin_models(State& s, Restored& restored) {
     for (auto& record : *records) {
       if (record.plan.empty() || s.plans.contains(record.plan)) continue;
       record.plan = {};
-      record.state = "waiting";
+      record.state = ModelState::waiting;
       record.problem = "its plan was lost; waits for a manager to plan it";
     }
   }
@@ -73,9 +73,9 @@ void begin_finished(State& s, JobRecord job, const Restored& restored) {
 void note_interrupted_tasks(const State& s, Job& job) {
   std::map<std::string, std::set<std::string>> holders;
   for (const TimelineEvent& event : job.record().timeline) {
-    if (event.event == "started") holders[event.partition].insert(event.worker);
-    if (event.event == "recovered") holders[event.partition].erase(event.worker);
-    if (event.event == "stored") holders.erase(event.partition);
+    if (event.event == EventKind::started) holders[event.partition].insert(event.worker);
+    if (event.event == EventKind::recovered) holders[event.partition].erase(event.worker);
+    if (event.event == EventKind::stored) holders.erase(event.partition);
   }
   for (const auto& [stage, names] : holders) {
     for (const std::string& name : names) {
@@ -107,12 +107,15 @@ void begin_unfinished(JobPath& path, JobRecord record, Restored& restored) {
     for (const PartitionName& name : restored.unconfirmed[id]) marked.push_back({id, {}, name});
     path.store.discard(job, checkpoints, std::move(marked));
   }
-  if (violations == kMaxViolations) return path.lifecycle.fail(job, kViolationError);
+  if (violations == kMaxViolations)
+    return path.lifecycle.fail(job, {FailureCode::internal_error, kViolationError});
   if (!job.tensors().contains(partition::kImageTensor)) {
-    return path.lifecycle.fail(job, "the stored input is lost; send it again");
+    return path.lifecycle.fail(
+        job, {FailureCode::storage_failed, "the stored input is lost; send it again"});
   }
   if (!s.models.contains(job.model())) {
-    return path.lifecycle.fail(job, "the model is gone; deploy it and send the input again");
+    return path.lifecycle.fail(
+        job, {FailureCode::unknown_model, "the model is gone; deploy it and send the input again"});
   }
   if (plan == nullptr) return path.lifecycle.enqueue(job);
   for (Task& task : job.tasks()) {
@@ -135,7 +138,7 @@ void supersede_overtaken_frames(JobPath& path) {
   for (Job* job : path.state.jobs.all()) {
     const JobSummary* result = newest[line_of(job->summary())];
     if (job->is_frame() && result != nullptr && result->sequence > job->summary().sequence) {
-      path.lifecycle.fail(*job, "superseded by " + result->id.text, result->id);
+      path.lifecycle.supersede(*job, result->id);
     }
   }
 }
@@ -151,7 +154,7 @@ void begin_jobs(JobPath& path, Restored& restored) {
   std::ranges::sort(restored.jobs, {}, [](const JobRecord& job) { return job.summary.sequence; });
   std::set<JobId> known;
   for (JobRecord& job : restored.jobs) {
-    if (job.summary.known_image) {
+    if (is_internal(job.summary)) {
       s.io.erase({job_key(job.summary.id)});  // its feature maps are orphans below
       continue;
     }
@@ -198,7 +201,7 @@ void tell_resumed(JobPath& path) {
         stored += (stored.empty() ? "" : ", ") + task.key().partition.text;
     }
     TimelineEvent resumed;
-    resumed.event = "resumed";
+    resumed.event = EventKind::resumed;
     resumed.detail = stored.empty() ? "only the input is stored so far"
                                     : "stored, and not computed again: " + stored;
     path.state.io.log(Log::Level::info, "job.resumed",

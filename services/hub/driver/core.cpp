@@ -5,6 +5,7 @@
 #include "common/cluster/protocol/compat.hpp"
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/model_answers.hpp"
+#include "services/hub/api/operators.hpp"
 #include "services/hub/api/profiles.hpp"
 #include "services/hub/api/queries.hpp"
 #include "services/hub/api/status.hpp"
@@ -61,11 +62,15 @@ struct FromWorker {
   void operator()(const protocol::Sources& m) const {
     if (s.workers.contains(id)) s.workers.set_sources(id, m.sources);
   }
-  void operator()(const protocol::GoesOn&) const {}  // These two only declare capabilities.
-  void operator()(const protocol::Capabilities&) const {}
-  void operator()(const protocol::Heartbeat& m) const { path.membership.on_heartbeat(id, m); }
+  void operator()(const protocol::GoesOn&) const {}  // It only declares a capability.
+  void operator()(const protocol::Capabilities& m) const {
+    if (m.has(protocol::capability::kFailureCodes)) s.io.send(peer, protocol::hub_capabilities());
+  }
+  void operator()(const protocol::Heartbeat& m) const { (*this)(protocol::upgraded(m)); }
+  void operator()(const protocol::HealthReport& m) const { path.membership.on_report(id, m); }
   void operator()(const protocol::TaskDone& m) const { path.collector.on_task_done(id, m); }
-  void operator()(const protocol::TaskFailed& m) const { path.collector.on_task_failed(id, m); }
+  void operator()(const protocol::TaskFailed& m) const { (*this)(protocol::upgraded(m)); }
+  void operator()(const protocol::TaskFailure& m) const { path.collector.on_task_failed(id, m); }
   void operator()(const protocol::Lacking& m) const { path.delivery.on_lacking(id, m); }
   void operator()(const protocol::PartGet& m) const { on_part_get(s, peer, m); }
   void operator()(const protocol::PartPut& m) const {
@@ -81,7 +86,8 @@ struct FromWorker {
 struct FromClient {
   JobPath& path;
   Api& api;
-  const Peer& peer;
+  const FromPeer& from;
+  const Peer& peer = from.peer;
   State& s = path.state;
   void operator()(const protocol::Deploy& m) const { (*this)(protocol::upgraded(m)); }
   void operator()(const protocol::DeployWithOptions& m) const {
@@ -95,10 +101,15 @@ struct FromClient {
   }
   void operator()(const protocol::Remove& m) const {
     path.accelerators.drop_samples(m.model);
+    path.probation.drop(m.model);
     on_remove(s, path.spot_checker, path.outputs, peer, m);
     api.home_assistant.forget_last_answers();
   }
   void operator()(const protocol::Query& m) const {
+    if (const Status allowed = check_permission(s, from, m); !allowed)
+      return s.io.refuse(peer, m.request, allowed.error());
+    if (m.what == protocol::kReleaseWorker) return path.voting.on_release(peer, m);
+    if (m.what == protocol::kForgetWorker) return on_forget(s, peer, m);
     if (m.what == "records" && !m.name.empty()) api.records.watch(peer, s.now.steady);
     on_query(api, peer, m);
   }
@@ -179,20 +190,24 @@ struct Handle {
     path.membership.on_bus_connected_again();
     api.home_assistant.tell_last_answers();
     s.gateways.begin_listening(s.now.steady);
+    s.services.on_connected(s.now.steady);
+    api.incidents.on_connected();
   }
   void operator()(const BusDisconnected&) const {
     s.io.set_connected(false);
+    api.incidents.on_disconnected();
     path.outbox.on_report({});
     path.delivery.forget_relays();  // it may be there again before the round ends
   }
   void operator()(const FromPeer& e) const {
+    s.services.on_message(e.peer.role);
     if (e.peer.role == Role::worker) {
       std::visit(FromWorker{path, e.peer}, e.message);
       s.workers.learn_capabilities(WorkerId(e.peer.id), e.message);
     } else if (e.peer.role == Role::voter) {
       std::visit(FromVoter{path, e.peer}, e.message);
     } else {
-      std::visit(FromClient{path, api, e.peer}, e.message);
+      std::visit(FromClient{path, api, e}, e.message);
     }
   }
   void operator()(const Beat& e) const { path.membership.on_beat(e); }
@@ -223,10 +238,11 @@ struct Handle {
       api.records.notify_watchers();
   }
   void operator()(const PeerStatus& e) const {
-    if (e.peer.role == Role::worker)
-      path.membership.on_worker_status(WorkerId(e.peer.id), e.online);
+    if (e.peer.role == Role::worker) return path.membership.on_worker_status(e);
     if (e.peer.role == Role::manager && !e.online) on_manager_offline(s, e.peer);
     if (e.peer.role == Role::voter && !e.online) path.voting.on_voter_offline(e.peer);
+    if (!e.online) s.services.on_offline(e.peer.role, e.is_orderly_stop);
+    s.due.status = api.incidents.watch_services() || s.due.status;
   }
   void operator()(const Persisted& e) const { s.io.complete(e); }
   void operator()(const Synced& e) const { s.io.complete(e); }
@@ -292,6 +308,7 @@ Core::Core(Config config, Restored restored, std::uint64_t seed, Now now)
 
 std::vector<Effect> Core::step(const Event& event, Now now) {
   state_.now = now;
+  api_.incidents.watch_clock();
   std::visit(Handle{*this}, event);
   deliver_notices();
   assert(broken_invariant(state_).empty());
@@ -341,6 +358,8 @@ void Core::tick() {
   s.jobs.mark_started_unsaved();
   path_.accelerators.tick();
   path_.attempts.tick();
+  path_.second_tries.tick();
+  path_.probation.tick();
   path_.dispatcher.speculate();
   note_crowds(s);
   update_demands(s);
@@ -360,11 +379,15 @@ void Core::tick() {
     next_prune_ = s.now.steady + kPrunePeriod;
     s.due.prune = true;
   }
-  if (s.now.steady >= next_health_ && s.io.is_connected()) {
+  if (s.now.steady >= next_health_) {
     next_health_ = s.now.steady + kHealthPeriod;
-    if (s.gateways.update(api_.records.cameras(), s.now.steady, s.lag)) s.due.status = true;
+    if (s.io.is_connected()) {
+      if (s.gateways.update(api_.records.cameras(), s.now.steady, s.lag)) s.due.status = true;
+      api_.home_assistant.follow_definitions(api_.records);
+    }
+    if (api_.incidents.watch_services()) s.due.status = true;
+    deliver_notices();  // They know why a worker is offline.
     api_.incidents.update();
-    api_.home_assistant.follow_definitions(api_.records);
   }
   s.due.status = s.due.status || has_stale_frame_rates(api_);
   s.due.schedule = true;  // a pause before another try may be over
@@ -373,7 +396,7 @@ void Core::tick() {
 void Core::deliver_notices() {
   State& s = state_;
   for (; !s.notices.empty(); s.notices.pop_front()) {
-    const auto& [kind, id, result, worker, what] = s.notices.front();
+    const auto& [kind, id, result, worker, what, code, loss] = s.notices.front();
     api_.incidents.take(s.notices.front());
     const JobSummary* job = s.find_summary(id);
     if (job == nullptr) continue;  // It has been refused or dropped since.
@@ -385,9 +408,11 @@ void Core::deliver_notices() {
       api_.stills.add(s.finished.at(id));
     if (kind != Notice::Kind::internal_job_ended) continue;
     Job& ended = *s.jobs.find(id);
-    if (job->known_image) {
+    if (job->purpose == Purpose::spot_check) {
       path_.spot_checker.on_ended(ended);
-    } else if (!job->sample_for.empty()) {
+    } else if (job->purpose == Purpose::probation) {
+      path_.probation.on_ended(ended);
+    } else if (job->purpose == Purpose::sample) {
       path_.lifecycle.forget(ended);
     } else {
       path_.outputs.end_recomputation(ended);

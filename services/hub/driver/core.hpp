@@ -16,6 +16,7 @@
 #include "services/hub/files/scrub.hpp"
 #include "services/hub/jobs/outputs.hpp"
 #include "services/hub/storage/restore.hpp"
+#include "services/hub/verification/probation.hpp"
 #include "services/hub/verification/spot_checker.hpp"
 #include "services/hub/workers/workers.hpp"
 
@@ -34,13 +35,15 @@ struct JobPath {
   Delivery delivery{state, migration};
   Replicas replicas{state, lifecycle, delivery};
   Attempts attempts{state, store, lifecycle, delivery, replicas};
+  SecondTries second_tries{state, lifecycle, migration, attempts};
   Voting voting{state, store, lifecycle, delivery, replicas, attempts};
   SpotChecker spot_checker{state, lifecycle, intake, voting};
+  Probation probation{state, lifecycle, intake, voting};
   Accelerators accelerators{state, lifecycle, intake, attempts};
   Membership membership{state, delivery, attempts};
   Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};
-  Collector collector{state,    store,    publisher, lifecycle,   delivery,
-                      replicas, attempts, voting,    accelerators};
+  Collector collector{state,    store,    publisher, lifecycle,    delivery,
+                      replicas, attempts, voting,    accelerators, second_tries};
 };
 
 // The constructor, step() and settle() throw InvariantViolation. The core is then unusable.

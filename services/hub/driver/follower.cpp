@@ -136,7 +136,9 @@ class Follower {
       const JobSummary job = describe(*input);
       const bool has_own_topic = is_answer_topic(config_, input->response_topic);
       publish({has_own_topic ? input->response_topic : bus::output_topic(job.model),
-               failure_text(job, "refused", announced_.refusal()), false, input->correlation});
+               failure_text(job, protocol::JobState::refused,
+                            {FailureCode::not_leader, announced_.refusal()}),
+               false, input->correlation});
     }
   }
 

@@ -119,8 +119,9 @@ Status Outgoing::publish(Publish e) {
   Status status = bus_.publish(message);
   if (status.ok() || status.error().kind != ErrorKind::invalid) return status;
   // The result is too large, so it would be repeated for ever, and could never leave the memory.
-  message.payload =
-      Blob::of(as_failure(message.payload.text(), undeliverable("result", status.error()).message));
+  message.payload = Blob::of(
+      as_failure(message.payload.text(),
+                 {FailureCode::result_too_large, undeliverable("result", status.error()).message}));
   return bus_.publish(std::move(message));
 }
 

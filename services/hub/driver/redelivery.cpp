@@ -63,8 +63,13 @@ void Redelivery::take_first_copy(bus::Message message, Copy copy) {
   constexpr std::size_t kMaxUnpaired = 50'000;  // More than the broker queues.
   if (unpaired_.size() >= kMaxUnpaired) unpaired_.clear();
   const auto entry = unpaired_.try_emplace(identity_of(message)).first;
-  const bool is_first = (entry->second += static_cast<int>(copy)) * static_cast<int>(copy) > 0;
-  if (entry->second == 0) unpaired_.erase(entry);
+  auto& [balance, live_at] = entry->second;
+  const bool is_first = (balance += static_cast<int>(copy)) * static_cast<int>(copy) > 0;
+  if (copy == Copy::live) live_at = s_.now.steady;
+  if (balance == 0) {
+    paired_until_ = std::max(paired_until_, live_at);
+    unpaired_.erase(entry);
+  }
   if (!is_first) return;
   parse_input(std::move(message), is_catching_up_ && (copy == Copy::session || has_backlog_),
               take_);
@@ -133,7 +138,7 @@ void Redelivery::take_claim(const bus::Message& message) {
   other_hub_.clear();
   // What is still unpaired from before the claim must not be paired with later, equal images.
   release_held(message.retained ? 0 : bytes_after_claim_);
-  std::erase_if(unpaired_, [](const auto& entry) { return entry.second < 0; });
+  std::erase_if(unpaired_, [](const auto& entry) { return entry.second.balance < 0; });
   release_held();
   is_catching_up_ = false;
 }
@@ -144,7 +149,24 @@ void Redelivery::end_round() {
   has_acknowledged_ = true;
 }
 
+// A live copy that never gets its twin would swallow the session's copy of a later, equal image.
+// Both connections keep the broker's order, so it is forgotten once a later one is paired, or in
+// time.
+void Redelivery::expire_live_copies() {
+  constexpr Milliseconds kPeriod{1000};
+  constexpr Milliseconds kMaxDelay{60'000};
+  if (is_catching_up_ || batches_.awaits_sync() || s_.now.steady < next_expiry_) return;
+  next_expiry_ = s_.now.steady + kPeriod;
+  const bool is_idle = s_.silence_since(heard_at_.value_or(s_.now.steady)) > kMaxDelay;
+  std::erase_if(unpaired_, [&](const auto& entry) {
+    const auto& [balance, live_at] = entry.second;
+    return balance > 0 &&
+           (live_at < paired_until_ || (is_idle && s_.silence_since(live_at) > kMaxDelay));
+  });
+}
+
 void Redelivery::tick() {
+  expire_live_copies();
   SessionChanged state = s_.session;
   if (state.overflow_shown_until < s_.now.steady) state.overflow_shown_until.reset();
   if (session_ != nullptr) follow_models();

@@ -43,13 +43,20 @@ class Redelivery {
   void take_claim(const bus::Message& message);
   void take_first_copy(bus::Message message, Copy copy);
   void follow_models();
+  void expire_live_copies();
 
   const State& s_;
   const std::string claim_;
   const std::function<void(const Event&)> take_;
   bus::Session* session_ = nullptr;
   std::set<ModelName> subscribed_;
-  std::map<Digest, int> unpaired_;  // Live copies minus session copies, by message.
+  struct Copies {
+    int balance = 0;  // Live copies minus session copies.
+    Milliseconds live_at{0};
+  };
+  std::map<Digest, Copies> unpaired_;  // By message.
+  Milliseconds paired_until_{0};  // The session has delivered the twins of earlier live copies.
+  Milliseconds next_expiry_{0};
 
   bool is_catching_up_ = true;
   bool has_backlog_ = false;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/random.hpp"
+#include "common/base/text.hpp"
 #include "common/cluster/runtime/log.hpp"
 #include "common/cluster/runtime/process.hpp"
 #include "common/cluster/security/pseudonym.hpp"
@@ -10,6 +11,7 @@
 #include "services/hub/api/cameras.hpp"
 #include "services/hub/api/home_assistant.hpp"
 #include "services/hub/api/metrics.hpp"
+#include "services/hub/storage/keys.hpp"
 
 namespace hyps::hub {
 
@@ -44,6 +46,21 @@ Result<std::string> alias_key_in(store::Store& store) {
   return made;
 }
 
+// Adds the claim to the store's list, and returns those before it. A full disk only costs that
+// entry.
+std::vector<std::string> remember_claim(store::Store& store, const std::string& claim) {
+  constexpr std::size_t kMaxClaims = 64;
+  const auto stored = store.get(kClaims);
+  std::vector<std::string> earlier = split(stored ? std::string(stored->text()) : "", '\n');
+  earlier.resize(std::min(earlier.size(), kMaxClaims));
+  std::string text = claim;
+  for (const std::string& one : earlier) text += "\n" + one;
+  store::Batch batch;
+  batch.puts.emplace_back(kClaims, Blob::of(std::move(text)));
+  (void)store.write(batch);
+  return earlier;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Shell>> Shell::make(Config config, std::unique_ptr<bus::Bus> bus,
@@ -67,6 +84,7 @@ Shell::Shell(Config config, std::unique_ptr<bus::Bus> bus, std::unique_ptr<bus::
       rounds_(config_, std::move(restored), random_number(), ports(std::move(alias_key))),
       session_(config_, host_),
       claim_(config_.id + " " + std::to_string(random_number()) + " " + session_.name()),
+      earlier_claims_(remember_claim(*store_, claim_)),
       pulse_(std::move(pulse)),
       endpoint_(
           config_.metrics_address, static_cast<int>(config_.metrics_port),
@@ -116,8 +134,9 @@ Status Shell::run(const std::atomic<bool>& stopped, Control control) {
   handlers.intercept = [this](const bus::Message& message) {
     heard_at_ = runtime::now().steady;
     if (message.topic.starts_with(kVoterTopics)) voter_heard_at_ = heard_at_;
-    return take_claim(message) || take_join(message) || take_report(message) ||
-           rounds_.take_echo(message) || (redelivery_ && redelivery_->take_live(message));
+    return restore_deleted(message) || take_claim(message) || take_join(message) ||
+           take_report(message) || rounds_.take_echo(message) ||
+           (redelivery_ && redelivery_->take_live(message));
   };
   handlers.connected = [this] {
     announce(/*is_due=*/true);
@@ -216,18 +235,33 @@ void Shell::look_for_others(const bus::PeerStatus& hub) {
     host_.stop();
   } else if (hub.online && !hub.retained) {
     is_seated_ = true;
-    (void)host_.publish({.topic = bus::kHubClaim, .payload = Blob::of(claim_), .retained = true});
+    claim();
   }
 }
 
-// A claim that follows our own means that another process has taken over.
+void Shell::claim() {
+  (void)host_.publish({.topic = bus::kHubClaim, .payload = Blob::of(claim_), .retained = true});
+}
+
+// Secured clients and other hubs find this one by its retained status, so it must not be deleted.
+bool Shell::restore_deleted(const bus::Message& message) {
+  if (!message.payload.empty() || message.topic != bus::status_topic("hub", config_.id))
+    return false;
+  if (is_seated_) host_.publish_status(bus::kOnline);
+  return true;
+}
+
+// A claim that follows our own means that another process has taken over, unless a bridge has
+// brought back that of a predecessor.
 bool Shell::take_claim(const bus::Message& message) {
   if (message.topic != bus::kHubClaim) return false;
-  const std::string_view claim = message.payload.text();
-  const std::string id(claim.substr(0, claim.find(' ')));
-  if (claim == claim_) {
+  const std::string_view text = message.payload.text();
+  const std::string id(text.substr(0, text.find(' ')));
+  if (text == claim_) {
     has_claimed_ = true;
     if (!message.retained) open_session();
+  } else if (text.empty() || std::ranges::count(earlier_claims_, text) > 0) {
+    if (has_claimed_ && is_seated_ && !message.retained) claim();
   } else if (has_claimed_ && is_valid_name(id)) {
     other_hub_ = id;
     host_.stop();

@@ -52,6 +52,8 @@ class Shell {
   void look_for_others(const bus::PeerStatus& hub);
   control::Shortages shortages();
   void announce(bool is_due);
+  bool restore_deleted(const bus::Message& message);
+  void claim();
   bool take_join(const bus::Message& message);
   bool take_report(const bus::Message& message);
   bool take_claim(const bus::Message& message);
@@ -68,10 +70,11 @@ class Shell {
   InputSession session_;
   FollowerLinks followers_{rounds_.state(), host_, std::bind_front(&Rounds::take, &rounds_)};
   std::optional<Redelivery> redelivery_;  // Unless the session is unavailable.
-  bool is_seated_ = false;           // the broker has our "online", and had no other hub's before
-  const std::string claim_;          // Identifies this process (README.md, "One hub at a time").
-  Milliseconds heard_at_{0};         // When the last message from the broker arrived.
-  Milliseconds manager_seen_at_{0};  // When a manager was last online.
+  bool is_seated_ = false;   // the broker has our "online", and had no other hub's before
+  const std::string claim_;  // Identifies this process (README.md, "One hub at a time").
+  const std::vector<std::string> earlier_claims_;  // The processes before this one made them.
+  Milliseconds heard_at_{0};                       // When the last message from the broker arrived.
+  Milliseconds manager_seen_at_{0};                // When a manager was last online.
   Milliseconds voter_heard_at_{0};
   bool has_claimed_ = false;           // The broker has echoed claim_.
   std::string other_hub_;              // that is there instead of us

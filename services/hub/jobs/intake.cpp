@@ -64,8 +64,8 @@ bool is_source(const std::string& name) {
   return name.empty() || (is_valid_name(name) && name != "status");
 }
 
-// Returns what is wrong with the input itself, or an empty string.
-std::string fault_of(const State& s, const UserInput& input) {
+// Returns what is wrong with the input's properties, or an empty string.
+std::string fault_of_request(const State& s, const UserInput& input) {
   const bool has_own_topic =
       !input.response_topic.empty() && input.response_topic != bus::output_topic(input.model);
   if (has_own_topic && !is_answer_topic(s.config, input.response_topic)) {
@@ -89,20 +89,27 @@ std::string fault_of(const State& s, const UserInput& input) {
     return "durability must be 'full' or 'none'";
   }
   if (!input.outputs.empty() && input.outputs != "keep") return "outputs must be 'keep' or absent";
+  return {};
+}
+
+std::optional<Failure> fault_of(const State& s, const UserInput& input) {
+  if (std::string fault = fault_of_request(s, input); !fault.empty())
+    return Failure{FailureCode::bad_request, std::move(fault)};
   const auto* model = s.models.find(input.model);
   if (model == nullptr) {
-    return fmt::format("no model is called '{}'; deploy it first", input.model.text);
+    return Failure{FailureCode::unknown_model,
+                   fmt::format("no model is called '{}'; deploy it first", input.model.text)};
   }
-  if (model->state == "failed") {
-    return fmt::format("the model cannot be run: {}", model->problem);
-  }
-  if (input.payload.empty()) return "the input is empty";
+  if (model->state == ModelState::failed)
+    return Failure{FailureCode::model_failed, "the model cannot be run: " + model->problem};
+  if (input.payload.empty()) return Failure{FailureCode::bad_input, "the input is empty"};
   if (static_cast<std::int64_t>(input.payload.size()) > s.config.max_image_bytes) {
-    return fmt::format("the input has {}, more than the {} allowed",
-                       format_bytes(static_cast<std::int64_t>(input.payload.size())),
-                       format_bytes(s.config.max_image_bytes));
+    return Failure{FailureCode::input_too_large,
+                   fmt::format("the input has {}, more than the {} allowed",
+                               format_bytes(static_cast<std::int64_t>(input.payload.size())),
+                               format_bytes(s.config.max_image_bytes))};
   }
-  return {};
+  return std::nullopt;
 }
 
 bool is_durable(const State& s, const UserInput& input) {
@@ -152,14 +159,15 @@ std::string queue_problem(const State& s, const ModelName& model) {
                      model.text);
 }
 
-std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
-                           bool is_durable) {
-  if (is_durable && s.disk.is_full()) return disk_problem(s);
+std::optional<Failure> refusal_reason(const State& s, const ModelName& model,
+                                      const std::string& source, bool is_durable) {
+  if (is_durable && s.disk.is_full()) return Failure{FailureCode::disk_full, disk_problem(s)};
   if (!is_durable && !has_volatile_space(s, model)) {
-    return fmt::format(
-        "the queue is full: images with durability none occupy {} of memory; send fewer, or raise "
-        "max_volatile_bytes",
-        format_bytes(s.jobs.volatile_bytes()));
+    return Failure{FailureCode::queue_full,
+                   fmt::format("the queue is full: images with durability none occupy {} of "
+                               "memory; send fewer, or raise "
+                               "max_volatile_bytes",
+                               format_bytes(s.jobs.volatile_bytes()))};
   }
   std::string problem = queue_problem(s, model);
   if (problem.empty()) return {};
@@ -168,7 +176,7 @@ std::string refusal_reason(const State& s, const ModelName& model, const std::st
   const bool is_within_share = s.jobs.count({model, source}) * kSharesPerQueue < limit;
   // Clients choose the names of sources, so the shares need a common bound.
   if (is_within_share && fill_of(s, model) < 2) return {};
-  return problem;
+  return Failure{FailureCode::queue_full, std::move(problem)};
 }
 
 std::string overload_reason(const State& s) {
@@ -213,8 +221,7 @@ void Intake::on_user_input(const UserInput& input) {
   JobSummary job = describe(input);
   job.is_durable = is_durable(s_, input);
   const Asker asker = asker_of(s_, input);
-  if (const std::string fault = fault_of(s_, input); !fault.empty())
-    return refuse(job, asker, fault);
+  if (const auto fault = fault_of(s_, input)) return refuse(job, asker, *fault);
   const Digest image = job.image = digest_of(input.payload.bytes());
   const std::string* retained =
       may_be_ignored(input) ? lookup(retained_, retained_key(input)) : nullptr;
@@ -223,31 +230,34 @@ void Intake::on_user_input(const UserInput& input) {
   const JobSummary* known = input.job_id.empty() ? s_.find_summary(job.id) : nullptr;
   if (known != nullptr && (known->model != job.model || known->image != image)) job.id = {};
   if (!job.id.empty() && answer_repeated(input, job)) return;
-  const std::string reason = refusal_reason(s_, input.model, input.source, job.is_durable);
-  if (!reason.empty()) {
-    due_.status = true;
-    return refuse(job, asker, reason);
-  }
+  if (const auto reason = refusal_reason(s_, input.model, input.source, job.is_durable))
+    return refuse(job, asker, *reason);
   const std::int64_t rate = s_.config.user_jobs_per_second;
   if (rate > 0 && !input.has_waited && !allowance_.take(input.user, rate, s_.now.steady)) {
     return refuse(job, asker,
-                  fmt::format("{} sent more than {} images per second",
-                              input.user.empty() ? "anonymous clients" : input.user, rate));
+                  {FailureCode::rate_limited,
+                   fmt::format("{} sent more than {} images per second",
+                               input.user.empty() ? "anonymous clients" : input.user, rate)});
   }
   accept(input, std::move(job), {}, [](const Status&) {});
   if (may_be_ignored(input)) remember_retained(input, image);
 }
 
-void Intake::refuse(const JobSummary& job, const Asker& asker, const std::string& why) {
-  ++tally_.refused;
+void Intake::refuse(const JobSummary& job, const Asker& asker, const Failure& why) {
+  ++tally_.refused[why.code];
+  due_.status = true;
+  notices_.push_back(
+      {.kind = Notice::Kind::refused, .job = {}, .what = why.message, .code = why.code});
   io_.log(Log::Level::warn, "job.refused",
-          {{"model", job.model.text}, {"job", job.id.text}, {"error", why}});
+          {{"model", job.model.text}, {"job", job.id.text}, {"error", why.message}});
   publisher_.publish_refusal(job, why, asker);
 }
 
 void Intake::refuse_unstored(const Job& job, const Error& error) {
   for (const Asker& asker : job.record().askers) {
-    refuse(job.summary(), asker, "the input could not be stored (disk full?): " + error.message);
+    refuse(job.summary(), asker,
+           {FailureCode::storage_failed,
+            "the input could not be stored (disk full?): " + error.message});
   }
 }
 
@@ -257,15 +267,19 @@ bool Intake::answer_repeated(const UserInput& input, const JobSummary& job) {
   const JobSummary* known = s_.find_summary(job.id);
   if (known == nullptr) {
     if (count_violations(s_, job.id) < kMaxViolations) return false;
-    refuse(job, asker, kViolationError);
+    refuse(job, asker, {FailureCode::internal_error, kViolationError});
   } else if (known->model != job.model || known->image != job.image) {
-    refuse(job, asker, "this job-id was used before, for another model or input");
+    refuse(job, asker,
+           {FailureCode::bad_request, "this job-id was used before, for another model or input"});
   } else if (Job* unfinished = jobs_.find(job.id)) {
     unfinished->add_asker(asker);
   } else {
     read_job(s_, io_, job.id, [this, job, asker](const Result<JobRecord>& stored) {
-      if (!stored.ok())
-        return refuse(job, asker, "the stored result cannot be read: " + stored.error().message);
+      if (!stored.ok()) {
+        return refuse(job, asker,
+                      {FailureCode::storage_failed,
+                       "the stored result cannot be read: " + stored.error().message});
+      }
       publisher_.publish(stored->summary, stored->answer, asker);
     });
   }
@@ -309,9 +323,13 @@ void Intake::accept(const UserInput& input, JobSummary described, const std::str
   job.may_be_heic = !image::looks_like_image(input.payload) ||
                     input.payload.text().substr(0, 8).ends_with("ftyp");
   job.is_discoverable = input.is_discoverable;
+  if (!input.is_discoverable && input.name == protocol::kRecheckName)
+    job.purpose = Purpose::recheck;
   record.askers.push_back(asker_of(s_, input));
-  record.timeline.push_back(
-      {.n = record.next_event++, .unix_ms = s_.now.unix_ms, .event = "accepted", .detail = detail});
+  record.timeline.push_back({.n = record.next_event++,
+                             .unix_ms = s_.now.unix_ms,
+                             .event = EventKind::accepted,
+                             .detail = detail});
   models_.demand(input.model).add_job(s_.now.steady);
   // A camera's gateway reports all of its frames, also those that needed no permit.
   if (job.keeps_newest && !offers_[input.model].arrive(input.source, id, s_.now.steady) &&
@@ -354,7 +372,7 @@ void Intake::on_synced(const JobId& id, const Status& status) {
           {{"job", id.text}, {"model", job->model().text}});
   // The outcome follows when it is synced too.
   for (const TimelineEvent& event : job->record().timeline) {
-    if (!is_outcome(event) && !job->is_pending(event))
+    if (!ends_job(event.event) && !job->is_pending(event))
       publisher_.publish_event(job->summary(), event);
   }
   notices_.push_back({Notice::Kind::accepted, id});
@@ -408,16 +426,15 @@ void Intake::accept_replay(const JobSummary& original, const JobId& id, const Re
                                               " is damaged; send the input again"});
   }
   const UserInput input{original.model, *image, id.text, {}, {}, original.source, "all"};
-  if (const std::string fault = fault_of(s_, input); !fault.empty()) return then(invalid(fault));
-  const std::string reason = refusal_reason(s_, input.model, input.source, is_durable(s_, input));
-  if (!reason.empty()) return then(Error{ErrorKind::overloaded, reason});
+  if (const auto fault = fault_of(s_, input)) return then(invalid(fault->message));
+  if (const auto reason = refusal_reason(s_, input.model, input.source, is_durable(s_, input)))
+    return then(Error{ErrorKind::overloaded, reason->message});
   JobSummary job = describe(input);
   job.image = original.image;
   accept(input, std::move(job), "replay of " + original.id.text, then);
 }
 
 void Intake::on_cancel(const Peer& peer, const protocol::Cancel& cancel) {
-  constexpr const char* kCancelled = "cancelled";
   constexpr std::size_t kMaxPerRequest = 1000;  // Their results are published in one round.
   const bool is_one = !cancel.job.empty();
   if (is_one ? s_.find_summary(cancel.job) == nullptr : !models_.contains(cancel.model)) {
@@ -434,9 +451,10 @@ void Intake::on_cancel(const Peer& peer, const protocol::Cancel& cancel) {
   });
   std::size_t cancelled = std::min(jobs.size(), kMaxPerRequest);
   const std::size_t left = jobs.size() - cancelled;
-  for (Job* job : std::span(jobs).first(cancelled)) lifecycle_.fail(*job, kCancelled);
+  for (Job* job : std::span(jobs).first(cancelled))
+    lifecycle_.fail(*job, {FailureCode::cancelled, "cancelled"});
   // The job may have been cancelled by the same request before, if its reply was lost.
-  if (is_one && s_.find_summary(cancel.job)->error == kCancelled) cancelled = 1;
+  if (is_one && s_.find_summary(cancel.job)->error_code == FailureCode::cancelled) cancelled = 1;
   // The reply waits for the disk, so that a power cut cannot bring cancelled jobs back.
   io_.confirm(peer, cancel.request, dump({{"cancelled", cancelled}, {"left", left}}));
 }

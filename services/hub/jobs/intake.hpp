@@ -6,11 +6,10 @@
 
 namespace hyps::hub {
 
-// Admission control (README.md, "Queues"). Each function returns a message for the user, or an
-// empty string if there is space.
+// Admission control (README.md, "Queues"). Each function returns nothing if there is space.
 // Why a job from this source would be refused.
-std::string refusal_reason(const State& s, const ModelName& model, const std::string& source,
-                           bool is_durable);
+std::optional<Failure> refusal_reason(const State& s, const ModelName& model,
+                                      const std::string& source, bool is_durable);
 // Why the hub as a whole is overloaded: the disk is full, or every model's queue is.
 std::string overload_reason(const State& s);
 // Reports that the model's queue is full.
@@ -40,7 +39,7 @@ class Intake : Rules {
 
  private:
   JobId new_job_id();
-  void refuse(const JobSummary& job, const Asker& asker, const std::string& why);
+  void refuse(const JobSummary& job, const Asker& asker, const Failure& why);
   void refuse_unstored(const Job& job, const Error& error);
   bool answer_repeated(const UserInput& input, const JobSummary& job);
   void remember_retained(const UserInput& input, const Digest& image);

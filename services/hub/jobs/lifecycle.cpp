@@ -36,7 +36,7 @@ void Lifecycle::record_recovery(Job& job, const std::string& partition, const Wo
   notices_.push_back({Notice::Kind::task_lost, job.id(), {}, worker});
   ++tally_.models[job.model()].recovered;
   due_.schedule = true;
-  record(job, {.event = "recovered",
+  record(job, {.event = EventKind::recovered,
                .partition = partition,
                .worker = worker.text,
                .detail = std::move(why)});
@@ -48,8 +48,7 @@ void Lifecycle::enqueue(Job& job) {
   due_.schedule = true;
   Job* older = jobs_.enqueue(job);
   if (older == nullptr) return;
-  const JobId newest = jobs_.newest().at(line_of(job.summary()));
-  fail(*older, "superseded by " + newest.text, newest);
+  supersede(*older, JobId(jobs_.newest().at(line_of(job.summary()))));
 }
 
 void Lifecycle::start(Job& job, const PlanState& plan) {
@@ -57,8 +56,8 @@ void Lifecycle::start(Job& job, const PlanState& plan) {
   due_.status = true;
 }
 
-void Lifecycle::close(Job& job, const std::string& error, const JobId& superseded_by) {
-  jobs_.close(job, error, superseded_by, s_.now);
+void Lifecycle::close(Job& job, const Failure& failure, const JobId& superseded_by) {
+  jobs_.close(job, failure, superseded_by, s_.now);
   due_.schedule = due_.status = true;
   if (!is_internal(job.summary())) models_.count_outcome(job.model(), outcome_of(job.summary()));
 }
@@ -66,18 +65,17 @@ void Lifecycle::close(Job& job, const std::string& error, const JobId& supersede
 void Lifecycle::succeed(Job& job, nlohmann::json report) {
   close(job, {}, {});
   set_result(s_, job, std::move(report));
-  note(job, {.event = "answered"});
+  note(job, {.event = EventKind::answered});
   notices_.push_back({Notice::Kind::answered, job.id(), job.result()});
 }
 
-void Lifecycle::fail(Job& job, const std::string& error, const JobId& superseded_by) {
+void Lifecycle::fail(Job& job, const Failure& failure, const JobId& superseded_by) {
   if (job.is(JobState::closing)) return;
   release_tasks(job);
-  close(job, error.empty() ? "failed for an unknown reason" : error, superseded_by);
-  const JobSummary& summary = job.summary();
-  const char* outcome = to_string(outcome_of(summary));
-  job.set_answer(failure_text(summary, outcome, summary.error));
-  note(job, {.event = outcome, .detail = summary.error});
+  close(job, failure, superseded_by);
+  job.set_answer(failure_text(job.summary(), public_state(outcome_of(job.summary())), failure));
+  note(job, {.event = superseded_by.empty() ? EventKind::failed : EventKind::superseded,
+             .detail = failure.message});
   store_.write_failure(job, [this, id = job.id()] { finish(id); });
 }
 
@@ -95,7 +93,7 @@ void Lifecycle::finish(const JobId& id) {
   count_outcome(summary);
   // A verdict may have been recorded after the outcome.
   for (const TimelineEvent& event : finished.timeline) {
-    if (is_outcome(event)) publisher_.publish_event(summary, event);
+    if (ends_job(event.event)) publisher_.publish_event(summary, event);
   }
   io_.log(log_level_of(summary), "job.finished",
           {{"job", id.text},
@@ -128,7 +126,7 @@ void Lifecycle::requeue(Task& task, const WorkerId& worker, const std::string& w
   if (cause == Cause::failed) {
     task.count_failure();
     task.postpone(s_.now.steady + Milliseconds(s_.config.retry_delay_ms * task.failures()));
-  } else if (cause != Cause::unsent) {
+  } else if (cause != Cause::excused) {
     task.count_loss();
   }
   io_.log(Log::Level::warn, "task.recovered",
@@ -139,8 +137,9 @@ void Lifecycle::requeue(Task& task, const WorkerId& worker, const std::string& w
   const std::vector<PartitionName> stages = task.stages();
   record_recovery(task.job(), stages[stages.size() / 2].text, worker, why);
   if (task.failures() >= s_.config.max_attempts || task.losses() > s_.config.max_losses) {
-    fail(task.job(), fmt::format("{} did not succeed in {} tries; last error: {}", name.text,
-                                 task.failures() + task.losses(), why));
+    fail(task.job(),
+         {FailureCode::task_failed, fmt::format("{} did not succeed in {} tries; last error: {}",
+                                                name.text, task.failures() + task.losses(), why)});
   }
 }
 
@@ -174,7 +173,7 @@ bool Lifecycle::must_wait(const Job& result, Job& older) {
     }
     if (!is_late) return true;
   }
-  fail(older, "superseded by " + result.id().text, result.id());
+  supersede(older, result.id());
   return result.is(JobState::closing);
 }
 

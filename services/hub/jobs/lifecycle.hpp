@@ -12,10 +12,10 @@ inline Log::Level log_level_of(const JobSummary& job) {
 
 // Why a task must be assigned again.
 enum class Cause {
-  lost,    // Its worker is gone, so it is sent no message.
-  moved,   // Another worker has the route now, or an input is gone.
-  failed,  // It counts towards max_attempts, and the two above towards max_losses.
-  unsent,  // The bus had no capacity for an input, which does not count.
+  lost,     // Its worker is gone, so it is sent no message.
+  moved,    // Another worker has the route now, or an input is gone.
+  failed,   // It counts towards max_attempts, and the two above towards max_losses.
+  excused,  // It does not count, as when the bus had no capacity for an input.
 };
 
 class Lifecycle : Rules {
@@ -37,7 +37,10 @@ class Lifecycle : Rules {
   // it.
   void succeed(Job& job, nlohmann::json report);
   // The job finishes with this error once that is written. A job that is closing keeps its outcome.
-  void fail(Job& job, const std::string& error, const JobId& superseded_by = {});
+  void fail(Job& job, const Failure& failure, const JobId& superseded_by = {});
+  void supersede(Job& job, const JobId& by) {
+    fail(job, {FailureCode::superseded, "superseded by " + by.text}, by);
+  }
   void finish(const JobId& id);
   // Destroys the job without an outcome.
   void forget(Job& job);
@@ -61,7 +64,7 @@ class Lifecycle : Rules {
   void release_kept_outputs(const Job& job);
 
  private:
-  void close(Job& job, const std::string& error, const JobId& superseded_by);
+  void close(Job& job, const Failure& failure, const JobId& superseded_by);
   void release_all(Job& job);
   void count_outcome(const JobSummary& job);
   bool must_wait(const Job& result, Job& older);

@@ -64,7 +64,7 @@ void Migration::tick() {
     };
     if (!current.stands_since && std::ranges::any_of(job.tensors(), is_resident)) continue;
     const PlanState* next = plans_.find(model->plan);
-    if (next == nullptr || (model->state != "ready" && !can_run(s_, *next))) continue;
+    if (next == nullptr || (model->state != ModelState::ready && !can_run(s_, *next))) continue;
     std::string how = "continues with plan ";
     if (current.plan.model_digest == next->plan.model_digest) {
       migrate(job, *next, [&](const Tensor& tensor) { return fits_both(tensor, current, *next); });
@@ -74,7 +74,7 @@ void Migration::tick() {
     } else {
       continue;
     }
-    lifecycle_.record(job, {.event = "recovered", .detail = how + next->id.text});
+    lifecycle_.record(job, {.event = EventKind::recovered, .detail = how + next->id.text});
   }
 }
 
@@ -90,18 +90,16 @@ void Migration::requeue_untouched(const ModelName& model, const PlanId& plan) {
 void Migration::fail_waiting(const ModelName& model, const std::string& why) {
   for (Job* job : jobs_.all()) {
     if (job->model() == model && job->is(JobState::waiting)) {
-      lifecycle_.fail(*job, "the model cannot be run: " + why);
+      lifecycle_.fail(*job, {FailureCode::model_failed, "the model cannot be run: " + why});
     }
   }
 }
 
-void Migration::restart(Job& job) {
+void Migration::restart(Job& job, const std::string& why) {
   job.mark_restarted();
   lifecycle_.release_kept_outputs(job);
   migrate(job, *job.plan(), is_image);
-  lifecycle_.record_recovery(
-      job, {}, {},
-      "a feature map that only one worker held is lost; restarts with plan " + job.plan()->id.text);
+  lifecycle_.record_recovery(job, {}, {}, why + "; restarts with plan " + job.plan()->id.text);
 }
 
 }  // namespace hyps::hub

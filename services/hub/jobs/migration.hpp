@@ -23,7 +23,7 @@ class Migration : Rules {
   // The model cannot be planned, so its waiting jobs fail.
   void fail_waiting(const ModelName& model, const std::string& why);
   // Restarts a running job from its image, because a resident tensor is lost.
-  void restart(Job& job);
+  void restart(Job& job, const std::string& why);
 
  private:
   void migrate(Job& job, const PlanState& plan, const std::function<bool(const Tensor&)>& keeps);

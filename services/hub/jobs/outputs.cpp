@@ -248,6 +248,7 @@ void OutputServer::start_recomputation(const JobSummary& original, const Result<
   }
   JobSummary job;
   job.model = original.model;
+  job.purpose = Purpose::recomputation;
   job.recomputes = original.id;
   job.is_durable = false;
   recomputation.job = intake_.add_internal_job(std::move(job), *image);

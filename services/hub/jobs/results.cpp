@@ -15,7 +15,7 @@ using nlohmann::json;
 
 namespace {
 
-json header_of(const JobSummary& job, const char* state) {
+json header_of(const JobSummary& job, protocol::JobState state) {
   json header{{"job", job.id.text}, {"model", job.model.text}, {"state", state}};
   if (!job.source.empty()) header["source"] = job.source;
   if (!job.name.empty()) header["name"] = job.name;
@@ -29,7 +29,7 @@ json header_of(const JobSummary& job, const char* state) {
 
 void set_result(const State& s, Job& job, json report) {
   const JobSummary& summary = job.summary();
-  report.update(header_of(summary, "done"));
+  report.update(header_of(summary, protocol::JobState::done));
   report["latency_ms"] = summary.latency_ms;
   report["recoveries"] = summary.recoveries;
   report["votes"] = summary.votes;
@@ -49,31 +49,37 @@ void set_result(const State& s, Job& job, json report) {
                  std::move(result), job.is_fused() ? deployment_of(s, summary.plan) : "");
 }
 
-std::string failure_text(const JobSummary& job, const char* state, const std::string& error) {
+std::string failure_text(const JobSummary& job, protocol::JobState state, const Failure& failure) {
   json result = header_of(job, state);
-  result["error"] = error;
+  add_failure(result, failure);
   if (!job.superseded_by.empty()) result["superseded_by"] = job.superseded_by.text;
   return dump(result);
 }
 
-std::string as_failure(std::string_view result, const std::string& error) {
+std::string as_failure(std::string_view result, const Failure& failure) {
   const json whole = parse_json_or_discard(result);
-  json failure{{"state", "failed"}, {"error", error}};
+  json outcome{{"state", protocol::JobState::failed}};
+  add_failure(outcome, failure);
   for (const char* key :
        {"job", "model", "source", "name", "image_sha256", "durability", "sequence"}) {
-    if (whole.contains(key)) failure[key] = whole[key];
+    if (whole.contains(key)) outcome[key] = whole[key];
   }
-  return dump(failure);
+  return dump(outcome);
 }
 
 std::string to_line(const JobSummary& job, const TimelineEvent& event) {
   JsonText out;
+  const auto add_names = [&](const char* key, const std::vector<std::string>& names) {
+    if (!names.empty()) out.key(key).raw(dump(names));
+  };
   out.open('{');
+  add_names("agree", event.facts.agree);
   if (event.compute_ms) out.key("compute_ms").add(*event.compute_ms);
   if (event.computed_at) out.key("computed_at_ms").add(*event.computed_at);
   if (!event.detail.empty()) out.key("detail").add(event.detail);
+  add_names("differ", event.facts.differ);
   if (!job.is_durable) out.key("durability").add("none");
-  out.key("event").add(event.event);
+  out.key("event").add(enum_name(event.event));
   out.key("id").add(job.id.text + '/' + std::to_string(event.n));
   out.key("job").add(job.id.text);
   if (event.load_ms) out.key("load_ms").add(*event.load_ms);
@@ -82,6 +88,7 @@ std::string to_line(const JobSummary& job, const TimelineEvent& event) {
   out.key("n").add(event.n);
   if (!event.partition.empty()) out.key("partition").add(event.partition);
   if (event.sent_at) out.key("sent_at_ms").add(*event.sent_at);
+  if (!event.facts.taken_from.empty()) out.key("taken_from").add(event.facts.taken_from);
   out.key("unix_ms").add(event.unix_ms);
   if (!event.worker.empty()) out.key("worker").add(event.worker);
   out.close('}');
@@ -144,8 +151,8 @@ void Publisher::publish_short(const JobSummary& job, const std::string& outcome)
   publish(job, short_result(outcome, topic), {topic, {}});
 }
 
-void Publisher::publish_refusal(const JobSummary& job, const std::string& why, const Asker& asker) {
-  const std::string outcome = failure_text(job, "refused", why);
+void Publisher::publish_refusal(const JobSummary& job, const Failure& why, const Asker& asker) {
+  const std::string outcome = failure_text(job, protocol::JobState::refused, why);
   publish(job, outcome, asker);
   if (asker.response_topic.empty()) publish_short(job, outcome);
 }

@@ -9,9 +9,9 @@ namespace hyps::hub {
 // Completes the output of `report`, and makes it the result of a job that is closing.
 void set_result(const State& s, Job& job, nlohmann::json report);
 // The result of a job without outputs.
-std::string failure_text(const JobSummary& job, const char* state, const std::string& error);
+std::string failure_text(const JobSummary& job, protocol::JobState state, const Failure& failure);
 // What is published in place of a result that cannot be delivered.
-std::string as_failure(std::string_view result, const std::string& error);
+std::string as_failure(std::string_view result, const Failure& failure);
 
 // An event as one line of JSON.
 std::string to_line(const JobSummary& job, const TimelineEvent& event);
@@ -35,7 +35,7 @@ class Publisher : Rules {
   void add(Finished job);
   // Publishes on the requester's response topic or, without one, on the model's output topic.
   void publish(const JobSummary& job, const std::string& outcome, const Asker& asker);
-  void publish_refusal(const JobSummary& job, const std::string& why, const Asker& asker);
+  void publish_refusal(const JobSummary& job, const Failure& why, const Asker& asker);
   // Repeats what the bus has refused, and notes what the broker has acknowledged.
   void tick();
 

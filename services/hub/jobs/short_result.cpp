@@ -23,7 +23,7 @@ std::string short_result(std::string_view outcome, std::string_view topic) {
   }
   json result = json::object();
   for (const std::string_view key : {"state", "image_sha256", "label", "text", "name", "score",
-                                     "count", "error", "source", "box", "job"}) {
+                                     "count", "error_code", "error", "source", "box", "job"}) {
     const auto value = all.find(key);
     if (value == all.end()) continue;
     json longer = result;

@@ -20,7 +20,7 @@ std::set<ModelName> second_models(const State& s, const ModelName& name) {
   std::set<ModelName> names;
   for (const Place place : {Place::model, Place::successor}) {
     const auto* model = s.models.find(place, name);
-    if (model == nullptr || model->state == "failed") continue;
+    if (model == nullptr || model->state == ModelState::failed) continue;
     for (const std::string& then : model->options.then) names.insert(second_model(then));
   }
   return names;
@@ -48,7 +48,8 @@ const ModelName* find_user(const State& s, const ModelName& second) {
 bool has_windows(const State& s, const ModelName& name) {
   return std::ranges::any_of(std::array{Place::model, Place::successor}, [&](Place place) {
     const auto* model = s.models.find(place, name);
-    return model != nullptr && model->state != "failed" && !model->options.windows.empty();
+    return model != nullptr && model->state != ModelState::failed &&
+           !model->options.windows.empty();
   });
 }
 
@@ -106,7 +107,7 @@ Result<std::vector<protocol::FileRef>> with_linked_files(const State& s,
       return Error{ErrorKind::not_found,
                    fmt::format("--then {0}: no model is called '{0}'; deploy it first", name.text)};
     }
-    if (second->state == "failed") {
+    if (second->state == ModelState::failed) {
       return invalid(fmt::format("--then {}: it cannot be run: {}", name.text, second->problem));
     }
     const std::string prefix = protocol::linked_prefix(i);

@@ -106,7 +106,7 @@ void update_demands(State& s) {
   }
   for (const auto& [name, model] : s.models) {
     const std::int64_t jobs = s.jobs.count(name).total() + s.offers[name].offers() - closing[name];
-    const bool has_backlog = model.state == "ready" && jobs > 1;
+    const bool has_backlog = model.state == ModelState::ready && jobs > 1;
     Demand& demand = s.models.demand(name);
     if (!demand.update(has_backlog, Milliseconds(s.config.help_after_ms), s.now.steady)) continue;
     s.due.snapshot = true;
@@ -128,7 +128,7 @@ void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& 
     return known.files == deploy.files && known.options == options &&
            known.wanted_plan_json == deploy.plan_json &&
            known.wanted_replication == deploy.replication &&
-           known.wanted_objective == deploy.objective && known.state != "failed";
+           known.wanted_objective == deploy.objective && known.state != ModelState::failed;
   };
   const auto* model = s.models.find(deploy.model);
   if (model != nullptr && is_same(last_deployed(s, *model))) return done({});
@@ -140,7 +140,7 @@ void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& 
   record.wanted_plan_json = deploy.plan_json;
   record.wanted_replication = deploy.replication;
   record.wanted_objective = deploy.objective;
-  record.state = "waiting";
+  record.state = ModelState::waiting;
   record.problem = protocol::kWaitsForPlan;
   const Place place = place_of_next(s, record.name);
   s.models.begin_deployment();
@@ -154,7 +154,7 @@ void on_deploy(State& s, protocol::Deploy deploy, const protocol::ModelOptions& 
 }
 
 std::string link_problem(const State& s, const protocol::ModelRecord& model) {
-  if (model.options.then.empty() || model.state == "failed") return {};
+  if (model.options.then.empty() || model.state == ModelState::failed) return {};
   const auto files = relinked_files(s, model, model.files);
   return files ? "" : "it keeps an earlier version of a second model: " + files.error().message;
 }
@@ -219,7 +219,7 @@ void on_remove(State& s, SpotChecker& spot_checker, OutputServer& outputs, const
 }
 
 bool is_available(const State& s, const protocol::ModelRecord& model) {
-  return !model.plan.empty() && model.state != "failed" && !fits_nowhere(model) &&
+  return !model.plan.empty() && model.state != ModelState::failed && !fits_nowhere(model) &&
          std::any_of(s.workers.begin(), s.workers.end(), [](const auto& worker) {
            return worker.second.online && worker.second.info.safe_zone;
          });

@@ -57,7 +57,7 @@ Result<PlanState> check_set_plan(const State& s, const protocol::SetPlan& set) {
 // Another plan than it had has no workers yet.
 protocol::ModelRecord with_plan(protocol::ModelRecord model, const PlanId& plan) {
   if (std::exchange(model.plan, plan) == plan) return model;
-  model.state = "waiting";
+  model.state = ModelState::waiting;
   model.problem = protocol::kWaitsForWorkers;
   return model;
 }
@@ -65,7 +65,7 @@ protocol::ModelRecord with_plan(protocol::ModelRecord model, const PlanId& plan)
 // Another plan for a model that answers: a better one, which succeeds it.
 bool is_better_plan(Place place, const protocol::ModelRecord& model, const PlanId& plan) {
   return place == Place::model && !model.plan.empty() && model.plan != plan &&
-         model.state == "ready";
+         model.state == ModelState::ready;
 }
 
 void on_plan_written(State& s, Migration& migration, Place place,
@@ -168,7 +168,7 @@ std::map<Place, protocol::ModelRecord> with_routes(const State& s, const PlanSta
     if (record == nullptr || record->plan != set.plan) continue;
     protocol::ModelRecord& model = updated[place] = *record;
     const bool is_ready = place == Place::model && set.problem.empty() && is_routed;
-    model.state = is_ready ? "ready" : "waiting";
+    model.state = is_ready ? ModelState::ready : ModelState::waiting;
     model.problem = set.problem;
     if (set.problem.empty() && !is_routed) model.problem = "not every partition has a worker";
   }
@@ -227,7 +227,7 @@ void on_model_failed(State& s, Migration& migration, const Peer& manager,
   const protocol::ModelRecord& model = *s.models.find(*place, failed.model);
   if (!model.plan.empty()) return;  // of a former deployment: it came late
   protocol::ModelRecord updated = model;
-  updated.state = failed.permanent ? "failed" : "waiting";
+  updated.state = failed.permanent ? ModelState::failed : ModelState::waiting;
   updated.problem = failed.problem;
   if (updated.state == model.state && updated.problem == model.problem) return;
   const bool is_over = failed.permanent && place == Place::successor;

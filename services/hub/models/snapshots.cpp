@@ -56,7 +56,7 @@ protocol::Snapshot snapshot_of(const State& s) {
   for (const auto& [name, model] : s.models) {
     add(model);
     const auto* successor = s.models.find(Place::successor, name);
-    if (successor != nullptr && successor->state != "failed") add(*successor);
+    if (successor != nullptr && successor->state != ModelState::failed) add(*successor);
   }
   return snapshot;
 }

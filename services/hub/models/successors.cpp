@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/cluster/protocol/legacy_texts.hpp"
 #include "services/hub/files/files.hpp"
 #include "services/hub/files/rot.hpp"
 #include "services/hub/storage/keys.hpp"
@@ -39,7 +40,7 @@ bool may_succeed(State& s, const protocol::ModelRecord& successor) {
 
 // First in the store, then here.
 void succeed(State& s, Migration& migration, protocol::ModelRecord next) {
-  next.state = "ready";
+  next.state = ModelState::ready;
   store::Batch batch = batch_of(Place::model, next);
   batch.deletes.push_back(successor_key(next.name));
   s.io.persist(std::move(batch), [&s, &migration, next](const Status& status) {
@@ -92,9 +93,10 @@ const protocol::ModelRecord& last_deployed(const State& s, const protocol::Model
 }
 
 bool fits_nowhere(const protocol::ModelRecord& model) {
-  if (model.state != "waiting") return false;
-  if (model.plan.empty()) return model.problem.starts_with(protocol::kFitsNowhere);
-  return !model.problem.empty() && model.problem != protocol::kWaitsForWorkers;
+  if (model.state != ModelState::waiting) return false;
+  using enum protocol::ModelWait;
+  const protocol::ModelWait wait = protocol::model_wait_in(model.problem);
+  return model.plan.empty() ? wait == larger_workers : wait != nothing && wait != workers;
 }
 
 void promote_successors(State& s, Migration& migration) {

@@ -63,7 +63,7 @@ void add_followers(const State& s, const Task& first, const Worker& worker,
         !std::ranges::all_of(partition.inputs, is_produced) ||
         objection_to_partition(s, next.plan(), partition, route->worker, As::alone) !=
             Objection::none ||
-        !is_best_to_continue(s, next, worker)) {
+        is_avoided(next, worker) || !is_best_to_continue(s, next, worker)) {
       continue;
     }
     assignment.push_back({next.index(), route->epoch});

@@ -26,6 +26,8 @@ const char* to_string(Objection objection) {
       return "is in quarantine";
     case Objection::set_aside:
       return "is an accelerator that cannot take it";
+    case Objection::tried:
+      return "has failed at this image";
     case Objection::owes_votes:
       return "has too many pending votes";
     case Objection::would_see:
@@ -63,6 +65,15 @@ bool may_be_given(const State& s, const Worker& worker, const protocol::TaskKey&
 
 }  // namespace
 
+bool is_avoided(const Task& task, const Worker& worker) {
+  const Job::Detour* detour = task.job().detour();
+  if (detour == nullptr) return false;
+  const WorkerId* avoided = lookup(detour->avoided, task.key().partition);
+  return (avoided != nullptr && *avoided == worker.info.id) ||
+         (worker.info.memory_bytes <= detour->memory_bytes && detour->memory_bytes > 0 &&
+          has_tensor(task.partition().inputs, partition::kImageTensor));
+}
+
 Objection objection_to_partition(const State& s, const PlanState& plan,
                                  const partition::Partition& partition, const WorkerId& id, As as) {
   const Worker* worker = s.workers.find(id);
@@ -83,10 +94,13 @@ Objection objection_to_partition(const State& s, const PlanState& plan,
 
 Objection objection_to_task(const State& s, const Task& task, const WorkerId& id, As as) {
   const Objection to_any = objection_to_partition(s, task.plan(), task.partition(), id, as);
-  if (to_any != Objection::none) return to_any;
+  const bool is_tested =
+      to_any == Objection::quarantined && task.job().pinned(task.key().partition) != nullptr;
+  if (to_any != Objection::none && !is_tested) return to_any;
   const Worker& worker = *s.workers.find(id);
   if (!abilities_of(worker).is_exact && !task.job().may_use_accelerators())
     return Objection::set_aside;
+  if (as == As::alone && is_avoided(task, worker)) return Objection::tried;
   const auto owed = static_cast<std::int64_t>(worker.late.size());
   if (as == As::replica && owed >= s.config.worker_credits) return Objection::owes_votes;
   for (const protocol::TaskKey& vote : owed_votes(s, task, id)) {
@@ -125,6 +139,8 @@ void add_hindrances(const State& s, const Task& task, std::vector<std::string>& 
   if (!task.is_due(s.now.steady)) {
     found.push_back(fmt::format("{}: the task failed and will be retried soon", name));
   }
+  if (task.tie().count > 0)
+    found.push_back(fmt::format("{}: its replicas disagree, so another must vote", name));
   const auto& routes = task.routes();
   if (routes.empty()) {
     found.push_back(fmt::format("{}: no worker is assigned", name));

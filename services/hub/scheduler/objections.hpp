@@ -21,6 +21,7 @@ enum class Objection : std::uint8_t {
   quarantined,
   set_aside,  // It is an accelerator that has not passed its tests, or that this job must avoid.
   // Nor this task:
+  tried,       // The job is getting a second try on other workers.
   owes_votes,  // too many that do not matter any more: it is slow
   would_see,   // a result that it has still to vote on
   // It can, and not now: the task waits for it.
@@ -34,6 +35,9 @@ constexpr bool passes_by_itself(Objection objection) { return objection >= Objec
 // A replica is one of several that are compared: it may be in quarantine, for its vote counts for
 // nothing then.
 enum class As : std::uint8_t { alone, replica };
+
+// Whether the task's job has been rejected by this worker, or by one with as much memory.
+bool is_avoided(const Task& task, const Worker& worker);
 
 // The gravest objection.
 Objection objection_to_partition(const State& s, const PlanState& plan,

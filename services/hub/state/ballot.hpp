@@ -28,7 +28,8 @@ struct Ballot {
   bool decided = false;
   bool is_exact = false;  // Its outputs must be identical, whatever the workers' fingerprints are.
   bool depends_on_decoders = false;
-  std::map<WorkerId, std::string> rejections;  // Why replicas have found the input invalid.
+  std::map<WorkerId, protocol::TaskFailure>
+      rejections;                 // Why replicas have found the input invalid.
   std::vector<WorkerId> members;  // of the verdict, whose outputs have not been asked for yet
   WorkerId forwarded;             // whose outputs were taken
   bool stored = false;

@@ -19,11 +19,14 @@ void FailureTable::add(const WorkerId& worker, Failure failure) {
           {{"worker", worker.text}, {"model", entry.latest.model.text}, {"why", entry.latest.why}});
 }
 
-void FailureTable::clear(const WorkerId& worker, const protocol::TaskKey& task) {
-  if (entries_.empty()) return;
+void FailureTable::clear(const WorkerId& worker, const protocol::TaskKey& task,
+                         const PlanTable& plans) {
+  const PlanState* plan = entries_.empty() ? nullptr : plans.find(task.plan);
+  if (plan == nullptr) return;
   tick([&](const WorkerId& id, const Failure& failure) {
-    return id == worker &&
-           failure.partition == PartitionKey(task.plan, protocol::main_stage_of(task.partition));
+    return id == worker && failure.model == plan->model &&
+           (failure.partition == PartitionKey(task.plan, protocol::main_stage_of(task.partition)) ||
+            !plans.contains(failure.partition.first));
   });
 }
 

@@ -21,8 +21,8 @@ class FailureTable {
   FailureTable(const Now& now, Due& due, Io& io) : now_(now), due_(due), io_(io) {}
 
   void add(const WorkerId& worker, Failure failure);
-  // The worker has computed the partition.
-  void clear(const WorkerId& worker, const protocol::TaskKey& task);
+  // The worker has computed the partition. That also ends its failures at the model's former plans.
+  void clear(const WorkerId& worker, const protocol::TaskKey& task, const PlanTable& plans);
   // Forgets the failures for which `is_over` holds, and lets workers be tried again in time.
   void tick(const std::function<bool(const WorkerId&, const Failure&)>& is_over);
 

@@ -66,8 +66,9 @@ std::string summary_of(const GatewayTable::Health& health, bool has_settled) {
   }
   std::map<std::string, std::vector<std::string>> failed;  // By problem.
   for (const auto& [name, camera] : health.cameras) {
-    if (camera.state == "failed") failed[camera.problem].push_back(name);
-    if (camera.state == "online" && camera.rechecks && !camera.rechecks->problem->empty()) {
+    if (camera.state == protocol::CameraState::failed) failed[camera.problem].push_back(name);
+    if (camera.state == protocol::CameraState::online && camera.rechecks &&
+        !camera.rechecks->problem->empty()) {
       failed["events are not rechecked: " + *camera.rechecks->problem].push_back(name);
     }
   }
@@ -81,7 +82,9 @@ void GatewayTable::take(const std::string& topic, std::string_view payload, Mill
   const bool is_heartbeat = bus::matches(kGatewayHeartbeats, topic);
   if (!is_heartbeat && !bus::matches("hyps/gateway/+/status", topic)) return;
   const std::string name = split(topic, '/').at(2);
-  if (!is_valid_name(name) || payload.size() > kMaxHeartbeatBytes) return;
+  if (!is_valid_name(name) || (!is_heartbeat && payload.empty()) ||
+      payload.size() > kMaxHeartbeatBytes)
+    return;
   if (gateways_.size() >= kMaxKnownGateways && !gateways_.contains(name)) return;
   auto& [gateway, at] = gateways_[name];
   at = now;
@@ -104,12 +107,9 @@ void GatewayTable::take_heartbeat(Gateway& gateway, std::string_view payload, Mi
                      zmq->value("last_request_unix_ms", std::int64_t{0})};
     }
     for (const auto& [name, report] : health.at("cameras").items()) {
-      const std::string state = report.at("state");
-      const bool is_known =
-          state == "starting" || state == "online" || state == "failed" || state == "off";
+      const protocol::CameraState state = report.at("state");
       if (!cameras_.contains(name)) continue;
-      cameras_[name] = {{is_known ? state : "unknown", problem_in(report), rechecks_in(report)},
-                        now};
+      cameras_[name] = {{state, problem_in(report), rechecks_in(report)}, now};
     }
     gateway.reports_cameras = true;
   } catch (const nlohmann::json::exception&) {
@@ -148,9 +148,9 @@ bool GatewayTable::update(const std::set<std::string>& cameras, Milliseconds now
     const auto& [report, at] = cameras_.try_emplace(name, Heard<Camera>{{}, now}).first->second;
     Camera& camera = health.cameras[name] = report;
     if (!is_old(at) && (has_reader || !has_settled)) continue;
-    camera = has_earlier_release
-                 ? Camera{"unknown"}
-                 : Camera{"failed", "no gateway is reading; check that hyps-gateway runs"};
+    camera = has_earlier_release ? Camera{protocol::CameraState::unknown}
+                                 : Camera{protocol::CameraState::failed,
+                                          "no gateway is reading; check that hyps-gateway runs"};
   }
   health.problem = summary_of(health, has_settled);
   return std::exchange(health_, health) != health;

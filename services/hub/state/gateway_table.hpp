@@ -17,9 +17,7 @@ inline constexpr const char* kGatewayHeartbeats = "hyps/gateway/+/beat";
 class GatewayTable {
  public:
   struct Camera {
-    // "starting", "online", "failed" or "off"; or "unknown" if a gateway before 0.4.0 may be
-    // reading it.
-    std::string state = "starting";
+    protocol::CameraState state = protocol::CameraState::starting;
     std::string problem = {};
     std::optional<reply::Rechecks> rechecks = {};
     bool operator==(const Camera&) const = default;

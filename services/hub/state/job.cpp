@@ -7,22 +7,22 @@
 
 namespace hyps::hub {
 
-const char* to_string(JobState state) {
+protocol::JobState public_state(JobState state) {
   switch (state) {
     case JobState::accepting:
     case JobState::waiting:
-      return "waiting";
+      return protocol::JobState::waiting;
     case JobState::running:
     case JobState::closing:
-      return "running";
+      return protocol::JobState::running;
     case JobState::done:
-      return "done";
+      return protocol::JobState::done;
     case JobState::failed:
-      return "failed";
+      return protocol::JobState::failed;
     case JobState::superseded:
-      return "superseded";
+      return protocol::JobState::superseded;
   }
-  return "failed";
+  return protocol::JobState::failed;
 }
 
 bool is_finished(JobState state) {
@@ -106,15 +106,18 @@ void Job::become_running(const PlanState& plan) {
   record_.summary.stored = 0;
   is_fused_ = false;
   hold_.reset();
+  pinned_.clear();
   tasks_.clear();
   tasks_.reserve(plan.plan.partitions.size());
   for (std::size_t i = 0; i < plan.plan.partitions.size(); ++i) tasks_.emplace_back(*this, i);
 }
 
-void Job::become_closing(std::string error, JobId superseded_by, std::uint64_t sequence, Now now) {
-  require(!error.empty() || is(JobState::running), id(), "a job succeeds without having run");
+void Job::become_closing(Failure failure, JobId superseded_by, std::uint64_t sequence, Now now) {
+  require(!failure.message.empty() || is(JobState::running), id(),
+          "a job succeeds without having run");
   set_state(JobState::closing, {JobState::waiting, JobState::running});
-  record_.summary.error = std::move(error);
+  record_.summary.error = std::move(failure.message);
+  record_.summary.error_code = failure.code;
   record_.summary.superseded_by = std::move(superseded_by);
   record_.summary.ended = sequence;
   record_.summary.finished_unix_ms = now.unix_ms;
@@ -144,7 +147,7 @@ TimelineEvent Job::add_event(TimelineEvent event, Now now, std::size_t max_event
   event.ms = age_ms(now.steady);
   if (record_.timeline.size() >= max_events) record_.timeline.erase(record_.timeline.begin() + 1);
   // The start of a task is written with the next event, or at the next tick.
-  has_unsaved_start_ = unsaved_ != nullptr && event.event == "started";
+  has_unsaved_start_ = unsaved_ != nullptr && event.event == EventKind::started;
   if (unsaved_ != nullptr && !has_unsaved_start_) unsaved_->insert(id());
   return record_.timeline.emplace_back(std::move(event));
 }
@@ -197,6 +200,17 @@ const partition::Partition& Task::partition() const {
     return fanout.joins[job_->count_regions(fanout).value_or(fanout.joins.size() - 1)];
   }
   return reuses_ ? plan_->reusing.at(index_) : plan_->plan.partitions[index_];
+}
+
+const std::vector<protocol::Route>& Task::routes() const {
+  const auto* pinned = job_->pinned(key_.partition);
+  return pinned != nullptr ? *pinned : plan_->routes_of(key_.partition);
+}
+
+const protocol::Route* Task::route_to(const WorkerId& worker) const {
+  const std::vector<protocol::Route>& all = routes();
+  const auto found = std::ranges::find(all, worker, &protocol::Route::worker);
+  return found == all.end() ? nullptr : &*found;
 }
 
 std::vector<PartitionName> Task::stages() const {

@@ -14,6 +14,7 @@
 #include "common/base/blob.hpp"
 #include "common/base/result.hpp"
 #include "common/base/time.hpp"
+#include "common/cluster/protocol/legacy_texts.hpp"
 #include "common/cluster/protocol/worker.hpp"
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/spot_check.hpp"
@@ -24,6 +25,10 @@ struct ImageResult;
 }
 
 namespace hyps::hub {
+
+using protocol::EventKind;
+using protocol::Failure;
+using protocol::FailureCode;
 
 // Describes a checkpoint, and outlives its data.
 struct CheckpointNote {
@@ -36,7 +41,7 @@ struct TimelineEvent {
   std::uint64_t n = 0;
   std::int64_t unix_ms = 0;
   std::int64_t ms = 0;  // since acceptance
-  std::string event = {};
+  EventKind event = EventKind::none;
   std::string partition = {};  // here and below: empty or nullopt means nothing for the event
   std::string worker = {};
   std::optional<double> compute_ms = {};
@@ -47,11 +52,8 @@ struct TimelineEvent {
   std::optional<std::int64_t> sent_at = {};
   std::optional<std::int64_t> computed_at = {};
   std::vector<CheckpointNote> checkpoints = {};
+  protocol::EventFacts facts = {};  // The detail says the same in words.
 };
-
-inline bool is_outcome(const TimelineEvent& event) {
-  return event.event == "answered" || event.event == "failed" || event.event == "superseded";
-}
 
 // The pictures of one source for one model.
 using Line = std::pair<ModelName, std::string>;
@@ -74,9 +76,13 @@ enum class JobState {
   failed,
   superseded,  // by the next picture of its source, while it waited
 };
-const char* to_string(JobState state);            // as people see it
+protocol::JobState public_state(JobState state);
+inline const char* to_string(JobState state) { return enum_name(public_state(state)); }
 inline constexpr const char* kNewest = "newest";  // as people and records say `keeps_newest`
 bool is_finished(JobState state);
+
+// Why a job exists. The hub itself creates those from `spot_check` on.
+enum class Purpose : std::uint8_t { user, recheck, spot_check, recomputation, sample, probation };
 
 // What is kept in memory of every job, finished ones included.
 struct JobSummary {
@@ -96,7 +102,9 @@ struct JobSummary {
   std::int64_t partitions = 0;  // of the plan
   Digest image;
   std::string error;
-  std::optional<std::size_t> known_image;  // a spot check: nobody has asked for it
+  FailureCode error_code = FailureCode::none;
+  Purpose purpose = Purpose::user;
+  std::optional<std::size_t> known_image;  // The number of a spot check's image.
   std::string source;                      // whose picture it is; empty: nobody said
   bool keeps_newest = false;               // --keep newest
   bool is_durable = true;                  // If false, nothing of it is written.
@@ -113,9 +121,7 @@ struct JobSummary {
   std::string best;          // JSON: of its answer what a list of jobs tells
 };
 // The hub created the job itself. It has no events and no published result.
-inline bool is_internal(const JobSummary& job) {
-  return job.known_image || !job.recomputes.empty() || !job.sample_for.empty();
-}
+inline bool is_internal(const JobSummary& job) { return job.purpose >= Purpose::spot_check; }
 inline Line line_of(const JobSummary& job) { return {job.model, job.source}; }
 // Of one whose outcome is decided.
 JobState outcome_of(const JobSummary& job);
@@ -144,6 +150,16 @@ class Job {
     Milliseconds deadline{0};
     std::function<void()> resume;
   };
+
+  // The workers that must not run its tasks again (tasks/second_tries.hpp).
+  struct Detour {
+    Failure failure;
+    std::uint64_t memory_bytes = 0;  // Only a worker with more than this may decode the image.
+    std::map<PartitionName, WorkerId> avoided = {};
+    bool has_overflowed = false;
+    std::optional<Milliseconds> blocked_since = {};
+  };
+  using Routes = std::map<PartitionName, std::vector<protocol::Route>>;
 
   // The job is accepting, or waiting if it was accepted before. It adds its ID to `unsaved`
   // whenever its record must be written. A job without durability gets nullptr there.
@@ -183,6 +199,11 @@ class Job {
   [[nodiscard]] bool may_use_accelerators() const {
     return !needs_cpu_ && !summary().keeps_outputs;
   }
+  [[nodiscard]] const Detour* detour() const { return detour_.get(); }
+  // The routes that replace the plan's for this partition, or null.
+  [[nodiscard]] const std::vector<protocol::Route>* pinned(const PartitionName& task) const {
+    return pinned_.empty() ? nullptr : lookup(pinned_, declared_name(task));
+  }
   [[nodiscard]] const std::optional<Hold>& hold() const { return hold_; }
   // The result as it was parsed from the worker's output. It is null unless the job has succeeded.
   [[nodiscard]] const std::shared_ptr<const ImageResult>& result() const { return result_; }
@@ -212,6 +233,8 @@ class Job {
   void mark_recomputed() { has_recomputed_ = true; }
   // An accelerator has failed at it. Only a CPU can tell whether the image is at fault.
   void avoid_accelerators() { needs_cpu_ = true; }
+  Detour& take_detour() { return *(detour_ ? detour_ : detour_ = std::make_unique<Detour>()); }
+  void pin(Routes routes) { pinned_ = std::move(routes); }  // Until the job starts again.
   std::optional<Hold> set_hold(std::optional<Hold> hold) {
     return std::exchange(hold_, std::move(hold));
   }
@@ -228,7 +251,7 @@ class Job {
   // Partitions whose outputs are stored count as done. A running job can change its plan.
   void become_running(const PlanState& plan);
   // The job has succeeded if there is no error.
-  void become_closing(std::string error, JobId superseded_by, std::uint64_t sequence, Now now);
+  void become_closing(Failure failure, JobId superseded_by, std::uint64_t sequence, Now now);
   JobRecord become_finished();
   void count_partitions();
   void set_state(JobState state, std::initializer_list<JobState> from);
@@ -249,6 +272,8 @@ class Job {
   std::map<PartitionName, std::vector<Maker>> interrupted_;
   std::set<std::uint64_t> pending_events_;
   std::optional<Hold> hold_;
+  std::unique_ptr<Detour> detour_;
+  Routes pinned_;
   std::shared_ptr<const ImageResult> result_;
 };
 

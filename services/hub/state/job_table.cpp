@@ -110,9 +110,9 @@ void JobTable::start(Job& job, const PlanState& plan) {
   move(job, /*will_be_queued=*/false, [&] { job.become_running(plan); });
 }
 
-void JobTable::close(Job& job, std::string error, JobId superseded_by, Now now) {
+void JobTable::close(Job& job, Failure failure, JobId superseded_by, Now now) {
   move(job, /*will_be_queued=*/false, [&] {
-    job.become_closing(std::move(error), std::move(superseded_by), next_sequence(), now);
+    job.become_closing(std::move(failure), std::move(superseded_by), next_sequence(), now);
   });
 }
 

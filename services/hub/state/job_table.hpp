@@ -71,7 +71,7 @@ class JobTable {
   // The model's next waiting job that can start, in round-robin order between sources.
   Job* next_waiting(const ModelName& model, const std::function<bool(const Job&)>& can_start);
   void start(Job& job, const PlanState& plan);
-  void close(Job& job, std::string error, JobId superseded_by, Now now);
+  void close(Job& job, Failure failure, JobId superseded_by, Now now);
   // Both destroy the job.
   JobRecord finish(Job& job);
   void remove(Job& job) { extract_for_good(job); }

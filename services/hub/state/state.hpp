@@ -23,11 +23,21 @@
 #include "services/hub/state/offer_table.hpp"
 #include "services/hub/state/plan_table.hpp"
 #include "services/hub/state/scale_out.hpp"
+#include "services/hub/state/services.hpp"
 #include "services/hub/state/suspect_table.hpp"
 #include "services/hub/state/tally.hpp"
 #include "services/hub/state/worker_registry.hpp"
 
 namespace hyps::hub {
+
+// How the hub has lost a worker's process.
+enum class Loss : std::uint8_t {
+  crashed,    // Its connection has ended without a goodbye.
+  restarted,  // A new process has registered while the old one counted as online.
+  stopped,
+  silent,
+  replaced_unseen,  // It has restarted while the hub was down.
+};
 
 // Tells higher layers about a job or a worker. The core delivers notices after each event.
 struct Notice {
@@ -39,12 +49,15 @@ struct Notice {
     worker_lost,
     worker_wrong,  // In this job.
     task_lost,     // The job has lost this worker's attempt.
+    refused,       // An image, which has no job.
   };
   Kind kind;
   JobId job;
   std::shared_ptr<const ImageResult> result = {};  // Once the job has succeeded.
   WorkerId worker = {};
-  std::string what = {};  // What the worker did, such as "stopped responding".
+  std::string what = {};  // What a wrong worker did, or why an image was refused.
+  FailureCode code = FailureCode::none;
+  Loss loss = Loss::crashed;
 };
 
 struct Managers {
@@ -63,6 +76,12 @@ struct BrokerHealth {
   std::int64_t messages_dropped = 0;
   std::vector<std::string> overtaken = {};  // Subscribers whose oldest results were deleted.
   bool operator==(const BrokerHealth&) const = default;
+};
+
+// What a quarantined worker holds in order to be tested.
+struct TestedPartitions {
+  PlanId plan;
+  Job::Routes routes;
 };
 
 struct State {
@@ -106,15 +125,17 @@ struct State {
   OfferTable offers;
   FrameLoad frame_load;
   GatewayTable gateways;
+  Services services;
 
   // Each of these is changed only by the rules that its comment names.
-  SpotChecks spot_checks;                        // verification/spot_checker
-  std::map<WorkerId, Accelerator> accelerators;  // workers/accelerators
-  Managers managers;                             // models/snapshots
-  bus::Announcement control;                     // driver/core
-  SessionChanged session;                        // driver/core
-  BrokerHealth broker;                           // jobs/outbox
-  std::vector<InvariantViolation> violations;    // driver/begin; they have restarted the hub.
+  std::map<WorkerId, TestedPartitions> probations;  // verification/probation
+  SpotChecks spot_checks;                           // verification/spot_checker
+  std::map<WorkerId, Accelerator> accelerators;     // workers/accelerators
+  Managers managers;                                // models/snapshots
+  bus::Announcement control;                        // driver/core
+  SessionChanged session;                           // driver/core
+  BrokerHealth broker;                              // jobs/outbox
+  std::vector<InvariantViolation> violations;       // driver/begin; they have restarted the hub.
 };
 
 // The base of the classes that hold the rules for jobs. They may read the whole state, emit effects

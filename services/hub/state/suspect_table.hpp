@@ -1,4 +1,4 @@
-// SuspectTable: possible poison tasks, with the workers that were lost while running each.
+// SuspectTable: possible poison tasks, with the processes that crashed while running each.
 #pragma once
 
 #include <set>
@@ -8,12 +8,14 @@
 
 namespace hyps::hub {
 
-class SuspectTable : public Table<protocol::TaskKey, std::set<WorkerId>> {
+using Crash = std::pair<WorkerId, std::uint64_t>;  // A worker and its incarnation.
+
+class SuspectTable : public Table<protocol::TaskKey, std::set<Crash>> {
  public:
-  void blame(const protocol::TaskKey& task, const WorkerId& lost) { rows_[task].insert(lost); }
-  // The worker's process is still alive. Returns whether that clears any task.
-  bool absolve(const WorkerId& worker) {
-    for (auto& [task, lost] : rows_) lost.erase(worker);
+  void blame(const protocol::TaskKey& task, const Crash& crash) { rows_[task].insert(crash); }
+  // The process is still alive. Returns whether that clears any task.
+  bool absolve(const Crash& crash) {
+    for (auto& [task, lost] : rows_) lost.erase(crash);
     return remove_if([](const auto& /*task*/, const auto& lost) { return lost.empty(); });
   }
   void clear(const protocol::TaskKey& task) { rows_.erase(task); }

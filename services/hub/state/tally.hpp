@@ -8,6 +8,7 @@
 
 #include "common/base/ids.hpp"
 #include "common/base/time.hpp"
+#include "common/cluster/protocol/failure.hpp"
 
 namespace hyps::hub {
 
@@ -43,8 +44,8 @@ struct ModelTally {
 
 struct Tally {
   std::int64_t started_unix_ms = 0;
-  std::map<ModelName, ModelTally> models;  // goes with the model
-  std::int64_t refused = 0;                // inputs
+  std::map<ModelName, ModelTally> models;                 // goes with the model
+  std::map<protocol::FailureCode, std::int64_t> refused;  // inputs
   std::int64_t dropped_frames = 0;
   std::int64_t stale_results = 0;
   std::int64_t agreed = 0;  // verdicts

@@ -44,12 +44,8 @@ class Task {
   // The names under which it appears in a timeline.
   [[nodiscard]] std::vector<PartitionName> stages() const;
   [[nodiscard]] bool is_replicated() const { return partition().replication.votes(); }
-  [[nodiscard]] const std::vector<protocol::Route>& routes() const {
-    return plan_->routes_of(key_.partition);
-  }
-  [[nodiscard]] const protocol::Route* route_to(const WorkerId& worker) const {
-    return hub::route_to(*plan_, key_.partition, worker);
-  }
+  [[nodiscard]] const std::vector<protocol::Route>& routes() const;
+  [[nodiscard]] const protocol::Route* route_to(const WorkerId& worker) const;
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] bool is(State state) const { return state_ == state; }
@@ -64,6 +60,13 @@ class Task {
   [[nodiscard]] std::vector<protocol::TensorRef> inputs() const;  // REQUIRES: has_inputs().
   [[nodiscard]] std::int64_t failures() const { return failures_; }
   [[nodiscard]] std::int64_t losses() const { return losses_; }  // Workers that vanished with it.
+  // A vote that ended without a quorum while a replica was missing.
+  struct Tie {
+    std::int64_t count = 0;
+    std::int64_t votes = 0;
+    Milliseconds repeat_at{0};  // Until then, the task waits for more replicas than have voted.
+  };
+  [[nodiscard]] const Tie& tie() const { return tie_; }
   // Whether a tile takes its neighbours' overlaps as inputs. All its attempts do the same.
   [[nodiscard]] bool reuses() const { return reuses_; }
   // The process whose outputs were taken last.
@@ -103,6 +106,9 @@ class Task {
   void end_attempts() { attempts_.clear(); }
   void count_failure() { ++failures_; }
   void count_loss() { ++losses_; }
+  void count_tie(std::int64_t votes, Milliseconds repeat_at) {
+    tie_ = {tie_.count + 1, votes, repeat_at};
+  }
   void postpone(Milliseconds until) { not_before_ = until; }
   void restart_timeouts(Milliseconds now) {
     for (Attempt& attempt : attempts_) attempt.given = attempt.done_at = now;
@@ -132,6 +138,7 @@ class Task {
   Milliseconds not_before_{0};
   std::int64_t failures_ = 0;
   std::int64_t losses_ = 0;
+  Tie tie_;
 };
 
 }  // namespace hyps::hub

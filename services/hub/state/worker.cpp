@@ -9,6 +9,11 @@ namespace hyps::hub {
 
 bool is_accelerator(const Worker& worker) { return worker.info.isa == protocol::kAcceleratorIsa; }
 
+bool reports(const Worker& worker, protocol::ProblemCode code) {
+  return worker.online &&
+         std::ranges::count(worker.problems, code, &protocol::WorkerProblem::code) > 0;
+}
+
 Abilities abilities_of(const Worker& worker) {
   const bool is_device = !is_accelerator(worker);
   return {is_device, is_device, is_device, !is_device};

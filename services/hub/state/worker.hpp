@@ -25,11 +25,12 @@ struct Worker {
   std::vector<PartitionName> loaded;  // "<plan>/<partition>"
   std::uint64_t resident_bytes = 0;
   std::string problem;
-  std::string excused_problem;             // The problem that it had while it lacked a file.
-  std::uint64_t replaced = 0;              // the incarnation before
-  std::optional<Milliseconds> twin_heard;  // when that one was heard all the same
-  std::uint64_t arriving_rate = 0;         // bytes/s that its link brings; 0: not known
-  std::optional<protocol::Pace> pace;      // workers of earlier releases tell none
+  std::vector<protocol::WorkerProblem> problems;
+  std::vector<protocol::WorkerProblem> excused;  // It had these while it lacked their files.
+  std::uint64_t replaced = 0;                    // the incarnation before
+  std::optional<Milliseconds> twin_heard;        // when that one was heard all the same
+  std::uint64_t arriving_rate = 0;               // bytes/s that its link brings; 0: not known
+  std::optional<protocol::Pace> pace;            // workers of earlier releases tell none
   std::map<ModelName, planning::ModelSpeed> model_speeds;
   bus::StreamRate sending;                       // of its link
   std::optional<protocol::Condition> condition;  // workers/telemetry.hpp
@@ -57,6 +58,8 @@ struct Abilities {
 // A device has the first three, and an accelerator's worker has the last.
 Abilities abilities_of(const Worker& worker);
 bool is_accelerator(const Worker& worker);
+
+bool reports(const Worker& worker, protocol::ProblemCode code);
 // Only the safe zone sees images and answers.
 bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);
 // Whether the worker has the capabilities that the partition needs.

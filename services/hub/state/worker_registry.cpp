@@ -12,6 +12,7 @@ namespace {
 void forget_process(Worker& worker) {
   worker.failed_at.clear();
   worker.problem.clear();
+  worker.problems.clear();
   worker.assigned.reset();
   worker.loaded.clear();
   worker.draining = false;
@@ -74,10 +75,28 @@ void WorkerRegistry::take_heartbeat(const WorkerId& id, const protocol::Heartbea
   worker.resident_bytes = heartbeat.resident_bytes;
   if (heartbeat.arriving_rate > 0) worker.arriving_rate = heartbeat.arriving_rate;
   worker.problem = heartbeat.problem.substr(0, kMaxText);
-  if (!worker.lacks.empty()) worker.excused_problem = worker.problem;
   if (worker.straggles_with && std::ranges::count(heartbeat.tasks, *worker.straggles_with) == 0) {
     worker.straggles_with.reset();
   }
+}
+
+void WorkerRegistry::set_problems(const WorkerId& id, std::vector<protocol::WorkerProblem> problems,
+                                  const PlanTable& plans) {
+  constexpr std::size_t kMaxProblems = 1000;
+  Worker& worker = rows_.at(id);
+  problems.resize(std::min(problems.size(), kMaxProblems));
+  std::vector<protocol::WorkerProblem> excused;
+  for (protocol::WorkerProblem& problem : problems) {
+    for (std::string* text : {&problem.message, &problem.plan.text, &problem.partition.text})
+      *text = text->substr(0, kMaxText);
+    // After the file is repaired, the problem lasts until the worker's next try.
+    const PlanState* plan = plans.find(problem.plan);
+    if (std::ranges::count(worker.excused, problem) > 0 ||
+        (plan != nullptr && lacks_bundle(worker, *plan, problem.partition)))
+      excused.push_back(problem);
+  }
+  worker.problems = std::move(problems);
+  worker.excused = std::move(excused);
 }
 
 void WorkerRegistry::tick(Milliseconds now) {

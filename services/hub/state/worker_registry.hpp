@@ -38,6 +38,8 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
 
   // Failure detection.
   void take_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat, Milliseconds now);
+  void set_problems(const WorkerId& id, std::vector<protocol::WorkerProblem> problems,
+                    const PlanTable& plans);
   Detector& detector(const WorkerId& id) { return rows_.at(id).detector; }
   // Time during which the hub did not run does not count as silence.
   void tick(Milliseconds now);
@@ -80,6 +82,10 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
   void restore(Reputations reputations) { reputations_ = std::move(reputations); }
   // Returns whether the worker has entered or left quarantine.
   bool judge(const WorkerId& id, bool agreed);
+  void set_reputation(const WorkerId& id, const voting::Reputation& value) {
+    reputations_[id] = value;
+  }
+  void forget_reputation(const WorkerId& id) { reputations_.erase(id); }
   std::set<WorkerId> take_newly_quarantined() { return std::exchange(newly_quarantined_, {}); }
 
  private:

@@ -16,7 +16,7 @@ using nlohmann::json;
 namespace {
 
 void add_event(JsonText& out, const TimelineEvent& event) {
-  out.open('[').add(event.n).add(event.unix_ms).add(event.ms).add(event.event);
+  out.open('[').add(event.n).add(event.unix_ms).add(event.ms).add(enum_name(event.event));
   out.add(event.partition).add(event.worker).add(event.compute_ms).add(event.load_ms);
   out.add(event.detail);
   if (event.computed_at || !event.checkpoints.empty())
@@ -40,12 +40,13 @@ TimelineEvent timeline_event(const json& in) {
   event.n = in.at(0).get<std::uint64_t>();
   event.unix_ms = in.at(1).get<std::int64_t>();
   event.ms = in.at(2).get<std::int64_t>();
-  event.event = in.at(3).get<std::string>();
+  event.event = in.at(3).get<EventKind>();
   event.partition = in.at(4).get<std::string>();
   event.worker = in.at(5).get<std::string>();
   event.compute_ms = number_or_nothing(in.at(6));
   event.load_ms = number_or_nothing(in.at(7));
   event.detail = in.at(8).get<std::string>();
+  event.facts = protocol::event_facts_in(event.event, event.detail);
   if (in.size() < 11) return event;
   event.sent_at = number_or_nothing<std::int64_t>(in.at(9));
   event.computed_at = number_or_nothing<std::int64_t>(in.at(10));
@@ -91,7 +92,13 @@ JobRecord job_from_json(const json& in) {
   summary.partitions = in.at("partitions").get<std::int64_t>();
   summary.image = Digest::from_hex(in.at("image").get<std::string>()).value_or(Digest{});
   summary.error = in.at("error").get<std::string>();
-  if (in.contains("known_image")) summary.known_image = in.at("known_image").get<std::size_t>();
+  summary.error_code = in.value("error_code", FailureCode::none);
+  if (summary.error_code == FailureCode::none)
+    summary.error_code = protocol::failure_code_in(public_state(summary.state), summary.error);
+  if (in.contains("known_image")) {
+    summary.known_image = in.at("known_image").get<std::size_t>();
+    summary.purpose = Purpose::spot_check;
+  }
   summary.source = in.value("source", "");
   summary.keeps_newest = in.value("keep", "") == kNewest;
   summary.superseded_by = JobId(in.value("superseded_by", ""));
@@ -133,6 +140,7 @@ Blob encode_job(const JobRecord& job) {
   if (!summary.is_durable) out.key("durability").add("none");
   out.key("ended").add(summary.ended);
   out.key("error").add(summary.error);
+  if (!summary.error.empty()) out.key("error_code").add(enum_name(summary.error_code));
   out.key("finished").add(summary.finished_unix_ms);
   if (!job.fused_deployment.empty()) out.key("fused").add(job.fused_deployment);
   out.key("image").add(summary.image.hex());

@@ -63,7 +63,7 @@ bool set_latency(JobRecord& job, std::int64_t ms, std::int64_t unix_ms) {
   if (at != std::string::npos) job.answer.replace(at, old_field.size(), field(ms));
   job.summary.finished_unix_ms = unix_ms;
   for (TimelineEvent& event : job.timeline) {
-    if (!is_outcome(event)) continue;
+    if (!ends_job(event.event)) continue;
     event.ms = ms;
     event.unix_ms = unix_ms;
   }
@@ -170,8 +170,11 @@ void JobStore::put_outcome(const Job& job, store::Batch& batch) {
   if (outcome_of(job.summary()) == JobState::superseded && job.plan() != nullptr) {
     delete_checkpoints(job.id(), batch);  // One may be written without being in the table yet.
   } else {
+    std::set<std::string>& deleted = deleted_[job.id()] = {};
     for (const auto& [name, tensor] : job.tensors()) {
-      if (!outlives_job(s_, job, tensor.ref)) delete_checkpoint(job.id(), name, batch);
+      if (outlives_job(s_, job, tensor.ref)) continue;
+      delete_checkpoint(job.id(), name, batch);
+      deleted.insert(name);
     }
   }
   batch.puts.emplace_back(unannounced_key(job.id()), Blob{});
@@ -273,8 +276,10 @@ void JobStore::confirm(const protocol::TaskKey& task) {
 Finished JobStore::finish(Job& job) {
   std::int64_t kept_bytes = 0;
   std::vector<Tensor> in_memory;
+  // A ballot may have closed since the outcome was written, but what stayed then is on the disk.
+  const auto deleted = deleted_.extract(job.id());
   for (const auto& [name, tensor] : job.tensors()) {
-    if (!outlives_job(s_, job, tensor.ref)) continue;
+    if (deleted ? deleted.mapped().contains(name) : !outlives_job(s_, job, tensor.ref)) continue;
     kept_bytes += static_cast<std::int64_t>(tensor.ref.bytes);
     if (tensor.location == Tensor::Location::memory) in_memory.push_back(tensor);
   }
@@ -297,6 +302,7 @@ Finished JobStore::finish(Job& job) {
 }
 
 void JobStore::forget(Job& job) {
+  deleted_.erase(job.id());
   const JobSummary summary = job.summary();
   jobs_.remove(job);
   delete_tensors(summary);

@@ -69,6 +69,7 @@ class JobStore : Rules {
   TensorTable& tensors_;
   Garbage new_garbage_;  // It is deleted with the next flush.
   Garbage garbage_;      // It stays here until it is deleted, or its ID is used again.
+  std::map<JobId, std::set<std::string>> deleted_;  // With the outcomes of closing jobs.
 };
 
 // Whether the worker keeps an output of this size after Forget, for the job's next tasks.

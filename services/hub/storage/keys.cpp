@@ -55,7 +55,7 @@ std::string event_picture_key(std::uint64_t sequence) {
 control::Placement placement_of(std::string_view key) {
   using control::Placement;
   if (key.starts_with(kFileParts) || key.starts_with(kEventPictures)) return Placement::copied;
-  if (key.starts_with(kUnconfirmed)) return Placement::local;
+  if (key.starts_with(kUnconfirmed) || key == kClaims) return Placement::local;
   if (!key.starts_with(kFeatureMaps) && !key.starts_with(kFeatureMapRefs)) return Placement::ledger;
   const std::string_view tensor = key.substr(key.find('/', 2) + 1);
   if (tensor != partition::kImageTensor) return Placement::local;

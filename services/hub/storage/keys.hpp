@@ -40,6 +40,7 @@ inline constexpr const char* kKnownImages = "q/";
 inline constexpr const char* kOutbox = "v/";
 inline constexpr const char* kSubscribers = "subscribers";
 inline constexpr const char* kIncidents = "incidents";
+inline constexpr const char* kClaims = "claims";
 inline constexpr const char* kDevices = "devices";
 inline constexpr const char* kFormat = "format";
 

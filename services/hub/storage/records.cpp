@@ -44,7 +44,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Condition, sending_rate, arrivin
 }  // namespace protocol
 
 namespace voting {
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Reputation, agreements, lies, in_a_row, quarantined)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Reputation, agreements, lies, in_a_row, quarantined,
+                                                quarantines)
 }  // namespace voting
 
 }  // namespace hyps
@@ -152,10 +153,17 @@ Result<FileRecord> decode_file(const Blob& record) {
   return file;
 }
 
-Blob encode_reputation(const voting::Reputation& reputation) { return Blob::of(dump(reputation)); }
+Blob encode_reputation(const voting::Reputation& reputation) {
+  nlohmann::json record = reputation;
+  if (reputation.quarantines <= 1) record.erase("quarantines");
+  return Blob::of(dump(record));
+}
 
 Result<voting::Reputation> decode_reputation(const Blob& record) {
-  return decode_json<voting::Reputation>(record, "worker's reputation");
+  HYPS_TRY(auto reputation, decode_json<voting::Reputation>(record, "worker's reputation"));
+  // The first quarantine is implied, as in the records of releases before 0.7.0.
+  if (reputation.lies > 0 && reputation.quarantines == 0) reputation.quarantines = 1;
+  return reputation;
 }
 
 Blob encode_totals(const Totals& totals) {

@@ -66,7 +66,8 @@ Attempt Attempts::begin(Task& task, Attempt attempt, const WorkerId& taken_from)
   workers_.credits(attempt.worker)
       .take({task.key(), compute_ms(s_, task, worker), now + transfer, task.job().is_frame(), now},
             max_small_tasks(s_, task, worker) > 0);
-  TimelineEvent started{.event = "started", .worker = attempt.worker.text};
+  TimelineEvent started{.event = EventKind::started, .worker = attempt.worker.text};
+  started.facts.taken_from = taken_from.text;
   if (!taken_from.empty())
     started.detail = "taken from " + taken_from.text + ", where it was queued";
   if (task.reuses()) started.detail += taken_from.empty() ? "reuses overlaps" : "; reuses overlaps";
@@ -109,9 +110,19 @@ void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) 
   revoke(task, worker, why, Cause::failed);
 }
 
+void Attempts::ask_second_opinion(Task& task, const WorkerId& accelerator) {
+  task.job().avoid_accelerators();
+  workers_.release_credit(accelerator, task.key());
+  io_.send_worker(accelerator, protocol::Forget{task.key()});
+  lifecycle_.end_attempt(task, accelerator);
+  task.requeue();
+  due_.schedule = true;
+}
+
 void Attempts::count_failure(const Task& task, const WorkerId& worker, const std::string& why) {
   const Worker* known = workers_.find(worker);
-  if (known == nullptr || !known->lacks.empty()) return;
+  if (known == nullptr || lacks_bundle(*known, task.plan(), declared_name(task.key().partition)))
+    return;
   const PartitionName stage = protocol::main_stage_of(task.key().partition);
   failures_.add(worker, {task.job().model(),
                          {task.key().plan, stage},
@@ -123,7 +134,7 @@ void Attempts::request_backup(const protocol::TaskKey& task) {
   if (scale_out_.request_backup({task.plan, task.partition}, s_.now.steady)) due_.snapshot = true;
 }
 
-void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
+void Attempts::lose_worker(const WorkerId& worker, Loss loss, const std::string& why) {
   // Workers do not report which task they are running. It is probably their oldest unfinished one.
   Task* running = nullptr;
   const Attempt* oldest = nullptr;
@@ -147,7 +158,8 @@ void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
     if (task.running_on(worker) != nullptr) revoke(task, worker, why, Cause::lost);
   });
   for (const auto& key : ballots_.keys()) replicas_.lose(key, worker, why);
-  if (running != nullptr && abilities_of(workers_.at(worker)).is_exact)
+  const bool has_crashed = loss == Loss::crashed || loss == Loss::restarted;
+  if (running != nullptr && has_crashed && abilities_of(workers_.at(worker)).is_exact)
     blame(*running, worker, was_isolated);
 }
 
@@ -156,11 +168,26 @@ void Attempts::lose_worker(const WorkerId& worker, const std::string& why) {
 void Attempts::blame(Task& task, const WorkerId& worker, bool was_isolated) {
   if (!task.job().is(JobState::running) || (suspects_.contains(task.key()) && !was_isolated))
     return;
-  suspects_.blame(task.key(), worker);
-  const std::set<WorkerId>& lost = suspects_.at(task.key());
-  if (std::ssize(lost) < s_.config.max_workers_lost) return;
-  lifecycle_.fail(task.job(), fmt::format("{}: {} different workers were lost while running it: {}",
-                                          task.key().partition.text, lost.size(), names_of(lost)));
+  suspects_.blame(task.key(), {worker, workers_.at(worker).info.incarnation});
+  // A worker may crash for reasons of its own. It therefore takes more crashes on fewer workers,
+  // and one worker decides only if no other could run the task.
+  constexpr std::int64_t kExtraCrashes = 2;
+  const std::set<Crash>& crashes = suspects_.at(task.key());
+  std::set<WorkerId> lost;
+  for (const Crash& crash : crashes) lost.insert(crash.first);
+  std::string what = fmt::format("{} different workers were lost", lost.size());
+  if (std::ssize(lost) < s_.config.max_workers_lost) {
+    const auto could_try = [&](const Worker& other) {
+      return other.online && other.info.id != worker && may_run(other, task.partition());
+    };
+    if (std::ssize(crashes) < s_.config.max_workers_lost + kExtraCrashes ||
+        (lost.size() == 1 && std::ranges::any_of(workers_.devices(), could_try)))
+      return;
+    what = fmt::format("workers were lost {} times", crashes.size());
+  }
+  lifecycle_.fail(task.job(), {FailureCode::workers_crashed,
+                               fmt::format("{}: {} while running it: {}", task.key().partition.text,
+                                           what, names_of(lost))});
 }
 
 void Attempts::revoke_moved(const PlanState& plan) {
@@ -186,7 +213,7 @@ void Attempts::on_input_not_sent(const InputNotSent& event) {
   const bool is_gone =
       event.error.kind == ErrorKind::corrupt || event.error.kind == ErrorKind::not_found;
   Cause cause = is_gone ? Cause::moved : Cause::failed;
-  if (event.error.kind == ErrorKind::overloaded) cause = Cause::unsent;
+  if (event.error.kind == ErrorKind::overloaded) cause = Cause::excused;
   revoke_all(*task, "its input could not be sent: " + event.error.message, cause);
   if (!task->job().is(JobState::running)) return;
   if (is_gone) return recompute(task->job(), event.tensor, event.error.message);
@@ -198,14 +225,16 @@ void Attempts::on_input_not_sent(const InputNotSent& event) {
 // The checkpoint is corrupt or missing.
 void Attempts::recompute(Job& job, const std::string& tensor, const std::string& why) {
   const std::size_t* index = lookup(job.plan()->producer, tensor);
-  if (index == nullptr)
-    return lifecycle_.fail(job, "the stored input is damaged; send it again: " + why);
+  if (index == nullptr) {
+    return lifecycle_.fail(
+        job, {FailureCode::storage_failed, "the stored input is damaged; send it again: " + why});
+  }
   Task& producer = job.task(*index);
   // Another list of regions would give the numbers of the later tasks another meaning.
   if (job.plan()->has_regions() && job.plan()->fanout_of(*index) == nullptr &&
       producer.is(Task::State::stored)) {
     return redo(producer, fmt::format("its stored output {} is damaged: {}", tensor, why),
-                Cause::unsent);
+                Cause::excused);
   }
   job.mark_recomputed();
   // Its readers are revoked, because the input cannot be resent to them or to other replicas.

@@ -15,6 +15,9 @@ class Attempts : Rules {
   Attempt begin(Task& task, Attempt attempt, const WorkerId& taken_from = {});
   // The attempt failed through its worker's fault, so that worker ranks last for the partition.
   void fail(Task& task, const WorkerId& worker, const std::string& why);
+  void revoke(Task& task, const WorkerId& worker, const std::string& why, Cause cause);
+  // A CPU repeats the task of an accelerator, although nothing has failed.
+  void ask_second_opinion(Task& task, const WorkerId& accelerator);
   // The task was late, slow or failed, so its partition should have a second worker for a minute.
   void request_backup(const protocol::TaskKey& task);
   // The task's outputs are wrong, so it is computed again with everything that depends on it.
@@ -26,13 +29,13 @@ class Attempts : Rules {
                                               const std::set<protocol::TaskKey>& listed);
   void resend(const protocol::TaskKey& key, const WorkerId& worker);
   void resend_all(const WorkerId& worker);
-  void lose_worker(const WorkerId& worker, const std::string& why);
+  void lose_worker(const WorkerId& worker, Loss loss, const std::string& why);
   // Revokes the attempts of workers that the plan's routes no longer name.
   void revoke_moved(const PlanState& plan);
   // These two decide whether a worker keeps failing at a model.
   void count_failure(const Task& task, const WorkerId& worker, const std::string& why);
   void count_success(const protocol::TaskKey& task, const WorkerId& worker) {
-    failures_.clear(worker, task);
+    failures_.clear(worker, task, s_.plans);
   }
   // Repeats what newly quarantined workers have computed alone for unfinished jobs.
   void redo_work_of_quarantined();
@@ -45,7 +48,6 @@ class Attempts : Rules {
   void record_interrupted(Task& task, const WorkerId& next);
   template <typename Visit>
   void for_each_task(Visit visit);
-  void revoke(Task& task, const WorkerId& worker, const std::string& why, Cause cause);
   void revoke_all(Task& task, const std::string& why, Cause cause);
   void recompute(Job& job, const std::string& tensor, const std::string& why);
   void blame(Task& task, const WorkerId& worker, bool was_isolated);

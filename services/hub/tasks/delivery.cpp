@@ -138,7 +138,7 @@ void Delivery::on_lacking(const WorkerId& worker, const protocol::Lacking& lacki
   // Lacking does not name the input. If all others have been sent, the missing one is resident.
   if (attempt->shares) return send(*task, *attempt, Inputs::all);
   if (task->job().is(JobState::running) && task->job().has_resident(task->partition().inputs)) {
-    migration_.restart(task->job());
+    migration_.restart(task->job(), "a feature map that only one worker held is lost");
   }
 }
 

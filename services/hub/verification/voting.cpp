@@ -9,6 +9,7 @@
 #include "services/hub/scheduler/ranking.hpp"
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
+#include "services/hub/tasks/second_tries.hpp"
 
 namespace hyps::hub {
 
@@ -40,7 +41,8 @@ std::vector<protocol::Route> voting_routes(const State& s, const Task& task) {
   const auto free = std::ranges::count_if(
       ranked, [](const auto& one) { return !std::get<0>(one) && !std::get<1>(one); });
   if (free > replicas)
-    std::rotate(ranked.begin(), ranked.begin() + task.failures() % free, ranked.begin() + free);
+    std::rotate(ranked.begin(), ranked.begin() + (task.failures() + task.tie().count) % free,
+                ranked.begin() + free);
   for (auto spare = ranked.begin() + replicas; spare != ranked.end(); ++spare)
     std::erase_if(routes,
                   [&](const auto& one) { return one.worker == std::get<WorkerId>(*spare); });
@@ -61,13 +63,16 @@ std::vector<protocol::Route> electorate(const State& s, const Task& task) {
       return {};
     }
   }
-  const auto has_quorum = [&] {
+  const auto has_votes = [&](std::int64_t needed) {
     const auto counts = [&](const auto& route) { return !s.workers.is_quarantined(route.worker); };
-    return std::ranges::count_if(asked, counts) >= task.partition().replication.quorum;
+    return std::ranges::count_if(asked, counts) >= needed;
   };
-  if (!has_quorum() || task.failures() > 0)
+  const std::int64_t quorum = task.partition().replication.quorum;
+  const Task::Tie& tie = task.tie();
+  if (!has_votes(quorum) || task.failures() + tie.count > 0)
     asked.insert(asked.end(), reserve.begin(), reserve.end());
-  if (!has_quorum()) asked.clear();
+  if (!has_votes(quorum) || (s.now.steady < tie.repeat_at && !has_votes(tie.votes + 1)))
+    asked.clear();
   return asked;
 }
 
@@ -126,6 +131,7 @@ Voting::Voting(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& de
 // ---- Votes --------------------------------------------------------------------------------------
 
 bool Voting::skips_vote(Task& task, const protocol::Route* route) {
+  if (task.job().pinned(task.key().partition) != nullptr) return true;
   const auto needed = static_cast<std::uint64_t>(s_.config.trust_after);
   if (route == nullptr || ballots_.contains(task.key()) || needed == 0 ||
       !workers_.reputation(route->worker).is_trusted(needed)) {
@@ -189,11 +195,11 @@ bool Voting::on_vote(const WorkerId& worker, const protocol::TaskDone& done) {
     take_outputs(*task, ballot, worker);
   }
   for (const auto rejections = ballot.rejections; const auto& [id, why] : rejections)
-    replicas_.lose(done.task, id, why, Cause::failed);
+    replicas_.lose(done.task, id, why.message, Cause::failed);
   return true;
 }
 
-void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailed& failed) {
+void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed) {
   Ballot& ballot = *ballots_.find(failed.task);
   Task* task = jobs_.find_task(failed.task);
   // An input that still awaits its verdict may be the cause.
@@ -203,14 +209,14 @@ void Voting::on_replica_failed(const WorkerId& worker, const protocol::TaskFaile
   const bool counts = task != nullptr && ballot.copies.at(worker).is_awaited() &&
                       !workers_.is_quarantined(worker) &&
                       std::ranges::none_of(ballots_.keys(failed.task.job), is_unconfirmed);
-  if (counts && failed.permanent && !ballot.decided) {
-    ballot.rejections[worker] = failed.message;
+  if (counts && failed.is_permanent() && !ballot.decided) {
+    ballot.rejections[worker] = failed;
     if (std::ssize(ballot.rejections) >= ballot.replication.quorum)
-      return lifecycle_.fail(task->job(), failed.task.partition.text + ": " + failed.message);
+      return lifecycle_.fail(task->job(), final_failure(s_, worker, failed));
     // The others may reject it too, so the ballot stays open until one of them votes.
     if (std::ranges::none_of(ballot.copies, [](auto& one) { return one.second.done.has_value(); }))
       return;
-  } else if (counts) {
+  } else if (counts && failed.code != FailureCode::no_memory) {
     attempts_.count_failure(*task, worker, failed.message);
   }
   replicas_.lose(failed.task, worker, failed.message, Cause::failed);
@@ -291,7 +297,9 @@ void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
   if (ballot.replication.mode == Mode::first) store_.confirm(key);
   Task* task = jobs_.find_task(key);
   if (task == nullptr) return replicas_.settle(key);
-  for (const auto& [id, why] : ballot.rejections) attempts_.count_failure(*task, id, why);
+  for (const auto& [id, why] : ballot.rejections) {
+    if (why.code != FailureCode::no_memory) attempts_.count_failure(*task, id, why.message);
+  }
   if (task->is(Task::State::voting)) {
     if (!take_from_next_member(*task, ballot))
       replicas_.abort_vote(*task, "all workers that agreed are gone", Cause::lost);
@@ -305,6 +313,23 @@ void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
   replicas_.settle(key);
 }
 
+// While a replica is missing, a split is no failure: the task waits for that vote. The same workers
+// try again now and then, because a fault may pass.
+Cause Voting::cause_of_split(Task& task, const Ballot& ballot) {
+  constexpr Milliseconds kFirstPause{1000};
+  constexpr std::int64_t kMaxDoublings = 6;
+  const std::int64_t votes = std::ranges::count_if(ballot.copies, [this](const auto& entry) {
+    const Worker* worker = workers_.find(entry.first);
+    return !workers_.is_quarantined(entry.first) &&
+           (entry.second.done || (worker != nullptr && worker->online));
+  });
+  if (votes >= ballot.replication.replicas) return Cause::failed;
+  task.count_tie(votes,
+                 s_.now.steady + kFirstPause * (1 << std::min(task.tie().count, kMaxDoublings)));
+  due_.status = true;
+  return Cause::excused;
+}
+
 void Voting::on_split(Ballot& ballot, const protocol::Verdict& verdict) {
   Task* task = jobs_.find_task(verdict.task);
   if (task == nullptr || ballot.decided) return;
@@ -312,12 +337,13 @@ void Voting::on_split(Ballot& ballot, const protocol::Verdict& verdict) {
         verdict);  // A replica that has contradicted itself is faulty even without a quorum.
   record_verdict(verdict, /*is_first=*/true);
   const std::string why = "no quorum of its replicas agrees: " + verdict.reason;
+  const Cause cause = cause_of_split(*task, ballot);
   if (task->is(Task::State::voting) || task->is(Task::State::dispatched)) {
-    return replicas_.abort_vote(*task, why, Cause::failed);
+    return replicas_.abort_vote(*task, why, cause);
   }
   lifecycle_.close_ballot(verdict.task);
   // Its first output has been used, and will never be confirmed.
-  if (task->job().is(JobState::running)) attempts_.redo(*task, why, Cause::failed);
+  if (task->job().is(JobState::running)) attempts_.redo(*task, why, cause);
 }
 
 // Each vote counts once towards its worker's reputation. Returns whether any was new.
@@ -354,10 +380,12 @@ void Voting::record_verdict(const protocol::Verdict& verdict, bool is_first) {
   Task* task = jobs_.find_task(verdict.task);
   if (task == nullptr) return;
   if (is_first) task->job().count_verdict();
-  const std::string detail =
-      reply::vote_detail({.agree = list_of(verdict.members), .differ = list_of(verdict.liars)});
+  const protocol::EventFacts facts{list_of(verdict.members), list_of(verdict.liars), {}};
   lifecycle_.record(task->job(),
-                    {.event = "vote", .partition = verdict.task.partition.text, .detail = detail});
+                    {.event = EventKind::vote,
+                     .partition = verdict.task.partition.text,
+                     .detail = reply::vote_detail({.agree = facts.agree, .differ = facts.differ}),
+                     .facts = facts});
 }
 
 // The vote can no longer change the outcome. It is still judged, but holds no credit.
@@ -394,6 +422,10 @@ void Voting::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
 
 // A worker that is wrong at one partition must not end its quarantine by being right at the others.
 bool Voting::earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const {
+  // Probation counts its own tests. It forgets their jobs, so a late vote finds none.
+  const JobSummary* job = s_.find_summary(task.job);
+  if (s_.probations.contains(worker) && (job == nullptr || job->purpose == Purpose::probation))
+    return false;
   const PartitionKey* wrong = lookup(wrong_at_, worker);
   if (wrong == nullptr || !workers_.is_quarantined(worker) || wrong->first != task.plan)
     return true;
@@ -404,12 +436,40 @@ bool Voting::earns_trust(const WorkerId& worker, const protocol::TaskKey& task) 
 }
 
 void Voting::update_reputation(const WorkerId& worker, bool agreed) {
-  const bool has_changed = workers_.judge(worker, agreed);
+  voted_at_[worker] = s_.now.steady;
+  store_reputation(worker, workers_.judge(worker, agreed));
+}
+
+void Voting::count_test(const WorkerId& worker, bool has_passed) {
+  if (has_passed) return store_reputation(worker, workers_.judge(worker, /*agreed=*/true));
+  voting::Reputation reputation = workers_.reputation(worker);
+  if (std::exchange(reputation.in_a_row, 0) == 0) return;
+  workers_.set_reputation(worker, reputation);
+  store_reputation(worker, /*has_changed=*/false);
+}
+
+void Voting::on_release(const Peer& peer, const protocol::Query& query) {
+  const WorkerId worker(query.name);
+  if (!workers_.contains(worker) && !workers_.is_quarantined(worker)) {
+    return io_.refuse(peer, query.request,
+                      {ErrorKind::not_found, "no worker is called '" + worker.text + "'"});
+  }
+  voting::Reputation reputation = workers_.reputation(worker);
+  const bool has_changed = std::exchange(reputation.quarantined, false);
+  workers_.set_reputation(worker, reputation);
+  store_reputation(
+      worker, has_changed, [this, peer, request = query.request](const Status& status) {
+        status ? io_.confirm(peer, request, "{}") : io_.refuse(peer, request, status.error());
+      });
+}
+
+// `has_changed` says that the worker has entered or left quarantine.
+void Voting::store_reputation(const WorkerId& worker, bool has_changed, Io::OnStatus then) {
   const voting::Reputation& reputation = workers_.reputation(worker);
   store::Batch batch;
   batch.puts.emplace_back(reputation_key(worker), encode_reputation(reputation));
   batch.sync = reputation.quarantined;  // A power cut must not end a quarantine.
-  io_.persist(std::move(batch));
+  io_.persist(std::move(batch), std::move(then));
   if (!has_changed) return;
   due_.snapshot = due_.status = due_.schedule = true;
   io_.log(Log::Level::warn, reputation.quarantined ? "worker.quarantined" : "worker.rehabilitated",

@@ -18,7 +18,7 @@ class Voting : Rules {
   // Returns false if the worker has no vote on this task.
   bool on_vote(const WorkerId& worker, const protocol::TaskDone& done);
   // The job fails only if a quorum finds the input invalid. REQUIRES: the worker is a replica.
-  void on_replica_failed(const WorkerId& worker, const protocol::TaskFailed& failed);
+  void on_replica_failed(const WorkerId& worker, const protocol::TaskFailure& failed);
   // Forwards a replica's output to the voter. Returns false if the voter has not asked for it.
   bool on_output(const WorkerId& worker, const bus::Arrival& arrival);
   void on_stored(const protocol::TaskKey& key);
@@ -32,6 +32,19 @@ class Voting : Rules {
   // The worker has returned a provably wrong result, so it is quarantined.
   void count_fault(const WorkerId& worker, const protocol::TaskKey& task, const std::string& why);
 
+  // The quarantined worker has been tested without a vote. A failed test proves no new fault.
+  void count_test(const WorkerId& worker, bool has_passed);
+  // An operator ends a quarantine.
+  void on_release(const Peer& peer, const protocol::Query& query);
+
+  // Where the worker was last proven faulty, and when a vote last changed its reputation.
+  [[nodiscard]] const PartitionKey* wrong_at(const WorkerId& id) const {
+    return lookup(wrong_at_, id);
+  }
+  [[nodiscard]] const Milliseconds* voted_at(const WorkerId& id) const {
+    return lookup(voted_at_, id);
+  }
+
  private:
   void open_ballot(Task& task);
   void take_outputs(Task& task, Ballot& ballot, const WorkerId& worker);
@@ -42,6 +55,8 @@ class Voting : Rules {
   void record_verdict(const protocol::Verdict& verdict, bool is_first);
   [[nodiscard]] bool earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const;
   void update_reputation(const WorkerId& worker, bool agreed);
+  void store_reputation(const WorkerId& worker, bool has_changed, Io::OnStatus then = {});
+  Cause cause_of_split(Task& task, const Ballot& ballot);
   void defer_vote(const protocol::TaskKey& key, Attempt& replica);
   void request_values(Ballot& ballot, const protocol::Verdict& verdict);
   void send_stored_values(const protocol::TaskKey& key, const Attempt& replica);
@@ -56,7 +71,8 @@ class Voting : Rules {
   Delivery& delivery_;
   Replicas& replicas_;
   Attempts& attempts_;
-  std::map<WorkerId, PartitionKey> wrong_at_;  // Where each worker was last proven faulty.
+  std::map<WorkerId, PartitionKey> wrong_at_;
+  std::map<WorkerId, Milliseconds> voted_at_;
 };
 
 }  // namespace hyps::hub

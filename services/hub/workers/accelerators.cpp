@@ -103,7 +103,7 @@ void Accelerators::put_known_image(const Peer& peer, const protocol::PutRecord& 
 }
 
 bool needs_second_opinion(const JobSummary& job, const Blob& output) {
-  if (job.is_discoverable || job.name != "recheck") return false;
+  if (job.purpose != Purpose::recheck) return false;
   const auto result = parse_result(output.text());
   return result && result->is(ImageResult::Kind::boxes) &&
          (result->detections.empty() || answer::is_possibly_cut(*result));
@@ -157,7 +157,7 @@ void Accelerators::on_report(const WorkerId& worker, const protocol::Accelerator
     const bool is_bad = is_unreachable || report.state == AcceleratorState::set_aside;
     io_.log(is_bad ? Log::Level::warn : Log::Level::info, "accelerator.state",
             {{"accelerator", report.name},
-             {"state", to_string(report.state)},
+             {"state", enum_name(report.state)},
              {"problem", report.problem}});
     due_.status = due_.schedule = true;
   }
@@ -294,12 +294,13 @@ void Accelerators::start_sample(const Accelerator& accelerator, const ModelName&
   JobId& job = samples_[WorkerId(name)];
   const protocol::ModelRecord* record = s_.models.find(model);
   if (!image || record == nullptr || !plans_.contains(record->plan) ||
-      !refusal_reason(s_, model, {}, false).empty() || jobs_.contains(job)) {
+      refusal_reason(s_, model, {}, false) || jobs_.contains(job)) {
     return;
   }
   JobSummary sample;
   sample.model = model;
   sample.is_durable = false;
+  sample.purpose = Purpose::sample;
   sample.sample_for = name;
   sample.is_known_sample = is_known;
   job = intake_.add_internal_job(std::move(sample), *image, [](const JobId&) {});
@@ -347,6 +348,7 @@ void Accelerators::on_computed(const Task& task, const Attempt& attempt) {
   constexpr double kSampleWeight = 0.25;
   if (accelerators_.empty() || !attempt.done || attempt.done->outputs.size() != 1) return;
   const Job& job = task.job();
+  if (job.summary().purpose == Purpose::probation) return;  // Its result may be wrong.
   const Milliseconds now = s_.now.steady;
   const bool is_small = std::cmp_less_equal(job.image_bytes(), protocol::kMaxSampleBytes);
   if (Accelerator* accelerator = lookup(accelerators_, attempt.worker)) {

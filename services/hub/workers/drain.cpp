@@ -40,6 +40,25 @@ void on_drain(State& s, const Peer& peer, const protocol::Drain& drain) {
   });
 }
 
+void on_forget(State& s, const Peer& peer, const protocol::Query& query) {
+  const WorkerId id(query.name);
+  const Worker* worker = s.workers.find(id);
+  if (worker != nullptr && (worker->online || !worker->credits.empty())) {
+    return s.io.refuse(peer, query.request,
+                       {ErrorKind::overloaded, id.text + " is online; drain and stop it first"});
+  }
+  // A worker that is unknown is no error, because the request is repeated if its reply is lost.
+  s.workers.remove(id);
+  s.workers.forget_reputation(id);
+  s.due.snapshot = s.due.status = true;
+  s.io.log(Log::Level::info, "worker.forgotten", {{"worker", id.text}});
+  s.io.persist({{}, {worker_key(id), condition_key(id), drain_key(id), reputation_key(id)}, {}},
+               [&s, peer, request = query.request](const Status& status) {
+                 status ? s.io.confirm(peer, request, "{}")
+                        : s.io.refuse(peer, request, status.error());
+               });
+}
+
 protocol::Draining draining(const State& s) {
   protocol::Draining told;
   for (const auto& [id, worker] : s.workers) {

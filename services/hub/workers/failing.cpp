@@ -3,22 +3,23 @@
 namespace hyps::hub {
 namespace {
 
-// In every release, a heartbeat's problem has "<plan>/<partition> cannot be fetched" or "loaded".
-void note_load_failures(State& s, const Worker& worker) {
-  for (const protocol::AssignedPartition& assigned : worker.assigned->partitions) {
-    const std::string prefix = assigned.plan.text + "/";
-    const std::size_t at = worker.problem.find(prefix + assigned.partition.text + " cannot be ");
-    const PlanState* plan = s.plans.find(assigned.plan);
-    if (at == std::string::npos || plan == nullptr ||
-        has_loaded(worker, plan->id, assigned.partition))
-      continue;
-    const std::string why = worker.problem.substr(at + prefix.size());
-    s.failures.add(worker.info.id, {plan->model,
-                                    {plan->id, assigned.partition},
-                                    why.substr(0, why.find("; ")),
-                                    worker.info.incarnation,
-                                    true});
-  }
+void note_load_failure(State& s, const Worker& worker, const protocol::WorkerProblem& problem) {
+  using enum protocol::ProblemCode;
+  const PlanState* plan = s.plans.find(problem.plan);
+  const auto is_named = [&](const protocol::AssignedPartition& assigned) {
+    return assigned.plan == problem.plan && assigned.partition == problem.partition;
+  };
+  // A file that is damaged in the store is not the worker's fault.
+  if ((problem.code != cannot_fetch && problem.code != cannot_load) || plan == nullptr ||
+      std::ranges::count(worker.excused, problem) > 0 ||
+      std::ranges::none_of(worker.assigned->partitions, is_named) ||
+      has_loaded(worker, plan->id, problem.partition))
+    return;
+  s.failures.add(worker.info.id, {plan->model,
+                                  {plan->id, problem.partition},
+                                  problem.partition.text + " " + problem.message,
+                                  worker.info.incarnation,
+                                  true});
 }
 
 }  // namespace
@@ -32,12 +33,9 @@ void update_failing_workers(State& s) {
             has_loaded(*worker, failure.partition.first, failure.partition.second));
   });
   for (const auto& [id, worker] : s.workers) {
-    // A file that is damaged in the store is not the worker's fault.
-    if (worker.problem.empty() || !worker.assigned || worker.problem == worker.excused_problem ||
-        !abilities_of(worker).holds_partitions) {
-      continue;
-    }
-    note_load_failures(s, worker);
+    if (!worker.assigned || !abilities_of(worker).holds_partitions) continue;
+    for (const protocol::WorkerProblem& problem : worker.problems)
+      note_load_failure(s, worker, problem);
   }
 }
 

@@ -14,7 +14,6 @@ namespace {
 constexpr Milliseconds kLately{600};  // three heartbeats
 // Workers move to a new leader immediately, but its broker has no last will of those that failed.
 constexpr Milliseconds kTimeToFollow{700};
-constexpr const char* kGone = "the worker is gone";
 constexpr std::size_t kMaxText = WorkerRegistry::kMaxText;
 
 // An accelerator's worker needs only what precedes and follows the network, and no memory for it.
@@ -38,8 +37,12 @@ protocol::Assign work_of(const State& s, const Worker& worker) {
       add_accelerator_work(plan, worker, assign);
       continue;
     }
+    const TestedPartitions* tested = lookup(s.probations, worker.info.id);
     for (const auto& partition : plan.declared()) {
       const auto* route = route_to(plan, partition.name, worker.info.id);
+      if (route == nullptr && tested != nullptr && tested->plan == id &&
+          tested->routes.contains(partition.name))
+        route = tested->routes.at(partition.name).data();
       if (route == nullptr) continue;
       if (!may_run(worker, partition)) continue;
       protocol::AssignedPartition assigned{id,
@@ -75,17 +78,14 @@ void Membership::assign(const Worker& worker) {
   io_.send_worker(worker.info.id, *worker.assigned);
 }
 
-void Membership::set_offline(const Worker& worker, const std::string& why) {
+void Membership::set_offline(const Worker& worker, Loss loss, const std::string& why) {
   const bool was_online = worker.online;
-  notices_.push_back({Notice::Kind::worker_lost,
-                      {},
-                      {},
-                      worker.info.id,
-                      why == kGone ? "crashed or was stopped" : "stopped responding"});
+  notices_.push_back(
+      {.kind = Notice::Kind::worker_lost, .job = {}, .worker = worker.info.id, .loss = loss});
   if (!worker.known) due_.snapshot = true;  // it may be replaced at once
   workers_.set_offline(worker.info.id);
   if (!was_online) return;
-  attempts_.lose_worker(worker.info.id, why);
+  attempts_.lose_worker(worker.info.id, loss, why);
   delivery_.abort_relays_to(worker.info.id);
   due_.snapshot = due_.status = due_.schedule = true;
   io_.log(Log::Level::warn, "worker.offline", {{"worker", worker.info.id.text}, {"why", why}});
@@ -93,11 +93,13 @@ void Membership::set_offline(const Worker& worker, const std::string& why) {
 
 void Membership::settle_previous_process(const Worker& worker, std::uint64_t incarnation) {
   if (incarnation == worker.info.incarnation) {
-    suspects_.absolve(worker.info.id);
+    suspects_.absolve({worker.info.id, incarnation});
     return;
   }
-  notices_.push_back({Notice::Kind::worker_lost, {}, {}, worker.info.id, "restarted"});
-  attempts_.lose_worker(worker.info.id, "the worker restarted");
+  const Loss loss = worker.known ? Loss::restarted : Loss::replaced_unseen;
+  notices_.push_back(
+      {.kind = Notice::Kind::worker_lost, .job = {}, .worker = worker.info.id, .loss = loss});
+  attempts_.lose_worker(worker.info.id, loss, "the worker restarted");
   if (incarnation != worker.replaced) return;
   io_.log(Log::Level::warn, "worker.twins",
           {{"worker", worker.info.id.text}, {"why", "two processes have this name"}});
@@ -174,15 +176,26 @@ void Membership::compare_tasks(const Worker& worker, const protocol::Heartbeat& 
   for (const auto& key : expired) attempts_.resend(key, worker.info.id);
 }
 
-void Membership::on_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat) {
+bool Membership::on_heartbeat(const WorkerId& id, const protocol::Heartbeat& heartbeat) {
   const Worker* const worker = workers_.find(id);
   // What comes on another connection may be the last words of a process that is gone.
   const bool known =
       worker != nullptr && worker->online && worker->info.incarnation == heartbeat.incarnation;
-  if (!known) return io_.send_worker(id, protocol::SayHello{});
+  if (!known) {
+    io_.send_worker(id, protocol::SayHello{});
+    return false;
+  }
   if (worker->problem != heartbeat.problem.substr(0, kMaxText)) due_.status = true;
   workers_.take_heartbeat(id, heartbeat, s_.now.steady);
   compare_tasks(*worker, heartbeat);
+  return true;
+}
+
+void Membership::on_report(const WorkerId& id, const protocol::HealthReport& report) {
+  if (!on_heartbeat(id, report.heartbeat)) return;
+  const std::size_t before = workers_.at(id).problems.size();
+  workers_.set_problems(id, report.problems, s_.plans);
+  due_.status = due_.status || workers_.at(id).problems.size() != before;
 }
 
 void Membership::on_beat(const Beat& beat) {
@@ -193,18 +206,17 @@ void Membership::on_beat(const Beat& beat) {
     heartbeat.loaded = worker->loaded;
     heartbeat.resident_bytes = worker->resident_bytes;
   }
-  on_heartbeat(beat.worker, heartbeat);
   // The time it was given up is no part of its rhythm.
-  if (worker == nullptr || !worker->online) return;
-  if (worker->info.incarnation != beat.heartbeat.incarnation) return;
+  if (!on_heartbeat(beat.worker, heartbeat)) return;
   for (const Milliseconds at : beat.at) workers_.detector(beat.worker).beat(at);
 }
 
-void Membership::on_worker_status(const WorkerId& id, bool online) {
+void Membership::on_worker_status(const PeerStatus& status) {
   // "online" says little: whether it is the process we know its next heartbeat tells.
-  const Worker* const worker = workers_.find(id);
-  if (worker == nullptr || online) return;
-  set_offline(*worker, kGone);
+  const Worker* const worker = workers_.find(WorkerId(status.peer.id));
+  if (worker == nullptr || status.online) return;
+  set_offline(*worker, status.is_orderly_stop ? Loss::stopped : Loss::crashed,
+              "the worker is gone");
 }
 
 void Membership::on_bus_connected_again() {
@@ -230,14 +242,14 @@ void Membership::lose_silent_workers() {
     if (!io_.is_connected()) continue;
     if (!worker.known && heard > 0 && s_.control.is_from_leader() &&
         worker.detector.is_silent_for(s_.now.steady, kTimeToFollow)) {
-      set_offline(worker, "the worker did not follow the new leader");
+      set_offline(worker, Loss::silent, "the worker did not follow the new leader");
     }
     if (!worker.online) continue;
     // Where all are silent at once it is more likely we who hear nothing.
     const bool is_anyone_else_heard = heard > (is_heard(worker) ? 1 : 0);
     if (is_anyone_else_heard ? worker.detector.is_silent(s_.now.steady, options)
                              : worker.detector.is_silent_for(s_.now.steady, options.longest)) {
-      set_offline(worker, "the worker stopped sending heartbeats");
+      set_offline(worker, Loss::silent, "the worker stopped sending heartbeats");
     }
   }
 }

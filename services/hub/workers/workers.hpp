@@ -16,10 +16,10 @@ class Membership : Rules {
 
   void on_hello(const WorkerId& worker, const protocol::Hello& hello);
   void on_pace(const WorkerId& worker, const protocol::Pace& pace);
-  void on_heartbeat(const WorkerId& worker, const protocol::Heartbeat& heartbeat);
+  void on_report(const WorkerId& worker, const protocol::HealthReport& report);
   // One that came on the connection of heartbeats.
   void on_beat(const Beat& beat);
-  void on_worker_status(const WorkerId& worker, bool online);
+  void on_worker_status(const PeerStatus& status);
   void on_bus_connected_again();
 
   // On tick: those that say nothing.
@@ -30,7 +30,9 @@ class Membership : Rules {
 
  private:
   void assign(const Worker& worker);
-  void set_offline(const Worker& worker, const std::string& why);
+  // Returns false if it is not from the process that is online.
+  bool on_heartbeat(const WorkerId& worker, const protocol::Heartbeat& heartbeat);
+  void set_offline(const Worker& worker, Loss loss, const std::string& why);
   void settle_previous_process(const Worker& worker, std::uint64_t incarnation);
   bool make_room();
   void compare_tasks(const Worker& worker, const protocol::Heartbeat& heartbeat);

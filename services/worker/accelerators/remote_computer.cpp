@@ -105,7 +105,8 @@ void RemoteComputer::work() {
       for (const auto& item : batch->items) {
         auto done = compute(*batch, item);
         done ? post_(std::move(*done))
-             : post_(worker::ComputeFailed{item.task, false, done.error().message});
+             : post_(worker::ComputeFailed{item.task, protocol::FailureCode::task_failed,
+                                           done.error().message});
       }
     }
   }

@@ -26,7 +26,7 @@ Gated replay_gated(const std::string& video, double fps,
   while (const auto frame = (*decoder)->next(std::chrono::minutes(1))) {
     const Milliseconds now(std::llround(++frames * 1000 / fps));
     for (; !running.empty() && running.front().second <= now; running.pop_front()) {
-      sampler.on_outcome(running.front().first, "done", now);
+      sampler.on_outcome(running.front().first, protocol::JobState::done, now);
     }
     const bool verdict = verdict_of(Blob::of(image::to_jpeg(frame->image).value()));
     sampler.on_frame(*frame, Sampler::Hub::with_offers, now);

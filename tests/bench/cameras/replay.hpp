@@ -82,7 +82,7 @@ class ReplayedCamera {
   }
   void deliver_results(Milliseconds now) {
     for (; !running_.empty() && running_.front().due <= now; running_.pop_front()) {
-      sampler_.on_outcome(running_.front().job, "done", now);
+      sampler_.on_outcome(running_.front().job, protocol::JobState::done, now);
       step(running_.front().outcome, now);
     }
   }

@@ -172,6 +172,16 @@ void Cluster::run_until_settled(Milliseconds limit) {
   }
 }
 
+void Cluster::repair_faulty_workers(Milliseconds limit) {
+  if (const auto text = ledger.scrutineer.unnamed(hub->state()); !text.empty()) world.violate(text);
+  world.are_workers_repaired = true;
+  const Milliseconds end = world.clock.now() + limit;
+  while (world.violation.empty() && world.clock.now() - ledger.assigned_at() < kAftermath) {
+    if (world.clock.now() >= end) return world.violate("the tests of repaired workers do not end");
+    run_until(world.clock.now() + Milliseconds(500));
+  }
+}
+
 void Cluster::check_leftovers() {
   if (!network.inputs.messages.empty() ||
       !network.inputs.filters.contains(bus::input_topic(ModelName(kModel)) + "/#")) {
@@ -185,9 +195,6 @@ void Cluster::check_leftovers() {
       world.violate(
           fmt::format("{} keeps {} bytes that nobody wants", worker->name(), worker->held_bytes()));
     }
-  }
-  if (const auto text = ledger.scrutineer.unnamed(hub->state()); !text.empty()) {
-    world.violate(text);
   }
   check_kept_feature_maps();
 }
@@ -225,6 +232,7 @@ Outcome simulate(std::uint64_t seed, bool with_history) {
     recovery = world.clock.now() - cluster.trouble;
     cluster.run_until(world.clock.now() + kAftermath);
   }
+  if (world.violation.empty()) cluster.repair_faulty_workers(4 * kLiveness);
   if (world.violation.empty()) cluster.check_leftovers();
   Outcome outcome{world.violation, world.history.lines()};
   outcome.recovery = recovery;

@@ -52,6 +52,8 @@ class Cluster {
   void start();
   void run_until(Milliseconds time);  // or a violation
   void run_until_settled(Milliseconds limit);
+  // Runs until the hub has stopped testing its quarantined workers.
+  void repair_faulty_workers(Milliseconds limit);
   // What is still missing; empty: all that was promised is done.
   [[nodiscard]] std::string missing() const;
   // Nothing is kept that nobody needs any more.

@@ -38,6 +38,10 @@ struct Describe {
   std::string operator()(const protocol::TaskFailed& m) const {
     return "TaskFailed " + text_of(m.task, m.epoch) + ": " + m.message;
   }
+  std::string operator()(const protocol::HealthReport& m) const { return (*this)(m.heartbeat); }
+  std::string operator()(const protocol::TaskFailure& m) const {
+    return "TaskFailure " + text_of(m.task, m.epoch) + ": " + m.message;
+  }
   std::string operator()(const protocol::Assign& m) const {
     std::string text = fmt::format("Assign to {}:", m.incarnation % 10'000);
     for (const auto& part : m.partitions) {
@@ -89,7 +93,8 @@ struct Describe {
     for (const auto& worker : m.workers) {
       text += fmt::format(" {} {}", worker.info.id.text, worker.online ? "online" : "offline");
     }
-    for (const auto& model : m.models) text += "; " + model.name.text + " " + model.state;
+    for (const auto& model : m.models)
+      text += "; " + model.name.text + " " + enum_name(model.state);
     return text;
   }
   std::string operator()(const protocol::SetPlan& m) const { return "SetPlan of " + m.model.text; }

@@ -163,6 +163,7 @@ struct Ledger::Judge {
     if (e.to.role != bus::Role::worker) return;
     const WorkerId worker(e.to.id);
     if (const auto* assignment = std::get_if<protocol::TaskAssignment>(&e.message)) {
+      ledger.assigned_at_ = ledger.world_.clock.now();
       ledger.check_run(state, worker, assignment->steps.front());
       ledger.check_expired_lease(state, worker, assignment->steps.front().task);
       for (const auto& step : assignment->steps) ledger.check_zone(state, worker, step.task);

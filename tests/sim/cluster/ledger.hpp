@@ -44,6 +44,9 @@ class Ledger {
   // All that was promised is kept: every accepted job has its answer at the broker.
   [[nodiscard]] std::string missing() const;
 
+  // When the hub last assigned a task.
+  [[nodiscard]] Milliseconds assigned_at() const { return assigned_at_; }
+
   Scrutineer scrutineer;
 
  private:
@@ -88,6 +91,7 @@ class Ledger {
   World& world_;
   std::map<std::string, Job> jobs_;
   int written_ = 0;
+  Milliseconds assigned_at_{0};
   std::map<WorkerId, Milliseconds> partitions_sent_;  // When each worker was last sent Assign.
   std::size_t jobs_before_ = 0;               // The hub's unfinished jobs before the current event.
   std::map<std::string, int> newest_result_;  // Job::written, by camera.

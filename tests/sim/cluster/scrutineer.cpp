@@ -206,6 +206,7 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
   const auto routes = plan->routes.find(name);
   const bool again = given_.contains({run.task, worker});
   if (!standby || again || worker.text == kAccelerator || routes == plan->routes.end()) return;
+  if (state.jobs.find_task(run.task)->job().pinned(name) != nullptr) return;  // It is a test.
   for (const protocol::Route& route : routes->second) {
     if (route.worker == worker) return;
     const auto* known = state.workers.find(route.worker);

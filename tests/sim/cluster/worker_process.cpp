@@ -323,10 +323,15 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
     return world_.violate(setup_.id + " computes with a partition that is not loaded");
   }
   if (world_.happens(world_.rates.failing_work)) {
-    return step(worker::ComputeFailed{item.task, false, "the engine failed"});
+    return step(
+        worker::ComputeFailed{item.task, protocol::FailureCode::task_failed, "the engine failed"});
   }
   if (setup_.id == kAccelerator && world_.random.below(10) == 0) {
-    return step(worker::ComputeFailed{item.task, world_.random.below(2) == 0, "a bad reply"});
+    return step(worker::ComputeFailed{item.task,
+                                      world_.random.below(2) == 0
+                                          ? protocol::FailureCode::bad_input
+                                          : protocol::FailureCode::task_failed,
+                                      "a bad reply"});
   }
   std::map<std::string, Blob> inputs;
   for (const auto& input : item.inputs) inputs[input.name] = input.data;
@@ -349,7 +354,8 @@ void WorkerProcess::compute(const worker::Compute& batch, const worker::Compute:
   for (auto& [name, data] : sim::compute(part, inputs, setup_.arithmetic)) {
     done.outputs.push_back({{name, data.size(), digest_of(data.bytes())}, data});
   }
-  if (setup_.lies > 0 && partition::first_voted(*life_->loaded.at(stages.back()).plan) != nullptr)
+  if (setup_.lies > 0 && !world_.are_workers_repaired &&
+      partition::first_voted(*life_->loaded.at(stages.back()).plan) != nullptr)
     liar_.distort(world_, part, done.outputs);
   step(done);
 }

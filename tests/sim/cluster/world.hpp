@@ -53,6 +53,7 @@ struct World {
   std::size_t image_padding = 0;             // Further bytes in each. Chunks grow with them.
   test::Disk disk;                           // the hub's
   std::int64_t disk_free = std::int64_t{1} << 40U;
+  bool are_workers_repaired = false;
   std::set<Digest> tolerable_lies;  // too small to count among different arithmetic
   std::string violation;
 };

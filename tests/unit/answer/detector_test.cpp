@@ -256,16 +256,21 @@ TEST(Detector, PutsBoxesOnThePictureAsItWasSent) {
   EXPECT_EQ(found[1].box.y1, 0);
 }
 
-TEST(Detector, SurvivesWhatIsNoNumber) {
+TEST(Detector, FailsIfAScoreOrACandidatesBoxIsNoNumber) {
   const float nan = std::nanf("");
-  const float infinity = HUGE_VALF;
-  EXPECT_TRUE(found_in({{nan, 20, 10, 10, 1, 0, 0.8F, 0},
-                        {20, 20, infinity, 10, 1, 0, 0.8F, 0},
-                        {20, 20, 10, 10, nan, 0, 0.8F, 0},
-                        {20, 20, 10, 10, 1, nan, nan, nan},
-                        {20, 20, -10, 10, 1, 0, 0.8F, 0}},
-                       {})
-                  .empty());
+  Detector detector;
+  detector.family = Family::yolov5;
+  for (const std::vector<float>& row : {std::vector<float>{nan, 20, 10, 10, 1, 0, 0.8F, 0},
+                                        {20, 20, HUGE_VALF, 10, 1, 0, 0.8F, 0},
+                                        {20, 20, 10, 10, nan, 0, 0.8F, 0},
+                                        {20, 20, 10, 10, 1, nan, nan, nan}}) {
+    const Made outputs = made({1, 1, 8}, row);
+    const auto found = detect(detector, outputs.values, outputs.tensors, kLabels, kWhole);
+    ASSERT_FALSE(found);
+    EXPECT_EQ(found.error().cause, Error::Cause::not_finite);
+  }
+  EXPECT_TRUE(
+      found_in({{20, 20, -10, 10, 1, 0, 0.8F, 0}, {nan, 20, 10, 10, 0, 0, 0, 0}}, {}).empty());
 }
 
 TEST(DetectorYaml, IsReadAndWritten) {

@@ -118,12 +118,16 @@ TEST(Report, NamesClassesOnlyWhereThereAreSome) {
   EXPECT_FALSE(report_of_all({cnn::Tensor::integers({1, 2}, {1, 2})}).contains("top"));
 }
 
-TEST(Report, PutsWhatIsNoNumberLast) {
+TEST(Report, FailsRatherThanListAScoreThatIsNoNumber) {
   const float nan = std::numeric_limits<float>::quiet_NaN();
-  const auto top = report_of({nan, 1, nan, -1}, {}, 4)["top"];
-  EXPECT_EQ(top[0]["id"], 1);
-  EXPECT_EQ(top[1]["id"], 3);
-  EXPECT_TRUE(top[2]["score"].is_null());
+  EXPECT_EQ(report_of({nan, 1, nan, -1}, {}, 2)["top"][1]["id"], 3);
+  EXPECT_EQ(report_of({-HUGE_VALF, 1, -HUGE_VALF}, {}, 3)["top"].size(), 1U) << "they are masked";
+  for (const float bad : {nan, HUGE_VALF}) {
+    const auto result = report({{"y", cnn::DType::f32, {1, 2}}},
+                               {cnn::Tensor::floats({1, 2}, {1, bad})}, {}, 5, {});
+    ASSERT_FALSE(result);
+    EXPECT_EQ(result.error().cause, Error::Cause::not_finite);
+  }
 }
 
 TEST(Report, SurvivesLabelsInAForeignEncoding) {

@@ -94,10 +94,12 @@ TEST(Routing, ARefusalNamesItsImageAndGoesToNoTopicOfTheCluster) {
     const bus::Message refusal = refusal_of(image, {ModelName("net"), "door"}, "full");
     EXPECT_EQ(refusal.topic, "hyps/net/output");
     EXPECT_EQ(refusal.correlation, "tag");
-    EXPECT_EQ(refusal.payload.text(),
-              R"({"error":"full","image_sha256":"ba7816bf8f01cfea414140de5dae2223b00361a396177a9c)"
-              R"(b410ff61f20015ad","job":"","model":"net","name":"n","source":"door",)"
-              R"("state":"refused"})");
+    EXPECT_EQ(
+        refusal.payload.text(),
+        R"({"culprit":"cluster","error":"full","error_code":"broker_full",)"
+        R"("image_sha256":"ba7816bf8f01cfea414140de5dae2223b00361a396177a9c)"
+        R"(b410ff61f20015ad","job":"","model":"net","name":"n","retryable":true,"source":"door",)"
+        R"("state":"refused"})");
   }
 }
 

@@ -38,7 +38,7 @@ class TypeScript {
   std::string type_of() {
     if constexpr (std::is_same_v<T, Json>) {
       return "unknown";
-    } else if constexpr (std::is_same_v<T, std::string>) {
+    } else if constexpr (std::is_same_v<T, std::string> || NamedEnum<T>) {
       return "string";
     } else if constexpr (std::is_arithmetic_v<T>) {
       return std::is_same_v<T, bool> ? "boolean" : "number";

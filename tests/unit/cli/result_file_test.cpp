@@ -17,7 +17,8 @@ TEST(ResultFile, AFileThatIsCutAtAnyByteIsCompletedExactly) {
       auto file = ResultFile::open(path, "settings");
       if (!file) return file.error().message;
       for (const char* image : {"a,\"b\nc\".jpg", "=1", "\xff", "\xfe", "\\xfe", "./=1"}) {
-        EXPECT_TRUE(!file->claim(image) || file->append({{"image", image}}, {.state = "done"}));
+        EXPECT_TRUE(!file->claim(image) ||
+                    file->append({{"image", image}}, {.state = protocol::JobState::done}));
       }
       return std::string(read_file(path, 1U << 20U)->text());
     };

@@ -11,12 +11,13 @@ namespace {
 std::string explained(const std::vector<std::array<std::string, 4>>& events) {
   JobDetails job;
   for (const auto& [kind, partition, worker, detail] : events) {
-    job.timeline.push_back({.event = kind,
+    job.timeline.push_back({.event = enum_named<protocol::EventKind>(kind),
                             .partition = partition,
                             .worker = worker,
                             .detail = detail,
                             .ms = 10 * std::ssize(job.timeline),
                             .compute_ms = 7});
+    job.timeline.back().upgrade();
   }
   explain(job, job.timeline);
   std::string text;

@@ -143,7 +143,7 @@ TEST_F(CameraEvents, AnUnconfirmedTrackGetsFramesThatShowNoChange) {
   for (int ms = 0; ms < 5000; ms += 200) {
     sampler.on_frame(frame, Sampler::Hub::with_offers, Milliseconds(ms), monitor_.needs_frames());
     if (const auto sent = sampler.on_permit(Milliseconds(ms)).submit) {
-      sampler.on_outcome(sent->job, "done", Milliseconds(ms));
+      sampler.on_outcome(sent->job, protocol::JobState::done, Milliseconds(ms));
       show(ms, "person");
       ++computed;
     }

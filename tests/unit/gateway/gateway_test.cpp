@@ -236,8 +236,8 @@ TEST_F(Monitoring, EveryResultHasItsTimesAfterAReconnectOrALongWait) {
   const JobId slow = send_at(2);
   const JobId latest = send_at(40);
   for (const JobId& job : {before_reconnect, slow, slow, JobId("of-another-reader"), latest}) {
-    at(41, Monitor::Outcome{person_at(50, 50),
-                            sampler.on_outcome(job, "done", std::chrono::seconds(41))});
+    at(41, Monitor::Outcome{person_at(50, 50), sampler.on_outcome(job, protocol::JobState::done,
+                                                                  std::chrono::seconds(41))});
   }
   std::vector<int> times;
   for (const Json& result : results_) {

@@ -68,7 +68,9 @@ class Sampling : public testing::Test {
     EXPECT_TRUE(show(x).offer);
     return sampler_.on_permit(now_).submit.value_or(Sampler::Sent()).job;
   }
-  void end(const JobId& job, const char* state) { sampler_.on_outcome(job, state, now_); }
+  void end(const JobId& job, const char* state) {
+    sampler_.on_outcome(job, enum_named<protocol::JobState>(state), now_);
+  }
 
   Sampler sampler_{gated_camera(), "job"};
   Milliseconds now_ = 1h;

@@ -76,7 +76,7 @@ class WindowedCamera : public testing::Test {
       }
       result["detections"].push_back(found);
     }
-    sampler_->on_outcome(sent.job, "done", now_);
+    sampler_->on_outcome(sent.job, protocol::JobState::done, now_);
     step(Monitor::Outcome{result, sent});
   }
 
@@ -182,7 +182,7 @@ TEST_F(WindowedCamera, AChangeCountsAgainstEveryFrameThatMayGetTheLastResult) {
   const auto lost = capture({50});
   const auto next = capture({50, 300});
   ASSERT_TRUE(lost && next);
-  sampler_->on_outcome(lost->job, "superseded", now_);
+  sampler_->on_outcome(lost->job, protocol::JobState::superseded, now_);
   compute(*next, {50, 300});
   EXPECT_EQ(result_["detections"].size(), 2U);
 }
@@ -191,7 +191,7 @@ TEST_F(WindowedCamera, ASupersededRefreshIsRepeated) {
   show({});
   std::optional<Sampler::Sent> refresh;
   while (!refresh) refresh = capture({});
-  sampler_->on_outcome(refresh->job, "superseded", now_);
+  sampler_->on_outcome(refresh->job, protocol::JobState::superseded, now_);
   show({300});
   EXPECT_THAT(runs_, ElementsAre(2, 2));
 }

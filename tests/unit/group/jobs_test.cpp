@@ -56,7 +56,7 @@ TEST(GroupJobs, OneThatFailedIsAnotherJobTheNextTime) {
   world.answer(world.jobs[0].job, "failed");
   const auto failed = world.told_of<worker::ComputeFailed>();
   ASSERT_THAT(failed, SizeIs(1));
-  EXPECT_FALSE(failed[0].permanent) << "another worker may do better";
+  EXPECT_EQ(failed[0].code, protocol::FailureCode::task_failed) << "another worker may do better";
   world.compute(2);
   EXPECT_NE(world.jobs.at(1).job, world.jobs[0].job);
 }

@@ -118,6 +118,50 @@ TEST_F(DeadLetters, OneWorkerThatDiesOverAndOverIsOne) {
   EXPECT_EQ(state_of("job"), "done");
 }
 
+TEST_F(DeadLetters, TwoWorkersThatCrashInTurnFailTheJobAfterFiveCrashes) {
+  for (const char* id : {"w3", "w4", "w5"}) w_.kill_worker(id);
+  w_.route_all();
+  mute(true);
+  w_.infer("poison");
+  w_.run_dry();
+  int crashes = 0;
+  for (; !holder("poison").empty() && crashes < 10; ++crashes) {
+    const std::string victim = holder("poison");
+    kill_holder("poison");
+    w_.start_worker(victim);
+    mute(true);
+    w_.run_dry();
+  }
+  EXPECT_EQ(crashes, 5);
+  EXPECT_EQ(w_.answers("poison").at(0)["error_code"], "workers_crashed");
+}
+
+TEST_F(DeadLetters, OrderlyStopsDoNotCountAgainstAJob) {
+  mute(true);
+  w_.infer("job");
+  w_.run_dry();
+  for (int i = 0; i < 4; ++i) {
+    const std::string leaving = holder("job");
+    w_.alive.erase(leaving);
+    w_.step(PeerStatus{{bus::Role::worker, leaving}, false, false, /*is_orderly_stop=*/true});
+    w_.route_all();
+    w_.run_dry();
+  }
+  EXPECT_EQ(state_of("job"), "running");
+  EXPECT_TRUE(w_.state().suspects.empty());
+}
+
+TEST_F(DeadLetters, ALastWillDoesNotCountIfItsProcessReturns) {
+  mute(true);
+  w_.infer("job");
+  w_.run_dry();
+  w_.step(PeerStatus{{bus::Role::worker, holder("job")}, false});
+  ASSERT_FALSE(w_.state().suspects.empty());
+  w_.beat();
+  w_.run_dry();
+  EXPECT_TRUE(w_.state().suspects.empty());
+}
+
 // They had it all at the same time: none of them alone.
 TEST_F(DeadLetters, ReplicasThatAreLostTogetherProveNothing) {
   partition::replicate(w_.plan, {partition::Replication::Mode::majority, 5, 3});
@@ -212,7 +256,7 @@ TEST_F(DeadLetters, AWorkerThatWasOnlySilentIsNotCountedAsKilled) {
       }
     }
     ASSERT_FALSE(w_.state().workers.at(WorkerId(silent)).online);
-    ASSERT_FALSE(w_.state().suspects.empty());
+    ASSERT_TRUE(w_.state().suspects.empty());
     w_.beat();
     w_.run_dry();  // it says hello again, of the same incarnation
     EXPECT_TRUE(w_.state().suspects.empty());

@@ -100,7 +100,7 @@ TEST_F(Transitions, AJobKeepsItsPlanWhileAWorkerHasATask) {
 TEST_F(Transitions, AJobHasOneOutcome) {
   Job& job = running_job();
   EXPECT_THROW(job.set_answer("{}"), InvariantViolation);
-  jobs.close(job, "an error", {}, {});
+  jobs.close(job, {FailureCode::cancelled, "an error"}, {}, {});
   job.set_answer("{}");
   EXPECT_THROW(job.set_answer("{}"), InvariantViolation);
   EXPECT_THROW(jobs.close(job, {}, {}, {}), InvariantViolation);
@@ -110,7 +110,7 @@ TEST_F(Transitions, AJobHasOneOutcome) {
 TEST_F(Transitions, OnlyADurableJobHasARecordToSave) {
   for (const bool is_durable : {true, false}) {
     Job& job = add_job(is_durable);
-    job.add_event({.event = "vote"}, {}, 10);
+    job.add_event({.event = protocol::EventKind::vote}, {}, 10);
     EXPECT_EQ(jobs.take_unsaved().contains(id), is_durable);
     jobs.remove(job);
   }

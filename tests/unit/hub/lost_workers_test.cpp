@@ -29,6 +29,59 @@ TEST(FailingWorker, IsNamedAndTriedAgainAfterAGrowingPause) {
   EXPECT_EQ(problem_after(1), "");
 }
 
+protocol::HealthReport report_of(const World& w, std::vector<protocol::WorkerProblem> problems) {
+  return {{.incarnation = w.workers.at("w1").info.incarnation}, std::move(problems)};
+}
+
+TEST(FailingWorker, IsAvoidedHoweverLongItsOtherProblemsAre) {
+  const std::string other(300, 'x');
+  for (const bool is_current : {true, false}) {
+    World w;
+    w.add_worker("w1", true);
+    w.deploy();
+    auto report = report_of(
+        w, {{protocol::ProblemCode::cannot_load, other, PlanId("a"), PartitionName("v01")},
+            {protocol::ProblemCode::cannot_load, "cannot be loaded: full", w.plan.id(),
+             PartitionName("v01")}});
+    if (!is_current)
+      report.heartbeat.problem = "a/v01 cannot be loaded: " + other + "; " + w.plan.id().text +
+                                 "/v01 cannot be loaded: full";
+    is_current ? w.from_worker("w1", report) : w.from_worker("w1", report.heartbeat);
+    w.advance(100);
+    EXPECT_EQ(w.query("status")["problem"],
+              "the worker w1 cannot run net: v01 cannot be loaded: full");
+  }
+}
+
+TEST(FailingWorker, IsNotExcusedByTheMissingFileOfAnotherModel) {
+  World w;
+  w.add_worker("w1", true);
+  w.deploy();
+  const_cast<State&>(w.state()).workers.note_missing(WorkerId("w1"),
+                                                     digest_of(std::string_view("other")));
+  w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, false, "the card is full"};
+  w.infer("job");
+  w.settle();
+  EXPECT_EQ(w.state().failures.avoided().size(), 1U);
+}
+
+TEST(FailingWorker, BeginsAfreshWhenItSucceedsWithANewPlan) {
+  World w;
+  w.add_worker("w1", true);
+  w.deploy();
+  const auto fail_once = [&](const PlanId& plan) {
+    const_cast<State&>(w.state()).failures.add(
+        WorkerId("w1"),
+        {kNet, {plan, PartitionName("v01")}, "no", w.workers.at("w1").info.incarnation});
+  };
+  fail_once(PlanId("former"));
+  fail_once(PlanId("former"));
+  w.infer("job");
+  w.settle();
+  fail_once(w.plan.id());
+  EXPECT_TRUE(w.state().failures.avoided().empty());
+}
+
 TEST(InterruptedTask, IsRecordedOnlyIfItsWorkerDiedToo) {
   for (const bool worker_dies : {false, true}) {
     World w;

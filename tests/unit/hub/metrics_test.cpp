@@ -145,15 +145,15 @@ TEST_F(Metrics, TellOfTheHubItself) {
 TEST_F(Metrics, ShowAPisUnderVoltageAndThrottling) {
   protocol::Heartbeat heartbeat;
   heartbeat.incarnation = w.state().workers.at(WorkerId("w1")).info.incarnation;
-  heartbeat.problem = std::string(protocol::kUnderVoltage) + "; something else";
+  heartbeat.problem = protocol::kUnderVoltage.message + "; something else";
   w.from_worker("w1", heartbeat);
   EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w1\"}"), 1);
   EXPECT_EQ(value("hyps_worker_under_voltage{worker=\"w2\"}"), 0);
   EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 0);
-  heartbeat.problem = protocol::kThermalThrottling;
+  heartbeat.problem = protocol::kThermalThrottling.message;
   w.from_worker("w1", heartbeat);
   EXPECT_EQ(value("hyps_worker_thermal_throttling{worker=\"w1\"}"), 1);
-  EXPECT_EQ(w.query("worker", "w1")["problem"], protocol::kThermalThrottling);
+  EXPECT_EQ(w.query("worker", "w1")["problem"], protocol::kThermalThrottling.message);
 }
 
 TEST(Latencies, AreInTheBucketThatTheyFit) {

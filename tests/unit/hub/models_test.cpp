@@ -61,7 +61,7 @@ TEST_F(HubModels, DeployIsAnsweredWhenSyncedAndManagersAreTold) {
   const auto* told = snapshot();
   ASSERT_NE(told, nullptr);
   ASSERT_EQ(told->models.size(), 1U);
-  EXPECT_EQ(told->models[0].state, "waiting");
+  EXPECT_EQ(told->models[0].state, protocol::ModelState::waiting);
   EXPECT_EQ(told->workers.size(), 2U);
 }
 
@@ -96,7 +96,7 @@ TEST_F(HubModels, SameDeployTwiceChangesNothing) {
   w.request(protocol::Deploy{4, kNet, w.state().models.at(kNet).files, ""});
   ASSERT_NE(last<protocol::Reply>(w.to_client), nullptr);
   EXPECT_EQ(w.state().models.at(kNet).plan, plan);
-  EXPECT_EQ(w.state().models.at(kNet).state, "ready");
+  EXPECT_EQ(w.state().models.at(kNet).state, protocol::ModelState::ready);
 }
 
 TEST_F(HubModels, PlanForOtherFilesIsRefused) {

@@ -24,7 +24,7 @@ JobRecord job_in(JobState state) {
   for (std::uint64_t n = 0; n < 3; ++n) {
     TimelineEvent event;
     event.n = n;
-    event.event = "stored";
+    event.event = protocol::EventKind::stored;
     event.detail = "state";
     event.compute_ms = 1.5;
     job.timeline.push_back(event);

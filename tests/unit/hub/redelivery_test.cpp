@@ -36,6 +36,21 @@ class Redelivering : public testing::Test, public bus::Session {
                     }};
 };
 
+TEST_F(Redelivering, ALiveCopyWithoutATwinSwallowsNoLaterImage) {
+  inputs.attach(*this);
+  inputs.on_session_connected();
+  inputs.on_batch({claim()});
+  inputs.take_live(image("a"));
+  w.advance(10);
+  inputs.take_live(image("b"));
+  inputs.on_batch({image("b")});
+  inputs.end_round();
+  w.advance(1000);
+  inputs.tick();
+  inputs.on_batch({image("a")});
+  EXPECT_EQ(taken, "aba");
+}
+
 TEST_F(Redelivering, ThePluginsNumbersRemoveCopiesAndAreReportedBack) {
   inputs.attach(*this);
   inputs.on_session_connected();

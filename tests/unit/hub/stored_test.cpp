@@ -91,7 +91,7 @@ void expect_all(const Records& records) {
   model.files = files;
   model.wanted_replication = R"({"mode":"majority"})";
   model.wanted_objective = "throughput";
-  model.state = "ready";
+  model.state = protocol::ModelState::ready;
   model.plan = PlanId("net@0badcafe");
   EXPECT_EQ(restored->models, std::vector{model});
 
@@ -105,7 +105,7 @@ void expect_all(const Records& records) {
 
   const protocol::WorkerInfo worker{WorkerId("w1"), 5, 256U << 20U, 4, true, "avx512", "0.1.0", 8};
   EXPECT_EQ(restored->workers, std::vector{worker});
-  EXPECT_EQ(restored->reputations.at(WorkerId("w1")), (voting::Reputation{12, 1, 3, true}));
+  EXPECT_EQ(restored->reputations.at(WorkerId("w1")), (voting::Reputation{12, 1, 3, true, 1}));
   EXPECT_EQ(restored->totals.at(ModelName("net")).failed, 1);
   EXPECT_TRUE(restored->files.at({1, 2}).record.verified);
   EXPECT_EQ(restored->files.at({1, 2}).record.bytes, 1234U);

@@ -105,7 +105,7 @@ TEST_F(Successors, OfTheSameFilesThatCannotBePlannedLeaveTheModelAlone) {
   const protocol::ModelFailed failed{kNet, files, true, "no"};
   w_.from_manager(failed);
   w_.from_manager(failed);
-  EXPECT_EQ(w_.state().models.at(kNet).state, "ready");
+  EXPECT_EQ(w_.state().models.at(kNet).state, protocol::ModelState::ready);
   EXPECT_EQ(w_.query("model", "net")["state"], "failed");
   EXPECT_EQ(plan_of_job("job1"), before_.text);
 }

@@ -462,6 +462,34 @@ TEST_F(Voting, TheFirstResultIsForwardedAtOnceAndRedoneWhenItProvesWrong) {
   EXPECT_FALSE(w.events("job", "recovered").empty());
 }
 
+TEST_F(Voting, CheckpointsThatStayForALateVoteCountAsKept) {
+  begin(Mode::majority, 3, 2, 3);
+  for (auto& [id, worker] : w.workers) {
+    worker.lie = [](const Blob& right) {
+      if (!right.text().starts_with("t:")) return right;
+      return Blob::of(std::string(right.text()) + std::string(bus::kSmallTensorBytes, ' '));
+    };
+  }
+  w.workers.at("w3").mute = true;
+  w.infer("job");
+  w.disk_syncs = false;
+  for (int i = 0; i < 1000 && !w.state().jobs.find(JobId("job"))->is(JobState::closing); ++i)
+    w.pass(10);
+  ASSERT_FALSE(w.state().ballots.keys(JobId("job")).empty());
+  w.kill_worker("w3");
+  w.pass(100);
+  ASSERT_TRUE(w.state().ballots.keys(JobId("job")).empty());
+  w.disk_syncs = true;
+  w.step(Synced{w.disk.sync()});
+  std::size_t on_disk = 0;
+  ASSERT_TRUE(w.disk.now().scan("c/job/", [&](std::string_view /*key*/, const Blob& value) {
+    on_disk += value.size();
+    return true;
+  }));
+  EXPECT_GT(on_disk, bus::kSmallTensorBytes);
+  EXPECT_EQ(w.state().finished.at(JobId("job")).feature_map_bytes, on_disk);
+}
+
 TEST_F(Voting, WhatWasForwardedUnconfirmedIsVotedOnAgainAfterAHubIsKilled) {
   begin(Mode::first, 3, 2, 4);
   const auto& routes = w.state().plans.begin()->second.routes.at(PartitionName("v01"));

@@ -463,6 +463,14 @@ void World::beat() {
   for (const auto& id : alive) send_to_hub(id, workers.at(id).heartbeat(now.steady));
 }
 
+void World::pass(int ms) {
+  for (; ms > 0; ms -= 100) {
+    advance(100);
+    beat();
+    run_dry();
+  }
+}
+
 void World::settle(int max_ms) {
   for (int ms = 0; ms < max_ms; ms += 100) {
     run_dry();

@@ -86,6 +86,7 @@ class World : bus::Outlet, Rounds::Witness {
   void deliver(Packet packet);       // any one
   void settle(int max_ms = 20'000);  // delivers, ticks and beats until all jobs are finished
   void run_dry();                    // delivers what is under way, without time passing
+  void pass(int ms);                 // The same while workers beat, whether or not jobs are left.
   void beat();                       // a heartbeat of each worker
   std::deque<Packet> network;
 

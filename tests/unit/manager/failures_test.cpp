@@ -1,6 +1,7 @@
 // Results continue when a worker fails that no copy stands in for.
 #include <gmock/gmock.h>
 
+#include "services/manager/hub_view.hpp"
 #include "tests/unit/manager/world.hpp"
 
 namespace hyps::manager::testing {
@@ -57,6 +58,22 @@ TEST_F(OneSpareWorker, GoesToTheMostUrgentModel) {
   EXPECT_THAT(names, ::testing::Not(::testing::Contains("a/v1")));
 }
 
+TEST(HubView, TheAvoidedWorkersOfARejectedSnapshotAreForgotten) {
+  const ModelName model("m");
+  HubView view;
+  protocol::Snapshot snapshot;
+  snapshot.workers = {worker("w1", 100), worker("w2", 100)};
+  const auto devices_after = [&](std::uint64_t version, bool is_avoided) {
+    if (is_avoided) view.take(protocol::AvoidedWorkers{{{model, WorkerId("w1")}}});
+    snapshot.version = version;
+    view.take(snapshot);
+    return view.devices_with(model).size();
+  };
+  EXPECT_EQ(devices_after(5, true), 1U);
+  EXPECT_EQ(devices_after(4, true), 1U);
+  EXPECT_EQ(devices_after(6, false), 2U);
+}
+
 class OneLargeWorker : public ::testing::Test {
  protected:
   static constexpr int kSettleMs = 3000;
@@ -88,7 +105,7 @@ TEST_F(OneLargeWorker, IsReplacedByANewPlanAfterThreeSeconds) {
   const auto begun = plans_begun_after(1);
   ASSERT_THAT(begun, SizeIs(1));
   world_.settle(world_.send(Prepared{begun[0].work, partition::to_json(chain("m", 2, 30)), {}}));
-  EXPECT_EQ(world_.model_named("m").state, "ready");
+  EXPECT_EQ(world_.model_named("m").state, protocol::ModelState::ready);
   EXPECT_THAT(plans_begun_after(10 * kSettleMs), IsEmpty());
 }
 

@@ -23,7 +23,7 @@ class ManagerImproving : public ::testing::Test {
     world_.pass(3000);
     world_.show();
     world_.settle(world_.send(Prepared{work(), partition::to_json(first_), {}}));
-    ASSERT_EQ(world_.model_named("m").state, "ready");
+    ASSERT_EQ(world_.model_named("m").state, protocol::ModelState::ready);
   }
   void tell_paces(const std::vector<std::string>& workers, double gflops = 10) {
     protocol::Paces paces;
@@ -55,7 +55,7 @@ TEST_F(ManagerImproving, APlanIsLookedAtAgainWhenDevicesHaveChangedAndStaySo) {
   EXPECT_THAT(orders[0].devices, SizeIs(2));
 
   world_.send(PrepareFailed{work(), Cause::running, "it is as good"});
-  EXPECT_EQ(world_.model_named("m").state, "ready");
+  EXPECT_EQ(world_.model_named("m").state, protocol::ModelState::ready);
   EXPECT_THAT(looks(10 * kCalm), IsEmpty()) << "it has been looked at for these";
   tell_paces({"w1", "w2"}, 5);
   world_.show();
@@ -77,7 +77,7 @@ TEST_F(ManagerImproving, ABetterPlanIsToldUntilTheHubHasIt) {
   successor.plan = better_.id();
   successor.plan_json = partition::to_json(better_);
   successor.routes.clear();
-  successor.state = "waiting";
+  successor.state = protocol::ModelState::waiting;
   world_.truth.models.push_back(successor);
   const Effects placed = world_.show();
   const auto routes = effects_of<Publish>(placed);
@@ -199,7 +199,7 @@ TEST(ManagerImprovingNot, WithoutPaces) {
   world.truth.workers = {worker("w1", 100)};
   world.settle(world.send(Connected{}));
   ModelRecord& model = world.deploy_planned(chain("m", 1, 40));
-  model.state = "ready";
+  model.state = protocol::ModelState::ready;
   world.start();
   world.truth.workers.push_back(worker("w2", 100));
   world.settle(world.show());

@@ -187,7 +187,7 @@ TEST(ManagerPlacing, AWorkerThatComesGetsWhatHadNoPlace) {
   world.truth.workers.push_back(worker("w2", 100));
   world.settle(world.show());
   EXPECT_EQ(world.placement("m")["v1"], "w2");
-  EXPECT_EQ(world.model_named("m").state, "ready");
+  EXPECT_EQ(world.model_named("m").state, protocol::ModelState::ready);
 }
 
 TEST(ManagerPlacing, AWorkerBeyondItsMemoryIsRelievedByOneThatComes) {

@@ -107,7 +107,7 @@ TEST(ManagerPreparing, ABadModelFailsForGood) {
   ASSERT_EQ(told.size(), 1U);
   EXPECT_TRUE(told[0].permanent);
   EXPECT_EQ(told[0].problem, "no ONNX");
-  world.model_named("m").state = "failed";
+  world.model_named("m").state = protocol::ModelState::failed;
   world.show();
   world.truth.workers.push_back(worker("w2", 100));
   world.show();
@@ -118,9 +118,9 @@ TEST(ManagerPreparing, ABadModelFailsForGood) {
 TEST(ManagerPreparing, DeployedAgainItIsPreparedAgain) {
   World world = with_model();
   world.send(PrepareFailed{work_of(world), Cause::model, "no ONNX"});
-  world.model_named("m").state = "failed";
+  world.model_named("m").state = protocol::ModelState::failed;
   world.show();
-  world.model_named("m").state = "waiting";
+  world.model_named("m").state = protocol::ModelState::waiting;
   world.model_named("m").files[0].digest = digest_of("better");
   EXPECT_EQ(effects_of<PrepareModel>(world.show()).size(), 1U);
 }

@@ -51,7 +51,7 @@ class ManagerShell : public ::testing::Test {
   void deploy(const std::vector<fs::path>& files, const std::string& plan_json = "") {
     protocol::ModelRecord model;
     model.name = ModelName("small");
-    model.state = "waiting";
+    model.state = protocol::ModelState::waiting;
     model.wanted_plan_json = plan_json;
     for (const fs::path& file : files) model.files.push_back(hub_.add_file(file));
     truth_.models = {model};

@@ -42,7 +42,7 @@ TEST_F(Streams, CopiesMakeRoomForAnotherModel) {
   report(true);
   world.deploy_planned(chain("other", 1, 60));
   report(true);
-  EXPECT_EQ(world.model_named("other").state, "ready");
+  EXPECT_EQ(world.model_named("other").state, protocol::ModelState::ready);
   EXPECT_EQ(routes(), 6U);
 }
 

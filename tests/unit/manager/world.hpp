@@ -94,7 +94,7 @@ class World {
     ModelRecord model;
     model.name = ModelName(name);
     model.files = {{"model.onnx", 10, digest_of(name)}};
-    model.state = "waiting";
+    model.state = protocol::ModelState::waiting;
     truth.models.push_back(model);
     return truth.models.back();
   }
@@ -143,7 +143,8 @@ class World {
       }
       model.routes = set.routes;
       model.problem = set.problem;
-      model.state = set.problem.empty() ? "ready" : "waiting";
+      model.state =
+          set.problem.empty() ? protocol::ModelState::ready : protocol::ModelState::waiting;
       return true;
     }
     return false;

@@ -105,7 +105,9 @@ constexpr std::array<std::uint64_t, kTypes> kReleased = {
     // 0.5.0
     0x476410dd033b0fce, 0x4c349e0689973ce3,
     // 0.6.0
-    0x4f0cfad04647222a};
+    0x4f0cfad04647222a,
+    // 0.7.0
+    0x7684cb48ae5f75f6, 0x6ab36b69ddaa664e};
 
 TEST_P(EveryMessage, has_the_frame_that_was_released) {
   const Blob frame = encode(samples().at(GetParam()));

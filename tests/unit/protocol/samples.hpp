@@ -52,7 +52,7 @@ inline std::vector<Message> samples() {
       ManagerHello{"m1"},
       Snapshot{17,
                {{sample_worker(), true, false, true}, {}},
-               {{model, sample_files(), "{}", "[3]", "throughput", "ready", "none",
+               {{model, sample_files(), "{}", "[3]", "throughput", ModelState::ready, "none",
                  PlanId("net@0badcafe"), "[]", sample_bundles(), sample_routes()},
                 {}},
                {{PlanId("net@0badcafe"), PartitionName("v02")}}},
@@ -106,6 +106,9 @@ inline std::vector<Message> samples() {
       CameraUrgent{model, "door"},
       ObservedCosts{model, 9, {{WorkerId("w1"), true, 0, 4, 0.25}}, {{"x", 0.5}}},
       AvoidedWorkers{{{model, WorkerId("w1")}}},
+      HealthReport{{7, {task}, {}, 0, "text", 0},
+                   {{ProblemCode::cannot_load, "no memory", task.plan, task.partition}}},
+      TaskFailure{task, 3, FailureCode::not_finite, "the scores are NaN"},
   };
 }
 

@@ -128,7 +128,8 @@ TEST_F(WorkerBatch, TheThreadIsBusyUntilTheLastOfABatchIsAnswered) {
   EXPECT_TRUE(effects_of<Compute>(world.send(Computed{done, {}, 1})).empty());
   EXPECT_TRUE(effects_of<Compute>(world.receive(protocol::Forget{task_key("v1", "j1")})).empty());
   const TaskId failed = second[0].items[1].task;
-  const auto third = effects_of<Compute>(world.send(ComputeFailed{failed, true, "no image"}));
+  const auto third = effects_of<Compute>(
+      world.send(ComputeFailed{failed, protocol::FailureCode::bad_input, "no image"}));
   ASSERT_EQ(third.size(), 1U);
   EXPECT_EQ(inputs_of(third[0]), (std::vector<std::string>{"input of j3"}));
 }

@@ -15,7 +15,7 @@ class Board : public ::testing::Test {
   static constexpr const char* kAlarm = "/sys/class/hwmon/hwmon1/in0_lcrit_alarm";
   static constexpr const char* kHeat = "/sys/class/thermal/thermal_zone0/temp";
 
-  std::string problem_after(Milliseconds time, const std::string& other = "") {
+  std::string problem_after(Milliseconds time) {
     if (!watch_) {
       watch_.emplace([this](const std::string& path) {
         // Older kernels log a backtrace when this file is read, and current ones lack it.
@@ -24,7 +24,9 @@ class Board : public ::testing::Test {
       });
     }
     watch_->look(now_ += time);
-    return watch_->problem(other, now_);
+    std::string text;
+    for (const auto& one : watch_->problems(now_)) text += one.message;
+    return text;
   }
 
   std::map<std::string, std::string> files_{{"/sys/class/hwmon/hwmon0/name", "cpu_thermal\n"},
@@ -41,10 +43,9 @@ class Board : public ::testing::Test {
 TEST_F(Board, AShortDipInTheVoltageIsReportedForTenMinutes) {
   EXPECT_EQ(problem_after(step_), "");
   files_[kAlarm] = "1\n";
-  EXPECT_EQ(problem_after(step_), protocol::kUnderVoltage);
+  EXPECT_EQ(problem_after(step_), protocol::kUnderVoltage.message);
   files_[kAlarm] = "0\n";
-  EXPECT_EQ(problem_after(BoardWatch::kMemory - step_, "disk full"),
-            std::string(protocol::kUnderVoltage) + "; disk full");
+  EXPECT_EQ(problem_after(BoardWatch::kMemory - step_), protocol::kUnderVoltage.message);
   EXPECT_EQ(problem_after(step_), "");
 }
 
@@ -52,7 +53,7 @@ TEST_F(Board, ItThrottlesFromEightyDegrees) {
   files_["/proc/cpuinfo"] = "Model\t\t: Raspberry Pi 3 Model B Rev 1.2\n";
   EXPECT_EQ(problem_after(step_), "");
   files_[kHeat] = "80000\n";
-  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
+  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling.message);
 }
 
 TEST_F(Board, APi3BPlusThrottlesFromSixtyDegrees) {
@@ -60,7 +61,7 @@ TEST_F(Board, APi3BPlusThrottlesFromSixtyDegrees) {
   files_[kHeat] = "59500\n";
   EXPECT_EQ(problem_after(step_), "");
   files_[kHeat] = "60000\n";
-  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling);
+  EXPECT_EQ(problem_after(step_), protocol::kThermalThrottling.message);
 }
 
 TEST_F(Board, AnotherMachineMayBeHot) {

@@ -86,7 +86,8 @@ TEST_F(WorkerGoingOn, ResultsDoNotWaitForWhatTakesLong) {
 TEST_F(WorkerGoingOn, WhatItFailedToGoOnWithKeepsNothingBack) {
   const auto next = effects_of<Compute>(world.computed(begin()));
   ASSERT_EQ(next.size(), 1U);
-  const Effects effects = world.send(ComputeFailed{next[0].items.at(0).task, false, "no memory"});
+  const Effects effects = world.send(
+      ComputeFailed{next[0].items.at(0).task, protocol::FailureCode::task_failed, "no memory"});
   EXPECT_EQ(published<TaskDone>(effects).size(), 1U);
   EXPECT_EQ(published<protocol::TaskFailed>(effects).size(), 1U);
 }

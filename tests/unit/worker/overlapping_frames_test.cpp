@@ -54,7 +54,7 @@ TEST_F(OverlappingFrames, TwoRunAtATimeAndMayFinishInEitherOrder) {
   const Compute third = checked(world_->computed(second, "r")).at(0);
   EXPECT_TRUE(third.is_second);
   EXPECT_EQ(world_->core.held_bytes(), 2 * 4 + 1);
-  world_->send(ComputeFailed{first.items[0].task, true, "no image"});
+  world_->send(ComputeFailed{first.items[0].task, protocol::FailureCode::bad_input, "no image"});
   world_->computed(third, "r");
   EXPECT_EQ(world_->core.held_bytes(), 2);
   EXPECT_FALSE(give("d").at(0).is_second);

@@ -346,8 +346,8 @@ TEST(WorkerTask, AFailedComputationIsToldWithItsKindAndForgotten) {
   world.ready({assigned("v1")});
   world.run("v1", {ref("a", "AA")});
   const auto computes = world.settle(world.tensor("v1", "a", "AA"));
-  const auto failed = published<TaskFailed>(
-      world.send(ComputeFailed{computes.at(0).items.at(0).task, true, "no image"}));
+  const auto failed = published<TaskFailed>(world.send(ComputeFailed{
+      computes.at(0).items.at(0).task, protocol::FailureCode::bad_input, "no image"}));
   ASSERT_EQ(failed.size(), 1U);
   EXPECT_TRUE(failed[0].permanent);
   EXPECT_EQ(failed[0].message, "no image");

@@ -1,0 +1,116 @@
+// A job that one worker cannot finish, or that a vote cannot decide, gets another chance.
+#include <gmock/gmock.h>
+
+#include "world.hpp"
+
+namespace hyps::hub {
+namespace {
+
+class SecondTry : public testing::Test {
+ protected:
+  // The first worker has all partitions.
+  void begin(std::uint64_t second_memory = 1U << 30U) {
+    w.add_worker("w1", true);
+    w.deploy();
+    w.add_worker("w2", true);
+    w.run_dry();
+    w.workers.at("w2").info.memory_bytes = second_memory;
+    for (const Event& event : w.workers.at("w2").hello()) w.step(event);
+  }
+  // As a manager does for the hub's requests.
+  void add_backups() {
+    protocol::SetRoutes set{w.plan.id(), {}, ""};
+    for (const auto& part : w.plan.partitions) {
+      set.routes.push_back(w.state().plans.at(w.plan.id()).routes_of(part.name).front());
+      set.routes.push_back({part.name, WorkerId("w2"), 100});
+    }
+    w.from_manager(set);
+  }
+  void fail_with(const char* worker, const char* text) {
+    w.workers.at(worker).fail_with = protocol::TaskFailed{{}, 0, true, text};
+  }
+  std::string outcome() {
+    w.settle();
+    const nlohmann::json answer = w.answers("job").at(0);
+    return answer.value("error_code", answer["state"]);
+  }
+
+  static constexpr const char* kTooLarge = "it needs 36.0 MB to be decoded";
+  static constexpr const char* kOverflow = "the scores are NaN or infinite";
+  World w;
+};
+
+TEST_F(SecondTry, ALargePhotoGoesToAWorkerWithMoreMemory) {
+  begin(2U << 30U);
+  fail_with("w1", kTooLarge);
+  w.infer("job");
+  w.pass(500);
+  EXPECT_TRUE(w.state().crowds.contains({w.plan.id(), PartitionName("ingest")}));
+  w.workers.at("w1").fail_with.reset();
+  add_backups();
+  EXPECT_EQ(outcome(), "done");
+  EXPECT_EQ(w.workers.at("w2").computed.count({JobId("job"), w.plan.id(), PartitionName("ingest")}),
+            1U);
+}
+
+TEST_F(SecondTry, ThePhotoIsAtFaultOnlyIfNoWorkerHasMoreMemory) {
+  begin();
+  fail_with("w1", kTooLarge);
+  w.infer("job");
+  EXPECT_EQ(outcome(), "input_too_large");
+}
+
+TEST_F(SecondTry, TheClusterIsAtFaultWhileTheLargerWorkerIsAway) {
+  begin(2U << 30U);
+  w.kill_worker("w2");
+  fail_with("w1", kTooLarge);
+  w.infer("job");
+  EXPECT_EQ(outcome(), "no_memory");
+}
+
+TEST_F(SecondTry, AnOverflowOnOneWorkerCostsNoResult) {
+  begin();
+  // Workers before 0.7.0 report such a result as done.
+  w.workers.at("w1").lie = [](const Blob& right) {
+    return right.text().starts_with('{')
+               ? Blob::of(std::string(R"({"top":[{"id":0,"score":null}]})"))
+               : wrong(right);
+  };
+  w.infer("job");
+  w.pass(500);
+  add_backups();
+  ASSERT_EQ(outcome(), "done");
+  EXPECT_EQ(w.answers("job")[0]["top"], w.expected_top("image")) << "all its work was repeated";
+}
+
+TEST_F(SecondTry, AnOverflowOnTwoWorkersFailsTheJob) {
+  begin();
+  add_backups();
+  fail_with("w1", kOverflow);
+  fail_with("w2", kOverflow);
+  w.infer("job");
+  EXPECT_EQ(outcome(), "not_finite");
+  EXPECT_EQ(w.events("job", "started").size(), 2U);
+  EXPECT_EQ(w.query("status")["problem"], "") << "no worker counts as failing";
+}
+
+TEST_F(SecondTry, ATiedVoteWaitsForTheMissingReplica) {
+  partition::replicate(w.plan, {partition::Replication::Mode::majority, 3, 2});
+  for (const char* id : {"w3", "w2", "w1"}) w.add_worker(id, true);
+  w.deploy();
+  w.kill_worker("w3");
+  w.workers.at("w2").lie = wrong;
+  w.infer("job");
+  w.pass(100'000);
+  EXPECT_THAT(w.query("status")["models"][0].value("problem", ""),
+              testing::HasSubstr("replicas disagree"));
+  EXPECT_LE(w.events("job", "vote").size(), 8U);
+  w.start_worker("w3");
+  w.pass(500);
+  w.route_all();
+  EXPECT_EQ(outcome(), "done");
+  EXPECT_TRUE(w.state().workers.is_quarantined(WorkerId("w2")));
+}
+
+}  // namespace
+}  // namespace hyps::hub
