@@ -165,6 +165,7 @@ class Accelerators(unittest.TestCase):
             site.hyps("camera", "add", name, webcam.url + "/stream", "--model", "det", "--only",
                       "person", "--recheck", name)
             self.assertEqual(events.next()["recheck"]["verdict"], verdict)
+        self.assertNotIn("task.recovered", site.log("hub"), "a second opinion is no recovery")
 
     def test_a_camera_ends_the_trial_and_rechecks_use_it_too(self):
         site, webcam = self.site, start_webcam(self.site)

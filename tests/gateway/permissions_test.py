@@ -220,7 +220,9 @@ class Permissions(unittest.TestCase):
                              eventually(lambda: client.payloads(topic))[0])
 
     def try_queries(self):
-        for what in sorted(cases_in("what", "services/hub/api/queries.cpp")):
+        commands = found_in(r'k\w+(?:Visits|Worker) = "(\w+)"',
+                            "common/cluster/protocol/client.hpp")
+        for what in sorted(cases_in("what", "services/hub/api/queries.cpp") | commands):
             yield f"query {what}", [self.may_ask(role, what) for role in self.clients]
 
     def passes(self, writer, reader, pattern, name):

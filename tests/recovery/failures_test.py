@@ -1,0 +1,133 @@
+"""One list of failures, as the command line, the Python client and the gateway understand it."""
+import json
+import queue
+import re
+import signal
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from subprocess import run
+
+import paho.mqtt.client as mqtt
+from paho.mqtt.packettypes import PacketTypes
+from paho.mqtt.properties import Properties
+from sites import BIN, ROOT, STAR, Installation, eventually
+
+sys.path.append(str(ROOT / "deploy/clients/python"))
+import hyps  # noqa: E402
+
+# The state, the code, and the text of a hub before 0.7.0, if it had this failure.
+FAILURES = [
+    ("failed", "bad_input",
+     "ingest: these 4 bytes are not an image; send a JPEG, PNG, WebP, HEIC or PPM (P6) file"),
+    ("refused", "bad_input", "the input is empty"),
+    ("refused", "input_too_large", "the input has 20 MB, more than the 16 MB allowed"),
+    ("failed", "input_too_large",
+     "ingest: the image has 4000x3000 pixels and needs 36.0 MB to be decoded"),
+    ("refused", "bad_request", "keep must be 'all' or 'newest'"),
+    ("refused", "rate_limited", "alice sent more than 5 images per second"),
+    ("refused", "unknown_model", "no model is called 'det'; deploy it first"),
+    ("failed", "unknown_model", "the model is gone; deploy it and send the input again"),
+    ("failed", "model_failed", "the model cannot be run: the operator Foo is not supported"),
+    ("failed", "not_finite",
+     "report: the embedding has NaN or infinite values; check the model's preprocessing"),
+    ("failed", "result_too_large",
+     "the result cannot be sent: too large; raise the broker's max_packet_size"),
+    ("refused", "queue_full", "the queue is full: 1000 jobs wait for det"),
+    ("refused", "broker_full", None),
+    ("refused", "disk_full", "disk full: 10 MB left, 256 MB are kept in reserve"),
+    ("refused", "not_leader", "the control node c2 does not lead; c1 does"),
+    ("failed", "no_memory", None),
+    ("failed", "task_failed", "v01 did not succeed in 5 tries; last error: the task timed out"),
+    ("failed", "workers_crashed",
+     "v01: 3 different workers were lost while running it: w1, w2, w3"),
+    ("failed", "storage_failed", "the stored input is lost; send it again"),
+    ("refused", "storage_failed", "the input could not be stored (disk full?): no space"),
+    ("failed", "internal_error",
+     "this job caused an internal error in the hub twice; please report the hub's log"),
+    ("failed", "cancelled", "cancelled"),
+]
+OF_IMAGE = {"bad_input", "input_too_large", "not_finite"}
+OVERLOAD = {"queue_full", "rate_limited"}
+
+
+def documented():
+    """Each code's culprit, and whether it is retryable, from the table in the API reference."""
+    rows = re.findall(r"^\| `(\w+)` \| `(\w+)` \| (yes|no) \|", (ROOT / "docs/API.md").read_text(),
+                      re.M)
+    return {code: (culprit, retry == "yes") for code, culprit, retry in rows}
+
+
+class Failures(unittest.TestCase):
+    """The hub accepts each image while its workers are paused, and the test sends the outcome."""
+
+    def setUp(self):
+        self.site = self.enterContext(Installation()).start(hub={"worker_silence_ms": 600_000})
+        self.accepted, self.address = queue.Queue(), None
+        self.hub = mqtt.Client("hub-of-the-test", protocol=mqtt.MQTTv5)
+        self.hub.on_message = self.on_message
+        self.hub.on_subscribe = lambda *_: self.accepted.put(None)
+        self.hub.connect("127.0.0.1", self.site.port)
+        self.hub.subscribe([("hyps/det/events", 1), ("hyps/det/input/#", 1), ("hyps/c/+/out", 1)])
+        self.hub.loop_start()
+        self.addCleanup(self.hub.loop_stop)
+        self.accepted.get(timeout=60)
+
+    def on_message(self, _client, _data, message):
+        if message.topic.endswith("/events"):
+            events = map(json.loads, message.payload.splitlines())
+            for job in (one["job"] for one in events if one["event"] == "accepted"):
+                self.accepted.put((self.address, job))
+        elif "/input" in message.topic:
+            self.address = message.properties.ResponseTopic
+        elif found := re.search(rb"hyps/c/[\w-]+/answer", message.payload):
+            self.address = found[0].decode()
+
+    def answer(self, client, outcome):
+        workers = [self.site.processes[name] for name in ("w1", "w2")]
+        for worker in workers:
+            worker.send_signal(signal.SIGSTOP)
+        with ThreadPoolExecutor(1) as thread:
+            result = thread.submit(client)
+            address, job = self.accepted.get(timeout=60)
+            properties = Properties(PacketTypes.PUBLISH)
+            properties.CorrelationData = job.encode()
+            self.hub.publish(address, json.dumps({"job": job, "model": "det", **outcome}), 1,
+                             properties=properties)
+            result.exception(60)
+        for worker in workers:
+            worker.send_signal(signal.SIGCONT)
+        return result
+
+    def is_saved(self):
+        file = self.site.home / "saved.jsonl"
+        file.unlink(missing_ok=True)
+        run([BIN / "hyps", "infer", STAR, "--save", file], env=self.site.environment,
+            capture_output=True)
+        return file.read_text() != ""
+
+    def check(self, code, outcome, cluster):
+        saved = self.answer(self.is_saved, outcome)
+        self.assertEqual(saved.result(), code in OF_IMAGE)
+        reply = self.answer(lambda: self.site.call("/v1/models/det/infer", STAR.read_bytes()),
+                            outcome)
+        self.assertEqual(reply.result()[0], 429 if code in OVERLOAD else 400)
+        many = self.answer(lambda: list(cluster.infer_many([STAR], "det", timeout=2)), outcome)
+        if code in OF_IMAGE:
+            self.assertEqual(many.result()[0][1]["error_code"], code)
+        elif code == "not_leader":  # The client waits for a leader.
+            self.assertEqual(many.exception().kind, "disconnected")
+        else:
+            self.assertEqual(many.exception().failure, (code, *documented()[code]))
+
+    def test_all_clients_agree_on_each_failure_of_each_release(self):
+        self.assertEqual({code for _, code, _ in FAILURES} | {"superseded"}, set(documented()))
+        cluster = self.enterContext(hyps.Cluster(f"127.0.0.1:{self.site.port}"))
+        eventually(lambda: cluster.query("status")["workers_online"] == 2)
+        for state, code, text in FAILURES:
+            culprit, retryable = documented()[code]
+            outcomes = [{"error": "any words", "error_code": code, "culprit": culprit,
+                         "retryable": retryable}] + ([{"error": text}] if text else [])
+            for outcome in outcomes:
+                with self.subTest(**outcome):
+                    self.check(code, {"state": state, **outcome}, cluster)
