@@ -18,6 +18,7 @@
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/observed.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/profile/node_times.hpp"
 #include "common/vision/image/placement.hpp"
@@ -29,6 +30,7 @@ namespace hyps::manager {
 namespace {
 
 using Cause = PrepareFailed::Cause;
+using Shape = planning::Policy::Shape;
 
 constexpr std::size_t kMaxTextBytes = 16U << 20U;
 
@@ -119,12 +121,10 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
   if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
-  // A worker has come with which the network must not decode.
-  const auto cannot_decode = [](const auto& one) { return one.safe_zone && !one.features.regions; };
-  if (partition::network_decodes(*now) && (!order.hub.has(protocol::capability::kSplitStreams) ||
-                                           std::ranges::any_of(devices, cannot_decode))) {
+  // The network decodes, although the cluster no longer allows it.
+  if (partition::network_decodes(*now) &&
+      !(order.hub.has(protocol::capability::kSplitStreams) && planning::can_all_decode(devices)))
     return std::nullopt;
-  }
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
     const partition::Partition* part = now->find(route.partition);
@@ -132,19 +132,24 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
     if (!is_first && part != nullptr && part->replication.replicas > 1)
       placement.copies[route.partition].push_back(route.worker);
   }
-  const bool has_copies =
-      plan.objective == partition::Objective::throughput && !order.options.has_constraints();
-  if (has_copies && (now->objective == plan.objective || partition::is_fusable(*now))) {
+  const planning::Deployment deployment{
+      .has_constraints = order.options.has_constraints(),
+      .serves_stream = plan.objective == partition::Objective::throughput,
+  };
+  const planning::Policy old_policy = planning::policy_for(*now, deployment);
+  const planning::Policy policy = planning::policy_for(plan, deployment);
+  // A single image gains nothing from copies.
+  if (policy.has_copies && old_policy.has_copies)
     placement = planning::with_copies(*now, placement, devices);
-  }
   const auto by_objective = [&](const partition::Plan& any, const planning::Placement& placed) {
     return planning::forecast_of(any, placed, devices, {}).by(plan.objective);
   };
   const double takes_now = by_objective(*now, placement);
-  const double would_take = by_objective(plan, has_copies ? planning::place_automatic(plan, devices)
-                                                          : planning::place(plan, devices, {}, {}));
+  const double would_take =
+      by_objective(plan, policy.has_copies ? planning::place_alone(plan, devices, deployment)
+                                           : planning::place(plan, devices, {}, {}));
   // A fused stream spares the hub's disk, which is worth a change even without a gain in speed.
-  if (has_copies && partition::is_fusable(plan) && !partition::is_fusable(*now)) {
+  if (policy.has_copies && policy.shape == Shape::uncut && old_policy.shape != Shape::uncut) {
     return std::nullopt;
   }
   if (would_take < takes_now * planning::replacement_threshold(plan, devices)) return std::nullopt;
@@ -155,7 +160,7 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
 // As the planner sees them for this model.
 std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_picture,
                                          const BuildOrder& order) {
-  auto devices = devices_for(has_picture, order.devices);
+  auto devices = planning::Needs{.picture = has_picture}.restrict(order.devices);
   for (const Error& problem : profile::take_profiles(order.profiles, graph, devices)) {
     runtime::log_warn("profile.unreadable", {{"error", problem.message}});
   }

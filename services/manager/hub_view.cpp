@@ -71,10 +71,12 @@ bool HubView::take_snapshot(const protocol::Snapshot& snapshot) {
   scaling_.clear();
   any_zone_.clear();
   names_.clear();
+  plans_.clear();
   for (std::size_t i = 0; i < snapshot.models.size(); ++i) {
     ModelRecord& model = snapshot_->models[i];
     model.options = protocol::options_from_markers(model.files);
     names_.insert(model.name);
+    plans_.insert(model.plan);
     if (!report_) continue;
     if (auto options = protocol::decode_options(report_->models[i].options)) {
       model.options = std::move(*options);

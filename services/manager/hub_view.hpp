@@ -27,6 +27,8 @@ class HubView {
   [[nodiscard]] const protocol::Snapshot& snapshot() const { return snapshot_.value(); }
   [[nodiscard]] const protocol::Capabilities& capabilities() const { return capabilities_; }
   [[nodiscard]] bool reports_load() const { return report_.has_value(); }
+  [[nodiscard]] bool has_model(const ModelName& model) const { return names_.contains(model); }
+  [[nodiscard]] bool has_plan(const PlanId& plan) const { return plans_.contains(plan); }
   [[nodiscard]] bool has_successor(const ModelName& model) const { return names_.count(model) > 1; }
   [[nodiscard]] bool is_streaming(const ModelName& model) const {
     return streaming_.contains(model);
@@ -43,6 +45,7 @@ class HubView {
 
   bool any_version_ = true;  // the next snapshot counts whatever its version
   std::optional<protocol::Snapshot> snapshot_;
+  std::set<PlanId> plans_;
   std::set<PlanId> damaged_;
   std::map<WorkerId, protocol::Pace> paces_;
   std::map<WorkerId, protocol::Condition> conditions_;

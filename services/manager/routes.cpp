@@ -159,13 +159,6 @@ void add_routes(const Partition& part, const std::vector<WorkerId>& workers,
 
 }  // namespace
 
-std::vector<Device> devices_for(bool has_picture, std::vector<Device> devices) {
-  for (Device& device : devices) {
-    if (has_picture && !device.features.picture) device.safe_zone = false;
-  }
-  return devices;
-}
-
 bool is_too_large(const Plan& plan, const std::vector<Device>& devices) {
   bool is_any_too_large = false;
   for (const Partition& part : plan.partitions) {

@@ -21,10 +21,6 @@ struct Routing {
 
 using Held = std::map<WorkerId, std::int64_t>;  // bytes of partitions on each worker
 
-// As a plan sees them. Workers without Features::picture cannot run what sees the image in one with
-// partition::kPictureTensor: they are outside the safe zone then.
-std::vector<planning::Device> devices_for(bool has_picture, std::vector<planning::Device> devices);
-
 // Whether a partition cannot run only because it is too large for the devices. No routes can help
 // then, but another plan may.
 bool is_too_large(const partition::Plan& plan, const std::vector<planning::Device>& devices);

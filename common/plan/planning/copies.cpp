@@ -108,11 +108,4 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
   }
 }
 
-Placement place_automatic(const partition::Plan& plan, const std::vector<Device>& devices) {
-  Placement placement = place(plan, devices, {}, {});
-  placement.copies = place_replicas(plan, devices, placement, {}, {}).workers_of;
-  if (plan.objective != partition::Objective::throughput) return placement;
-  return with_copies(plan, std::move(placement), devices);
-}
-
 }  // namespace hyps::planning

@@ -16,8 +16,4 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
                       const std::vector<Device>& devices, const WorkersByPartition& previous = {},
                       const std::map<WorkerId, std::int64_t>& held = {});
 
-// Where an automatic plan goes in an empty cluster: with its replicas, and with copies if it is for
-// throughput.
-Placement place_automatic(const partition::Plan& plan, const std::vector<Device>& devices);
-
 }  // namespace hyps::planning

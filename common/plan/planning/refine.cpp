@@ -6,6 +6,7 @@
 #include "common/plan/partition/levels.hpp"
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/policy.hpp"
 
 namespace hyps::planning {
 
@@ -31,13 +32,11 @@ void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<De
 
 void elide_decoded_image(const cnn::Graph& graph, partition::Plan& plan,
                          const std::vector<Device>& devices) {
-  // A nested cluster cannot decode within a network, which is also why it has no regions.
   const auto gains = [&](const Device& device) {
-    return (device.features.regions || !device.safe_zone) &&
-           std::max(device.picture_bytes, kUsualPicture) <
-               static_cast<double>(graph.inputs[0].bytes());
+    return std::max(device.picture_bytes, kUsualPicture) <
+           static_cast<double>(graph.inputs[0].bytes());
   };
-  if (!devices.empty() && std::ranges::all_of(devices, gains))
+  if (!devices.empty() && can_all_decode(devices) && std::ranges::all_of(devices, gains))
     partition::let_network_decode(graph, plan);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/base/units.hpp"
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "services/cli/cluster/trial.hpp"
 #include "services/cli/output/progress.hpp"
@@ -37,7 +38,7 @@ ComparedPlan judged(const Model& model, const CutOptions& cut,
   }
   const partition::Plan as_made = *plan;  // managers refine by themselves
   planning::refine(model.graph, *plan, devices);
-  const auto placement = cut.is_automatic() ? planning::place_automatic(*plan, devices)
+  const auto placement = cut.is_automatic() ? planning::place_alone(*plan, devices)
                                             : planning::place(*plan, devices, {}, {});
   const auto forecast = planning::forecast_of(*plan, placement, devices, {});
   row.partitions = plan->partitions.size();

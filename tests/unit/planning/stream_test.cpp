@@ -7,6 +7,7 @@
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/estimator.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/vision/image/placement.hpp"
 #include "networks.hpp"
@@ -34,7 +35,7 @@ class SplitStream : public testing::Test {
                 .value();
     partition::replicate(plan_, {.replicas = replicas, .quorum = replicas / 2 + 1});
     finish(graph_, plan_, devices_);
-    return forecast_stream(plan_, place_automatic(plan_, devices_), devices_);
+    return forecast_stream(plan_, place_alone(plan_, devices_), devices_);
   }
 
   const cnn::Graph& graph_ = network("resnet18");
@@ -64,7 +65,7 @@ TEST_F(SplitStream, CopiesGiveNoMachineASecondVote) {
     devices_[i].machine = std::to_string(i % 4);
   }
   deploy(3);
-  EXPECT_EQ(place_automatic(plan_, devices_).copies.at(PartitionName("v01")).size(), 3U);
+  EXPECT_EQ(place_alone(plan_, devices_).copies.at(PartitionName("v01")).size(), 3U);
 }
 
 TEST_F(SplitStream, TheBottleneckIsNamed) {
@@ -95,7 +96,7 @@ TEST_F(StreamBesideHub, TheHubTakesTimeFromItsOwnMachineOnly) {
   const double beside_s = deploy().interval_s;
   EXPECT_GT(beside_s, apart_s * 1.03);
   EXPECT_LT(beside_s, apart_s * 1.25);
-  for (const auto& [name, worker] : place_automatic(plan_, devices_).worker_of) {
+  for (const auto& [name, worker] : place_alone(plan_, devices_).worker_of) {
     EXPECT_TRUE(worker.text != "w1" || !partition::has_layers(plan_.find(name)->kind));
   }
 }

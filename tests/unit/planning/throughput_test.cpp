@@ -9,6 +9,7 @@
 
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
@@ -44,7 +45,7 @@ Planned planned(const cnn::Graph& graph, const std::vector<Device>& devices, Obj
   auto plan = plan_for(graph, "m", devices, objective);
   EXPECT_TRUE(plan.ok()) << plan.error().message;
   Planned result{std::move(plan).value(), {}, 0};
-  result.placement = place_automatic(result.plan, devices);
+  result.placement = place_alone(result.plan, devices);
   EXPECT_TRUE(result.placement.unplaced.empty());
   result.interval_s = predict_interval_s(result.plan, result.placement, devices, link);
   return result;
@@ -146,7 +147,7 @@ TEST(Throughput, a_network_that_fits_is_copied_to_every_safe_device) {
   EXPECT_NEAR(planned(graph, with_speeds({5}), Objective::throughput).interval_s / six.interval_s,
               6, 1e-6);
   devices.back().safe_zone = false;
-  EXPECT_EQ(place_automatic(six.plan, devices).copies.at(PartitionName("v01")).size(), 4U);
+  EXPECT_EQ(place_alone(six.plan, devices).copies.at(PartitionName("v01")).size(), 4U);
 }
 
 TEST(Throughput, a_network_that_does_not_fit_runs_on_copies_of_a_pipeline) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/frugal.hpp"
 #include "common/plan/planning/search/share_out.hpp"
@@ -83,8 +84,7 @@ Plan or_uncut(Order order, Plan plan) {
   if (std::ranges::count_if(order.devices, can_hold) < order.wishes.replicas) return plan;
   const auto seconds = [&](Plan any) {
     any = as_deployed(order, std::move(any));
-    return forecast_of(any, place_automatic(any, order.devices), order.devices, {})
-        .by(order.objective);
+    return forecast_of(any, place_alone(any, order.devices), order.devices, {}).by(order.objective);
   };
   return seconds(plan) < seconds(*uncut) * kClearly ? std::move(plan) : std::move(*uncut);
 }

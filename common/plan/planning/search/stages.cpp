@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/balance.hpp"
 #include "common/plan/planning/speed.hpp"
@@ -72,7 +73,7 @@ partition::Plan best_for_throughput(const Order& order, std::vector<partition::P
   for (const auto& plan : plans) {
     const partition::Plan deployed = as_deployed(order, plan);
     forecasts.push_back(
-        forecast_stream(deployed, place_automatic(deployed, order.devices), order.devices));
+        forecast_stream(deployed, place_alone(deployed, order.devices), order.devices));
   }
   const double least_s = std::ranges::min(forecasts, {}, &StreamForecast::interval_s).interval_s;
   const auto chosen = std::ranges::min_element(forecasts, {}, [&](const StreamForecast& one) {

@@ -1,0 +1,53 @@
+// Context: what the planners and the placer read, and where they put their effects.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "common/base/time.hpp"
+#include "common/plan/planning/policy.hpp"
+#include "services/manager/events.hpp"
+#include "services/manager/hub_view.hpp"
+
+namespace hyps::manager {
+
+struct CoreConfig {
+  std::string id = "manager";
+  Milliseconds settle{3000};  // How long workers have to register with a new hub.
+  Milliseconds calm{30'000};  // How long a change of the devices must last before plans follow it.
+};
+
+// The references of spot checks are for the hub alone.
+inline bool is_reference(const protocol::FileRef& file) { return file.name.starts_with("known-"); }
+
+class Context {
+ public:
+  explicit Context(CoreConfig configuration) : config(std::move(configuration)) {}
+
+  [[nodiscard]] bool has_settled() const { return now >= settled_at; }
+  // Returns null if the model has no plan, or an unreadable one.
+  [[nodiscard]] const partition::Plan* plan_of(const protocol::ModelRecord& model);
+  void forget_removed_plans();
+  // The objective that was given or, by default, the one that the model's load calls for.
+  [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
+  [[nodiscard]] planning::Policy policy_of(const protocol::ModelRecord& model,
+                                           const partition::Plan& plan) const;
+  // The capabilities of the hub that a new plan of this model may rely on.
+  [[nodiscard]] protocol::Capabilities capabilities_for(const protocol::ModelRecord& model) const;
+
+  void publish(protocol::Message message) { effects.emplace_back(Publish{std::move(message)}); }
+  void log(Log::Level level, std::string_view event, runtime::Fields fields) {
+    effects.emplace_back(Log{level, std::string(event), std::move(fields)});
+  }
+
+  const CoreConfig config;
+  HubView hub;
+  Milliseconds now{0};
+  Milliseconds settled_at{0};
+  Effects effects;
+
+ private:
+  std::map<PlanId, partition::Plan> plans_;
+};
+
+}  // namespace hyps::manager
