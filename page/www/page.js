@@ -562,7 +562,7 @@
       const [, service, id] = topic.split("/");
       const text = new TextDecoder().decode(payload);
       if (!service || !id) return this.takeStatus(text ? JSON.parse(text) : {});
-      this.listener.status(service, id, text === "online");
+      if (text) this.listener.status(service, id, text === "online");
       if (service === "hub" && text === "online") [...this.asked.values()].forEach(({ send }) => send());
       this.listener.changed();
     }
@@ -2521,7 +2521,7 @@ ${rows.map(({ time: time2, camera, line, label, direction, count }) => `${[time2
     if (state.view !== "cameras") return hub.followResults(false);
     const reply = await hub.ask("pictures").catch((error) => error);
     if (reply instanceof Error) {
-      if (reply.message.includes("show_pictures")) change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
+      if (reply.cause === "unsupported") change({ picturesAllowed: false, pictures: /* @__PURE__ */ new Map() });
       return;
     }
     noteSources(reply.pictures);

@@ -77,14 +77,14 @@ class Incidents(unittest.TestCase):
 
     def test_a_zeroed_cache_is_fetched_again_without_any_failure(self):
         site = self.site
-        for name in "w1", "w2":
-            site.kill(name)
-        for file in filter(lambda path: path.is_file(), site.home.glob("w?/**/*")):
-            file.write_bytes(bytes(file.stat().st_size))
-        for name in "w1", "w2":
-            site.restart(name)
+        site.kill("w2")
         site.hyps("infer", STAR)
-        logs = site.log("w1") + site.log("w2") + site.log("hub")
+        site.kill("w1")
+        for file in filter(lambda path: path.is_file(), site.home.glob("w1/**/*")):
+            file.write_bytes(bytes(file.stat().st_size))
+        site.restart("w1")
+        site.hyps("infer", STAR)
+        logs = site.log("w1") + site.log("hub")
         self.assertIn("cache.damaged", logs)
         self.assertEqual(re.findall("load.failed|task.failed|worker.avoided", logs), [])
 

@@ -413,8 +413,8 @@ struct ClusterStatus {
   std::optional<Frames> frames{};
   std::optional<Broker> broker{};
   Texts missing_services{};
-  std::map<std::string, std::int64_t> refused{};       // Images, by their error code.
-  std::map<std::string, std::uint64_t> quarantines{};  // By worker.
+  std::map<std::string, std::int64_t> images_refused{};  // By their error code.
+  std::map<std::string, std::uint64_t> quarantines{};    // By worker.
   [[nodiscard]] bool can(const char* what) const {
     return std::ranges::count(capabilities, what) > 0;
   }
@@ -423,7 +423,7 @@ struct ClusterStatus {
             dropped_frames, jobs_waiting, jobs_running, jobs_done, jobs_failed, jobs_superseded,
             accepting, models, kIfSet, disk_written_bytes_per_day, gateways, accelerators, cameras,
             control, rechecks, frames, loopback_only, machine, cores, broker, missing_services,
-            refused, quarantines)
+            images_refused, quarantines)
 };
 
 // What the dashboard polls, in one reply.

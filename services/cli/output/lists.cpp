@@ -284,7 +284,7 @@ std::string shown(const reply::ClusterStatus& status) {
                   status.jobs_waiting, status.jobs_done, status.jobs_failed);
   if (const auto count = status.jobs_superseded; count > 0)
     out += row_text("         {} superseded by a newer image from the same source", count);
-  if (!status.refused.empty()) out += refusals_text(status.refused);
+  if (!status.images_refused.empty()) out += refusals_text(status.images_refused);
   for (const auto& [name, state, problem, degraded] : status.models)
     out += row_text("model    {}: {}{}", name, degraded ? "degraded" : enum_name(state),
                     problem.empty() ? "" : ", " + problem);

@@ -17,7 +17,9 @@ constexpr const char* kOffline = " is offline";
 constexpr const char* kQuarantined = " is quarantined";
 constexpr Milliseconds kShortestFreeze{3000};
 constexpr Milliseconds kBurstPause{600'000};
-constexpr Milliseconds kLately{600};  // A worker sends three heartbeats in this time.
+constexpr Milliseconds kLongestBurstPause{86'400'000};
+constexpr Milliseconds kLongestExcuse{600'000};  // For cameras, gateways and accelerators.
+constexpr Milliseconds kLately{600};             // A worker sends three heartbeats in this time.
 
 using Of = Outage::Of;
 
@@ -25,6 +27,10 @@ const char* loss_text(Loss loss) {
   if (loss == Loss::crashed) return " crashed or was stopped.";
   if (loss == Loss::stopped) return " was stopped.";
   return loss == Loss::silent ? " stopped responding." : " restarted.";
+}
+
+bool is_local(const State& s, const Worker& worker) {
+  return worker.pace && worker.pace->machine == s.config.machine;
 }
 
 }  // namespace
@@ -145,15 +151,14 @@ void Incidents::watch_network(const WorkerId& lost) {
   bool has_lost_local = false;
   for (const Worker& worker : s_.workers.devices()) {
     const WorkerId& id = worker.info.id;
-    const bool is_local = worker.pace && worker.pace->machine == s_.config.machine;
     const std::string* trouble = lookup(troubles_, id.text);
     if (!worker.known || (!worker.online && trouble != nullptr && *trouble == kOffline)) continue;
     if (worker.online && !worker.detector.is_silent_for(s_.now.steady, kLately)) {
-      if (!is_local) return;
+      if (!is_local(s_, worker)) return;
       ++heard;
     } else {
       silent.push_back(id);
-      has_lost_local = has_lost_local || is_local;
+      has_lost_local = has_lost_local || is_local(s_, worker);
     }
   }
   if (silent.size() < 2 || (has_lost_local && heard > 1)) return;
@@ -201,7 +206,8 @@ void Incidents::take_lost_worker(const Worker& worker, Loss loss) {
   if (trouble != nullptr && *trouble == kOffline) return;
   if (loss == Loss::replaced_unseen && recoveries_.contains(start_))
     return recoveries_.at(start_).count_restarted_worker();
-  if (loss == Loss::silent && !excused_.contains(id) && !s_.control.is_from_leader())
+  if (loss == Loss::silent && !excused_.contains(id) && !outages_.contains(Of::network) &&
+      !s_.control.is_from_leader())
     watch_network(id);
   if (excused_.contains(id)) return;
   compare(id.text, kOffline, troubles_);
@@ -213,14 +219,22 @@ void Incidents::count_lost_images(protocol::JobState state, const Failure& failu
   constexpr std::size_t kMaxMessageBytes = 300;
   const bool is_refusal = state == protocol::JobState::refused;
   Burst& burst = bursts_[{state, failure.code}];
-  if (burst.count == 0 || s_.now.steady - burst.last > kBurstPause ||
-      added_ - burst.number >= kMaxIncidents) {
+  const Milliseconds quiet = s_.now.steady - burst.last;
+  if (burst.count == 0 || quiet > burst.pause || added_ - burst.number >= kMaxIncidents) {
     add(fmt::format("{}: {}", is_refusal ? "images are refused" : "jobs fail",
                     enum_name(failure.code)),
         true);
-    burst = {added_};
+    // A sender that repeats its mistake now and then must not displace all other incidents.
+    const bool is_new = burst.count == 0 || quiet > kLongestBurstPause;
+    burst = {.number = added_,
+             .pause = is_new ? kBurstPause : std::min(2 * burst.pause, kLongestBurstPause)};
   }
+  // A mistake that goes on for months is written only whenever its count has doubled.
+  constexpr std::int64_t kExactCounts = 1000;
+  const bool was_dirty = needs_write_;
   burst.count += count;
+  const bool is_worth_writing = burst.count <= kExactCounts || burst.count >= 2 * burst.written;
+  if (is_worth_writing) burst.written = burst.count;
   burst.last = s_.now.steady;
   const bool is_one = burst.count == 1;
   const char* what = is_one ? "job failed" : "jobs failed";
@@ -228,6 +242,7 @@ void Incidents::count_lost_images(protocol::JobState state, const Failure& failu
   retell(burst.number,
          fmt::format("{} {} ({}){} {}.", burst.count, what, enum_name(failure.code),
                      is_one ? ":" : ". The latest:", failure.message.substr(0, kMaxMessageBytes)));
+  needs_write_ = was_dirty || is_worth_writing;
 }
 
 void Incidents::take(const Notice& notice) {
@@ -305,6 +320,9 @@ void Incidents::compare_all() {
     return !is_cut_off || worker == nullptr ||
            (excused_since_ && worker->online && worker->detector.last_heard() > *excused_since_);
   });
+  const OpenOutage* network = lookup(outages_, Of::network);
+  const bool excuses_all = is_cut_off && (network == nullptr ||
+                                          s_.now.steady - network->outage.began() < kLongestExcuse);
   std::map<std::string, std::string> troubles;
   for (const Worker& worker : s_.workers.devices()) {
     const WorkerId& id = worker.info.id;
@@ -316,19 +334,19 @@ void Incidents::compare_all() {
   for (const auto& [name, accelerator] : s_.accelerators) {
     std::optional<std::string> trouble;
     if (accelerator.is_serving()) trouble = "";
-    if (accelerator.has_failed() && !is_cut_off) trouble = " is set aside";
+    if (accelerator.has_failed() && !excuses_all) trouble = " is set aside";
     compare("the accelerator " + name.text, trouble, troubles);
   }
   const GatewayTable::Health& health = s_.gateways.health();
   for (const auto& [name, gateway] : health.gateways) {
     std::optional<std::string> trouble = gateway.is_online ? "" : kOffline;
-    if (!gateway.is_online && is_cut_off) trouble.reset();
+    if (!gateway.is_online && excuses_all) trouble.reset();
     compare("the gateway " + name, trouble, troubles);
   }
   for (const auto& [name, camera] : health.cameras) {
     std::optional<std::string> trouble;
     if (camera.state == protocol::CameraState::online) trouble = "";
-    if (camera.state == protocol::CameraState::failed && !is_cut_off)
+    if (camera.state == protocol::CameraState::failed && !excuses_all)
       trouble = ": " + camera.problem;
     compare("the camera " + name, trouble, troubles);
   }
@@ -344,11 +362,12 @@ void Incidents::compare_all() {
 void Incidents::update() {
   if (const auto network = outages_.find(Of::network); network != outages_.end()) {
     const Milliseconds since = network->second.outage.began() + 2 * kLately;
-    const auto is_back = [&](const WorkerId& id) {
-      const Worker* worker = s_.workers.find(id);
-      return worker != nullptr && worker->online && worker->detector.last_heard() > since;
+    const auto shows_link = [&](const Worker& worker) {
+      return worker.online && worker.detector.last_heard() > since &&
+             (excused_.contains(worker.info.id) || !is_local(s_, worker));
     };
-    if (excused_.empty() || std::ranges::any_of(excused_, is_back)) end_outage(Of::network);
+    if (excused_.empty() || std::ranges::any_of(s_.workers.devices(), shows_link))
+      end_outage(Of::network);
   }
   s_.io.is_connected() ? compare_all() : on_disconnected();
   // The count begins again when the broker restarts, and is unknown while its plugin is silent.

@@ -39,7 +39,9 @@ class Incidents {
   struct Burst {
     std::size_t number = 0;  // It identifies the incident, as below.
     std::int64_t count = 0;
+    std::int64_t written = 0;
     Milliseconds last{0};
+    Milliseconds pause{0};  // A longer one ends the incident.
   };
   struct OpenOutage {
     std::size_t number = 0;

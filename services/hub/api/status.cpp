@@ -255,7 +255,8 @@ reply::ClusterStatus status_of(const Api& api, bool names_cameras) {
       .machine = s.config.machine,
       .cores = s.config.cores,
       .missing_services = missing};
-  for (const auto& [code, count] : count_refusals(s)) status.refused[enum_name(code)] = count;
+  for (const auto& [code, count] : count_refusals(s))
+    status.images_refused[enum_name(code)] = count;
   add_workers(s, status);
   add_models(s, status);
   add_gateways(health, status);

@@ -42,7 +42,12 @@ std::set<JobId> permitted_frames(const State& s, const OfferQueue& offers) {
   return frames;
 }
 
-bool is_recheck(const Job& job) { return job.summary().purpose == Purpose::recheck; }
+// A camera's job for another model than its own.
+bool is_recheck(const State& s, const Job& job) {
+  return !job.is_frame() && !job.is_durable() && std::ranges::any_of(s.offers, [&](auto& entry) {
+    return entry.first != job.model() && entry.second.cameras().contains(job.summary().source);
+  });
+}
 
 // A job's result is not computed while one of its outputs awaits a verdict.
 bool awaits_verdicts(const State& s, const Task& task) {
@@ -101,7 +106,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
     if (job.is_durable() && running.closing_bytes > kMaxClosingBytes) return false;
     // These have already waited for their turn, as offers.
     if (!permitted.empty() && !permitted.contains(job.id())) return false;
-    if (!job.is_frame()) return !is_recheck(job) || may_start_recheck();
+    if (!job.is_frame()) return !is_recheck(s_, job) || may_start_recheck();
     return should_fuse(s_, plan, job)
                ? count_hungry_workers(s_, plan, job) > running.unsent
                : running.frames[job.summary().source] < max_running_frames(plan);
@@ -115,7 +120,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
       if (!worker.online || !worker.sources.contains(job->summary().source)) continue;
       if (models_.note_source_worker(plan.model, id, s_.now.steady)) due_.snapshot = true;
     }
-    if (is_recheck(*job)) recheck_started_at_ = recheck_yields_until_ = s_.now.steady;
+    if (is_recheck(s_, *job)) recheck_started_at_ = recheck_yields_until_ = s_.now.steady;
     lifecycle_.start(*job, plan);
     running.add(*job, job->is_frame() && should_fuse(s_, plan, *job));
   }
@@ -124,8 +129,8 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
 // Frames wait for idle workers and other jobs do not, so rechecks could starve the cameras.
 bool Dispatcher::may_start_recheck() {
   constexpr Milliseconds kPatience{2000};  // A camera waits this long, and then the recheck.
-  const auto running = std::ranges::count_if(s_.jobs.active(), [](const auto& entry) {
-    return entry.second.is(JobState::running) && is_recheck(entry.second);
+  const auto running = std::ranges::count_if(s_.jobs.active(), [this](const auto& entry) {
+    return entry.second.is(JobState::running) && is_recheck(s_, entry.second);
   });
   const auto online =
       std::ranges::count_if(s_.workers, [](const auto& entry) { return entry.second.online; });

@@ -18,11 +18,11 @@ struct Crowd {                        // tasks of a partition that wait (dispatc
 
 class ScaleOut : public Table<PartitionKey, Crowd> {
  public:
-  // The partition should have a second worker for a minute. Returns whether that is new.
-  bool request_backup(const PartitionKey& key, Milliseconds now) {
+  // The partition should have further workers for a minute. Returns whether that is new.
+  bool request_backup(const PartitionKey& key, Milliseconds now, int count = 1) {
     Crowd& crowd = rows_[key];
     crowd.until = std::max(crowd.until, now + kBackupStays);
-    return std::exchange(crowd.wanted, std::max(crowd.wanted, 1)) == 0;
+    return std::exchange(crowd.wanted, std::max(crowd.wanted, count)) < count;
   }
   // The partition's first worker has failed at it. REQUIRES: a backup has been requested.
   void note_failure(const PartitionKey& key, Milliseconds now) { rows_.at(key).failed_at = now; }

@@ -130,8 +130,8 @@ void Attempts::count_failure(const Task& task, const WorkerId& worker, const std
                          known->info.incarnation});
 }
 
-void Attempts::request_backup(const protocol::TaskKey& task) {
-  if (scale_out_.request_backup({task.plan, task.partition}, s_.now.steady)) due_.snapshot = true;
+void Attempts::request_backup(const protocol::TaskKey& task, int count) {
+  if (scale_out_.request_backup({task.plan, task.partition}, s_.now.steady, count)) due_.snapshot = true;
 }
 
 void Attempts::lose_worker(const WorkerId& worker, Loss loss, const std::string& why) {
@@ -158,9 +158,21 @@ void Attempts::lose_worker(const WorkerId& worker, Loss loss, const std::string&
     if (task.running_on(worker) != nullptr) revoke(task, worker, why, Cause::lost);
   });
   for (const auto& key : ballots_.keys()) replicas_.lose(key, worker, why);
-  const bool has_crashed = loss == Loss::crashed || loss == Loss::restarted;
-  if (running != nullptr && has_crashed && abilities_of(workers_.at(worker)).is_exact)
-    blame(*running, worker, was_isolated);
+  if (running != nullptr && abilities_of(workers_.at(worker)).is_exact)
+    last_tasks_[worker] = {running->key(), was_isolated, s_.now.steady};
+  count_crash(worker, loss);
+}
+
+// A worker that swaps or dumps its core falls silent before it ends. Its last will still arrives
+// sooner than the broker could notice a power cut or a lost link.
+void Attempts::count_crash(const WorkerId& worker, Loss loss) {
+  constexpr Milliseconds kLongestCrash{8000};
+  std::erase_if(last_tasks_, [&](const auto& entry) { return s_.now.steady - entry.second.lost_at > kLongestCrash; });
+  if (loss == Loss::silent) return;
+  const auto last = last_tasks_.extract(worker);
+  if (!last || (loss != Loss::crashed && loss != Loss::restarted)) return;
+  Task* task = jobs_.find_task(last.mapped().key);
+  if (task != nullptr && !task->is(Task::State::stored)) blame(*task, worker, last.mapped().was_isolated);
 }
 
 // Only the first worker that was lost with a poison task counts, and those that ran it in
@@ -178,7 +190,9 @@ void Attempts::blame(Task& task, const WorkerId& worker, bool was_isolated) {
   std::string what = fmt::format("{} different workers were lost", lost.size());
   if (std::ssize(lost) < s_.config.max_workers_lost) {
     const auto could_try = [&](const Worker& other) {
-      return other.online && other.info.id != worker && may_run(other, task.partition());
+      return other.online && other.info.id != worker && !other.draining &&
+             !workers_.is_quarantined(other.info.id) && task.partition().worker.empty() &&
+             may_run(other, task.partition());
     };
     if (std::ssize(crashes) < s_.config.max_workers_lost + kExtraCrashes ||
         (lost.size() == 1 && std::ranges::any_of(workers_.devices(), could_try)))

@@ -19,7 +19,7 @@ class Attempts : Rules {
   // A CPU repeats the task of an accelerator, although nothing has failed.
   void ask_second_opinion(Task& task, const WorkerId& accelerator);
   // The task was late, slow or failed, so its partition should have a second worker for a minute.
-  void request_backup(const protocol::TaskKey& task);
+  void request_backup(const protocol::TaskKey& task, int count = 1);
   // The task's outputs are wrong, so it is computed again with everything that depends on it.
   // REQUIRES: the job is running, and the task holds no credit.
   void redo(Task& task, const std::string& why, Cause cause);
@@ -30,6 +30,8 @@ class Attempts : Rules {
   void resend(const protocol::TaskKey& key, const WorkerId& worker);
   void resend_all(const WorkerId& worker);
   void lose_worker(const WorkerId& worker, Loss loss, const std::string& why);
+  // For a worker that was already lost.
+  void count_crash(const WorkerId& worker, Loss loss);
   // Revokes the attempts of workers that the plan's routes no longer name.
   void revoke_moved(const PlanState& plan);
   // These two decide whether a worker keeps failing at a model.
@@ -45,6 +47,12 @@ class Attempts : Rules {
   void tick();
 
  private:
+  struct LastTask {
+    protocol::TaskKey key;
+    bool was_isolated = false;
+    Milliseconds lost_at{0};
+  };
+
   void record_interrupted(Task& task, const WorkerId& next);
   template <typename Visit>
   void for_each_task(Visit visit);
@@ -62,6 +70,7 @@ class Attempts : Rules {
   Lifecycle& lifecycle_;
   Delivery& delivery_;
   Replicas& replicas_;
+  std::map<WorkerId, LastTask> last_tasks_;  // Of the workers that have just been lost.
 };
 
 }  // namespace hyps::hub

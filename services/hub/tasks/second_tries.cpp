@@ -78,7 +78,11 @@ void SecondTries::follow_detour(Job& job) {
   const auto blocked = std::ranges::find_if(
       tasks, [this](const Task& task) { return task.is_ready() && is_blocked(s_, task); });
   if (blocked == tasks.end()) return detour.blocked_since.reset();
-  attempts_.request_backup(blocked->key());
+  // The manager chooses the workers, so only more of them than are too small are sure to help.
+  const auto too_small = std::ranges::count_if(s_.workers.devices(), [&](const Worker& worker) {
+    return worker.online && worker.info.safe_zone && worker.info.memory_bytes <= detour.memory_bytes;
+  });
+  attempts_.request_backup(blocked->key(), std::max(1, static_cast<int>(too_small)));
   if (!detour.blocked_since) detour.blocked_since = s_.now.steady;
   if (s_.now.steady - *detour.blocked_since < kRouteTimeout) return;
   detour.blocked_since.reset();

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "common/cluster/voting/audit.hpp"
+#include "common/vision/types/codec.hpp"
+#include "services/hub/verification/spot_checker.hpp"
 
 namespace hyps::hub {
 
@@ -51,6 +52,18 @@ TestedPartitions partitions_for(const Worker& worker, const PlanState& plan,
   return tested;
 }
 
+// Other kinds of result show too little of their tensors to tell a fault from rounding.
+bool is_comparable(const Blob& text) {
+  using Kind = ImageResult::Kind;
+  const auto result = parse_result(text.text());
+  return result &&
+         (result->is(Kind::classes) || result->is(Kind::boxes) || result->is(Kind::embedding));
+}
+
+Milliseconds doubled(Milliseconds pause) {
+  return std::clamp(2 * pause, kFirstPause, kLongestPause);
+}
+
 }  // namespace
 
 void Probation::tick() {
@@ -60,21 +73,34 @@ void Probation::tick() {
   }
   for (auto at = tests_.begin(); at != tests_.end();) {
     const Worker* worker = s_.workers.find(at->first);
-    if (worker != nullptr && worker->online && !worker->draining &&
-        s_.workers.is_quarantined(at->first)) {
-      update(*worker, (at++)->second);
-      continue;
+    const bool is_quarantined = worker != nullptr && s_.workers.is_quarantined(at->first);
+    if (is_quarantined) notice_crash(*worker, at->second);
+    if (is_quarantined && worker->online && !worker->draining) {
+      update(*worker, at->second);
+    } else {
+      end(at->second);
+      hold(at->first, std::nullopt);
     }
-    end(at->second);
-    hold(at->first, std::nullopt);
-    at = tests_.erase(at);
+    at = is_quarantined ? std::next(at) : tests_.erase(at);
   }
+}
+
+// A worker that its test crashes must not be tested again as soon as it returns.
+void Probation::notice_crash(const Worker& worker, Test& test) {
+  if (test.reference.empty() || (worker.online && worker.info.incarnation == test.incarnation))
+    return;
+  end(test);
+  test.has_crashed = true;
+  test.pause = doubled(test.pause);
+  test.due = s_.now.steady + test.pause;
 }
 
 void Probation::update(const Worker& worker, Test& test) {
   const WorkerId& id = worker.info.id;
   const Milliseconds now = s_.now.steady;
-  if (test.incarnation != worker.info.incarnation || worker.problems.size() < test.problems)
+  const bool may_be_repaired =
+      test.incarnation != worker.info.incarnation || worker.problems.size() < test.problems;
+  if (!std::exchange(test.has_crashed, false) && may_be_repaired)
     test.due = test.pause = Milliseconds(0);
   test.incarnation = worker.info.incarnation;
   test.problems = worker.problems.size();
@@ -161,17 +187,17 @@ void Probation::judge(const WorkerId& worker, Test& test, const Job& job) {
   const Tensor* result = lookup(job.tensors(), partition::kAnswerTensor);
   const voting::Likeness likeness = result == nullptr
                                         ? voting::Likeness::beyond
-                                        : voting::likeness_of_answers(result->data, test.reference);
+                                        : likeness_of_results(result->data, test.reference);
   test.fingerprints.insert(s_.workers.at(worker).info.arithmetic);
   const bool has_passed = likeness == voting::Likeness::same ||
-                          (likeness == voting::Likeness::near && test.fingerprints.size() > 1);
+                          (likeness == voting::Likeness::near && test.fingerprints.size() > 1 &&
+                           is_comparable(test.reference));
   io_.log(has_passed ? Log::Level::info : Log::Level::warn, "worker.tested",
           {{"worker", worker.text},
            {"model", job.model().text},
            {"result", has_passed ? "right" : "wrong"}});
   const auto relapses = static_cast<std::int64_t>(s_.workers.reputation(worker).quarantines) - 1;
-  test.pause =
-      has_passed ? Milliseconds(0) : std::clamp(2 * test.pause, kFirstPause, kLongestPause);
+  test.pause = has_passed ? Milliseconds(0) : doubled(test.pause);
   test.due = s_.now.steady +
              (has_passed ? std::min(kPausePerRelapse * relapses, kLongestPause) : test.pause);
   if (s_.workers.is_quarantined(worker)) voting_.count_test(worker, has_passed);

@@ -32,6 +32,7 @@ class Probation : Rules {
     std::size_t problems = 0;
     Milliseconds due{0};
     Milliseconds pause{0};  // After a failed test.
+    bool has_crashed = false;  // Its next start is then no repair.
     std::size_t count = 0;
     // These are empty between tests.
     Milliseconds deadline{0};
@@ -41,6 +42,7 @@ class Probation : Rules {
     std::set<std::string> fingerprints;  // Theirs.
   };
 
+  void notice_crash(const Worker& worker, Test& test);
   void update(const Worker& worker, Test& test);
   void begin(const Worker& worker, Test& test);
   void start_job(const WorkerId& worker, Test& test);

@@ -67,7 +67,8 @@ std::optional<Blob> reference_of(const PlanState& plan, const std::string& tenso
                              plan.plan);
 }
 
-// With the rounding of another processor, weak boxes may come and go, but not the confident ones.
+}  // namespace
+
 Likeness likeness_of_results(const Blob& made, const Blob& known) {
   const Likeness likeness = voting::likeness_of_answers(made, known);
   const auto expected = parse_result(known.text());
@@ -77,8 +78,6 @@ Likeness likeness_of_results(const Blob& made, const Blob& known) {
   return found && answer::compare_builds(*expected, *found).difference.empty() ? likeness
                                                                                : Likeness::beyond;
 }
-
-}  // namespace
 
 std::string spot_check_problem(const State& s, const ModelName& model) {
   const auto& notes = s.spot_checks.notes;

@@ -4,8 +4,12 @@
 
 #include "services/hub/jobs/intake.hpp"
 #include "services/hub/verification/voting.hpp"
+#include "common/cluster/voting/audit.hpp"
 
 namespace hyps::hub {
+
+// With the rounding of another processor, weak boxes may come and go, but not the confident ones.
+voting::Likeness likeness_of_results(const Blob& made, const Blob& known);
 
 // Describes the model's latest spot check if it was wrong, and is empty otherwise.
 std::string spot_check_problem(const State& s, const ModelName& model);

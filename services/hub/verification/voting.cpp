@@ -318,12 +318,17 @@ void Voting::on_agreed(Ballot& ballot, const protocol::Verdict& verdict) {
 Cause Voting::cause_of_split(Task& task, const Ballot& ballot) {
   constexpr Milliseconds kFirstPause{1000};
   constexpr std::int64_t kMaxDoublings = 6;
+  constexpr std::int64_t kMaxTies = 20;  // They take 16 minutes, far longer than a reboot.
   const std::int64_t votes = std::ranges::count_if(ballot.copies, [this](const auto& entry) {
     const Worker* worker = workers_.find(entry.first);
     return !workers_.is_quarantined(entry.first) &&
            (entry.second.done || (worker != nullptr && worker->online));
   });
-  if (votes >= ballot.replication.replicas) return Cause::failed;
+  const std::int64_t possible_votes = std::ranges::count_if(
+      workers_.devices(), [&](const Worker& worker) { return may_run(worker, task.partition()); });
+  if (votes >= std::min<std::int64_t>(ballot.replication.replicas, possible_votes) ||
+      task.tie().count >= kMaxTies)
+    return Cause::failed;
   task.count_tie(votes,
                  s_.now.steady + kFirstPause * (1 << std::min(task.tie().count, kMaxDoublings)));
   due_.status = true;

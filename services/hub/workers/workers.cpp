@@ -84,7 +84,7 @@ void Membership::set_offline(const Worker& worker, Loss loss, const std::string&
       {.kind = Notice::Kind::worker_lost, .job = {}, .worker = worker.info.id, .loss = loss});
   if (!worker.known) due_.snapshot = true;  // it may be replaced at once
   workers_.set_offline(worker.info.id);
-  if (!was_online) return;
+  if (!was_online) return attempts_.count_crash(worker.info.id, loss);
   attempts_.lose_worker(worker.info.id, loss, why);
   delivery_.abort_relays_to(worker.info.id);
   due_.snapshot = due_.status = due_.schedule = true;

@@ -269,6 +269,37 @@ TEST_F(DeadLetters, AWorkerThatWasOnlySilentIsNotCountedAsKilled) {
   EXPECT_EQ(w_.answers("job1")[0]["state"], "done");
 }
 
+TEST_F(DeadLetters, ACrashCountsEvenIfItsWorkerFellSilentFirst) {
+  mute(true);
+  w_.pass(5000);
+  w_.infer("job");
+  w_.run_dry();
+  const std::string victim = holder("job");
+  w_.alive.erase(victim);
+  while (w_.state().workers.at(WorkerId(victim)).online) w_.pass(100);
+  ASSERT_TRUE(w_.state().suspects.empty());
+  w_.pass(3000);
+  w_.step(PeerStatus{{bus::Role::worker, victim}, false});
+  EXPECT_FALSE(w_.state().suspects.empty());
+}
+
+TEST_F(DeadLetters, ALoneWorkerDecidesIfTheOthersAreDraining) {
+  mute(true);
+  w_.infer("job");
+  w_.run_dry();
+  const std::string victim = holder("job");
+  for (const auto& [id, worker] : w_.workers) {
+    if (id != victim) w_.request(protocol::Drain{1, WorkerId(id), false});
+  }
+  for (int i = 0; i < 5; ++i) {
+    w_.kill_worker(victim);
+    w_.start_worker(victim);
+    mute(true);
+    w_.pass(500);
+  }
+  EXPECT_EQ(w_.answers("job").at(0)["error_code"], "workers_crashed");
+}
+
 TEST_F(DeadLetters, AWrongGuessIsPutRightBecauseSuspectsAreAlone) {
   mute(true);
   w_.infer("innocent");

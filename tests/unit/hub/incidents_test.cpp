@@ -90,6 +90,25 @@ TEST_F(Incident, ALostLinkIsOneIncidentUnlessAWorkerStaysAway) {
   EXPECT_THAT(stories(), ElementsAre(HasSubstr("That lasted 8."), "w3 is offline"));
 }
 
+TEST_F(Incident, ALostLinkEndsWhenAnyWorkerIsHeard) {
+  begin();
+  w.alive.clear();
+  w.pass(8000);
+  w.add_worker("w4", true);
+  w.pass(17'000);
+  EXPECT_THAT(stories(), ElementsAre(HasSubstr("That lasted"), "w1 is offline", "w2 is offline",
+                                     "w3 is offline"));
+}
+
+TEST_F(Incident, ARecurringMistakeDisplacesNoOtherIncidents) {
+  begin();
+  for (int i = 0; i < 4; ++i) {
+    w.infer("empty" + std::to_string(i), "");
+    w.pass(660'000);
+  }
+  EXPECT_THAT(stories(), ElementsAre(HasSubstr("1 image was"), HasSubstr("3 images were")));
+}
+
 TEST_F(Incident, OneSilentWorkerIsNamed) {
   begin();
   w.alive.erase("w2");
@@ -122,7 +141,7 @@ TEST_F(Incident, RefusalsAreCountedByReason) {
   for (int i = 0; i < 3; ++i)
     w.step(UserInput{ModelName("Net"), Blob::of(std::string("image")), {}, {}, {}});
   w.infer("empty", "");
-  EXPECT_EQ(w.query("status")["refused"].dump(), R"({"bad_input":1,"unknown_model":3})");
+  EXPECT_EQ(w.query("status")["images_refused"].dump(), R"({"bad_input":1,"unknown_model":3})");
   EXPECT_THAT(stories(), ElementsAre("3 images were refused (unknown_model). The latest: no model "
                                      "is called 'Net'; deploy it first.",
                                      "1 image was refused (bad_input): the input is empty."));

@@ -1,6 +1,8 @@
 // How a quarantined worker returns, or leaves for good.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "services/hub/verification/spot_checker.hpp"
 #include "world.hpp"
 
 namespace hyps::hub {
@@ -43,6 +45,31 @@ TEST_F(Quarantine, EndsWithoutAnyVoteOnceTheWorkerPassesItsTests) {
   EXPECT_EQ(tests(), 4 + 10);
   EXPECT_TRUE(w.state().jobs.empty() && w.state().probations.empty());
   EXPECT_EQ(w.query("status")["jobs_done"], published) << "the tests are invisible";
+}
+
+TEST_F(Quarantine, AWorkerThatItsTestCrashesIsTestedLessAndLessOften) {
+  catch_w2("job");
+  w.workers.at("w2").mute = true;
+  int crashes = 0;
+  for (int second = 0; second < 100; ++second) {
+    w.pass(1000);
+    if (w.state().workers.at(WorkerId("w2")).credits.empty()) continue;
+    ++crashes;
+    w.kill_worker("w2");
+    w.start_worker("w2");
+    w.workers.at("w2").mute = true;
+  }
+  EXPECT_THAT(crashes, testing::AllOf(testing::Ge(2), testing::Le(4)));
+}
+
+TEST_F(Quarantine, AnotherProcessorDoesNotExcuseWrongBoxes) {
+  const auto result = [](const char* digest, int left) {
+    return Blob::of(fmt::format(
+        R"({{"outputs":[{{"name":"y","shape":[1,9000],"digest":"{}"}}],"detections":[)"
+        R"({{"id":0,"label":"cat","score":0.9,"box":[{},0,{},50]}}]}})", digest, left, left + 50));
+  };
+  EXPECT_EQ(likeness_of_results(result("a", 0), result("b", 0)), voting::Likeness::near);
+  EXPECT_EQ(likeness_of_results(result("a", 0), result("b", 200)), voting::Likeness::beyond);
 }
 
 TEST_F(Quarantine, LastsLongerTheSecondTimeAndStaysOnRecord) {

@@ -53,6 +53,15 @@ TEST_F(SecondTry, ALargePhotoGoesToAWorkerWithMoreMemory) {
             1U);
 }
 
+TEST_F(SecondTry, TheManagerIsAskedForMoreWorkersThanAreTooSmall) {
+  begin(2U << 30U);
+  w.add_worker("w3", true);
+  fail_with("w1", kTooLarge);
+  w.infer("job");
+  w.pass(500);
+  EXPECT_EQ(w.state().crowds.at({w.plan.id(), PartitionName("ingest")}).wanted, 2);
+}
+
 TEST_F(SecondTry, ThePhotoIsAtFaultOnlyIfNoWorkerHasMoreMemory) {
   begin();
   fail_with("w1", kTooLarge);
@@ -110,6 +119,23 @@ TEST_F(SecondTry, ATiedVoteWaitsForTheMissingReplica) {
   w.route_all();
   EXPECT_EQ(outcome(), "done");
   EXPECT_TRUE(w.state().workers.is_quarantined(WorkerId("w2")));
+}
+
+TEST_F(SecondTry, ATiedVoteDoesNotWaitForEver) {
+  partition::replicate(w.plan, {partition::Replication::Mode::majority, 3, 2});
+  for (const char* id : {"w3", "w2", "w1"}) w.add_worker(id, true);
+  w.deploy();
+  w.kill_worker("w3");
+  w.workers.at("w2").lie = wrong;
+  w.infer("job");
+  w.pass(600'000);
+  EXPECT_TRUE(w.answers("job").empty());
+  w.pass(600'000);
+  EXPECT_EQ(outcome(), "task_failed");
+  w.query(protocol::kForgetWorker, "w3");
+  w.infer("next");
+  w.settle();
+  EXPECT_EQ(w.answers("next").size(), 1U) << "no third worker is left to wait for";
 }
 
 }  // namespace
