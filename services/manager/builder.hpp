@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -41,5 +42,6 @@ using BuildResult = std::variant<Built, BuildFailure>;
 
 // Stops between two partitions when `cancelled` (cause: passing).
 BuildResult build(const BuildOrder& order, const std::atomic<bool>& cancelled);
+using Builder = std::function<decltype(build)>;
 
 }  // namespace hyps::manager

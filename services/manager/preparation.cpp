@@ -18,6 +18,7 @@ using Cause = PrepareFailed::Cause;
 namespace {
 
 constexpr Milliseconds kProfilePatience{5000};
+constexpr const char* kCancelled = "its preparation was cancelled";
 
 template <typename Part>
 std::vector<protocol::Message> as_messages(std::vector<Part> parts) {
@@ -76,11 +77,12 @@ Status add_bundles(const Built& built, const fs::path& folder, BuildDone& done) 
 }  // namespace
 
 Preparation::Preparation(PrepareModel order, fs::path folder, std::uint64_t limit_bytes,
-                         fs::path profiles, std::function<void(BuildDone)> post)
+                         fs::path profiles, Builder build, std::function<void(BuildDone)> post)
     : order_(std::move(order)),
       folder_(std::move(folder)),
       limit_bytes_(limit_bytes),
       profiles_(std::move(profiles)),
+      build_(std::move(build)),
       post_(std::move(post)) {
   prepared_.work = order_.work;
 }
@@ -96,6 +98,11 @@ Preparation::~Preparation() {
   } else {
     empty(folder_);
   }
+}
+
+void Preparation::cancel() {
+  cancelled_ = true;
+  if (phase_ != Phase::building) fail(Cause::passing, kCancelled);
 }
 
 void Preparation::fail(Cause cause, const std::string& message) {
@@ -256,10 +263,10 @@ void Preparation::run_builder() {
   }
   try {
     const BuildResult result =
-        build({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
-               order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
-               order_.running, order_.were, profiles_, order_.options, order_.hub},
-              cancelled_);
+        build_({order_.model, folder_ / "model", folder_ / "bundles", order_.wanted_plan_json,
+                order_.wanted_replication, order_.wanted_objective, order_.devices, order_.repairs,
+                order_.running, order_.were, profiles_, order_.options, order_.hub},
+               cancelled_);
     if (const auto* built = std::get_if<Built>(&result)) {
       const Status added = add_bundles(*built, folder_ / "bundles", done);
       if (!added) done.failure = BuildFailure{Cause::passing, added.error().message};
@@ -274,8 +281,9 @@ void Preparation::run_builder() {
 
 std::vector<protocol::Message> Preparation::on_built(const BuildDone& done, Milliseconds now) {
   if (done.work != order_.work || phase_ != Phase::building) return {};
-  if (done.failure) {
-    fail(done.failure->cause, done.failure->message);
+  if (done.failure || cancelled_) {
+    const BuildFailure failure = done.failure.value_or(BuildFailure{Cause::passing, kCancelled});
+    fail(failure.cause, failure.message);
     return {};
   }
   prepared_.plan_json = done.plan_json;

@@ -35,7 +35,7 @@ class Preparation {
   // `post` is called on the builder's thread. Nothing else may use `folder`. Only a split model's
   // files remain there afterwards, for its next preparation.
   Preparation(PrepareModel order, std::filesystem::path folder, std::uint64_t limit_bytes,
-              std::filesystem::path profiles, std::function<void(BuildDone)> post);
+              std::filesystem::path profiles, Builder build, std::function<void(BuildDone)> post);
   ~Preparation();  // waits for the builder, which stops after the partition it writes
   Preparation(const Preparation&) = delete;
   Preparation& operator=(const Preparation&) = delete;
@@ -46,6 +46,8 @@ class Preparation {
   std::vector<protocol::Message> on_tick(Milliseconds now);
   std::vector<protocol::Message> on_built(const BuildDone& done, Milliseconds now);
 
+  // It ends with PrepareFailed, but not before its builder has returned.
+  void cancel();
   // Prepared or PrepareFailed, once.
   std::optional<Event> take_outcome() { return std::exchange(outcome_, std::nullopt); }
 
@@ -67,6 +69,7 @@ class Preparation {
   const std::filesystem::path folder_;
   const std::uint64_t limit_bytes_;
   const std::filesystem::path profiles_;
+  const Builder build_;
   const std::function<void(BuildDone)> post_;
   Phase phase_ = Phase::fetching;
   std::unique_ptr<runtime::FileFetcher> fetcher_;

@@ -84,7 +84,18 @@ void Shell::check_preparation() {
   const auto outcome = preparation_->take_outcome();
   if (!outcome) return;
   preparation_.reset();
+  begin_next_preparation();
   step(*outcome);
+}
+
+void Shell::begin_next_preparation() {
+  if (!next_order_) return;
+  cached_model_ = next_order_->model;
+  preparation_ = std::make_unique<Preparation>(
+      *std::exchange(next_order_, std::nullopt), options_.cache_folder / kWorkFolder,
+      options_.cache_bytes, options_.profiles, options_.build,
+      [this](BuildDone done) { link_.post([this, done = std::move(done)] { on_built(done); }); });
+  link_.publish_all(preparation_->begin(runtime::now().steady));
 }
 
 void Shell::step(const Event& event) {
@@ -98,12 +109,10 @@ void Shell::step(const Event& event) {
 
 void Shell::perform(const Publish& effect) { link_.publish(effect.message); }
 
+// A builder may take minutes to notice its cancellation, and the loop must not wait for it.
 void Shell::perform(const PrepareModel& effect) {
-  cached_model_ = effect.model;
-  preparation_ = std::make_unique<Preparation>(
-      effect, options_.cache_folder / kWorkFolder, options_.cache_bytes, options_.profiles,
-      [this](BuildDone done) { link_.post([this, done = std::move(done)] { on_built(done); }); });
-  link_.publish_all(preparation_->begin(runtime::now().steady));
+  next_order_ = effect;
+  preparation_ ? preparation_->cancel() : begin_next_preparation();
 }
 
 }  // namespace hyps::manager

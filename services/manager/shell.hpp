@@ -17,6 +17,7 @@ struct ShellOptions {
   std::filesystem::path cache_folder;
   std::uint64_t cache_bytes = 0;
   std::filesystem::path profiles = {};  // of workers (BuildOrder)
+  Builder build = manager::build;
 };
 
 class Shell {
@@ -34,6 +35,7 @@ class Shell {
   void step(const Event& event);
   void empty_cache();
   void check_preparation();
+  void begin_next_preparation();
 
   void perform(const Publish& effect);
   void perform(const PrepareModel& effect);
@@ -43,6 +45,7 @@ class Shell {
   Core core_;
   bus::HubLink link_;
   ModelName cached_model_;
+  std::optional<PrepareModel> next_order_;    // It waits for the end of a cancelled preparation.
   std::unique_ptr<Preparation> preparation_;  // last: its thread posts to the link
 };
 

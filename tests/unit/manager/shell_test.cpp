@@ -37,6 +37,7 @@ class ManagerShell : public ::testing::Test {
     options.cache_folder = folder_.path() / "cache";
     options.cache_bytes = cache_bytes;
     options.profiles = folder_.path() / "profiles";
+    options.build = build_;
     shell_ = std::make_unique<Shell>(options, bus::make_memory_bus(broker_, "manager"));
     thread_ = std::thread([this] { shell_->run(stopped_); });
     EXPECT_TRUE(hub_.greet<protocol::ManagerHello>().has_value());
@@ -71,6 +72,7 @@ class ManagerShell : public ::testing::Test {
   std::shared_ptr<bus::MemoryBroker> broker_ = bus::make_memory_broker();
   hyps::testing::FakeHub hub_{broker_, {bus::Role::manager, "manager"}};
   protocol::Snapshot truth_;
+  Builder build_ = build;
   std::unique_ptr<Shell> shell_;
   std::atomic<bool> stopped_ = false;
   std::thread thread_;
@@ -151,6 +153,54 @@ TEST_F(ManagerShell, NothingIsLeftInTheCacheAfterwards) {
   start();
   ASSERT_TRUE(hub_.next<SetPlan>().has_value());
   EXPECT_FALSE(fs::exists(folder_.path() / "cache" / "work"));
+}
+
+TEST_F(ManagerShell, PartitionsMoveWhileACancelledBuilderIsStillBusy) {
+  std::atomic<bool> is_blocked = false;
+  std::atomic<bool> has_planned_stream = false;
+  build_ = [&](const BuildOrder& order, const std::atomic<bool>& /*cancelled*/) {
+    (order.wanted_objective == "latency" ? is_blocked : has_planned_stream) = true;
+    is_blocked.wait(true);
+    return BuildFailure{PrepareFailed::Cause::running, "no better"};
+  };
+  const auto serve_until = [this](const auto& condition) {
+    for (int i = 0; i < 300; ++i) {
+      if (condition()) return true;
+      (void)hub_.wait<SetPlan>(std::chrono::milliseconds(100));
+    }
+    return false;
+  };
+  const auto show = [this](bool is_streaming) {
+    hub_.send(protocol::HubReport{++truth_.version,
+                                  protocol::hub_capabilities(),
+                                  0,
+                                  0,
+                                  {{protocol::encode_options({}), is_streaming}}});
+    hub_.show(truth_);
+  };
+  deploy(model_files());
+  const partition::Plan plan = chain("small", 2, 1000);
+  protocol::ModelRecord& model = truth_.models[0];
+  model.plan = plan.id();
+  model.plan_json = partition::to_json(plan);
+  start();
+  model.routes = hub_.next<SetRoutes>().value().routes;
+  truth_.workers = {worker("w2", 100), worker("w3", 100)};  // The plan is too large for them.
+  show(false);
+  EXPECT_TRUE(serve_until([&] { return is_blocked.load(); }));
+
+  show(true);
+  truth_.workers.push_back(worker("w4", 1U << 20U));
+  show(true);
+  std::optional<SetRoutes> moved = hub_.next<SetRoutes>();
+  for (int i = 0; i < 10 && moved && !moved->problem.empty(); ++i) moved = hub_.next<SetRoutes>();
+  EXPECT_TRUE(moved && moved->problem.empty());
+  EXPECT_FALSE(has_planned_stream);
+  is_blocked = false;
+  is_blocked.notify_all();
+  EXPECT_TRUE(serve_until([&] { return has_planned_stream.load(); }));
+  stopped_ = true;
+  thread_.join();
 }
 
 class CachedSplitModel : public ManagerShell {
