@@ -320,8 +320,6 @@ void Intake::accept(const UserInput& input, JobSummary described, const std::str
   job.is_durable = is_durable(s_, input);
   job.keeps_outputs = wants_outputs(input);
   job.keeps_checkpoints = job.is_durable && input.outputs == "keep";
-  job.may_be_heic = !image::looks_like_image(input.payload) ||
-                    input.payload.text().substr(0, 8).ends_with("ftyp");
   job.is_discoverable = input.is_discoverable;
   if (!input.is_discoverable && input.name == protocol::kRecheckName)
     job.purpose = Purpose::recheck;

@@ -111,7 +111,6 @@ struct JobSummary {
   bool keeps_outputs = false;      // Its raw outputs must reach the hub, so it is not fused.
   bool keeps_checkpoints = false;  // Even the large ones outlive it.
   bool is_discoverable = true;     // The hub announces its source to Home Assistant. Not stored.
-  bool may_be_heic = true;         // Not stored.
   JobId recomputes;                // The job whose outputs it computes again (jobs/outputs.hpp).
   std::string sample_for;  // The accelerator that its result tests (workers/accelerators.hpp).
   bool is_known_sample = false;  // Its image is that accelerator's known image.

@@ -131,7 +131,8 @@ void Attempts::count_failure(const Task& task, const WorkerId& worker, const std
 }
 
 void Attempts::request_backup(const protocol::TaskKey& task, int count) {
-  if (scale_out_.request_backup({task.plan, task.partition}, s_.now.steady, count)) due_.snapshot = true;
+  if (scale_out_.request_backup({task.plan, task.partition}, s_.now.steady, count))
+    due_.snapshot = true;
 }
 
 void Attempts::lose_worker(const WorkerId& worker, Loss loss, const std::string& why) {
@@ -167,12 +168,15 @@ void Attempts::lose_worker(const WorkerId& worker, Loss loss, const std::string&
 // sooner than the broker could notice a power cut or a lost link.
 void Attempts::count_crash(const WorkerId& worker, Loss loss) {
   constexpr Milliseconds kLongestCrash{8000};
-  std::erase_if(last_tasks_, [&](const auto& entry) { return s_.now.steady - entry.second.lost_at > kLongestCrash; });
+  std::erase_if(last_tasks_, [&](const auto& entry) {
+    return s_.now.steady - entry.second.lost_at > kLongestCrash;
+  });
   if (loss == Loss::silent) return;
   const auto last = last_tasks_.extract(worker);
   if (!last || (loss != Loss::crashed && loss != Loss::restarted)) return;
   Task* task = jobs_.find_task(last.mapped().key);
-  if (task != nullptr && !task->is(Task::State::stored)) blame(*task, worker, last.mapped().was_isolated);
+  if (task != nullptr && !task->is(Task::State::stored))
+    blame(*task, worker, last.mapped().was_isolated);
 }
 
 // Only the first worker that was lost with a poison task counts, and those that ran it in

@@ -80,7 +80,8 @@ void SecondTries::follow_detour(Job& job) {
   if (blocked == tasks.end()) return detour.blocked_since.reset();
   // The manager chooses the workers, so only more of them than are too small are sure to help.
   const auto too_small = std::ranges::count_if(s_.workers.devices(), [&](const Worker& worker) {
-    return worker.online && worker.info.safe_zone && worker.info.memory_bytes <= detour.memory_bytes;
+    return worker.online && worker.info.safe_zone &&
+           worker.info.memory_bytes <= detour.memory_bytes;
   });
   attempts_.request_backup(blocked->key(), std::max(1, static_cast<int>(too_small)));
   if (!detour.blocked_since) detour.blocked_since = s_.now.steady;

@@ -31,7 +31,7 @@ class Probation : Rules {
     std::uint64_t incarnation = 0;
     std::size_t problems = 0;
     Milliseconds due{0};
-    Milliseconds pause{0};  // After a failed test.
+    Milliseconds pause{0};     // After a failed test.
     bool has_crashed = false;  // Its next start is then no repair.
     std::size_t count = 0;
     // These are empty between tests.

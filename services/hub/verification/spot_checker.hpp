@@ -2,9 +2,9 @@
 // with the reference (README.md, "Spot checks").
 #pragma once
 
+#include "common/cluster/voting/audit.hpp"
 #include "services/hub/jobs/intake.hpp"
 #include "services/hub/verification/voting.hpp"
-#include "common/cluster/voting/audit.hpp"
 
 namespace hyps::hub {
 

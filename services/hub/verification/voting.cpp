@@ -91,12 +91,9 @@ bool needs_exact_votes(const partition::Partition& step) {
              : !partition::has_layers(step.kind);
 }
 
-// Other libraries may decode HEIC or a damaged file differently. A task that also computes layers
-// is excused only for HEIC, because a faulty network must still be found.
+// Other libraries may decode HEIC or a damaged file differently.
 bool depends_on_decoders(const Task& task) {
-  return task.partition().kind == partition::Kind::ingest ||
-         (has_tensor(task.partition().inputs, partition::kImageTensor) &&
-          task.job().summary().may_be_heic);
+  return has_tensor(task.partition().inputs, partition::kImageTensor);
 }
 
 bool has_other_decoders(const Ballot& ballot, const WorkerId& worker,

@@ -64,9 +64,10 @@ TEST_F(Quarantine, AWorkerThatItsTestCrashesIsTestedLessAndLessOften) {
 
 TEST_F(Quarantine, AnotherProcessorDoesNotExcuseWrongBoxes) {
   const auto result = [](const char* digest, int left) {
-    return Blob::of(fmt::format(
-        R"({{"outputs":[{{"name":"y","shape":[1,9000],"digest":"{}"}}],"detections":[)"
-        R"({{"id":0,"label":"cat","score":0.9,"box":[{},0,{},50]}}]}})", digest, left, left + 50));
+    return Blob::of(
+        fmt::format(R"({{"outputs":[{{"name":"y","shape":[1,9000],"digest":"{}"}}],"detections":[)"
+                    R"({{"id":0,"label":"cat","score":0.9,"box":[{},0,{},50]}}]}})",
+                    digest, left, left + 50));
   };
   EXPECT_EQ(likeness_of_results(result("a", 0), result("b", 0)), voting::Likeness::near);
   EXPECT_EQ(likeness_of_results(result("a", 0), result("b", 200)), voting::Likeness::beyond);

@@ -107,6 +107,33 @@ TEST_F(VotedSteps, ADifferentImageIsProofOnlyAmongEqualDecoders) {
   EXPECT_EQ(w.state().workers.reputation(WorkerId("w1")).in_a_row, 0U);
 }
 
+TEST(NetworkThatDecodes, ProvesAWorkerFaultyOnlyAmongEqualDecoders) {
+  for (const std::string decoders : {"x", "y"}) {
+    World w;
+    w.plan = uncut_plan();
+    auto& inputs = w.plan.partitions[1].inputs;
+    inputs.insert(inputs.begin(), w.plan.partitions[0].inputs[0]);
+    partition::replicate(w.plan, {.replicas = 3, .quorum = 2});
+    for (const std::string id : {"w1", "w2", "w3"}) {
+      w.add_worker(id, true);
+      FakeWorker& worker = w.workers.at(id);
+      worker.info.arithmetic =
+          std::string(protocol::kStepsRevision) + (id == "w2" ? decoders : "x");
+      for (const Event& event : worker.hello()) w.step(event);
+    }
+    w.deploy();
+    w.workers.at("w2").lie = [](const Blob& right) {
+      return right.text().starts_with('{') ? right : wrong(right);
+    };
+    w.infer("job", "\xff\xd8\xff a damaged JPEG");
+    w.pass(500);
+    w.route_all();
+    w.settle();
+    EXPECT_EQ(w.answers("job").at(0)["state"], "done");
+    EXPECT_EQ(w.state().workers.is_quarantined(WorkerId("w2")), decoders == "x");
+  }
+}
+
 TEST_F(VotedSteps, OnlyAQuorumCanRejectAnImage) {
   upgrade_all();
   const protocol::TaskFailed rejection{{}, 0, true, "not an image"};
