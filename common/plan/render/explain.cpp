@@ -136,18 +136,25 @@ std::string stream_text(const partition::Plan& plan, const Placement& placement,
 }
 
 std::vector<Share> shares_of(const partition::Plan& plan, const std::vector<Slot>& slots,
-                             const std::vector<Device>& devices) {
+                             const std::vector<Device>& devices,
+                             const std::map<PartitionName, std::vector<WorkerId>>& copies) {
   std::map<WorkerId, Share> shares;
   Holdings held(devices);
   for (const Device& device : devices) shares[device.id].worker = device.id;
   for (std::size_t i = 0; i < slots.size(); ++i) {
     const Partition& part = plan.partitions[i];
-    Share& share = shares[slots[i].worker];
-    held.add(part, slots[i].worker);
-    share.held_bytes = held.bytes(slots[i].worker);
-    share.computes_s += slots[i].end_s - slots[i].begin_s;
-    for (const auto& input : part.inputs) share.takes_bytes += input.bytes();
-    for (const auto& output : part.outputs) share.gives_bytes += output.bytes();
+    std::vector<WorkerId> holders;
+    if (const auto found = copies.find(part.name); found != copies.end()) holders = found->second;
+    holders.push_back(slots[i].worker);
+    const std::int64_t count = std::ssize(holders);
+    for (const WorkerId& worker : holders) {
+      Share& share = shares[worker];
+      held.add(part, worker);
+      share.held_bytes = held.bytes(worker);
+      share.computes_s += (slots[i].end_s - slots[i].begin_s) / static_cast<double>(count);
+      for (const auto& input : part.inputs) share.takes_bytes += input.bytes() / count;
+      for (const auto& output : part.outputs) share.gives_bytes += output.bytes() / count;
+    }
   }
   std::vector<Share> sorted;
   sorted.reserve(shares.size());

@@ -23,9 +23,10 @@ struct Share {  // of one device, in one image
   std::int64_t takes_bytes = 0;
   std::int64_t gives_bytes = 0;
 };
-// By worker; those that have nothing to do too.
+// By worker; those that have nothing to do too. Copies share their partition's work equally.
 std::vector<Share> shares_of(const partition::Plan& plan, const std::vector<Slot>& slots,
-                             const std::vector<Device>& devices);
+                             const std::vector<Device>& devices,
+                             const std::map<PartitionName, std::vector<WorkerId>>& copies = {});
 
 // What one image waits for: the chain of partitions of which each began when the one before it had
 // given its maps, or its device free.

@@ -12,6 +12,7 @@
 #include "common/plan/partition/levels.hpp"
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/render/chart.hpp"
 #include "common/plan/render/explain.hpp"
@@ -87,6 +88,19 @@ std::string throughput_text(const partition::Plan& plan, const planning::Placeme
   return text;
 }
 
+planning::Deployment deployment_of(const CutOptions& cut) {
+  return {.has_constraints = cut.names_workers(), .has_manual_cuts = !cut.is_automatic()};
+}
+
+// A plan for throughput is judged by the time between its results, and any other by its latency.
+double image_s(const partition::Plan& plan, const CutOptions& cut,
+               const std::vector<Device>& devices) {
+  const auto placement = planning::place_alone(plan, devices, deployment_of(cut));
+  const planning::Forecast forecast = planning::forecast_of(plan, placement, devices, {});
+  return plan.objective == partition::Objective::throughput ? forecast.interval_s
+                                                            : forecast.latency_s;
+}
+
 // How much longer an image would take without the device: another plan, for the others.
 std::string without(const Model& model, CutOptions cut, const std::vector<Device>& devices,
                     const WorkerId& worker, double now_s) {
@@ -97,9 +111,9 @@ std::string without(const Model& model, CutOptions cut, const std::vector<Device
   if (cut.devices.empty()) return "no answer";
   auto plan = plan_with(model, cut);
   if (!plan) return "no answer";
-  planning::refine(model.graph, *plan, cut.devices);
-  const auto placement = planning::place(*plan, cut.devices, {}, {});
-  const double then_s = planning::predict_latency_s(*plan, placement, cut.devices, {});
+  planning::finish(model.graph, *plan, cut.devices);
+  partition::send_levels(model.graph, *plan);
+  const double then_s = image_s(*plan, cut, cut.devices);
   if (!std::isfinite(then_s)) return "no answer";
   const int percent = static_cast<int>(std::lround((then_s / now_s - 1) * 100));
   return percent == 0 ? "no change" : fmt::format("{:+} %", percent);
@@ -143,15 +157,19 @@ Result<int> explain(const Model& model, const CutOptions& cut, const partition::
   constexpr std::size_t kMostPlans = 8;  // each takes as long as this one did
   const bool replans = devices.size() <= kMostPlans && cut.plan_file.empty();
   Table table({"DEVICE", "HOLDS", "OF", "COMPUTES MS", "TAKES", "GIVES", "WITHOUT IT"});
-  for (const auto& share : planning::shares_of(plan, slots, devices)) {
+  const auto placement = planning::place_alone(plan, devices, deployment_of(cut));
+  const double now_s = image_s(plan, cut, devices);
+  for (const auto& share : planning::shares_of(plan, slots, devices, placement.copies)) {
     const auto device = std::find_if(devices.begin(), devices.end(),
                                      [&](const Device& d) { return d.id == share.worker; });
     table.add({share.worker.text, format_bytes(share.held_bytes),
                format_bytes(device->memory_bytes), ms_text(share.computes_s),
                format_bytes(share.takes_bytes), format_bytes(share.gives_bytes),
-               replans ? without(model, cut, devices, share.worker, all_s) : "-"});
+               replans ? without(model, cut, devices, share.worker, now_s) : "-"});
   }
   fmt::print("{}", table.text());
+  if (plan.objective == partition::Objective::throughput)
+    fmt::print("{}", throughput_text(plan, placement, devices));
   HYPS_CHECK(tell_guesses(model, plan));
   return kOk;
 }
@@ -238,14 +256,11 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   if (options.explain) return explain(model, options.cut, plan, devices, slots);
   fmt::print("{}", cli.json() ? partition::to_json(plan) + "\n" : partition::to_table(plan));
   if (cli.json() || slots.empty()) return kOk;
-  const bool has_copies =
-      options.cut.is_automatic() &&
-      (plan.objective == partition::Objective::throughput ||
-       (plan.objective == partition::Objective::latency && partition::is_fusable(plan)));
-  fmt::print(
-      "{}{}", schedule_text(slots),
-      throughput_text(
-          plan, has_copies ? planning::with_copies(plan, placement, devices) : placement, devices));
+  planning::Deployment under_load = deployment_of(options.cut);
+  under_load.serves_stream =
+      plan.objective == partition::Objective::latency && options.cut.is_automatic();
+  fmt::print("{}{}", schedule_text(slots),
+             throughput_text(plan, planning::place_alone(plan, devices, under_load), devices));
   return kOk;
 }
 

@@ -236,6 +236,10 @@ TEST_F(Files, APlanIsPredictedAndDrawn) {
   ASSERT_EQ(explained.code, 0) << explained.errors;
   EXPECT_THAT(explained.output, HasSubstr("ingest: reads the image"));
   EXPECT_THAT(explained.output, HasSubstr("WITHOUT IT"));
+  const std::string copied =
+      hyps({"plan", net, "--workers", "3", "--objective", "throughput", "--explain"}).output;
+  EXPECT_THAT(copied, HasSubstr("v01 runs on "));
+  EXPECT_THAT(copied, testing::Not(testing::ContainsRegex("w[0-9] +0 B ")));
   const Outcome compared = hyps({"plan", net, "--workers", "3", "--compare"});
   ASSERT_EQ(compared.code, 0) << compared.errors;
   for (const char* strategy : {"auto", "whole", "stages", "hyps", "ftp-wst-s", "ftp-steal-reuse",
