@@ -171,6 +171,7 @@ bool ModelPlanner::load_calls_for_new_plan(const ModelRecord& model) {
                           (objective == "throughput" &&
                            c_.policy_of(model, *plan).shape == planning::Policy::Shape::uncut);
   if (!suits_load) return objective != objective_ || c_.now >= objective_expires_at_;
+  refusals_ = 0;
   // The other objective may return soon, because a hub that restarts forgets a stream.
   if (objective != objective_)
     objective_expires_at_ = std::min(objective_expires_at_, much_later());
@@ -259,6 +260,8 @@ void ModelPlanner::keep_plan(const Preparing& work, const PrepareFailed& event) 
   if (event.cause == Cause::passing) {
     objective_expires_at_ = much_later();
     stall_ = {stall_.plan, c_.now + tuning::kRetryInterval};
+  } else if (objective_ == "throughput" && refusals_ < tuning::kSecondOpinions) {
+    objective_expires_at_ = c_.now + (2 << refusals_++) * c_.config.calm;
   }
 }
 

@@ -100,6 +100,7 @@ class ModelPlanner {
   Stall stall_;
   std::string objective_;  // For which the model was last planned.
   Milliseconds objective_expires_at_ = Milliseconds::max();
+  int refusals_ = 0;  // Of a plan for the current stream.
   DeviceChanges changes_;
 };
 

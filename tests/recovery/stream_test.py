@@ -41,7 +41,11 @@ class Stream(unittest.TestCase):
             self.receive(done)
             self.publish(done)
             return condition()
-        eventually(step, 180)
+        try:
+            eventually(step, 180)
+        except AssertionError:
+            print(self.site.log("manager"), file=sys.stderr)
+            raise
 
     def holders(self):
         """The workers that have loaded each partition of the plan for throughput."""

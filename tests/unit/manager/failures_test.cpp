@@ -74,6 +74,23 @@ TEST(HubView, TheAvoidedWorkersOfARejectedSnapshotAreForgotten) {
   EXPECT_EQ(devices_after(6, false), 2U);
 }
 
+TEST(LostBundles, DoNotKeepANewDeploymentFromItsPlan) {
+  World world;
+  world.truth.workers = {worker("w1", 100)};
+  const PlanId damaged = world.deploy_planned(chain("m", 1, 60)).plan;
+  world.start();
+  const PrepareModel repair =
+      effects_of<PrepareModel>(world.send(Received{protocol::Damaged{{damaged}}})).at(0);
+  world.deploy("m").files[0].bytes = 11;
+  world.show();
+  const PrepareModel deployment =
+      effects_of<PrepareModel>(
+          world.send(PrepareFailed{repair.work, PrepareFailed::Cause::passing, "a file is lost"}))
+          .at(0);
+  EXPECT_FALSE(deployment.repairs);
+  EXPECT_THAT(published<SetPlan>(world.send(Prepared{deployment.work, "{}", {}})), SizeIs(1));
+}
+
 class OneLargeWorker : public ::testing::Test {
  protected:
   static constexpr int kSettleMs = 3000;

@@ -55,6 +55,21 @@ TEST_F(Streams, ACutNetworkIsPlannedOnceForThroughput) {
   EXPECT_TRUE(report(true).empty());
 }
 
+TEST_F(Streams, OneBadMeasurementDoesNotKeepAStreamFromItsPlan) {
+  begin(chain("m", 2, 60));
+  world.settle(world.pass(1000));
+  std::vector<PrepareModel> orders = report(true);
+  std::vector<int> seconds;
+  for (int second = 0; second < 7200; ++second) {
+    if (!orders.empty()) {
+      seconds.push_back(second);
+      world.send(PrepareFailed{orders[0].work, PrepareFailed::Cause::running, "no better"});
+    }
+    orders = effects_of<PrepareModel>(world.pass(1000));
+  }
+  EXPECT_THAT(seconds, ::testing::ElementsAre(0, 60, 180, 420));
+}
+
 TEST_F(Streams, AStreamReplacesThePreparationOfAPlanForSingleImages) {
   begin(chain("m", 2, 60));
   world.truth.workers.push_back(worker("w4", 100));
