@@ -116,6 +116,7 @@ TEST(NetworkThatDecodes, ProvesAWorkerFaultyOnlyAmongEqualDecoders) {
     partition::replicate(w.plan, {.replicas = 3, .quorum = 2});
     for (const std::string id : {"w1", "w2", "w3"}) {
       w.add_worker(id, true);
+      w.run_dry();
       FakeWorker& worker = w.workers.at(id);
       worker.info.arithmetic =
           std::string(protocol::kStepsRevision) + (id == "w2" ? decoders : "x");
