@@ -315,6 +315,7 @@ std::string metrics_text(const State& s, const bus::Load& load) {
   for (const auto code :
        {FailureCode::queue_full, FailureCode::broker_full, FailureCode::disk_full})
     counts.try_emplace(code);
+  refusals.reserve(counts.size());
   for (const auto& [code, count] : counts) refusals.emplace_back(enum_name(code), count);
   add(families, kOfRefusals, "reason", refusals);
 
