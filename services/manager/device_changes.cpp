@@ -73,8 +73,7 @@ bool DeviceChanges::call_for_new_plan(const Devices& devices,
   if (!differ_since_) differ_since_ = now;
   // The measurements of a load take a while to settle.
   const bool has_settled = now - cluster_changed_at_ >= calm_ / 2;
-  return !cluster_.empty() && has_settled && now - *differ_since_ >= calm_ &&
-         now - planned_at_ >= pause_;
+  return !cluster_.empty() && has_settled && now - *differ_since_ >= calm_ && now >= end_of_pause();
 }
 
 void DeviceChanges::note_first_plan(const Devices& devices, Milliseconds now) {

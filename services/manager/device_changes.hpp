@@ -26,6 +26,7 @@ class DeviceChanges {
   void note_first_plan(const Devices& devices, Milliseconds now);
   // An evaluation may fetch the whole model, so each one doubles the pause before the next.
   void note_evaluation(const Devices& devices, Milliseconds now);
+  [[nodiscard]] Milliseconds end_of_pause() const { return planned_at_ + pause_; }
 
  private:
   const Milliseconds calm_;

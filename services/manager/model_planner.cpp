@@ -260,8 +260,8 @@ void ModelPlanner::keep_plan(const Preparing& work, const PrepareFailed& event) 
   if (event.cause == Cause::passing) {
     objective_expires_at_ = much_later();
     stall_ = {stall_.plan, c_.now + tuning::kRetryInterval};
-  } else if (objective_ == "throughput" && refusals_ < tuning::kSecondOpinions) {
-    objective_expires_at_ = c_.now + (2 << refusals_++) * c_.config.calm;
+  } else if (objective_ == "throughput" && refusals_++ < tuning::kSecondOpinions) {
+    objective_expires_at_ = changes_.end_of_pause();
   }
 }
 

@@ -16,8 +16,8 @@ inline constexpr Milliseconds kRetryInterval{10'000};
 // The same for a model that serves, for which a better plan is not urgent.
 inline constexpr int kRetryInCalms = 32;
 // A stream is refused its plan only after this many further evaluations, because one may rest on a
-// bad measurement. Their pauses double, beginning with two calms.
-inline constexpr int kSecondOpinions = 3;
+// bad measurement.
+inline constexpr int kSecondOpinions = 2;
 
 // A device that comes and goes causes at most one evaluation in this time, which spares the disk.
 inline constexpr int kLongestPauseInCalms = 64;

@@ -67,7 +67,7 @@ TEST_F(Streams, OneBadMeasurementDoesNotKeepAStreamFromItsPlan) {
     }
     orders = effects_of<PrepareModel>(world.pass(1000));
   }
-  EXPECT_THAT(seconds, ::testing::ElementsAre(0, 60, 180, 420));
+  EXPECT_THAT(seconds, ::testing::ElementsAre(0, 60, 180));
 }
 
 TEST_F(Streams, AStreamReplacesThePreparationOfAPlanForSingleImages) {
