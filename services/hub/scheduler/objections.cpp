@@ -124,6 +124,15 @@ std::vector<protocol::TaskKey> owed_votes(const State& s, const Task& task,
   return owed;
 }
 
+bool can_be_replaced(const State& s, const WorkerId& worker,
+                     const partition::Partition& partition) {
+  return partition.worker.empty() &&
+         std::ranges::any_of(s.workers.devices(), [&](const Worker& other) {
+           return other.online && other.info.id != worker && !other.draining &&
+                  !s.workers.is_quarantined(other.info.id) && may_run(other, partition);
+         });
+}
+
 bool has_workers(const State& s, const PlanState& plan, const partition::Partition& partition) {
   const auto there = std::ranges::count_if(plan.routes_of(partition.name), [&](const auto& route) {
     return objection_to_partition(s, plan, partition, route.worker, As::alone) == Objection::none;

@@ -49,6 +49,8 @@ Objection objection_to_task(const State& s, const Task& task, const WorkerId& wo
 std::vector<protocol::TaskKey> owed_votes(const State& s, const Task& task, const WorkerId& worker);
 // Whether a worker that is not in quarantine, or a quorum of them, is there for the partition.
 bool has_workers(const State& s, const PlanState& plan, const partition::Partition& partition);
+// Whether the manager could give the partition to another worker than this one.
+bool can_be_replaced(const State& s, const WorkerId& worker, const partition::Partition& partition);
 
 // Why a job does not go on, for people: what stands against each worker of each partition that
 // could be computed.

@@ -193,13 +193,8 @@ void Attempts::blame(Task& task, const WorkerId& worker, bool was_isolated) {
   for (const Crash& crash : crashes) lost.insert(crash.first);
   std::string what = fmt::format("{} different workers were lost", lost.size());
   if (std::ssize(lost) < s_.config.max_workers_lost) {
-    const auto could_try = [&](const Worker& other) {
-      return other.online && other.info.id != worker && !other.draining &&
-             !workers_.is_quarantined(other.info.id) && task.partition().worker.empty() &&
-             may_run(other, task.partition());
-    };
     if (std::ssize(crashes) < s_.config.max_workers_lost + kExtraCrashes ||
-        (lost.size() == 1 && std::ranges::any_of(workers_.devices(), could_try)))
+        (lost.size() == 1 && can_be_replaced(s_, worker, task.partition())))
       return;
     what = fmt::format("workers were lost {} times", crashes.size());
   }

@@ -60,11 +60,7 @@ bool SecondTries::avoid_makers(Task& last, const WorkerId& worker) {
   for (const Task& task : last.job().tasks()) {
     if (&task != &last && !task.maker()) continue;
     const WorkerId& maker = &task == &last ? worker : task.maker()->worker;
-    const auto could_replace = [&](const Worker& other) {
-      return other.online && other.info.id != maker && !other.draining &&
-             !s_.workers.is_quarantined(other.info.id) && may_run(other, task.partition());
-    };
-    if (std::ranges::none_of(s_.workers.devices(), could_replace)) continue;
+    if (!can_be_replaced(s_, maker, task.partition())) continue;
     detour.avoided[task.key().partition] = maker;
     for (const PartitionName& stage : task.stages()) detour.avoided[stage] = maker;
     if (task.routes().size() < 2) attempts_.request_backup(task.key());

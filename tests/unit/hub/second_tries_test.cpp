@@ -17,6 +17,15 @@ class SecondTry : public testing::Test {
     w.workers.at("w2").info.memory_bytes = second_memory;
     for (const Event& event : w.workers.at("w2").hello()) w.step(event);
   }
+  // One of three replicas is away, and another computes wrongly.
+  void begin_tie() {
+    partition::replicate(w.plan, {partition::Replication::Mode::majority, 3, 2});
+    for (const char* id : {"w3", "w2", "w1"}) w.add_worker(id, true);
+    w.deploy();
+    w.kill_worker("w3");
+    w.workers.at("w2").lie = wrong;
+    w.infer("job");
+  }
   // As a manager does for the hub's requests.
   void add_backups() {
     protocol::SetRoutes set{w.plan.id(), {}, ""};
@@ -104,12 +113,7 @@ TEST_F(SecondTry, AnOverflowOnTwoWorkersFailsTheJob) {
 }
 
 TEST_F(SecondTry, ATiedVoteWaitsForTheMissingReplica) {
-  partition::replicate(w.plan, {partition::Replication::Mode::majority, 3, 2});
-  for (const char* id : {"w3", "w2", "w1"}) w.add_worker(id, true);
-  w.deploy();
-  w.kill_worker("w3");
-  w.workers.at("w2").lie = wrong;
-  w.infer("job");
+  begin_tie();
   w.pass(100'000);
   EXPECT_THAT(w.query("status")["models"][0].value("problem", ""),
               testing::HasSubstr("replicas disagree"));
@@ -122,12 +126,7 @@ TEST_F(SecondTry, ATiedVoteWaitsForTheMissingReplica) {
 }
 
 TEST_F(SecondTry, ATiedVoteDoesNotWaitForEver) {
-  partition::replicate(w.plan, {partition::Replication::Mode::majority, 3, 2});
-  for (const char* id : {"w3", "w2", "w1"}) w.add_worker(id, true);
-  w.deploy();
-  w.kill_worker("w3");
-  w.workers.at("w2").lie = wrong;
-  w.infer("job");
+  begin_tie();
   w.pass(600'000);
   EXPECT_TRUE(w.answers("job").empty());
   w.pass(600'000);
