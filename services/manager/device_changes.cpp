@@ -27,7 +27,7 @@ bool have_similar_links(const Device& a, const Device& b) {
     const double image_s = device.picture_bytes / rate_of(times.arriving_s);
     return std::array{rate_of(times.sending_s), rate_of(times.arriving_s),
                       std::max(device.round_trip_s, tuning::kShortRoundTrip_s),
-                      std::max(image_s, tuning::kShortTransfer_s)};
+                      std::max(image_s, tuning::kShortImageTransfer_s)};
   };
   return std::ranges::equal(measures(a), measures(b), [](double x, double y) {
     return are_close(x, y, tuning::kSimilarLinks);

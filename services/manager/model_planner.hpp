@@ -98,9 +98,9 @@ class ModelPlanner {
   std::variant<Idle, Preparing, Offering, Waiting> state_;
   Milliseconds repair_at_{0};
   Stall stall_;
-  std::string objective_;  // For which the model was last planned.
+  std::string objective_;  // The objective of the latest preparation.
   Milliseconds objective_expires_at_ = Milliseconds::max();
-  int refusals_ = 0;  // Of a plan for the current stream.
+  int refusals_ = 0;  // How often the current stream was refused a new plan.
   DeviceChanges changes_;
 };
 

@@ -21,7 +21,7 @@ inline constexpr int kSecondOpinions = 2;
 
 // A device that comes and goes causes at most one evaluation in this time, which spares the disk.
 inline constexpr int kLongestPauseInCalms = 64;
-// The pause begins anew after it has passed this many times without an evaluation.
+// The pause returns to its minimum after this many pauses without an evaluation.
 inline constexpr int kQuietPauses = 8;
 
 // Two speeds count as equal above this ratio. Less would not yield a plan that is 20 % better.
@@ -31,6 +31,6 @@ inline constexpr double kSimilarLinks = 0.5;
 // Links beyond these limits are all alike, because they add little to a task's time.
 inline constexpr double kFastLinkRate = 60e6;  // In bytes per second.
 inline constexpr double kShortRoundTrip_s = 0.005;
-inline constexpr double kShortTransfer_s = 0.05;  // Of an image.
+inline constexpr double kShortImageTransfer_s = 0.05;
 
 }  // namespace hyps::manager::tuning

@@ -6,7 +6,6 @@
 #include <optional>
 
 #include "common/base/units.hpp"
-#include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "services/cli/cluster/trial.hpp"

@@ -10,7 +10,6 @@
 #include "common/base/units.hpp"
 #include "common/plan/exposure/leaves.hpp"
 #include "common/plan/partition/levels.hpp"
-#include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/planning.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"

@@ -30,7 +30,7 @@ class Attempts : Rules {
   void resend(const protocol::TaskKey& key, const WorkerId& worker);
   void resend_all(const WorkerId& worker);
   void lose_worker(const WorkerId& worker, Loss loss, const std::string& why);
-  // For a worker that was already lost.
+  // Blames a recently lost worker's last task, if the loss turns out to be a crash.
   void count_crash(const WorkerId& worker, Loss loss);
   // Revokes the attempts of workers that the plan's routes no longer name.
   void revoke_moved(const PlanState& plan);
@@ -70,7 +70,7 @@ class Attempts : Rules {
   Lifecycle& lifecycle_;
   Delivery& delivery_;
   Replicas& replicas_;
-  std::map<WorkerId, LastTask> last_tasks_;  // Of the workers that have just been lost.
+  std::map<WorkerId, LastTask> last_tasks_;  // What recently lost workers were running.
 };
 
 }  // namespace hyps::hub

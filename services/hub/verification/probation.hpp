@@ -39,7 +39,7 @@ class Probation : Rules {
     JobId job;
     Blob image;
     Blob reference;                      // The result of the trusted workers.
-    std::set<std::string> fingerprints;  // Theirs.
+    std::set<std::string> fingerprints;  // The fingerprints of those workers.
   };
 
   void notice_crash(const Worker& worker, Test& test);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/frugal.hpp"

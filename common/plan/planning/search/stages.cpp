@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/search/balance.hpp"
