@@ -5,8 +5,9 @@
 
 namespace hyps {
 
-// One of the loopback that nobody listens on, below those the kernel gives to clients, so that no
-// outgoing connection takes it before its finder does.
-Result<int> free_port();
+// Reserves `count` consecutive ports of the loopback until this process ends, and returns the
+// first. No other process is given them, but a server that sets SO_REUSEADDR can listen on them.
+// They are below the range of outgoing connections.
+Result<int> free_port(int count = 1);
 
 }  // namespace hyps

@@ -27,6 +27,8 @@ class Proxy {
 
   Proxy(int target_port, std::uint64_t seed) : target_port_(target_port), random_(seed) {
     listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int on = 1;
+    ::setsockopt(listener_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     sockaddr_in address = loopback(port_);
     const bool listens =
         ::bind(listener_, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0 &&

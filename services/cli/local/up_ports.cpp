@@ -7,7 +7,6 @@
 
 #include "common/base/file.hpp"
 #include "common/base/port.hpp"
-#include "common/cluster/transport/probe.hpp"
 #include "services/cli/local/taken_port.hpp"
 
 namespace hyps::cli {
@@ -16,7 +15,7 @@ namespace {
 class PortPicker {
  public:
   explicit PortPicker(const Ports& wanted)
-      : taken_{wanted.broker, wanted.page, wanted.metrics, wanted.http} {}
+      : wanted_{wanted.broker, wanted.page, wanted.metrics, wanted.http} {}
 
   Result<Ports> pick(const Ports& wanted) {
     Ports ports;
@@ -38,17 +37,12 @@ class PortPicker {
 
   Result<int> pick_free(int count) {
     for (;;) {
-      HYPS_TRY(const int first, free_port());
-      int next = first;
-      while (next < first + count && taken_.insert(next).second &&
-             !bus::probe("127.0.0.1", next, 100)) {
-        ++next;
-      }
-      if (next == first + count) return first;
+      HYPS_TRY(const int first, free_port(count));
+      if (wanted_.lower_bound(first) == wanted_.lower_bound(first + count)) return first;
     }
   }
 
-  std::set<int> taken_;
+  std::set<int> wanted_;
 };
 
 }  // namespace
