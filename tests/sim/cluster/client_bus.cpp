@@ -103,7 +103,8 @@ bool ClientBus::send_next() {
     if (!bulk) return false;
     const auto most = kSmallestChunk + world_.random.below(kLargestChunk - kSmallestChunk) +
                       world_.image_padding / 4;
-    auto frame = bulk->source(std::min<std::size_t>(bulk->bytes, most));
+    auto frame = bulk->source(world_.has_tiny_chunks ? std::min<std::size_t>(bulk->bytes, most)
+                                                     : bulk->bytes);
     if (!frame) return true;
     if (frame->empty()) {
       lanes_.put_aside(std::move(*bulk));

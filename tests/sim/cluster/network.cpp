@@ -49,16 +49,18 @@ bool wants(const Connection& connection, const std::string& topic) {
 
 // ---- lines --------------------------------------------------------------------------------------
 
-void Network::travel_up(const ConnectionPtr& connection, Action action) {
-  connection->last_up = std::max(connection->last_up, world_.clock.now() + latency());
+void Network::travel_up(const ConnectionPtr& connection, std::size_t bytes, Action action) {
+  connection->last_up =
+      std::max(connection->last_up, world_.clock.now() + latency(connection->client, true, bytes));
   world_.clock.at(connection->last_up,
                   [this, client = connection->client, action = std::move(action)]() mutable {
                     arrive(client, true, std::move(action));
                   });
 }
 
-void Network::travel_down(const ConnectionPtr& connection, Action action) {
-  connection->last_down = std::max(connection->last_down, world_.clock.now() + latency());
+void Network::travel_down(const ConnectionPtr& connection, std::size_t bytes, Action action) {
+  connection->last_down = std::max(connection->last_down,
+                                   world_.clock.now() + latency(connection->client, false, bytes));
   world_.clock.at(connection->last_down,
                   [this, client = connection->client, action = std::move(action)]() mutable {
                     arrive(client, false, std::move(action));
@@ -133,7 +135,7 @@ ConnectionPtr Network::connect(const std::string& client, std::vector<std::strin
 }
 
 void Network::close(const ConnectionPtr& connection) {
-  travel_up(connection, [this, connection] { drop(connection); });
+  travel_up(connection, 0, [this, connection] { drop(connection); });
 }
 
 // Ends the session, and says its will.
@@ -143,7 +145,7 @@ void Network::drop(ConnectionPtr connection) {
   const auto session = sessions_.find(connection->client);
   if (session != sessions_.end() && session->second == connection) sessions_.erase(session);
   if (!connection->will.topic.empty()) publish(connection->will);
-  travel_down(connection, [connection] { lose(connection); });
+  travel_down(connection, 0, [connection] { lose(connection); });
 }
 
 void Network::lose(const ConnectionPtr& connection) {
@@ -158,17 +160,18 @@ void Network::crash_broker() {
   inputs = {};
   for (auto& [client, connection] : std::exchange(sessions_, {})) {
     connection->at_broker = false;
-    travel_down(connection, [gone = connection] { lose(gone); });
+    travel_down(connection, 0, [gone = connection] { lose(gone); });
   }
 }
 
 // ---- messages -----------------------------------------------------------------------------------
 
 void Network::send(const ConnectionPtr& connection, std::uint64_t serial, bus::Message message) {
-  travel_up(connection, [this, connection, serial, message = std::move(message)] {
+  const std::size_t bytes = message.payload.size();
+  travel_up(connection, bytes, [this, connection, serial, message = std::move(message)] {
     if (!connection->at_broker) return;
     publish(message);
-    travel_down(connection, [connection, serial] {
+    travel_down(connection, 0, [connection, serial] {
       if (!connection->at_broker) return;
       if (const auto socket = connection->socket.lock()) socket->on_acknowledged(serial);
     });
@@ -176,7 +179,7 @@ void Network::send(const ConnectionPtr& connection, std::uint64_t serial, bus::M
 }
 
 void Network::pulse(const std::string& client, bus::Message message) {
-  world_.clock.after(latency(), [this, client, message = std::move(message)] {
+  world_.clock.after(latency(client, true, 0), [this, client, message = std::move(message)] {
     arrive(client, true, [this, message] {
       if (broker_up_) publish(message);
     });
@@ -208,7 +211,7 @@ void Network::forward(const ConnectionPtr& to, bus::Message message) {
 }
 
 void Network::deliver(const ConnectionPtr& to, const bus::Message& message) {
-  travel_down(to, [to, message] {
+  travel_down(to, message.payload.size(), [to, message] {
     if (!to->at_broker) return;
     if (const auto socket = to->socket.lock()) socket->on_message(message);
   });

@@ -60,6 +60,8 @@ class Network {
 
   // Sees every message the broker takes.
   std::function<void(const bus::Message&)> tap;
+  // The time that a packet takes to the broker, or from it. By default, it is random.
+  std::function<Milliseconds(const std::string& client, bool up, std::size_t bytes)> transit;
   InputQueue inputs;
 
  private:
@@ -72,9 +74,11 @@ class Network {
     std::deque<Action> held;
   };
 
-  [[nodiscard]] Milliseconds latency() { return world_.random_ms(0, world_.latency_ms); }
-  void travel_up(const ConnectionPtr& connection, Action action);
-  void travel_down(const ConnectionPtr& connection, Action action);
+  [[nodiscard]] Milliseconds latency(const std::string& client, bool up, std::size_t bytes) {
+    return transit ? transit(client, up, bytes) : world_.random_ms(0, world_.latency_ms);
+  }
+  void travel_up(const ConnectionPtr& connection, std::size_t bytes, Action action);
+  void travel_down(const ConnectionPtr& connection, std::size_t bytes, Action action);
   void arrive(const std::string& client, bool up, Action action);
   void publish(bus::Message message);
   void forward(const ConnectionPtr& to, bus::Message message);

@@ -49,9 +49,10 @@ struct World {
   Rates rates;
   std::int64_t latency_ms = 3;               // at most, each way
   std::size_t max_queued_messages = 20'000;  // of a bus
-  std::uint64_t images = 4;                  // The number of different images that users send.
-  std::size_t image_padding = 0;             // Further bytes in each. Chunks grow with them.
-  test::Disk disk;                           // the hub's
+  bool has_tiny_chunks = true;
+  std::uint64_t images = 4;       // The number of different images that users send.
+  std::size_t image_padding = 0;  // Further bytes in each. Chunks grow with them.
+  test::Disk disk;                // the hub's
   std::int64_t disk_free = std::int64_t{1} << 40U;
   bool are_workers_repaired = false;
   std::set<Digest> tolerable_lies;  // too small to count among different arithmetic

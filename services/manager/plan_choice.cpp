@@ -1,0 +1,184 @@
+#include "services/manager/plan_choice.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <utility>
+
+#include "common/cluster/protocol/split_streams.hpp"
+#include "common/plan/partition/bands.hpp"
+#include "common/plan/partition/levels.hpp"
+#include "common/plan/partition/partition.hpp"
+#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/copies.hpp"
+#include "common/plan/planning/observed.hpp"
+#include "common/plan/planning/policy.hpp"
+#include "common/plan/planning/refine.hpp"
+#include "common/plan/profile/node_times.hpp"
+#include "common/vision/image/placement.hpp"
+#include "services/manager/routes.hpp"
+
+namespace hyps::manager {
+
+using Cause = PrepareFailed::Cause;
+
+namespace {
+
+using Shape = planning::Policy::Shape;
+
+Result<partition::Plan> given_plan(const cnn::Graph& graph, const std::string& json) {
+  HYPS_TRY(auto plan, partition::plan_from_json(json));
+  HYPS_CHECK(partition::check(plan));
+  if (plan.model_digest != partition::digest_of(graph)) {
+    return Error{ErrorKind::invalid,
+                 "the plan given was made for another model, or with another --input or --weights"};
+  }
+  return plan;
+}
+
+// Whether it is the model's fault that it cannot be planned: then no worker would do.
+Status plan_without_limits(const cnn::Graph& graph, const std::string& name) {
+  partition::Request request;
+  request.model_name = name;
+  request.threshold.value = std::numeric_limits<std::int64_t>::max() / 2;
+  const auto plan = partition::make_plan(graph, request);
+  return plan ? Status() : Status(plan.error());
+}
+
+std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
+                                                    const BuildOrder& order,
+                                                    const std::vector<planning::Device>& devices) {
+  if (!order.wanted_plan_json.empty()) {
+    auto plan = given_plan(graph, order.wanted_plan_json);
+    if (!plan) return failure(plan.error());
+    return std::move(*plan);
+  }
+  partition::Replication replication;
+  if (!order.wanted_replication.empty()) {
+    auto wanted = partition::replication_from_json(order.wanted_replication);
+    if (!wanted) return failure(wanted.error());
+    replication = *wanted;
+  }
+  auto objective = Result<partition::Objective>(partition::Objective::latency);
+  if (!order.wanted_objective.empty()) {
+    objective = partition::objective_named(order.wanted_objective);
+    if (!objective) return failure(objective.error());
+  }
+  const protocol::ModelOptions& options = order.options;
+  auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
+  if (!wishes) return failure(wishes.error());
+  wishes->replicas = replication.replicas;
+  const std::string strategy = options.strategy.empty() ? "auto" : options.strategy;
+  if (std::ranges::count(planning::strategy_names(), strategy) == 0) {
+    return failure(invalid("unknown strategy '" + strategy + "'; upgrade the manager"));
+  }
+  auto plan = planning::plan_for(graph, order.model.text, devices, *objective,
+                                 planning::strategy_named(strategy), *wishes);
+  if (plan) {
+    partition::replicate(*plan, replication);
+    return std::move(*plan);
+  }
+  const Status possible = plan_without_limits(graph, order.model.text);
+  if (!possible) return failure(possible.error());
+  return BuildFailure{Cause::workers, plan.error().message};
+}
+
+// Adds the bands and shortcuts that a given plan may lack.
+void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::Capabilities& hub,
+                     const std::vector<planning::Device>& devices, partition::Plan& plan) {
+  // Without the feature, a worker would take a band for the whole image; @picture excludes it.
+  const bool all_know = std::none_of(devices.begin(), devices.end(), [](const auto& device) {
+    return !device.features.picture && device.safe_zone;
+  });
+  planning::finish(graph, plan, devices,
+                   {has_picture || all_know, hub.has(protocol::capability::kBands),
+                    hub.has(protocol::capability::kSplitStreams)});
+  if (has_picture || partition::gives_bands(plan.partitions.front()) ||
+      partition::has_shortcuts(plan)) {
+    partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
+  }
+  if (hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
+}
+
+// Says why it is not.
+std::optional<std::string> is_no_better(const partition::Plan& plan, const BuildOrder& order,
+                                        const std::vector<planning::Device>& devices) {
+  const Running& running = order.running;
+  const auto now = partition::plan_from_json(running.plan_json);
+  if (!now) return std::nullopt;
+  if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
+  // The network decodes, although the cluster no longer allows it.
+  if (partition::network_decodes(*now) &&
+      !(order.hub.has(protocol::capability::kSplitStreams) && planning::can_all_decode(devices)))
+    return std::nullopt;
+  planning::Placement placement;
+  for (const protocol::Route& route : running.routes) {
+    const partition::Partition* part = now->find(route.partition);
+    const bool is_first = placement.worker_of.emplace(route.partition, route.worker).second;
+    if (!is_first && part != nullptr && part->replication.replicas > 1)
+      placement.copies[route.partition].push_back(route.worker);
+  }
+  const planning::Deployment deployment{
+      .has_constraints = order.options.has_constraints(),
+      .serves_stream = plan.objective == partition::Objective::throughput,
+  };
+  const planning::Policy old_policy = planning::policy_for(*now, deployment);
+  const planning::Policy policy = planning::policy_for(plan, deployment);
+  // A single image gains nothing from copies.
+  if (policy.has_copies && old_policy.has_copies)
+    placement = planning::with_copies(*now, placement, devices);
+  const auto by_objective = [&](const partition::Plan& any, const planning::Placement& placed) {
+    return planning::forecast_of(any, placed, devices, {}).by(plan.objective);
+  };
+  const double takes_now = by_objective(*now, placement);
+  const double would_take =
+      by_objective(plan, policy.has_copies ? planning::place_alone(plan, devices, deployment)
+                                           : planning::place(plan, devices, {}, {}));
+  // A fused stream spares the hub's disk, which is worth a change even without a gain in speed.
+  if (policy.has_copies && policy.shape == Shape::uncut && old_policy.shape != Shape::uncut) {
+    return std::nullopt;
+  }
+  if (would_take < takes_now * planning::replacement_threshold(plan, devices)) return std::nullopt;
+  return fmt::format("for {}, another plan is predicted to take {:.0f} % of this plan's time",
+                     partition::to_string(plan.objective), 100 * would_take / takes_now);
+}
+
+// As the planner sees them for this model.
+std::vector<planning::Device> devices_of(const cnn::Graph& graph, bool has_picture,
+                                         const BuildOrder& order) {
+  auto devices = planning::Needs{.picture = has_picture}.restrict(order.devices);
+  for (const Error& problem : profile::take_profiles(order.profiles, graph, devices)) {
+    runtime::log_warn("profile.unreadable", {{"error", problem.message}});
+  }
+  planning::take_map_parts(graph, devices);
+  if (order.wanted_objective.empty() || order.wanted_objective == "latency")
+    planning::take_corrections(graph, devices);
+  return devices;
+}
+
+}  // namespace
+
+BuildFailure failure(const Error& error) {
+  const bool passing = error.kind == ErrorKind::io || error.kind == ErrorKind::overloaded ||
+                       error.kind == ErrorKind::corrupt;
+  return {passing ? Cause::passing : Cause::model, error.message};
+}
+
+std::variant<partition::Plan, BuildFailure> choose_plan(const cnn::Graph& graph, bool has_picture,
+                                                        const BuildOrder& order) {
+  const auto devices = devices_of(graph, has_picture, order);
+  auto planned = plan_of(graph, order, devices);
+  auto* plan = std::get_if<partition::Plan>(&planned);
+  if (plan == nullptr) return planned;
+  if (!order.repairs) add_what_is_new(graph, has_picture, order.hub, devices, *plan);
+  if (order.running.plan_json.empty()) return planned;
+  if (auto why = is_no_better(*plan, order, devices))
+    return BuildFailure{Cause::running, std::move(*why)};
+  // The same cuts with a better placement need a new ID, because routes would otherwise stay.
+  if (partition::to_json(*plan) == order.running.plan_json) ++plan->threshold.value;
+  return planned;
+}
+
+}  // namespace hyps::manager
