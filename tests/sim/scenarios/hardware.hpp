@@ -33,7 +33,7 @@ struct Pi {
 
   // The time that one core spends on sending or receiving a packet.
   [[nodiscard]] double packet_ms(std::size_t bytes) const {
-    return (0.5 + 12e-6 * static_cast<double>(bytes)) * kPi5Gflops / gflops;
+    return (0.7 + 20e-6 * static_cast<double>(bytes)) * kPi5Gflops / gflops;
   }
   void spend(double core_ms) { taken_ms += core_ms / kCores; }
 

@@ -163,7 +163,7 @@ class Player {
 
   void add_publisher(Line& line) {
     const std::string& kind = line.words[0];
-    Publisher::Load load{ModelName(line.words.at(1)), std::size_t(1000 * line.take("kb", 200))};
+    Publisher::Load load{ModelName(line.words.at(1)), std::size_t(1000 * line.take("kb", 120))};
     if (kind == "stream") load.in_flight = static_cast<int>(line.take("in-flight", 20));
     if (kind == "images") load.period = milliseconds_of(line.take("every", 1));
     if (kind == "cameras") {
