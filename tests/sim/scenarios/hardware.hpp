@@ -33,15 +33,17 @@ struct Pi {
 
   // The time that one core spends on sending or receiving a packet.
   [[nodiscard]] double packet_ms(std::size_t bytes) const {
-    return (0.7 + 20e-6 * static_cast<double>(bytes)) * kPi5Gflops / gflops;
+    return (0.8 + 22e-6 * static_cast<double>(bytes)) * kPi5Gflops / gflops;
   }
   void spend(double core_ms) { taken_ms += core_ms / kCores; }
 
   double gflops = 37;      // A Pi 4.
+  double efficiency = 0.8;  // The share of its benchmark speed that networks reach.
   double memory_mb = 256;  // The worker's budget.
   double link_mbit = 1000;
   double delay_ms = 0;  // In each direction.
   double taken_ms = 0;  // The total time by which other work has delayed the worker.
+  bool is_computing = false;
   Queue sending;
   Queue receiving;
 };

@@ -94,7 +94,8 @@ void HubNode::on_start() {
 void HubNode::receive(bus::Message message) {
   if (bus::worker_of_beat(message.topic))
     return rounds_->take_beat(message.topic, std::move(message.payload));
-  const double ms = site_.hardware.pis.at(Hardware::kFirst).packet_ms(message.payload.size());
+  const Pi& pi = site_.hardware.pis.at(Hardware::kFirst);
+  const double ms = pi.packet_ms(message.payload.size()) * (pi.is_computing ? 2 : 1);
   later(thread_.add(ms, world_.clock.now()), [this, message = std::move(message)] {
     if (!rounds_->take_echo(message)) inbox_->take(message, now().steady);
     end_round_soon();

@@ -95,6 +95,7 @@ class Player {
       const std::string id = "w" + std::to_string(number);
       Pi& pi = site_.hardware.pis[id];
       pi.gflops = line.take("gflops", pi.gflops);
+      pi.efficiency = line.take("efficiency", pi.efficiency);
       pi.memory_mb = line.take("memory", pi.memory_mb);
       pi.link_mbit = line.take("link", pi.link_mbit);
       pi.delay_ms = line.take("delay", pi.delay_ms);

@@ -12,7 +12,6 @@ namespace hyps::sim {
 namespace {
 
 // These differ from the planner's assumptions, as a real Pi does.
-constexpr double kShareOfBenchmark = 0.8;
 constexpr double kFlopsPerWeightByte = 12;
 constexpr double kFlopsPerImageByte = 5000;
 
@@ -97,6 +96,7 @@ void WorkerNode::on_start() {
 }
 
 void WorkerNode::on_crash() {
+  pi_.is_computing = false;
   life_->bus->stop();
   bury(std::exchange(life_, nullptr));
 }
@@ -232,8 +232,10 @@ void WorkerNode::perform(const worker::Log& effect) {
 void WorkerNode::compute(double flops, std::function<void(double ms)> then) {
   life_->work.emplace_back([=, this] {
     const double noise = static_cast<double>(world_.random.between(95, 105)) / 100;
-    const double ms = noise * flops * 1e-6 / (kShareOfBenchmark * pi_.gflops);
+    const double ms = noise * flops * 1e-6 / (pi_.efficiency * pi_.gflops);
+    pi_.is_computing = true;
     run_for(ms, [=, this, began = world_.clock.now()] {
+      pi_.is_computing = false;
       then(std::max(ms, static_cast<double>((world_.clock.now() - began).count())));
       life_->work.pop_front();
       if (!life_->work.empty()) life_->work.front()();
