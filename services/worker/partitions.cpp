@@ -21,6 +21,12 @@ bool holds_memory(const Partition& partition) {
          (partition.state == PartitionState::loaded && !partition.streams());
 }
 
+// Such a partition has no weights, so it loads again at once.
+bool is_step(const Partition& partition) {
+  const auto kind = hyps::partition::kind_named(partition.assigned.kind);
+  return kind && !hyps::partition::has_layers(*kind);
+}
+
 void append(Effects& effects, Effects more) {
   effects.insert(effects.end(), std::make_move_iterator(more.begin()),
                  std::make_move_iterator(more.end()));
@@ -276,10 +282,15 @@ Effects Partitions::load(Partition& partition,
 
 Partition* Partitions::preloadable() {
   const std::uint64_t free_bytes = budget_.total - used_bytes();
+  std::uint64_t of_steps = 0;
+  for (const auto& [key, partition] : partitions_) {
+    if (holds_memory(partition) && is_step(partition)) of_steps += partition.assigned.memory_bytes;
+  }
   Partition* first = nullptr;
   for (auto& [key, partition] : partitions_) {
     if (partition.state != PartitionState::on_disk) continue;
-    if (partition.assigned.memory_bytes > free_bytes) continue;
+    const bool may_evict_steps = partition.last_used == 0 && !is_step(partition);
+    if (partition.assigned.memory_bytes > free_bytes + (may_evict_steps ? of_steps : 0)) continue;
     if (first == nullptr || partition.order < first->order) first = &partition;
   }
   return first;

@@ -94,7 +94,8 @@ class Partitions {
   // fits (small ones whose room turns out not to be needed stay); then loads.
   // REQUIRES: usable and not loaded; nothing is loading or computing.
   Effects load(Partition& partition, const std::function<bool(const Partition&)>& has_work);
-  // The first that may be loaded ahead without evicting another one.
+  // The first that may be loaded ahead without evicting another one. For its first load, a part of
+  // a network may evict ingest, joins and report, because its plan starts only once it is loaded.
   [[nodiscard]] Partition* preloadable();
   // Divides what room there is among the weights of those that stream: all stay resident if they
   // fit beside the largest activations, else those of the first partitions. Tells what changed.

@@ -45,6 +45,16 @@ TEST(WorkerPartition, AssignedOnesAreFetchedAndLoadedAheadWhileTheyFit) {
   EXPECT_EQ(beat.resident_bytes, 18U);
 }
 
+TEST(WorkerPartition, OneThatNeedsTheWholeBudgetIsLoadedAheadOfAStepButOnlyOnce) {
+  World world(config(25));
+  auto ingest = assigned("ingest", 1);
+  ingest.kind = "ingest";
+  world.ready({ingest});
+  world.settle(world.assign({ingest, assigned("v1", 25)}));
+  EXPECT_THAT(loaded(world.all), ElementsAre("v1"));
+  EXPECT_THAT(loaded(compute(world, "ingest", "j1")), ElementsAre("ingest"));
+}
+
 TEST(WorkerPartition, TheLeastRecentlyUsedMakesRoom) {
   World world(config(25));
   world.ready({assigned("v1"), assigned("v2"), assigned("v3")});
