@@ -28,6 +28,7 @@ struct BuildOrder {
   std::filesystem::path profiles = {};  // folder with <worker>.json of those that were profiled
   protocol::ModelOptions options = {};
   protocol::Capabilities hub = {};
+  planning::Deployment deployment = {};
 };
 
 struct BuildFailure {

@@ -17,7 +17,7 @@ bool is_voted(const ModelRecord& model) {
   return replication && replication->votes();
 }
 
-bool may_copy_votes(const HubView& hub) {
+bool has_split_streams(const HubView& hub) {
   return hub.capabilities().has(protocol::capability::kSplitStreams);
 }
 
@@ -45,32 +45,25 @@ void Context::forget_removed_plans() {
 std::string Context::objective_of(const ModelRecord& model) const {
   const std::string wanted = model.wanted_objective.empty() ? "latency" : model.wanted_objective;
   const bool may_be_copied =
-      model.wanted_replication.empty() || (is_voted(model) && may_copy_votes(hub));
+      model.wanted_replication.empty() || (is_voted(model) && has_split_streams(hub));
   const bool follows_load = wanted == "latency" && !model.options.fixed_objective &&
                             model.wanted_plan_json.empty() && may_be_copied;
   return follows_load && hub.is_streaming(model.name) ? "throughput" : wanted;
 }
 
-planning::Policy Context::policy_of(const ModelRecord& model, const partition::Plan& plan) const {
-  return planning::policy_for(
-      plan, {.has_constraints = model.options.has_constraints(),
-             .has_manual_cuts = !model.wanted_plan_json.empty() && !model.options.copies,
-             .serves_stream = objective_of(model) == "throughput",
-             .may_copy_votes = may_copy_votes(hub)});
-}
-
-// A network that decodes hides whether a different vote is due to the decoder or to the layers.
-// Spot checks also need the decoded image, because their reference may be from another decoder.
-protocol::Capabilities Context::capabilities_for(const ModelRecord& model) const {
+planning::Deployment Context::deployment_of(const ModelRecord& model) const {
   std::set<std::string_view> decoders;
   for (const protocol::WorkerState& worker : hub.snapshot().workers) {
     if (worker.online && worker.info.safe_zone)
       decoders.insert(protocol::decoders_of(worker.info.arithmetic));
   }
-  protocol::Capabilities usable = hub.capabilities();
-  if ((decoders.size() > 1 && is_voted(model)) || std::ranges::any_of(model.files, is_reference))
-    std::erase(usable.names, protocol::capability::kSplitStreams);
-  return usable;
+  // The references of spot checks may be from any decoder.
+  return {.has_constraints = model.options.has_constraints(),
+          .has_manual_cuts = !model.wanted_plan_json.empty() && !model.options.copies,
+          .serves_stream = objective_of(model) == "throughput",
+          .has_split_streams = has_split_streams(hub),
+          .compares_decoders = (decoders.size() > 1 && is_voted(model)) ||
+                               std::ranges::any_of(model.files, is_reference)};
 }
 
 }  // namespace hyps::manager

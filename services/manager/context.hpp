@@ -30,10 +30,11 @@ class Context {
   void forget_removed_plans();
   // The objective that was given or, by default, the one that the model's load calls for.
   [[nodiscard]] std::string objective_of(const protocol::ModelRecord& model) const;
+  [[nodiscard]] planning::Deployment deployment_of(const protocol::ModelRecord& model) const;
   [[nodiscard]] planning::Policy policy_of(const protocol::ModelRecord& model,
-                                           const partition::Plan& plan) const;
-  // The capabilities of the hub that a new plan of this model may rely on.
-  [[nodiscard]] protocol::Capabilities capabilities_for(const protocol::ModelRecord& model) const;
+                                           const partition::Plan& plan) const {
+    return planning::policy_for(plan, deployment_of(model));
+  }
 
   void publish(protocol::Message message) { effects.emplace_back(Publish{std::move(message)}); }
   void log(Log::Level level, std::string_view event, runtime::Fields fields) {

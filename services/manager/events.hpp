@@ -8,7 +8,7 @@
 
 #include "common/cluster/protocol/messages.hpp"
 #include "common/cluster/runtime/log.hpp"
-#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/policy.hpp"
 
 namespace hyps::manager {
 
@@ -69,6 +69,7 @@ struct PrepareModel {  // answered by Prepared or PrepareFailed
   std::vector<protocol::BundleRef> were = {};
   protocol::ModelOptions options = {};
   protocol::Capabilities hub = {};
+  planning::Deployment deployment = {};
 };
 using Log = runtime::LogLine;
 

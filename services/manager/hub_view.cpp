@@ -7,6 +7,7 @@
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/observed.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::manager {
 
@@ -115,7 +116,8 @@ std::vector<planning::Device> HubView::devices_with(const ModelName& model) cons
     for (auto& device : devices) device.picture_bytes = static_cast<double>(told->second);
   }
   if (report_) {
-    const double assumed = report_->disk_rate > 0 ? report_->disk_rate : planning::kCardWriteRate;
+    const double assumed =
+        report_->disk_rate > 0 ? report_->disk_rate : planning::tuning::kCardWriteRate;
     const double disk_rate = volatile_.contains(model) ? 0 : assumed;
     const auto hub = paces_.contains(WorkerId()) ? paces_.at(WorkerId()) : protocol::Pace();
     for (auto& device : devices)

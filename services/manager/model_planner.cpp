@@ -202,7 +202,8 @@ void ModelPlanner::prepare(Reason reason, WorkNumber work) {
                      .running = {},
                      .were = {},
                      .options = model.options,
-                     .hub = c_.capabilities_for(model)};
+                     .hub = c_.hub.capabilities(),
+                     .deployment = c_.deployment_of(model)};
   std::erase_if(order.files, is_reference);
   if (reason != Reason::deployment) order.were = model.bundles;
   if (reason != Reason::repair) {

@@ -86,10 +86,10 @@ void Placer::place(const ModelRecord& model, const partition::Plan& plan, const 
 
 Routing Placer::wanted_routing(const ModelRecord& model, partition::Plan plan,
                                const std::vector<Route>& old, const Usage& others) const {
-  for (partition::Partition& part : plan.partitions) {
-    if (!partition::has_layers(part.kind)) part.replication = partition::step_replication(plan);
-  }
   const planning::Policy policy = c_.policy_of(model, plan);
+  for (partition::Partition& part : plan.partitions) {
+    if (!partition::has_layers(part.kind)) part.replication = policy.steps;
+  }
   const auto devices = policy.needs.restrict(c_.hub.devices_with(model.name));
   Routing wanted = route(plan, old, devices, others.essential, max_epoch_ + 1);
   const auto new_epoch = [&] { return highest_epoch(wanted.routes) + 1; };

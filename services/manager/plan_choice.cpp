@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "common/cluster/protocol/split_streams.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/levels.hpp"
 #include "common/plan/partition/partition.hpp"
@@ -61,11 +60,9 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
     if (!wanted) return failure(wanted.error());
     replication = *wanted;
   }
-  auto objective = Result<partition::Objective>(partition::Objective::latency);
-  if (!order.wanted_objective.empty()) {
-    objective = partition::objective_named(order.wanted_objective);
-    if (!objective) return failure(objective.error());
-  }
+  const auto objective = partition::objective_named(
+      order.wanted_objective.empty() ? "latency" : order.wanted_objective);
+  if (!objective) return failure(objective.error());
   const protocol::ModelOptions& options = order.options;
   auto wishes = planning::parse_wishes(options.pins, options.forbidden, options.tiers);
   if (!wishes) return failure(wishes.error());
@@ -86,20 +83,20 @@ std::variant<partition::Plan, BuildFailure> plan_of(const cnn::Graph& graph,
 }
 
 // Adds the bands and shortcuts that a given plan may lack.
-void add_what_is_new(const cnn::Graph& graph, bool has_picture, const protocol::Capabilities& hub,
+void add_what_is_new(const cnn::Graph& graph, bool has_picture, const BuildOrder& order,
                      const std::vector<planning::Device>& devices, partition::Plan& plan) {
   // Without the feature, a worker would take a band for the whole image; @picture excludes it.
   const bool all_know = std::none_of(devices.begin(), devices.end(), [](const auto& device) {
     return !device.features.picture && device.safe_zone;
   });
   planning::finish(graph, plan, devices,
-                   {has_picture || all_know, hub.has(protocol::capability::kBands),
-                    hub.has(protocol::capability::kSplitStreams)});
+                   {has_picture || all_know, order.hub.has(protocol::capability::kBands),
+                    planning::may_network_decode(devices, order.deployment)});
   if (has_picture || partition::gives_bands(plan.partitions.front()) ||
       partition::has_shortcuts(plan)) {
     partition::add_picture(plan, image::placement_value(partition::kPictureTensor));
   }
-  if (hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
+  if (order.hub.has(protocol::capability::kLevels)) partition::send_levels(graph, plan);
 }
 
 // Says why it is not.
@@ -109,9 +106,9 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const auto now = partition::plan_from_json(running.plan_json);
   if (!now) return std::nullopt;
   if (is_too_large(*now, devices) && !is_too_large(plan, devices)) return std::nullopt;
-  // The network decodes, although the cluster no longer allows it.
-  if (partition::network_decodes(*now) &&
-      !(order.hub.has(protocol::capability::kSplitStreams) && planning::can_all_decode(devices)))
+  const planning::Policy old_policy = planning::policy_for(*now, order.deployment);
+  const planning::Policy policy = planning::policy_for(plan, order.deployment);
+  if (old_policy.network_decodes && !planning::may_network_decode(devices, order.deployment))
     return std::nullopt;
   planning::Placement placement;
   for (const protocol::Route& route : running.routes) {
@@ -120,12 +117,6 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
     if (!is_first && part != nullptr && part->replication.replicas > 1)
       placement.copies[route.partition].push_back(route.worker);
   }
-  const planning::Deployment deployment{
-      .has_constraints = order.options.has_constraints(),
-      .serves_stream = plan.objective == partition::Objective::throughput,
-  };
-  const planning::Policy old_policy = planning::policy_for(*now, deployment);
-  const planning::Policy policy = planning::policy_for(plan, deployment);
   // A single image gains nothing from copies.
   if (policy.has_copies && old_policy.has_copies)
     placement = planning::with_copies(*now, placement, devices);
@@ -134,7 +125,7 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   };
   const double takes_now = by_objective(*now, placement);
   const double would_take =
-      by_objective(plan, policy.has_copies ? planning::place_alone(plan, devices, deployment)
+      by_objective(plan, policy.has_copies ? planning::place_alone(plan, devices, order.deployment)
                                            : planning::place(plan, devices, {}, {}));
   // A fused stream spares the hub's disk, which is worth a change even without a gain in speed.
   if (policy.has_copies && policy.shape == Shape::uncut && old_policy.shape != Shape::uncut) {
@@ -172,7 +163,7 @@ std::variant<partition::Plan, BuildFailure> choose_plan(const cnn::Graph& graph,
   auto planned = plan_of(graph, order, devices);
   auto* plan = std::get_if<partition::Plan>(&planned);
   if (plan == nullptr) return planned;
-  if (!order.repairs) add_what_is_new(graph, has_picture, order.hub, devices, *plan);
+  if (!order.repairs) add_what_is_new(graph, has_picture, order, devices, *plan);
   if (order.running.plan_json.empty()) return planned;
   if (auto why = is_no_better(*plan, order, devices))
     return BuildFailure{Cause::running, std::move(*why)};

@@ -4,6 +4,7 @@
 
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/policy.hpp"
 
 namespace hyps::manager {
 
@@ -66,9 +67,7 @@ const Device* roomiest_other(const Partition& part, const std::set<WorkerId>& he
                              const std::vector<Device>& devices, const Holdings& held) {
   const Device* best = nullptr;
   for (const Device& device : devices) {
-    const bool able = !here.contains(device.id) && !device.quarantined &&
-                      (device.safe_zone || !part.safe_zone) &&
-                      part.memory_bytes() <= device.memory_bytes &&
+    const bool able = !here.contains(device.id) && is_eligible(part, device) &&
                       held.more(part, device.id) <= held.room(device);
     if (able && (best == nullptr || held.room(device) > held.room(*best))) best = &device;
   }
@@ -162,15 +161,14 @@ void add_routes(const Partition& part, const std::vector<WorkerId>& workers,
 bool is_too_large(const Plan& plan, const std::vector<Device>& devices) {
   bool is_any_too_large = false;
   for (const Partition& part : plan.partitions) {
-    int eligible = 0;
+    int allowed = 0;
     int large_enough = 0;
     for (const Device& device : devices) {
-      if (device.quarantined || (part.safe_zone && !device.safe_zone)) continue;
-      ++eligible;
-      if (part.memory_bytes() <= device.memory_bytes) ++large_enough;
+      if (is_allowed(part, device)) ++allowed;
+      if (is_eligible(part, device)) ++large_enough;
     }
     const int needed = part.replication.votes() ? part.replication.quorum : 1;
-    if (eligible < needed) return false;
+    if (allowed < needed) return false;
     is_any_too_large = is_any_too_large || large_enough < needed;
   }
   return is_any_too_large;
@@ -212,8 +210,8 @@ const Device* helper_for(const Partition& part, const std::set<WorkerId>& there,
   for (const Route& route : old) {
     const Device* device = find_device(devices, route.worker);
     const bool helped = route.partition == part.name && !there.contains(route.worker);
-    if (helped && device != nullptr && !device->quarantined &&
-        (device->safe_zone || !part.safe_zone) && held.more(part, device->id) <= held.room(*device))
+    if (helped && device != nullptr && is_eligible(part, *device) &&
+        held.more(part, device->id) <= held.room(*device))
       return device;
   }
   return roomiest_other(part, there, devices, held);
@@ -285,6 +283,7 @@ void complete_fused(const Plan& plan, const std::vector<Route>& old,
 
 std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
                                     std::span<const PartitionName> helpers) {
+  const bool has_copies = planning::policy_for(plan).has_copies;
   std::map<PartitionName, std::ptrdiff_t> seen;
   std::erase_if(routes, [&](const Route& route) {
     const Partition* part = plan.find(route.partition);
@@ -292,7 +291,7 @@ std::vector<Route> essential_routes(const Plan& plan, std::vector<Route> routes,
     // Without copies, a further route of a replicated partition belongs to a quarantined worker.
     const int replicas = part->replication.replicas;
     return seen[route.partition]++ >= replicas + std::ranges::count(helpers, route.partition) &&
-           (replicas == 1 || plan.objective == partition::Objective::throughput);
+           (replicas == 1 || has_copies);
   });
   return routes;
 }
@@ -301,7 +300,7 @@ void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vecto
                       const std::vector<Device>& devices, const Held& held, Epoch new_epoch,
                       Routing& routing) {
   const Device* device = find_device(devices, worker);
-  if (device == nullptr || device->quarantined) return;
+  if (device == nullptr) return;
   std::int64_t free = holdings_of(plan, routing.routes, devices, held).room(*device);
   for (const Partition& part : plan.partitions) {
     const auto is_of = [&](const Route& route) { return route.partition == part.name; };
@@ -309,7 +308,7 @@ void add_whole_layers(const Plan& plan, const WorkerId& worker, const std::vecto
     const bool is_placed = std::any_of(routing.routes.begin(), routing.routes.end(), is_of) &&
                            std::none_of(routing.routes.begin(), routing.routes.end(), is_here);
     const bool may_have_it = may_have_more(part) && !partition::is_sibling(part.kind) &&
-                             (device->safe_zone || !part.safe_zone) && part.memory_bytes() <= free;
+                             is_eligible(part, *device) && part.memory_bytes() <= free;
     if (!is_placed || !may_have_it) continue;
     free -= part.memory_bytes();
     add_route(part.name, worker, old, new_epoch, routing.routes);

@@ -14,7 +14,7 @@ inline constexpr std::int64_t kBytesOfMessage = 32 << 10;
 struct KnowBands {
   bool ingest = true;    // workers: that the picture's map is given in bands
   bool hub = true;       // that a tile is
-  bool decoding = true;  // The hub accepts a V-partition that decodes the image.
+  bool decoding = true;  // A V-partition may decode the image.
 };
 
 // The cost and activation bytes of one graph's partitions. A search meets each of them many times.

@@ -5,14 +5,12 @@
 
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 namespace {
-
-// A partition may have this many times its fair share of the devices, so that the hub can
-// compensate for unequal and failing workers.
-constexpr double kOverprovisioning = 2;
 
 struct CopySet {
   partition::Partition part;
@@ -65,10 +63,9 @@ const Device* best_host(const CopySet& set, const std::vector<Device>& devices,
   };
   const Device* best = nullptr;
   for (const Device& device : devices) {
-    const bool fits = !device.quarantined && (device.safe_zone || !set.part.safe_zone) &&
-                      held.more(set.part, device.id) <= held.room(device) &&
-                      std::ranges::count(set.workers, device.id) == 0 &&
-                      !would_vote_twice(set, device, devices);
+    const bool fits =
+        is_eligible(set.part, device) && held.more(set.part, device.id) <= held.room(device) &&
+        std::ranges::count(set.workers, device.id) == 0 && !would_vote_twice(set, device, devices);
     if (fits && (best == nullptr || rank(device) < rank(*best))) best = &device;
   }
   return best;
@@ -94,7 +91,8 @@ Placement with_copies(const partition::Plan& plan, Placement placement,
     for (const WorkerId& worker : set.workers) holdings.add(set.part, worker);
     total_work += runs_per_image(set.part) * work_of(set.part);
   }
-  const double target_work = total_work / (kOverprovisioning * static_cast<double>(devices.size()));
+  const double target_work =
+      total_work / (tuning::kOverprovisioning * static_cast<double>(devices.size()));
   for (;;) {
     CopySet& bottleneck = *std::ranges::max_element(
         sets, {}, [](const CopySet& set) { return std::pair(set.can_grow, set.work_per_copy()); });

@@ -6,6 +6,7 @@
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/hub_cost.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -54,7 +55,7 @@ Device device_of(const protocol::WorkerInfo& info, const protocol::Pace& pace,
 }
 
 double gflops_of(const Device& device) {
-  return available_of(device, benchmark_or(device, kAssumedGflopsPerCore));
+  return available_of(device, benchmark_or(device, tuning::kAssumedGflopsPerCore));
 }
 
 std::map<WorkerId, double> speeds_of(const std::vector<Device>& devices) {
@@ -68,7 +69,7 @@ std::map<WorkerId, double> speeds_of(const std::vector<Device>& devices) {
     double& best = machines[device.machine];
     best = std::max(best, device.gflops / device.part_of_machine);
   }
-  const double usual = median_or(std::move(per_core), kAssumedGflopsPerCore);
+  const double usual = median_or(std::move(per_core), tuning::kAssumedGflopsPerCore);
   std::map<WorkerId, double> speeds;
   for (const Device& device : devices) {
     const auto machine = has_benchmark(device) ? machines.find(device.machine) : machines.end();
@@ -109,30 +110,36 @@ double transfer_s(const Device& device, double bytes, const Link& link) {
   return link.latency_s + device.round_trip_s + bytes * byte_times(device, link).arriving_s;
 }
 
-bool ModelSpeed::wants_run(const partition::Partition& part, double ms, Milliseconds now) {
-  constexpr double kMinRunMs = 5;  // A shorter run measures the overhead of a task.
-  constexpr Milliseconds kInterval{500};
-  const bool decodes = part.kind == partition::Kind::tile && partition::reads_picture(part);
-  if (!partition::has_layers(part.kind) || decodes || ms < kMinRunMs) return false;
-  if (now - sampled_at_ < kInterval) return false;
-  sampled_at_ = now;
+bool RecentRuns::add(const Device& device, double seconds, double scale) {
+  if (!has_benchmark(device) || seconds < tuning::kMinRunSeconds ||
+      device.slowdown > tuning::kMaxRunSlowdown)
+    return false;
+  gflop_.push_back(seconds * device.gflops / scale);
+  if (gflop_.size() > tuning::kMaxRuns) gflop_.pop_front();
   return true;
 }
 
-bool ModelSpeed::add_run(const Device& device, const partition::Partition& part, double ms) {
-  constexpr double kMaxSlowdown = 1.1;
-  constexpr std::size_t kMinSamples = 5;
-  constexpr std::size_t kMaxSamples = 15;
-  constexpr double kMinChange = 1.33;
-  if (!has_benchmark(device) || device.slowdown > kMaxSlowdown) return false;
-  samples_.push_back(work_of(part) / ms * 1e-6 / device.gflops);
-  if (samples_.size() > kMaxSamples) samples_.pop_front();
-  if (samples_.size() < kMinSamples) return false;
+std::optional<double> RecentRuns::quantile(double fraction) const {
+  if (gflop_.size() < tuning::kMinRuns) return std::nullopt;
+  std::deque<double> sorted = gflop_;
+  std::ranges::sort(sorted);
+  return sorted[static_cast<std::size_t>(fraction * static_cast<double>(sorted.size()))];
+}
+
+bool ModelSpeed::add(const Device& device, const partition::Partition& part, double seconds,
+                     Milliseconds now) {
+  const bool decodes = part.kind == partition::Kind::tile && partition::reads_picture(part);
+  if (!partition::has_layers(part.kind) || decodes ||
+      now - sampled_at_ < tuning::kSpeedSampleInterval ||
+      !runs_.add(device, seconds, work_of(part) * 1e-9))
+    return false;
+  sampled_at_ = now;
   // The fastest third counts, because a worker reports other load some seconds after it begins.
-  std::deque<double> sorted = samples_;
-  std::ranges::sort(sorted, std::greater());
-  const double estimate = sorted[sorted.size() / 3];
-  if (std::max(estimate, fraction_) < std::min(estimate, fraction_) * kMinChange) return false;
+  const auto cost = runs_.quantile(1.0 / 3);
+  if (!cost) return false;
+  const double estimate = 1 / *cost;
+  if (std::max(estimate, fraction_) < std::min(estimate, fraction_) * tuning::kMinSpeedChange)
+    return false;
   fraction_ = estimate;
   return true;
 }

@@ -3,6 +3,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "common/base/time.hpp"
@@ -29,17 +30,29 @@ ByteTimes byte_times(const Device& device, const Link& link = {});
 // The time to send a task with inputs of this size to the device, and to hear back from it.
 double transfer_s(const Device& device, double bytes, const Link& link = {});
 
+// The latest runs on one device. Each is kept as the GFLOP that its benchmark does in that time,
+// so that it remains valid when the device's speed changes.
+class RecentRuns {
+ public:
+  // Divides the run by `scale`. Returns false if it is too short, or was disturbed.
+  bool add(const Device& device, double seconds, double scale = 1);
+  // The run at this fraction from the fastest to the slowest, once there are enough.
+  [[nodiscard]] std::optional<double> quantile(double fraction) const;
+
+ private:
+  std::deque<double> gflop_;
+};
+
 // A device's speed with one model, as a fraction of its benchmark speed.
 class ModelSpeed {
  public:
-  // Returns whether a run of this duration should be added. It accepts two runs per second.
-  bool wants_run(const partition::Partition& part, double ms, Milliseconds now);
   // Returns whether fraction() has changed.
-  bool add_run(const Device& device, const partition::Partition& part, double ms);
+  bool add(const Device& device, const partition::Partition& part, double seconds,
+           Milliseconds now);
   [[nodiscard]] double fraction() const { return fraction_; }  // 0 until there are enough runs.
 
  private:
-  std::deque<double> samples_;
+  RecentRuns runs_;
   Milliseconds sampled_at_{0};
   double fraction_ = 0;
 };

@@ -6,6 +6,7 @@
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
@@ -14,10 +15,9 @@ namespace {
 // Everything goes to RocksDB's log. What still exists when the write buffer is full is written
 // again: the image, and about half of the checkpoints of the running jobs.
 double written_bytes_of(double image, double checkpoints, double running_jobs) {
-  constexpr double kWriteBuffer = 16 << 20;
-  constexpr double kRecordsAndJournal = 60e3;
-  const double rewritten = std::min(1.0, running_jobs * (image + checkpoints) / 2 / kWriteBuffer);
-  return kRecordsAndJournal + 2 * image + checkpoints * (1 + rewritten);
+  const double rewritten =
+      std::min(1.0, running_jobs * (image + checkpoints) / 2 / tuning::kWriteBufferBytes);
+  return tuning::kRecordBytesPerJob + 2 * image + checkpoints * (1 + rewritten);
 }
 
 }  // namespace
@@ -41,11 +41,6 @@ bool is_beside_hub(const Device& device, const std::vector<Device>& devices) {
 }
 
 double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any) {
-  // The time of one core. This work is not vectorised, so a worker's benchmark cannot predict it.
-  constexpr double kSecondsPerTask = 2e-3;
-  constexpr double kSecondsPerByte = 10e-9;
-  constexpr double kDurableFactor = 2;
-  constexpr double kAssumedCores = 4;
   double tasks = fused ? 1 : 0;
   double bytes = any.picture_bytes;
   for (const auto& part : plan.partitions) {
@@ -53,9 +48,9 @@ double hub_cpu_s(const partition::Plan& plan, bool fused, const Device& any) {
     tasks += runs_per_image(part);
     for (const auto& output : part.outputs) bytes += static_cast<double>(output.bytes());
   }
-  return (tasks * kSecondsPerTask + bytes * kSecondsPerByte) *
-         (any.hub.disk_rate > 0 ? kDurableFactor : 1) /
-         (any.hub.cores > 0 ? any.hub.cores : kAssumedCores);
+  return (tasks * tuning::kHubSecondsPerTask + bytes * tuning::kHubSecondsPerByte) *
+         (any.hub.disk_rate > 0 ? tuning::kDurableFactor : 1) /
+         (any.hub.cores > 0 ? any.hub.cores : tuning::kAssumedHubCores);
 }
 
 HubCost hub_cost_of(const partition::Plan& plan, const Placement& placement,

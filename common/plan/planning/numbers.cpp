@@ -5,7 +5,9 @@
 #include <map>
 #include <string>
 
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
@@ -51,7 +53,7 @@ Crew crew_for(const std::vector<Partition>& parts, const std::vector<Device>& de
     crew.arriving_s.push_back(byte.arriving_s);
     std::vector<double> part_s;
     for (const Partition& part : parts) {
-      const bool may = !device.quarantined && (device.safe_zone || !part.safe_zone);
+      const bool may = is_allowed(part, device);
       part_s.push_back(may ? fetching_s(part, device, byte) + compute_s(part, device, speed)
                            : kMayNotHave);
     }
@@ -139,7 +141,7 @@ Network network_of(const partition::Plan& plan, const std::vector<Device>& devic
       makers.push_back(maker->second);
       const bool is_picture = maker->second == 0;
       taken_bytes += static_cast<double>(input.bytes()) *
-                     (is_picture ? kPictureOnItsWay : part_on_its_way(input, devices[0]));
+                     (is_picture ? tuning::kDecodedImageSize : part_on_its_way(input, devices[0]));
     }
     for (const auto& output : part.outputs) maker_of[output.name] = network.stretches.size();
     network.stretches.push_back({{part.memory_bytes(), static_cast<std::int64_t>(taken_bytes)}});

@@ -9,6 +9,7 @@
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -50,30 +51,21 @@ auto key_of(const StepTime& step) {
 }  // namespace
 
 void StepTimer::add(const Device& device, const partition::Partition& part, double seconds) {
-  constexpr double kMinSeconds = 0.005;  // A shorter run measures the overhead of a task.
-  constexpr double kMaxSlowdown = 1.1;
-  constexpr std::size_t kMaxRuns = 15;
   const bool is_whole =
       part.kind == Kind::vertical || (part.kind == Kind::ingest && !partition::gives_bands(part));
-  const bool has_benchmark = std::isfinite(device.gflops) && device.gflops > 0;
-  if (!is_whole || !has_benchmark || seconds < kMinSeconds || device.slowdown > kMaxSlowdown)
-    return;
-  gflop_.push_back(seconds * device.gflops);
-  if (gflop_.size() > kMaxRuns) gflop_.pop_front();
+  if (is_whole) runs_.add(device, seconds);
 }
 
 std::optional<StepTime> StepTimer::median(const Device& device,
                                           const partition::Partition& part) const {
-  constexpr std::size_t kMinRuns = 5;
-  if (gflop_.size() < kMinRuns || device.gflops <= 0) return std::nullopt;
-  std::vector<double> sorted(gflop_.begin(), gflop_.end());
-  std::sort(sorted.begin(), sorted.end());
+  const auto gflop = runs_.quantile(0.5);
+  if (!gflop || device.gflops <= 0) return std::nullopt;
   const cnn::Range nodes = part.kind == Kind::ingest ? cnn::Range() : part.nodes;
   return StepTime{.worker = device.id,
                   .decodes = part.kind == Kind::ingest || partition::reads_picture(part),
                   .first_node = static_cast<std::uint32_t>(nodes.begin),
                   .end_node = static_cast<std::uint32_t>(nodes.end),
-                  .seconds = sorted[sorted.size() / 2] / device.gflops};
+                  .seconds = *gflop / device.gflops};
 }
 
 protocol::ObservedCosts merged(protocol::ObservedCosts latest,
@@ -132,11 +124,9 @@ void take_corrections(const cnn::Graph& graph, std::vector<Device>& devices) {
 }
 
 double replacement_threshold(const partition::Plan& plan, const std::vector<Device>& devices) {
-  constexpr double kWithoutCorrections = 0.8;
-  constexpr double kUncut = 0.95;
-  constexpr double kCut = 0.87;  // The planner cuts only for a gain of 8 % over the uncut network.
-  if (devices.empty() || devices.front().corrections.empty()) return kWithoutCorrections;
-  return partition::is_fusable(plan) ? kUncut : kCut;
+  if (devices.empty() || devices.front().corrections.empty()) return tuning::kWorthReplacing;
+  return partition::is_fusable(plan) ? tuning::kWorthReplacingByUncut
+                                     : tuning::kWorthReplacingByCut;
 }
 
 }  // namespace hyps::planning

@@ -1,17 +1,15 @@
 // Corrects predictions by what finished jobs have cost (README.md, "Learning from jobs"). Pure.
 #pragma once
 
-#include <deque>
 #include <optional>
 #include <vector>
 
 #include "common/cluster/protocol/manager.hpp"
-#include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/estimator.hpp"
 
 namespace hyps::planning {
 
-// The recent times of one partition on one device. They are kept relative to the device's
-// benchmark, so that they remain valid when its speed changes.
+// The time of one partition on one device.
 class StepTimer {
  public:
   void add(const Device& device, const partition::Partition& part, double seconds);
@@ -20,7 +18,7 @@ class StepTimer {
                                                          const partition::Partition& part) const;
 
  private:
-  std::deque<double> gflop_;
+  RecentRuns runs_;
 };
 
 // Adds what only earlier plans of the same network have shown.

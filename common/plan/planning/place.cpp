@@ -12,8 +12,10 @@
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/soonest.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
@@ -120,8 +122,7 @@ class Placer {
   }
 
   [[nodiscard]] bool may_hold(std::size_t d, std::size_t p) const {
-    return !devices_[d].quarantined && parts_[p].memory_bytes() <= devices_[d].memory_bytes &&
-           (devices_[d].safe_zone || !parts_[p].safe_zone);
+    return is_eligible(parts_[p], devices_[d]);
   }
   [[nodiscard]] std::int64_t room(std::size_t d) const {
     return devices_[d].memory_bytes - used_[d];
@@ -228,8 +229,7 @@ class Placer {
   bool improve_once() {
     const auto busiest = static_cast<std::size_t>(std::max_element(work_s_.begin(), work_s_.end()) -
                                                   work_s_.begin());
-    constexpr double kWorthwhile = 0.999;
-    double best = work_s_[busiest] * kWorthwhile;
+    double best = work_s_[busiest] * tuning::kWorthMoving;
     std::size_t moved = kNowhere;
     std::size_t target = kNowhere;
     std::size_t swapped = kNowhere;
@@ -285,8 +285,7 @@ class Placer {
     const std::string need = fmt::format("needs {}{}", format_bytes(part.memory_bytes()), where);
     std::int64_t largest = -1;
     for (const auto& device : devices_) {
-      if (device.quarantined) continue;
-      if (device.safe_zone || !part.safe_zone) largest = std::max(largest, device.memory_bytes);
+      if (is_allowed(part, device)) largest = std::max(largest, device.memory_bytes);
     }
     if (largest < 0) return need + "; there is no worker" + where;
     return fmt::format("{}; the largest worker there has {}", need, format_bytes(largest));
@@ -302,8 +301,6 @@ class Placer {
   std::vector<double> speed_;
 };
 
-constexpr double kSooner = 0.99;  // of the time: else work that is spread out is better
-
 // `placement`, or another one that answers an image clearly sooner.
 Placement sooner(const partition::Plan& plan, const std::vector<Device>& devices,
                  const std::map<PartitionName, WorkerId>& kept,
@@ -312,7 +309,8 @@ Placement sooner(const partition::Plan& plan, const std::vector<Device>& devices
   auto other = soonest(plan, devices, kept, held);
   if (!other) return placement;
   const double now_s = predict_latency_s(plan, placement, devices, {});
-  const bool is_sooner = predict_latency_s(plan, *other, devices, {}) < now_s * kSooner;
+  const bool is_sooner =
+      predict_latency_s(plan, *other, devices, {}) < now_s * tuning::kWorthGathering;
   return is_sooner ? std::move(*other) : std::move(placement);
 }
 
@@ -322,12 +320,11 @@ Placement sooner(const partition::Plan& plan, const std::vector<Device>& devices
 Placement fused_if_possible(const partition::Plan& plan, const std::vector<Device>& devices,
                             const std::map<PartitionName, WorkerId>& kept,
                             const std::map<WorkerId, std::int64_t>& held, Placement placement) {
-  constexpr double kTolerance = 1.1;
   if (!partition::is_fusable(plan) || !placement.unplaced.empty()) return placement;
   const bool was_fused = is_fused(plan, placement);
   if (was_fused && plan.objective != partition::Objective::latency) return placement;
-  const double limit_s =
-      predict_latency_s(plan, placement, devices, {}) * (was_fused ? kSooner : kTolerance);
+  const double limit_s = predict_latency_s(plan, placement, devices, {}) *
+                         (was_fused ? tuning::kWorthGathering : tuning::kWorthFusing);
   const Partition fused = partition::fuse(plan);
   const Holdings others(devices, held);
   const auto network = kept.find(plan.partitions[1].name);
@@ -336,7 +333,7 @@ Placement fused_if_possible(const partition::Plan& plan, const std::vector<Devic
     const auto is_pinned_elsewhere = [&](const Partition& part) {
       return !part.worker.empty() && placement.worker_of.at(part.name) != device.id;
     };
-    const bool may_hold = !device.quarantined && (device.safe_zone || !fused.safe_zone) &&
+    const bool may_hold = is_eligible(fused, device) &&
                           fused.memory_bytes() <= others.room(device) &&
                           (network == kept.end() || network->second == device.id) &&
                           std::ranges::none_of(plan.partitions, is_pinned_elsewhere);

@@ -10,6 +10,7 @@
 #include "common/base/ids.hpp"
 #include "common/base/result.hpp"
 #include "common/plan/partition/partition.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::protocol {
 struct ObservedCosts;
@@ -31,9 +32,6 @@ struct Taken {
 // Feature map → what it comes to on a link that compresses it, of its size.
 using MapParts = std::map<std::string, double>;
 MapParts map_parts_of(const cnn::Graph& graph);
-
-inline constexpr double kAssumedGflopsPerCore = 10;  // a small ARM core's 3x3 convolutions
-inline constexpr double kUsualPicture = 200e3;       // bytes: a photograph of a megapixel, as JPEG
 
 // All data passes through the hub. Rates are in bytes per second.
 struct Hub {
@@ -74,7 +72,7 @@ struct Device {
   double round_trip_s = 0;
   // Of the model that is planned: empty, all whole; and what it is asked about, as it is sent.
   std::shared_ptr<const MapParts> map_parts = {};
-  double picture_bytes = kUsualPicture;
+  double picture_bytes = tuning::kUsualPicture;
   Hub hub = {};  // The same for all devices of a cluster.
   // What the model's jobs have cost, or null. It is the same for all devices.
   std::shared_ptr<const protocol::ObservedCosts> observed = {};

@@ -7,6 +7,7 @@
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/partition/shortcuts.hpp"
 #include "common/plan/planning/policy.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
@@ -33,10 +34,10 @@ void refine(const cnn::Graph& graph, partition::Plan& plan, const std::vector<De
 void elide_decoded_image(const cnn::Graph& graph, partition::Plan& plan,
                          const std::vector<Device>& devices) {
   const auto gains = [&](const Device& device) {
-    return std::max(device.picture_bytes, kUsualPicture) <
+    return std::max(device.picture_bytes, tuning::kUsualPicture) <
            static_cast<double>(graph.inputs[0].bytes());
   };
-  if (!devices.empty() && can_all_decode(devices) && std::ranges::all_of(devices, gains))
+  if (!devices.empty() && may_network_decode(devices) && std::ranges::all_of(devices, gains))
     partition::let_network_decode(graph, plan);
 }
 

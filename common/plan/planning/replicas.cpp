@@ -7,6 +7,7 @@
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
+#include "common/plan/planning/policy.hpp"
 
 namespace hyps::planning {
 
@@ -61,7 +62,7 @@ class Replicator {
     return at == devices_.end() ? nullptr : &*at;
   }
   [[nodiscard]] static bool may_hold(const Device& device, const Partition& part) {
-    return part.memory_bytes() <= device.memory_bytes && (device.safe_zone || !part.safe_zone);
+    return obstacle_to(part, device) == Obstacle::none;
   }
   [[nodiscard]] bool has(const Partition& part, const WorkerId& worker) const {
     const auto first = placement_.worker_of.find(part.name);

@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/plan/planning/tuning.hpp"
+
 namespace hyps::planning {
 
 namespace {
 
 constexpr double kInfinite = std::numeric_limits<double>::infinity();
 constexpr double kRounding = 1e-9;          // of a cost: less is no difference
-constexpr double kMostPricingSteps = 2e8;   // of the dynamic programme, for all rounds together
 constexpr int kMostPricingRounds = 100;     //
-constexpr double kShorter = 0.85;           // steps, after one that was no better
 constexpr std::size_t kMostHopeless = 20;   // times as many steps until something is found
 constexpr std::size_t kMostBranches = 256;  // looked at after each run
 
@@ -175,7 +175,7 @@ class RunSearch {
     const auto n = static_cast<double>(size());
     const double steps = n * n / 2 * static_cast<double>(crew_.size() * senders_.size());
     const int rounds =
-        static_cast<int>(std::min<double>(kMostPricingRounds, kMostPricingSteps / steps));
+        static_cast<int>(std::min<double>(kMostPricingRounds, tuning::kMaxPricingSteps / steps));
     std::vector<double> best = prices_;
     double stride = 1;
     for (int round = 0; round < rounds; ++round) {
@@ -200,7 +200,7 @@ class RunSearch {
         bound_s_ = bound_s;
         best = prices_;
       } else {
-        stride *= kShorter;
+        stride *= tuning::kPricingStride;
       }
     }
     prices_ = best;
@@ -253,7 +253,7 @@ class RunSearch {
     const bool goes_on = begin > 0 && from == device && end <= needs_others_[begin];
     if (!goes_on) return moving_s + layers_s;
     const bool is_small = stretch.taken_bytes <= kSmallBytes;
-    return std::max(layers_s + hop_s * kGoingOn, is_small ? 0 : moving_s);
+    return std::max(layers_s + hop_s * tuning::kChainedHop, is_small ? 0 : moving_s);
   }
 
   [[nodiscard]] std::int64_t memory_of(const Run& run) const {

@@ -47,8 +47,8 @@ struct Runs {
 
 // One run is computed after another, each when it has all its inputs: what an image costs is the
 // sum of hops, bytes taken and layers. Who has made the last map goes on at once, while it is
-// stored, with a run that takes nothing else: that costs the longer of computing (and kGoingOn) and
-// of hop and bytes, of which kSmallBytes cost nothing. What a device has must fit its memory
+// stored, with a run that takes nothing else: that costs the longer of computing (and kChainedHop)
+// and of hop and bytes, of which kSmallBytes cost nothing. What a device has must fit its memory
 // together.
 //
 // Without that last rule the best way is found by dynamic programming, from the last layer
@@ -58,7 +58,6 @@ struct Runs {
 // large network it may be stopped before, and the two say how far from the best the answer can be.
 // nullopt: nothing was found.
 inline constexpr std::size_t kMostSteps = 400'000;  // of the search; some milliseconds
-inline constexpr double kGoingOn = 0.05;            // of a hop
 // Results up to here leave together with what their worker has made of them
 // (common/cluster/messaging, parcels).
 inline constexpr std::int64_t kSmallBytes = 16 << 10;

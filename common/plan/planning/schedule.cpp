@@ -14,6 +14,7 @@
 #include "common/plan/planning/runs.hpp"
 #include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
@@ -204,15 +205,16 @@ std::vector<Slot> list_schedule(const partition::Plan& plan, const Placement& pl
     slot.end_s =
         slot.begin_s + compute_s(part, device, speed->second) * sharing.slowdown(part, device);
     if (held.room(device) < 0) {
-      slot.end_s += static_cast<double>(part.cost.weight_bytes) / kCardReadRate;
+      slot.end_s += static_cast<double>(part.cost.weight_bytes) / tuning::kCardReadRate;
     }
     free_at[slot.worker] = slot.end_s;
     const double leaves_s = std::max(slot.end_s, wait.told) + trip_s;
     slot.sent_s = leaves_s;
     for (const auto& output : part.outputs) {
       const auto bytes = fused ? 0 : static_cast<double>(output.bytes());
-      const double compressed =
-          part.kind == partition::Kind::ingest ? kPictureOnItsWay : part_on_its_way(output, device);
+      const double compressed = part.kind == partition::Kind::ingest
+                                    ? tuning::kDecodedImageSize
+                                    : part_on_its_way(output, device);
       const double alone_s = moving_s(bytes, compressed, byte.sending_s);
       slot.sent_s =
           std::max(slot.sent_s + alone_s, hub_in.transfer(slot.sent_s, alone_s, byte.sending_s));

@@ -6,13 +6,12 @@
 #include "common/cluster/protocol/manager.hpp"
 #include "common/plan/partition/bands.hpp"
 #include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
 
 namespace {
-
-constexpr double kFlopsPerWeightByte = 10;  // that a device does while it reads a byte of weights
 
 // The time of its nodes; of a slice or tile the part that it has of their operations.
 std::optional<double> profiled_s(const partition::Partition& part, const Device& device) {
@@ -51,7 +50,7 @@ const protocol::ObservedCosts* observations_of(const cnn::Graph& graph,
 
 ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link) {
   const ByteTimes wire = byte_times(device, link);
-  const double cpu_s = kFlopsPerMovedByte * device.model_speed / flops_per_s;
+  const double cpu_s = tuning::kFlopsPerMovedByte * device.model_speed / flops_per_s;
   return {std::max(wire.sending_s, cpu_s), std::max(wire.arriving_s, cpu_s)};
 }
 
@@ -63,11 +62,11 @@ double fetching_s(const partition::Partition& part, const Device& device, const 
 // Weights count for more than their reading: a tile turns those of its convolutions for a few rows.
 double work_of(const partition::Partition& part) {
   if (part.kind == partition::Kind::ingest) {
-    const double flops = kFlopsPerIngestedByte * bytes_moved(part);
-    return partition::gives_bands(part) ? flops : std::min(kFlopsPerPicture, flops);
+    const double flops = tuning::kFlopsPerIngestedByte * bytes_moved(part);
+    return partition::gives_bands(part) ? flops : std::min(tuning::kFlopsPerPicture, flops);
   }
-  const double reading = partition::reads_picture(part) ? kFlopsPerPicture : 0;
-  const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : kFlopsPerWeightByte;
+  const double reading = partition::reads_picture(part) ? tuning::kFlopsPerPicture : 0;
+  const double flops_a_byte = part.kind == partition::Kind::tile ? 40 : tuning::kFlopsPerWeightByte;
   return reading + static_cast<double>(part.cost.flops) +
          flops_a_byte * static_cast<double>(part.cost.weight_bytes);
 }
@@ -78,12 +77,13 @@ double compute_s(const partition::Partition& part, const Device& device, double 
 }
 
 double decoding_flops(const Device& device) {
-  return kFlopsPerPicture * device.model_speed * device.picture_bytes / kUsualPicture;
+  return tuning::kFlopsPerPicture * device.model_speed * device.picture_bytes /
+         tuning::kUsualPicture;
 }
 
 double pipeline_flops(const cnn::Cost& cost) {
   return static_cast<double>(cost.flops) +
-         kFlopsPerWeightByte * static_cast<double>(cost.weight_bytes);
+         tuning::kFlopsPerWeightByte * static_cast<double>(cost.weight_bytes);
 }
 
 namespace {
@@ -123,7 +123,8 @@ double busy_s(const partition::Partition& part, const Device& device, double flo
                         moving_maps_s(part.outputs, device, byte.sending_s);
   // Transfers overlap with other images' computation, except for the CPU time that they take.
   const double bytes = bytes_moved(part) + (decodes ? device.picture_bytes : 0);
-  return std::max(own_s + std::min(link_s, kFlopsPerMovedByte * bytes / flops_per_s), link_s);
+  return std::max(own_s + std::min(link_s, tuning::kFlopsPerMovedByte * bytes / flops_per_s),
+                  link_s);
 }
 
 }  // namespace hyps::planning

@@ -5,18 +5,6 @@
 
 namespace hyps::planning {
 
-// What a picture that was read takes on its way, of its size: common/base/compression, palettes.
-inline constexpr double kPictureOnItsWay = 0.25;
-
-// That a device does while it decodes and resizes a photo to a byte.
-inline constexpr double kFlopsPerIngestedByte = 1000;
-
-// The cost of decoding a photo of about a megapixel, in a tile or for a large input.
-inline constexpr double kFlopsPerPicture = 1e9;
-
-// The CPU time that a worker needs to hash, copy and send a byte, as the flops of its benchmark.
-inline constexpr double kFlopsPerMovedByte = 300;
-
 // The times of the device's link, or of its processor if that sends and receives more slowly.
 ByteTimes effective_byte_times(const Device& device, double flops_per_s, const Link& link);
 

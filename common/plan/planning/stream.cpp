@@ -8,6 +8,7 @@
 #include "common/plan/planning/holdings.hpp"
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -51,10 +52,9 @@ void share_work(SharedTask& task, std::vector<double>& busy) {
 // A worker reserves a quarter of its memory for feature maps in transit, and maps the weights that
 // this displaces again for each image. Those beyond all of its memory come from its card.
 double rereading_s(const Device& device, double held_bytes, double flops_per_s) {
-  constexpr double kFlopsPerMappedByte = 20;
   const auto memory = static_cast<double>(device.memory_bytes);
-  return std::max(0.0, held_bytes - 0.75 * memory) * kFlopsPerMappedByte / flops_per_s +
-         std::max(0.0, held_bytes - memory) / kCardReadRate;
+  return std::max(0.0, held_bytes - 0.75 * memory) * tuning::kFlopsPerMappedByte / flops_per_s +
+         std::max(0.0, held_bytes - memory) / tuning::kCardReadRate;
 }
 
 void set_times(std::vector<SharedTask>& tasks, const std::vector<Device>& devices,
@@ -90,7 +90,6 @@ void set_times(std::vector<SharedTask>& tasks, const std::vector<Device>& device
 StreamForecast forecast_stream(const partition::Plan& plan, const Placement& placement,
                                const std::vector<Device>& devices, const Link& link) {
   constexpr int kPasses = 16;  // Tasks with common holders take turns until their shares settle.
-  constexpr double kJobsPerDevice = 2;
   const bool fused = is_fused(plan, placement);
   std::vector<SharedTask> tasks;
   for (const auto& part : plan.partitions) {
@@ -110,7 +109,7 @@ StreamForecast forecast_stream(const partition::Plan& plan, const Placement& pla
   }
   set_times(tasks, devices, link);
   const HubCost hub = hub_cost_of(partition::as_tasks(plan), placement, devices, link,
-                                  kJobsPerDevice * static_cast<double>(devices.size()));
+                                  tuning::kJobsPerDevice * static_cast<double>(devices.size()));
   std::vector<double> busy(devices.size());
   std::ranges::transform(devices, busy.begin(), [&](const Device& device) {
     return is_beside_hub(device, devices) ? hub.cpu_s : 0;

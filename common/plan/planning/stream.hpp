@@ -5,10 +5,6 @@
 
 namespace hyps::planning {
 
-// In bytes per second. A hub's disk counts as an SD card until it has been measured.
-inline constexpr double kCardWriteRate = 30e6;
-inline constexpr double kCardReadRate = 40e6;
-
 struct StreamForecast {
   double interval_s = 0;     // It is infinite if a partition has no device.
   std::string bottleneck{};  // Such as "worker w2" or "the hub's disk".

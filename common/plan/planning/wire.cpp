@@ -6,32 +6,29 @@
 
 #include "common/cluster/protocol/manager.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
 namespace {
 
-// tests/unit/planning/wire_test.cpp holds them against photographs.
-constexpr double kDense = 0.83;
-constexpr double kAfterRelu = 0.42;    // half of it are zeros
-constexpr double kPooledAfter = 0.62;  // the largest of several is rarely 0
-constexpr double kEightBits = 0.25;    // Palette compression sends one byte for each value.
-constexpr double kFastLink = 50e6;     // bytes a second: compressing would take longer
 constexpr std::int64_t kMinCompressedBytes = 64 << 10;
 
 constexpr std::array<std::string_view, 8> kOnlyMoves{"Reshape",   "Flatten", "Transpose", "Squeeze",
                                                      "Unsqueeze", "Slice",   "Split",     "Pad"};
 
 double part_made_by(const cnn::Graph& graph, const cnn::Node& node, const MapParts& parts) {
-  if (node.op == "Quantise" || node.op == "IntegerConv") return kEightBits;
-  if (node.op == "Relu" || node.op == "Clip") return kAfterRelu;  // up to 6, nearly always
+  if (node.op == "Quantise" || node.op == "IntegerConv") return tuning::kEightBitSize;
+  if (node.op == "Relu" || node.op == "Clip")
+    return tuning::kSizeAfterRelu;  // up to 6, nearly always
   const auto before = parts.find(node.inputs.empty() ? "" : node.inputs.front());
-  if (before == parts.end()) return kDense;
-  if (node.op == "MaxPool") return before->second < kDense ? kPooledAfter : kDense;
+  if (before == parts.end()) return tuning::kDenseSize;
+  if (node.op == "MaxPool")
+    return before->second < tuning::kDenseSize ? tuning::kSizeAfterPooling : tuning::kDenseSize;
   if (std::find(kOnlyMoves.begin(), kOnlyMoves.end(), node.op) != kOnlyMoves.end()) {
     return before->second;
   }
-  if (node.op != "Concat") return kDense;
+  if (node.op != "Concat") return tuning::kDenseSize;
   double sent = 0;
   double all = 0;
   for (const std::string& input : node.inputs) {
@@ -41,14 +38,14 @@ double part_made_by(const cnn::Graph& graph, const cnn::Node& node, const MapPar
     sent += bytes * part->second;
     all += bytes;
   }
-  return all > 0 ? sent / all : kDense;
+  return all > 0 ? sent / all : tuning::kDenseSize;
 }
 
 }  // namespace
 
 MapParts map_parts_of(const cnn::Graph& graph) {
   MapParts parts;
-  for (const auto& input : graph.inputs) parts[input.name] = kPictureOnItsWay;
+  for (const auto& input : graph.inputs) parts[input.name] = tuning::kDecodedImageSize;
   for (const cnn::Node& node : graph.nodes) {
     const double part = part_made_by(graph, node, parts);
     for (const std::string& output : node.outputs) parts[output] = part;
@@ -85,11 +82,11 @@ double stored_bytes_of(const cnn::Value& map, const Device& device) {
   const auto bytes = static_cast<double>(map.bytes());
   if (map.bytes() < kMinCompressedBytes || map.type != cnn::DType::f32) return bytes;
   if (device.map_parts) return bytes * part_on_its_way(map, device);
-  return bytes * (map.shape.size() == 4 ? kAfterRelu : kDense);
+  return bytes * (map.shape.size() == 4 ? tuning::kSizeAfterRelu : tuning::kDenseSize);
 }
 
 double moving_s(double bytes, double part, double byte_s) {
-  return bytes * byte_s * (byte_s * kFastLink > 1 ? part : 1);
+  return bytes * byte_s * (byte_s * tuning::kFastLinkRate > 1 ? part : 1);
 }
 
 }  // namespace hyps::planning

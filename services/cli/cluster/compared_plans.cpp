@@ -37,8 +37,7 @@ ComparedPlan judged(const Model& model, const CutOptions& cut,
   }
   const partition::Plan as_made = *plan;  // managers refine by themselves
   planning::refine(model.graph, *plan, devices);
-  const auto placement = cut.is_automatic() ? planning::place_alone(*plan, devices)
-                                            : planning::place(*plan, devices, {}, {});
+  const auto placement = planning::place_alone(*plan, devices, cut.deployment());
   const auto forecast = planning::forecast_of(*plan, placement, devices, {});
   row.partitions = plan->partitions.size();
   if (!std::isfinite(forecast.latency_s)) {

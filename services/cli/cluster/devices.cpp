@@ -6,6 +6,7 @@
 #include "common/base/file.hpp"
 #include "common/cluster/protocol/compat.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/profile/node_times.hpp"
 
 namespace hyps::cli {
@@ -15,7 +16,7 @@ Result<std::vector<planning::Device>> workers_there(Client& client, const std::s
   HYPS_TRY(const auto status, reply::ask<reply::ClusterStatus>(client));
   planning::Hub hub{static_cast<double>(status.link_bytes_per_s),
                     static_cast<double>(status.disk_bytes_per_s), status.machine, status.cores};
-  if (hub.disk_rate == 0) hub.disk_rate = planning::kCardWriteRate;
+  if (hub.disk_rate == 0) hub.disk_rate = planning::tuning::kCardWriteRate;
   std::vector<planning::Device> devices;
   std::map<WorkerId, double> shown;
   for (const auto& worker : reply) {

@@ -87,14 +87,10 @@ std::string throughput_text(const partition::Plan& plan, const planning::Placeme
   return text;
 }
 
-planning::Deployment deployment_of(const CutOptions& cut) {
-  return {.has_constraints = cut.names_workers(), .has_manual_cuts = !cut.is_automatic()};
-}
-
 // A plan for throughput is judged by the time between its results, and any other by its latency.
 double image_s(const partition::Plan& plan, const CutOptions& cut,
                const std::vector<Device>& devices) {
-  const auto placement = planning::place_alone(plan, devices, deployment_of(cut));
+  const auto placement = planning::place_alone(plan, devices, cut.deployment());
   const planning::Forecast forecast = planning::forecast_of(plan, placement, devices, {});
   return plan.objective == partition::Objective::throughput ? forecast.interval_s
                                                             : forecast.latency_s;
@@ -156,7 +152,7 @@ Result<int> explain(const Model& model, const CutOptions& cut, const partition::
   constexpr std::size_t kMostPlans = 8;  // each takes as long as this one did
   const bool replans = devices.size() <= kMostPlans && cut.plan_file.empty();
   Table table({"DEVICE", "HOLDS", "OF", "COMPUTES MS", "TAKES", "GIVES", "WITHOUT IT"});
-  const auto placement = planning::place_alone(plan, devices, deployment_of(cut));
+  const auto placement = planning::place_alone(plan, devices, cut.deployment());
   const double now_s = image_s(plan, cut, devices);
   for (const auto& share : planning::shares_of(plan, slots, devices, placement.copies)) {
     const auto device = std::find_if(devices.begin(), devices.end(),
@@ -255,7 +251,7 @@ Result<int> run(const Cli& cli, PlanOptions options) {
   if (options.explain) return explain(model, options.cut, plan, devices, slots);
   fmt::print("{}", cli.json() ? partition::to_json(plan) + "\n" : partition::to_table(plan));
   if (cli.json() || slots.empty()) return kOk;
-  planning::Deployment under_load = deployment_of(options.cut);
+  planning::Deployment under_load = options.cut.deployment();
   under_load.serves_stream =
       plan.objective == partition::Objective::latency && options.cut.is_automatic();
   fmt::print("{}{}", schedule_text(slots),

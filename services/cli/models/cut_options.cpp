@@ -5,6 +5,7 @@
 #include "common/base/text.hpp"
 #include "common/base/units.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::cli {
 namespace {
@@ -95,7 +96,7 @@ Result<std::vector<planning::Device>> devices_for(const CutOptions& options) {
     devices.push_back({.id = WorkerId("w" + std::to_string(i)),
                        .memory_bytes = memory,
                        .safe_zone = true,
-                       .hub = {.disk_rate = planning::kCardWriteRate}});
+                       .hub = {.disk_rate = planning::tuning::kCardWriteRate}});
   }
   return devices;
 }

@@ -3,6 +3,7 @@
 
 #include "common/plan/partition/partition.hpp"
 #include "common/plan/planning/planning.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "services/cli/models/model_files.hpp"
 
 namespace hyps::cli {
@@ -24,6 +25,9 @@ struct CutOptions {
 
   [[nodiscard]] bool given() const { return !memory.empty() || workers > 0 || !is_automatic(); }
   // Whether the planner is free to choose the cuts.
+  [[nodiscard]] planning::Deployment deployment() const {
+    return {.has_constraints = names_workers(), .has_manual_cuts = !is_automatic()};
+  }
   [[nodiscard]] bool is_automatic() const {
     return threshold.empty() && cut_after.empty() && slices.empty() && tiles.empty() &&
            plan_file.empty() && !names_workers();

@@ -40,7 +40,7 @@ std::vector<int> count_running(const State& s, const PlanId& plan) {
     if (job.summary().plan != plan) continue;
     for (const Task& task : job.tasks()) {
       if (!task.is_waiting() && !task.is(Task::State::stored))
-        ++counts[job.is_fused() ? 1 : task.plan().declared_index(task.index())];
+        ++counts[task.index() == task.plan().fused ? 1 : task.plan().declared_index(task.index())];
     }
   }
   return counts;

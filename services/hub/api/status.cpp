@@ -190,7 +190,7 @@ reply::ModelState state_of(const State& s, const protocol::ModelRecord& model) {
 std::string failure_of(const State& s, const WorkerId& worker) {
   std::string models;
   std::string why;
-  for (const auto& [key, failure] : s.failures.avoided()) {
+  for (const auto& [key, failure] : s.health.avoided()) {
     if (key.first != worker) continue;
     models += (models.empty() ? "" : ", ") + failure.model.text;
     if (failure.why.size() > why.size()) why = failure.why;  // A heartbeat may have cut it short.

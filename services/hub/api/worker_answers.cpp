@@ -53,7 +53,7 @@ reply::Votes votes_reply(const State& s) {
 }
 
 reply::Worker worker_reply(const State& s, const Worker& worker) {
-  const protocol::Condition condition = condition_of(s, worker);
+  const protocol::Condition condition = worker.condition.value_or(protocol::Condition());
   reply::Worker out{.id = worker.info.id.text,
                     .zone = worker.info.safe_zone ? "safe" : "open",
                     .isa = worker.info.isa,

@@ -6,6 +6,7 @@
 #include "common/base/json.hpp"
 #include "common/cluster/messaging/parcel.hpp"
 #include "services/hub/scheduler/objections.hpp"
+#include "services/hub/tuning.hpp"
 #include "services/hub/workers/telemetry.hpp"
 
 namespace hyps::hub {
@@ -78,7 +79,7 @@ std::vector<TimelineEvent> stored_events(const Task& task) {
     event.compute_ms =
         stage == main_stage ? static_cast<double>(attempt.done->compute_us) / 1000 : 0;
     event.load_ms = stage == main_stage ? static_cast<double>(attempt.done->load_us) / 1000 : 0;
-    if (task.job().is_fused()) event.detail = "fused";
+    if (stages.size() > 1) event.detail = "fused";
     events.push_back(std::move(event));
   }
   events.back().checkpoints = checkpoint_notes(task);
@@ -180,7 +181,6 @@ void Collector::on_task_failed(const WorkerId& worker, protocol::TaskFailure fai
 }
 
 void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done) {
-  constexpr double kNoticeableMs = 50;
   const double ms = static_cast<double>(done.compute_us) / 1000;
   if (!workers_.note_computed(id, done.task, ms, s_.now.steady)) return;
   due_.schedule = true;
@@ -190,12 +190,13 @@ void Collector::update_costs(const WorkerId& id, const protocol::TaskDone& done)
   const planning::Device& device = workers_.at(id).device;
   CostModel& costs = plans_.costs(plan->id);
   const double sustained_ms = std::min(ms, costs.compute_ms(*index, device, s_.now.steady));
-  const Job* job = jobs_.find(done.task.job);
-  costs.add_compute(*index, device, ms, s_.now.steady, job != nullptr && job->is_frame());
+  // A slow worker's frame has often been superseded by now.
+  const JobSummary* job = s_.find_summary(done.task.job);
+  costs.add_compute(*index, device, ms, s_.now.steady, job != nullptr && job->keeps_newest);
   // Short tasks on a throttled worker never reach straggler_after_ms, but need help just as much.
   const double limit_ms =
       static_cast<double>(s_.config.straggler_factor) * costs.healthy_ms(*index, device);
-  if (sustained_ms <= limit_ms + kNoticeableMs) return;
+  if (sustained_ms <= limit_ms + tuning::kNoticeableMs) return;
   workers_.note_slow(id, s_.now.steady);
   if (s_.config.help_after_ms > 0) attempts_.request_backup(done.task);
 }
@@ -294,7 +295,6 @@ void Collector::store_outputs(Task& task, const Attempt& attempt) {
     const double compute_ms = static_cast<double>(attempt.done->compute_us) / 1000;
     plans_.costs(key.plan).add_overhead(task.index(), elapsed_ms - attempt.queued_ms - compute_ms);
   }
-  workers_.note_success(worker.info.id, key);
   attempts_.count_success(key, worker.info.id);
   lifecycle_.release_attempts(task, /*except=*/worker.info.id);
   task.become_storing({worker.info.id, worker.info.incarnation, is_alone});
@@ -346,9 +346,8 @@ void Collector::on_stored(Task& task, const std::vector<TimelineEvent>& events) 
   const Worker* worker = workers_.find(id);
   if (worker != nullptr) {
     workers_.note_stored(id, static_cast<std::int64_t>(compute_us));
-    note_run(workers_, due_, id, job.model(), task.partition(),
-             static_cast<double>(compute_us) / 1000, s_.now.steady);
-    note_step(workers_, plans_, task, *worker, static_cast<double>(compute_us) / 1e6);
+    note_run(workers_, plans_, due_, task, *worker, static_cast<double>(compute_us) / 1e6,
+             s_.now.steady);
   }
   // Until a verdict, the worker keeps its outputs as a replica.
   if (!s_.ballots.is_undecided(key)) {

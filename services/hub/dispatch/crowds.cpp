@@ -10,16 +10,13 @@ namespace hyps::hub {
 
 namespace {
 
-// Not where the plan says who has a partition, or that devices are to have little.
-bool may_have_more(const partition::Plan& plan, const partition::Partition& partition) {
-  const bool wants_speed = plan.objective == partition::Objective::latency ||
-                           plan.objective == partition::Objective::throughput;
-  return wants_speed && partition.worker.text.empty() && partition.replication.replicas <= 1 &&
-         partition.kind != partition::Kind::report;
+bool may_have_more(const PlanState& plan, const partition::Partition& partition) {
+  return plan.policy.scales_out && partition.worker.text.empty() &&
+         partition.replication.replicas <= 1 && partition.kind != partition::Kind::report;
 }
 
 bool waits(const State& s, const Task& task) {
-  if (!may_have_more(task.plan().plan, task.partition()) ||
+  if (!may_have_more(task.plan(), task.partition()) ||
       task.job().pinned(task.key().partition) != nullptr)
     return false;
   if (task.is_waiting()) return task.is_due(s.now.steady) && task.is_ready();
@@ -83,7 +80,7 @@ void note_crowds(State& s) {
     const auto* model = s.models.find(name);
     const PlanState* plan = model == nullptr ? nullptr : s.plans.find(model->plan);
     if (s.config.help_after_ms > 0 && plan != nullptr && can_fuse(s, *plan) &&
-        may_have_more(plan->plan, plan->plan.partitions.back())) {
+        may_have_more(*plan, plan->plan.partitions.back())) {
       note_crowd(s, *plan, plan->plan.partitions.back());
     }
   }

@@ -4,9 +4,27 @@
 
 #include "services/hub/scheduler/assignment.hpp"
 #include "services/hub/scheduler/capacity.hpp"
+#include "services/hub/scheduler/frames.hpp"
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
+
+namespace {
+
+// How a job waits for its start. A recheck is a camera's job for another model than its own.
+enum class Lane { queue, frames, rechecks };
+
+Lane lane_of(const State& s, const Job& job) {
+  if (job.is_frame()) return Lane::frames;
+  const auto has_its_camera = [&](const auto& entry) {
+    return entry.first != job.model() && entry.second.cameras().contains(job.summary().source);
+  };
+  return !job.is_durable() && std::ranges::any_of(s.offers, has_its_camera) ? Lane::rechecks
+                                                                            : Lane::queue;
+}
+
+}  // namespace
 
 // What is running of one model.
 struct Dispatcher::Occupancy {
@@ -14,12 +32,12 @@ struct Dispatcher::Occupancy {
     for (const auto& [place, job] : s.jobs.active()) {
       if (job.is(JobState::closing)) closing_bytes += memory_of_closing(job);
       if (job.model() != plan.model || !job.is(JobState::running) || job.hold()) continue;
-      add(job, job.plan() == &plan && job.is_fused() && job.is_idle());
+      add(job, lane_of(s, job), job.plan() == &plan && is_fused_frame(job) && job.is_idle());
     }
   }
-  void add(const Job& job, bool is_unsent) {
+  void add(const Job& job, Lane lane, bool is_unsent) {
     jobs += weight_of(job);
-    if (!job.is_frame()) return;
+    if (lane != Lane::frames) return;
     ++frames[job.summary().source];
     unsent += is_unsent ? 1 : 0;
   }
@@ -40,13 +58,6 @@ std::set<JobId> permitted_frames(const State& s, const OfferQueue& offers) {
     if (job != nullptr && job->is(JobState::waiting)) frames.insert(camera.frame);
   }
   return frames;
-}
-
-// A camera's job for another model than its own.
-bool is_recheck(const State& s, const Job& job) {
-  return !job.is_frame() && !job.is_durable() && std::ranges::any_of(s.offers, [&](auto& entry) {
-    return entry.first != job.model() && entry.second.cameras().contains(job.summary().source);
-  });
 }
 
 // A job's result is not computed while one of its outputs awaits a verdict.
@@ -106,7 +117,8 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
     if (job.is_durable() && running.closing_bytes > kMaxClosingBytes) return false;
     // These have already waited for their turn, as offers.
     if (!permitted.empty() && !permitted.contains(job.id())) return false;
-    if (!job.is_frame()) return !is_recheck(s_, job) || may_start_recheck();
+    const Lane lane = lane_of(s_, job);
+    if (lane != Lane::frames) return lane == Lane::queue || may_start_recheck();
     return should_fuse(s_, plan, job)
                ? count_hungry_workers(s_, plan, job) > running.unsent
                : running.frames[job.summary().source] < max_running_frames(plan);
@@ -120,9 +132,10 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
       if (!worker.online || !worker.sources.contains(job->summary().source)) continue;
       if (models_.note_source_worker(plan.model, id, s_.now.steady)) due_.snapshot = true;
     }
-    if (is_recheck(s_, *job)) recheck_started_at_ = recheck_yields_until_ = s_.now.steady;
+    const Lane lane = lane_of(s_, *job);
+    if (lane == Lane::rechecks) recheck_started_at_ = recheck_yields_until_ = s_.now.steady;
     lifecycle_.start(*job, plan);
-    running.add(*job, job->is_frame() && should_fuse(s_, plan, *job));
+    running.add(*job, lane, lane == Lane::frames && should_fuse(s_, plan, *job));
   }
 }
 
@@ -130,7 +143,7 @@ void Dispatcher::start_jobs(const PlanState& plan, OfferQueue& offers, Occupancy
 bool Dispatcher::may_start_recheck() {
   constexpr Milliseconds kPatience{2000};  // A camera waits this long, and then the recheck.
   const auto running = std::ranges::count_if(s_.jobs.active(), [this](const auto& entry) {
-    return entry.second.is(JobState::running) && is_recheck(s_, entry.second);
+    return entry.second.is(JobState::running) && lane_of(s_, entry.second) == Lane::rechecks;
   });
   const auto online =
       std::ranges::count_if(s_.workers, [](const auto& entry) { return entry.second.online; });
@@ -146,19 +159,16 @@ bool Dispatcher::may_start_recheck() {
 }
 
 void Dispatcher::send_permits(const PlanState& plan, OfferQueue& offers, Occupancy& running) {
-  // A permit leaves this much earlier than its round trip requires, because the hub may not look
-  // again until its next tick.
-  constexpr double kMarginMs = 50;
   if (!io_.is_connected() || offers.offers() == 0) return;
   const Milliseconds now = s_.now.steady;
   const bool is_fused = can_fuse(s_, plan);
   const std::set<JobId> waiting = permitted_frames(s_, offers);
   const bool is_contended = jobs_.waiting_sources(plan.model) > std::ssize(waiting);
   const std::int64_t capacity =
-      is_fused
-          ? count_workers_free_in(s_, plan, offers.round_trip_ms() + kMarginMs) - running.unsent
-          : (max_running_jobs(s_, plan) - running.jobs + initial_weight(plan) - 1) /
-                initial_weight(plan);
+      is_fused ? count_workers_free_in(s_, plan, offers.round_trip_ms() + tuning::kPermitMarginMs) -
+                     running.unsent
+               : (max_running_jobs(s_, plan) - running.jobs + initial_weight(plan) - 1) /
+                     initial_weight(plan);
   const auto is_eligible = [&](const std::string& source) {
     return !waiting.contains(offers.cameras().at(source).frame) &&
            (is_fused || running.frames[source] < max_running_frames(plan));
@@ -207,7 +217,8 @@ void Dispatcher::dispatch_ready_tasks(Job& job) {
     if (!task.is_ready() || !task.is_due(s_.now.steady) || awaits_verdicts(s_, task)) continue;
     if (!task.is_replicated())
       lifecycle_.close_ballot(task.key());  // A step can lose its replicas.
-    const protocol::Route* route = choose_route(s_, task);
+    const protocol::Route* route =
+        is_fused_frame(job) ? choose_route_for_frame(s_, task) : choose_route(s_, task);
     if (task.is_replicated() && !voting_.skips_vote(task, route)) {
       voting_.open_or_continue(task);
     } else if (route != nullptr) {
@@ -240,14 +251,14 @@ void Dispatcher::for_each_movable(void (Dispatcher::*visit)(Task&, const Attempt
   }
 }
 
-// Work stealing: moves a queued task to an idle worker that would finish it clearly sooner.
+// Work stealing: moves a queued task to an idle worker that would finish it sooner.
 void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
-  constexpr double kMinGain = 1.25;  // A smaller gain does not pay for sending the inputs again.
   // A fused frame waits only to cover its round trip. A worker that is idle meanwhile has been left
   // out on purpose.
-  if (task.job().is_frame() && task.job().is_fused()) return;
+  if (is_fused_frame(task.job())) return;
   if (task.job().has_resident(task.partition().inputs)) return;
   const Worker& holder = workers_.at(attempt.worker);
+  // Ranking every short task in each round would cost the hub more than the task takes.
   if (!attempt.received.empty() || is_short(s_, task, holder)) return;
   const Accelerator* accelerator = lookup(s_.accelerators, attempt.worker);
   const double wait_ms = holder.credits.backlog_ms(s_.now.steady, task.key());
@@ -258,8 +269,7 @@ void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
     if (accelerator != nullptr && accelerator->keeps_up() &&
         !accelerator->is_slower_than(c.compute_ms))
       continue;  // The CPUs rest.
-    if ((transfer_ms(task, workers_.at(c.route->worker)) + c.compute_ms) * kMinGain >= finish_ms)
-      continue;
+    if (transfer_ms(task, workers_.at(c.route->worker)) + c.compute_ms >= finish_ms) continue;
     lifecycle_.release_attempts(task);
     return dispatch(task, *c.route, holder.info.id);
   }

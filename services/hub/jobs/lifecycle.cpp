@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 
@@ -157,7 +158,6 @@ void Lifecycle::in_frame_order(Job& job, std::function<void()> step) {
 
 // Supersedes `older` unless `result` should wait for it.
 bool Lifecycle::must_wait(const Job& result, Job& older) {
-  constexpr double kOverdueFactor = 2;
   constexpr Milliseconds kMinOverdue{200};
   // Until its outcome is synced, even a superseded frame would run again after a restart.
   if (older.is(JobState::closing)) return result.is(JobState::closing);
@@ -166,7 +166,7 @@ bool Lifecycle::must_wait(const Job& result, Job& older) {
     bool is_late = s_.now.steady >= result.hold()->deadline;
     for (const Task& task : older.tasks()) {
       for (const Attempt& attempt : task.attempts()) {
-        if (!is_overdue(s_, task, attempt, kOverdueFactor, kMinOverdue)) continue;
+        if (!is_overdue(s_, task, attempt, tuning::kOverdueFrameFactor, kMinOverdue)) continue;
         workers_.mark_straggler(attempt.worker, task.key());
         is_late = true;
       }

@@ -97,7 +97,7 @@ void on_set_plan(State& s, Migration& migration, const Peer& manager,
     if (s.models.find(place, set.model) == nullptr) s.models.put(place, model);
   }
   store::Batch batch = batch_of(place, with_plan(model, plan->id));
-  batch.puts.emplace_back(plan_key(plan->id), encode_plan(to_record(*plan), plan->plan));
+  batch.puts.emplace_back(plan_key(plan->id), encode_plan(to_record(*plan), plan->policy));
   const auto shared = std::make_shared<PlanState>(std::move(plan).value());
   s.io.persist(std::move(batch), [&s, &migration, manager, place, shared,
                                   files = set.model_files](const Status& status) {
@@ -142,7 +142,8 @@ Status check_routes(const State& s, const PlanState& plan, const protocol::SetRo
     const auto& partition = plan.plan.partitions[*index_of(plan, route.partition)];
     // One that it has already leads nowhere, and must not keep the others from being changed.
     const bool is_new = route_to(plan, route.partition, route.worker) == nullptr;
-    if (is_new && worker != nullptr && !may_see(worker->info, partition)) {
+    if (is_new && worker != nullptr &&
+        obstacle_to(*worker, partition) == planning::Obstacle::zone) {
       return Error{ErrorKind::invalid, "worker " + route.worker.text +
                                            " is not in the safe zone, where " +
                                            route.partition.text + " belongs"};
@@ -209,7 +210,7 @@ void on_set_routes(State& s, Attempts& attempts, const Peer& manager,
   record.routes = set.routes;
   store::Batch batch;
   batch.sync = true;
-  batch.puts.emplace_back(plan_key(set.plan), encode_plan(record, plan->plan));
+  batch.puts.emplace_back(plan_key(set.plan), encode_plan(record, plan->policy));
   const auto updated = with_routes(s, *plan, set);
   for (const auto& [place, model] : updated) append(batch, batch_of(place, model));
   s.io.persist(std::move(batch), [&s, &attempts, manager, set, updated](const Status& status) {

@@ -18,17 +18,22 @@ constexpr Milliseconds kSnapshotPause{50};
 // One entry for each extra worker, the most urgent first: the backups for failing workers, by their
 // latest failure. Jobs fail without those, whereas a backlog only delays them.
 std::vector<protocol::LatePartition> requests_for_workers(const State& s) {
-  std::map<PartitionKey, Crowd> declared;
+  std::map<PartitionKey, int> wanted;
   for (const auto& [key, crowd] : s.crowds) {
-    Crowd& merged = declared[{key.first, protocol::main_stage_of(key.second)}];
-    merged.wanted = std::max(merged.wanted, crowd.wanted);
-    merged.failed_at = std::max(merged.failed_at, crowd.failed_at);
+    int& count = wanted[{key.first, protocol::main_stage_of(key.second)}];
+    count = std::max(count, crowd.wanted);
   }
+  const auto first_worker_failed_at = [&](const PartitionKey& key) -> std::optional<Milliseconds> {
+    const PlanState* plan = s.plans.find(key.first);
+    if (plan == nullptr || plan->routes_of(key.second).empty()) return std::nullopt;
+    const Worker* first = s.workers.find(plan->routes_of(key.second).front().worker);
+    return first == nullptr ? std::nullopt : s.health.failed_at(*first, *plan, key.second);
+  };
   std::multimap<std::optional<Milliseconds>, protocol::LatePartition, std::greater<>> by_urgency;
-  for (const auto& [key, crowd] : declared) {
-    for (int i = 0; i < crowd.wanted; ++i) {
-      by_urgency.insert({i == 0 ? crowd.failed_at : std::nullopt, {key.first, key.second}});
-    }
+  for (const auto& [key, count] : wanted) {
+    for (int i = 0; i < count; ++i)
+      by_urgency.insert(
+          {i == 0 ? first_worker_failed_at(key) : std::nullopt, {key.first, key.second}});
   }
   std::vector<protocol::LatePartition> requests;
   for (const auto& [failed_at, request] : by_urgency) requests.push_back(request);
@@ -133,7 +138,7 @@ void send_snapshots(State& s) {
     if (!costs.steps.empty()) messages.emplace_back(std::move(costs));
   }
   protocol::AvoidedWorkers avoided;
-  for (const auto& [key, failure] : s.failures.avoided())
+  for (const auto& [key, failure] : s.health.avoided())
     avoided.workers.push_back({failure.model, key.first});
   if (!avoided.workers.empty()) messages.emplace_back(std::move(avoided));
   messages.emplace_back(report_of(s, snapshot));
@@ -164,7 +169,7 @@ void on_manager_offline(State& s, const Peer& manager) { s.managers.online.erase
 protocol::SourceWorkers source_workers(const State& s) {
   protocol::SourceWorkers told;
   for (const auto& [id, plan] : s.plans) {
-    if (plan.plan.objective != partition::Objective::latency) continue;
+    if (!plan.policy.follows_sources) continue;
     for (const auto& [worker, last] : s.models.usage(plan.model).source_workers) {
       if (s.now.steady - last <= ModelCatalog::kSourceMemory) told.workers.push_back({id, worker});
     }

@@ -90,16 +90,17 @@ double remaining_ms(const State& s, const Task& task) {
 bool can_fuse(const State& s, const PlanState& plan, bool may_use_accelerators) {
   if (!plan.fused) return false;
   const auto& fused = plan.plan.partitions[*plan.fused];
+  const bool suits_cpus = plan.is_uncut();
   const auto serves = [&](const protocol::Route& route) {
     if (objection_to_partition(s, plan, fused, route.worker, As::alone) != Objection::none)
       return false;
     // A cut network has other tasks on the CPUs, so the ranking cannot compare them.
     const Accelerator* one = lookup(s.accelerators, route.worker);
-    return one == nullptr || plan.is_uncut() || !one->is_slower_than(0) ||
+    return one == nullptr || suits_cpus || !one->is_slower_than(0) ||
            !one->is_slower_than(cpu_latency_ms(s, plan));
   };
   if (may_use_accelerators && std::ranges::any_of(plan.accelerator_routes, serves)) return true;
-  if (!plan.is_uncut()) return false;
+  if (!suits_cpus) return false;
   const auto& network = plan.plan.partitions[1];
   // Fusion idles the workers that cannot take part, such as those of an earlier release.
   int capable = 0;

@@ -6,10 +6,13 @@
 #include "common/model/cnn/sharing.hpp"
 #include "services/hub/scheduler/assignment.hpp"
 #include "services/hub/scheduler/ranking.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 
 namespace {
+
+using Admission = planning::Policy::Admission;
 
 constexpr std::int64_t kMaxBatch = 64;
 constexpr double kMaxSmallTasks = 64;  // A worker keeps at most 256 tasks.
@@ -18,7 +21,6 @@ constexpr std::int64_t kMaxRunningJobs = 256;
 // declines more. Tasks beyond worker_credits, for batches, may take an eighth.
 constexpr std::int64_t kHeldShare = 4;
 constexpr std::int64_t kBatchShare = 8;
-constexpr double kStepShare = 32;  // For the inputs of a stream's ingest and report.
 
 std::int64_t max_batch_of(const Worker& worker) {
   return std::clamp<std::int64_t>(worker.info.max_batch, 1, kMaxBatch);
@@ -34,13 +36,6 @@ std::int64_t bytes_of_task(const partition::Partition& partition) {
   return total_bytes(partition.inputs) + total_bytes(partition.outputs);
 }
 
-// DeepThings' baselines, which have no queue of tiles, take one image after another.
-bool has_fixed_tiles(const partition::Plan& plan) {
-  return std::ranges::any_of(plan.partitions, [](const auto& part) {
-    return part.kind == partition::Kind::tile && !part.worker.empty();
-  });
-}
-
 bool shares_work(const PlanState& plan) {
   return std::ranges::any_of(plan.routes, [&](const auto& entry) {
     return entry.second.size() > 1 && !plan.plan.find(entry.first)->replication.votes();
@@ -50,22 +45,16 @@ bool shares_work(const PlanState& plan) {
 // If a stage's transfers take nearly as long as computing, one task in reserve cannot hide them.
 std::int64_t tasks_per_credit(const State& s, const PlanState& plan, std::size_t index,
                               const Worker& worker) {
-  constexpr double kLongTurnaround = 1.5;
   const partition::Partition& stage = plan.plan.partitions[index];
-  const bool waits = is_pipeline(plan) && partition::has_layers(stage.kind) &&
+  const bool waits = plan.policy.is_pipeline && partition::has_layers(stage.kind) &&
                      plan.costs.is_measured(index) &&
                      plan.costs.turnaround_ms(index, worker.device, s.now.steady) >
-                         kLongTurnaround * compute_ms(s, plan, index, worker);
+                         tuning::kLongTurnaround * compute_ms(s, plan, index, worker);
   return std::max(batch_of(worker, stage),
                   std::min<std::int64_t>(waits ? 2 : 1, max_batch_of(worker)));
 }
 
 }  // namespace
-
-bool is_pipeline(const PlanState& plan) {
-  return plan.plan.objective == partition::Objective::throughput && !plan.is_uncut() &&
-         !plan.has_regions();
-}
 
 std::int64_t batch_of(const Worker& worker, const partition::Partition& partition) {
   const bool gains = cnn::is_worth_sharing(partition.cost.weight_bytes, partition.cost.flops);
@@ -86,12 +75,12 @@ std::size_t max_small_tasks(const State& s, const Task& task, const Worker& work
   if (!is_short(s, task, worker)) return 0;
   // A vote needs credits on all replicas at once, which a stream's long tasks would never leave.
   const partition::Partition& step = task.partition();
-  if (task.plan().plan.objective == partition::Objective::throughput &&
-      !task.plan().has_regions() && !partition::has_layers(step.kind) &&
+  if (task.plan().policy.admission == Admission::credits && !partition::has_layers(step.kind) &&
       std::ranges::all_of(step.outputs, is_small)) {
     const auto bytes =
         static_cast<double>(task.job().image_bytes()) + static_cast<double>(bytes_of_task(step));
-    const double share = static_cast<double>(worker.info.memory_bytes) / kStepShare;
+    const double share =
+        static_cast<double>(worker.info.memory_bytes) / tuning::kMemoryOverStepInputs;
     return static_cast<std::size_t>(std::min(share / bytes, kMaxSmallTasks));
   }
   // An input that is not stored yet is being relayed, so it takes several chunks.
@@ -117,35 +106,33 @@ bool has_credit(const State& s, const Task& task, const Worker& worker) {
   const auto tasks = static_cast<std::int64_t>(credits.size() - credits.quick() - credits.parked() +
                                                expected.size());
   if (tasks == 0) return true;
-  // The largest batch counts, because a task that feeds it on the same worker must not wait.
-  std::int64_t batch = tasks_per_credit(s, task.plan(), task.index(), worker);
+
   std::int64_t held = 0;
   for (const auto* keys : {&credits.all(), &expected}) {
     for (const protocol::TaskKey& key : *keys) {
       const PlanState* plan = s.plans.find(key.plan);
       const auto* partition = plan == nullptr ? nullptr : plan->plan.find(key.partition);
-      if (partition == nullptr) continue;
-      held += bytes_of_task(*partition);
-      batch = std::max(batch, batch_of(worker, *partition));
+      if (partition != nullptr) held += bytes_of_task(*partition);
     }
   }
   const auto memory = static_cast<std::int64_t>(worker.info.memory_bytes);
   if (tasks < s.config.worker_credits) {
     return held + bytes_of_task(task.partition()) <= memory / kHeldShare;
   }
-  return held < memory / kBatchShare && tasks < s.config.worker_credits * batch;
+  return held < memory / kBatchShare &&
+         tasks < s.config.worker_credits * tasks_per_credit(s, task.plan(), task.index(), worker);
 }
 
 // In a throughput plan, or where workers share a partition, each worker should compute one task
 // while the next arrives.
 std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
-  if (has_fixed_tiles(plan.plan)) return 1;
-  if (plan.has_regions()) {
+  const Admission admission = plan.policy.admission;
+  if (admission == Admission::one_job) return 1;
+  if (admission == Admission::regions) {
     const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
     return s.config.worker_credits * std::max<std::int64_t>(1, workers);
   }
-  if (plan.plan.objective != partition::Objective::throughput && !shares_work(plan) &&
-      plan.accelerator_routes.empty()) {
+  if (admission == Admission::configured && !shares_work(plan) && plan.accelerator_routes.empty()) {
     return s.config.jobs_in_flight;
   }
   std::map<WorkerId, std::int64_t> largest_batches;
@@ -168,39 +155,24 @@ std::int64_t max_running_jobs(const State& s, const PlanState& plan) {
 }
 
 bool may_start(const State& s, const PlanState& plan, std::int64_t running, std::int64_t limit) {
-  if (running < limit || plan.has_regions()) return running < limit;
+  if (running < limit || plan.policy.admission == Admission::regions) return running < limit;
   std::int64_t bytes = 0;
   for (const auto& partition : plan.plan.partitions) bytes += total_bytes(partition.outputs);
   return running < kMaxRunningJobs && (running + 1) * bytes <= s.config.bytes_in_flight;
 }
 
 std::int64_t initial_weight(const PlanState& plan) {
-  return plan.has_regions() ? plan.plan.partitions[1].max_regions : 1;
+  return plan.policy.admission == Admission::regions ? plan.plan.partitions[1].max_regions : 1;
 }
 
 std::int64_t weight_of(const Job& job) {
   const PlanState& plan = *job.plan();
-  if (!plan.has_regions() || !job.count_regions(plan.fanouts.front())) return initial_weight(plan);
+  if (plan.policy.admission != Admission::regions || !job.count_regions(plan.fanouts.front()))
+    return initial_weight(plan);
   return std::max<std::int64_t>(1, std::ranges::count_if(job.tasks(), [&](const Task& task) {
                                   return plan.fanout_of(task.index()) != nullptr &&
                                          task.is_needed() && !task.is(Task::State::stored);
                                 }));
-}
-
-std::int64_t max_running_frames(const PlanState& plan) {
-  if (plan.has_regions()) {
-    const auto workers = std::ssize(plan.routes_of(plan.plan.partitions[1].name));
-    return 1 + workers / initial_weight(plan);
-  }
-  if (plan.plan.objective != partition::Objective::throughput && !plan.is_uncut()) return 1;
-  std::set<WorkerId> workers;
-  std::set<WorkerId> with_copies;
-  for (const auto& [partition, routes] : plan.routes) {
-    for (const auto& route : routes) {
-      (&route == &routes.front() ? workers : with_copies).insert(route.worker);
-    }
-  }
-  return std::max<std::int64_t>(1, std::ssize(workers) + std::ssize(with_copies));
 }
 
 std::size_t memory_of_closing(const Job& job) {

@@ -20,9 +20,6 @@ bool has_credit(const State& s, const Task& task, const Worker& worker);
 std::int64_t max_running_jobs(const State& s, const PlanState& plan);
 // Whether another job may start. Beyond `limit`, the feature maps must fit in bytes_in_flight.
 bool may_start(const State& s, const PlanState& plan, std::int64_t running, std::int64_t limit);
-// How many frames of a source may run if they are not fused: one or, in a throughput plan, enough
-// to occupy its workers.
-std::int64_t max_running_frames(const PlanState& plan);
 
 // A job counts towards max_running_jobs() once or, if it has regions, once for each unfinished one.
 std::int64_t weight_of(const Job& job);
@@ -32,8 +29,5 @@ std::int64_t initial_weight(const PlanState& plan);
 // A job holds its result in memory until that is synced. Beyond this, no durable job starts.
 inline constexpr std::size_t kMaxClosingBytes = 16U << 20U;
 std::size_t memory_of_closing(const Job& job);
-
-// Whether the plan splits a network for a stream.
-bool is_pipeline(const PlanState& plan);
 
 }  // namespace hyps::hub

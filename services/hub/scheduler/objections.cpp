@@ -79,14 +79,15 @@ Objection objection_to_partition(const State& s, const PlanState& plan,
   const Worker* worker = s.workers.find(id);
   if (worker == nullptr || !worker->online) return Objection::offline;
   if (!worker->assigned) return Objection::unassigned;
-  if (!may_see(worker->info, partition)) return Objection::zone;
+  const planning::Obstacle obstacle = obstacle_to(*worker, partition);
+  if (obstacle == planning::Obstacle::zone) return Objection::zone;
   if (is_accelerator(*worker)) {
     const Accelerator* accelerator = lookup(s.accelerators, id);
     return accelerator != nullptr && accelerator->is_serving() ? Objection::none
                                                                : Objection::set_aside;
   }
-  if (!knows_how(*worker, partition)) return Objection::release;
-  if (!may_run(*worker, partition)) return Objection::memory;
+  if (obstacle == planning::Obstacle::release) return Objection::release;
+  if (obstacle == planning::Obstacle::memory) return Objection::memory;
   if (lacks_bundle(*worker, plan, partition.name)) return Objection::lacks_files;
   if (as == As::alone && s.workers.is_quarantined(id)) return Objection::quarantined;
   return Objection::none;

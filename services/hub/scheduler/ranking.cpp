@@ -7,28 +7,12 @@
 #include "services/hub/scheduler/assignment.hpp"
 #include "services/hub/scheduler/capacity.hpp"
 #include "services/hub/scheduler/objections.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 namespace {
 
 using Health = Candidate::Health;
-
-// An idle preferred worker wins unless another is twice as fast. This keeps measurement noise from
-// moving a tile onto a worker whose own tile is about to arrive.
-constexpr double kPreference = 0.5;
-// A worker that is this many times slower than the fastest is used only for a long backlog.
-constexpr double kMaxSlowdown = 8;
-// A slow worker delays all later results of its camera. Beyond this slowdown, it gets camera frames
-// only if it adds this share of the throughput.
-constexpr double kHarmlessSlowdown = 3;
-constexpr double kMinShare = 0.08;
-// While the hub is late, a worker this much slower than the median is probably sharing its CPU.
-constexpr double kSlowdownForLateHub = 1.75;
-constexpr Milliseconds kRetryForLateHub{30'000};
-// A worker that competes with the hub must be able to finish this many times sooner than others.
-constexpr double kHubPenalty = 2;
-// A camera frame leaves this much earlier than its transfer requires.
-constexpr double kPrefetchMs = 25;
 
 const std::vector<protocol::Route>& routes_of(const PlanState& plan, std::size_t index) {
   return plan.routes_of(plan.plan.partitions[index].name);
@@ -51,7 +35,7 @@ Candidate assess(const State& s, const PlanState& plan, std::size_t index,
   const Worker& worker = s.workers.at(route.worker);
   const PartitionName& name = plan.plan.partitions[plan.declared_index(index)].name;
   Candidate candidate{.route = &route, .compute_ms = compute_ms(s, plan, index, worker)};
-  if (const auto failed = failed_at(worker, {plan.id, name}, s.now.steady)) {
+  if (const auto failed = s.health.failed_at(worker, plan, name)) {
     candidate.health = Health::failed;
     candidate.failed_at = *failed;
   } else if (worker.straggles_with) {
@@ -62,7 +46,32 @@ Candidate assess(const State& s, const PlanState& plan, std::size_t index,
   return candidate;
 }
 
-// Every worker that may run the partition, without regard to its queue.
+void sort_best_first(std::vector<Candidate>& candidates) {
+  std::ranges::stable_sort(candidates, {}, [](const Candidate& c) {
+    return std::tuple(c.health, c.failed_at, c.finish_ms);
+  });
+}
+
+// Every feature map of a pipeline needs the hub's processor, so a worker that shares it gets only
+// the tasks that would wait elsewhere.
+bool competes_with_hub(const State& s, const PlanState& plan, const Worker& worker) {
+  return plan.policy.is_pipeline && !s.config.machine.empty() &&
+         worker.device.machine == s.config.machine;
+}
+
+// Includes the tasks whose inputs are being relayed to the worker.
+double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey& except) {
+  double ms = worker.credits.backlog_ms(s.now.steady);
+  for (const protocol::TaskKey& task : s.tensors.expected_tasks(worker.info.id, except)) {
+    const auto* plan = s.plans.find(task.plan);
+    const auto index = plan == nullptr ? std::nullopt : index_of(*plan, task.partition);
+    if (index) ms += plan->costs.compute_ms(*index, worker.device, s.now.steady);
+  }
+  return ms;
+}
+
+}  // namespace
+
 std::vector<Candidate> assess_all(const State& s, const PlanState& plan, std::size_t index) {
   std::vector<Candidate> candidates;
   for (const protocol::Route& route : routes_of(plan, index)) {
@@ -74,13 +83,6 @@ std::vector<Candidate> assess_all(const State& s, const PlanState& plan, std::si
   return candidates;
 }
 
-void sort_best_first(std::vector<Candidate>& candidates) {
-  std::ranges::stable_sort(candidates, {}, [](const Candidate& c) {
-    return std::tuple(c.health, c.failed_at, c.finish_ms);
-  });
-}
-
-// Drops the workers that are worse than waiting for the best one.
 void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
   if (candidates.empty()) return;
   const Candidate best = std::ranges::min(
@@ -91,7 +93,6 @@ void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown) {
   });
 }
 
-// The CPUs rest while an accelerator keeps up and is not slower. Returns whether they do.
 bool rest_cpus(const State& s, std::vector<Candidate>& candidates) {
   const auto is_cpu = [&](const Candidate& c) {
     return abilities_of(s.workers.at(c.route->worker)).holds_partitions;
@@ -109,85 +110,6 @@ bool rest_cpus(const State& s, std::vector<Candidate>& candidates) {
   if (may_rest) std::erase_if(candidates, is_cpu);
   return may_rest;
 }
-
-// Drops the worker that probably shares the hub's CPU. Trying it again would delay the hub, and
-// with it all other workers, so its time is remembered for longer.
-void spare_late_hub(const State& s, const PlanState& plan, std::vector<Candidate>& candidates) {
-  if (!s.frame_load.is_hub_late(s.now.steady) || candidates.size() < 2) return;
-  const auto remembered_ms = [&](const Candidate& c) {
-    return plan.costs.compute_ms(*plan.fused, s.workers.at(c.route->worker).device, s.now.steady,
-                                 kRetryForLateHub);
-  };
-  std::ranges::sort(candidates, {}, remembered_ms);
-  const double median_ms = remembered_ms(candidates[(candidates.size() - 1) / 2]);
-  if (remembered_ms(candidates.back()) > kSlowdownForLateHub * median_ms) candidates.pop_back();
-}
-
-// The workers that are worth giving camera frames.
-std::vector<Candidate> camera_workers(const State& s, const PlanState& plan,
-                                      bool may_use_accelerators = true) {
-  std::vector<Candidate> candidates = assess_all(s, plan, *plan.fused);
-  const auto is_remote = [&](const Candidate& c) {
-    return !abilities_of(s.workers.at(c.route->worker)).is_exact;
-  };
-  if (!may_use_accelerators) std::erase_if(candidates, is_remote);
-  if (!rest_cpus(s, candidates) && std::ranges::none_of(candidates, is_remote))
-    spare_late_hub(s, plan, candidates);
-  keep_worthwhile(candidates, kMaxSlowdown);
-  const auto would_starve_decoders = [&](const Candidate& c) {
-    const Worker& worker = s.workers.at(c.route->worker);
-    return s.frame_load.decoding_cores(worker.info.id) >= std::max(1U, worker.info.cores);
-  };
-  if (!std::ranges::all_of(candidates, would_starve_decoders)) {
-    std::erase_if(candidates, would_starve_decoders);
-  }
-  double total_rate = 0;
-  double best_rate = 0;
-  for (const Candidate& c : candidates) {
-    total_rate += 1 / c.compute_ms;
-    best_rate = std::max(best_rate, 1 / c.compute_ms);
-  }
-  const double min_rate = std::min(best_rate / kHarmlessSlowdown, total_rate * kMinShare);
-  std::erase_if(candidates, [&](const Candidate& c) { return 1 / c.compute_ms < min_rate; });
-  return candidates;
-}
-
-bool is_free_in(const State& s, const PlanState& plan, const Worker& worker, double ms) {
-  const bool has_frame = std::ranges::any_of(worker.credits.queue(), [&](const auto& queued) {
-    return queued.is_live && queued.task.plan == plan.id;
-  });
-  return !has_frame || worker.credits.backlog_ms(s.now.steady) <= ms;
-}
-
-// Frames wait in the hub, where a newer one can still replace them, and not in a worker's queue.
-bool is_hungry(const State& s, const PlanState& plan, const Job& frame,
-               const Candidate& candidate) {
-  const Worker& worker = s.workers.at(candidate.route->worker);
-  const double transfer =
-      1000 * planning::transfer_s(worker.device, static_cast<double>(frame.image_bytes()));
-  return is_free_in(s, plan, worker,
-                    std::max(transfer, worker.credits.round_trip_ms()) + kPrefetchMs);
-}
-
-// Every feature map of a pipeline needs the hub's processor, so a worker that shares it gets only
-// the tasks that would wait elsewhere.
-bool competes_with_hub(const State& s, const PlanState& plan, const Worker& worker) {
-  return is_pipeline(plan) && !s.config.machine.empty() &&
-         worker.device.machine == s.config.machine;
-}
-
-// Includes the tasks whose inputs are being relayed to the worker.
-double backlog_ms(const State& s, const Worker& worker, const protocol::TaskKey& except) {
-  double ms = worker.credits.backlog_ms(s.now.steady);
-  for (const protocol::TaskKey& task : s.tensors.expected_tasks(worker.info.id, except)) {
-    const auto* plan = s.plans.find(task.plan);
-    const auto index = plan == nullptr ? std::nullopt : index_of(*plan, task.partition);
-    if (index) ms += plan->costs.compute_ms(*index, worker.device, s.now.steady);
-  }
-  return ms;
-}
-
-}  // namespace
 
 double cpu_latency_ms(const State& s, const PlanState& plan) {
   std::vector<double> finish_ms(plan.declared().size(), HUGE_VAL);
@@ -219,7 +141,8 @@ double transfer_ms(const Task& task, const Worker& worker) {
     return index != nullptr && task.job().task(*index).with(id) != nullptr;
   };
   const auto has = [&](const Tensor& tensor) {
-    const bool is_kept = task.plan().has_regions() && tensor.ref.tensor == partition::kImageTensor;
+    const bool is_kept =
+        task.plan().policy.keeps_image && tensor.ref.tensor == partition::kImageTensor;
     return tensor.maker == id || (is_kept && tensor.has_other_reader(id, task.key().partition));
   };
   double bytes = 0;
@@ -247,9 +170,6 @@ bool is_overdue(const State& s, const Task& task, const Attempt& attempt, double
 
 std::vector<Candidate> rank(const State& s, const Task& task) {
   const protocol::Route* preferred = preferred_route(s, task);
-  // The worker of a chained attempt computes the task in any case, so a copy would only duplicate
-  // it. A standby still yields to its primary.
-  const Attempt* chained = task.partition().replication.replicas > 1 ? nullptr : task.chained();
   std::vector<Candidate> candidates;
   for (const protocol::Route& route : task.routes()) {
     if (task.with(route.worker) != nullptr) continue;
@@ -261,9 +181,8 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
     candidate.has_credit = objection == Objection::none;
     candidate.is_idle = backlog == 0 && worker.credits.queue().empty();
     candidate.finish_ms = std::max(backlog, transfer_ms(task, worker)) + candidate.compute_ms;
-    if (candidate.is_idle && &route == preferred) candidate.finish_ms *= kPreference;
-    if (competes_with_hub(s, task.plan(), worker)) candidate.finish_ms *= kHubPenalty;
-    if (chained != nullptr && chained->worker == route.worker) candidate.finish_ms = 0;
+    if (candidate.is_idle && &route == preferred) candidate.finish_ms *= tuning::kPreference;
+    if (competes_with_hub(s, task.plan(), worker)) candidate.finish_ms *= tuning::kHubPenalty;
   }
   // Any other worker than the holder of a resident input would make the job restart.
   const auto lacks_input = [&](const Candidate& c) {
@@ -283,17 +202,11 @@ std::vector<Candidate> rank(const State& s, const Task& task) {
 const protocol::Route* choose_route(const State& s, const Task& task) {
   std::vector<Candidate> candidates = rank(s, task);
   if (candidates.empty()) return nullptr;
-  const Job& job = task.job();
-  if (job.is_frame() && job.is_fused()) {
-    const std::vector<Candidate> usable =
-        camera_workers(s, task.plan(), job.may_use_accelerators());
-    std::erase_if(candidates, [&](const Candidate& c) {
-      return std::ranges::count(usable, c.route, &Candidate::route) == 0 ||
-             !is_hungry(s, task.plan(), job, c);
-    });
-  } else if (!candidates.front().has_credit) {
-    const std::size_t jobs_per_worker = s.jobs.waiting(job.model()).size() / candidates.size();
-    keep_worthwhile(candidates, std::max(kMaxSlowdown, static_cast<double>(jobs_per_worker)));
+  if (!candidates.front().has_credit) {
+    const std::size_t jobs_per_worker =
+        s.jobs.waiting(task.job().model()).size() / candidates.size();
+    keep_worthwhile(candidates,
+                    std::max(tuning::kMaxSlowdown, static_cast<double>(jobs_per_worker)));
   }
   const auto chosen = std::ranges::find_if(candidates, &Candidate::has_credit);
   return chosen == candidates.end() ? nullptr : chosen->route;
@@ -306,7 +219,7 @@ bool is_best_to_continue(const State& s, const Task& task, const Worker& worker)
   const double inputs_ms = worker.credits.backlog_ms(s.now.steady);
   const protocol::Route* preferred = preferred_route(s, task);
   for (Candidate& c : candidates) {
-    const double own_ms = c.compute_ms * (c.route == preferred ? kPreference : 1);
+    const double own_ms = c.compute_ms * (c.route == preferred ? tuning::kPreference : 1);
     const double transfer = transfer_ms(task, s.workers.at(c.route->worker));
     c.finish_ms = c.route->worker == worker.info.id
                       ? inputs_ms + own_ms
@@ -314,27 +227,6 @@ bool is_best_to_continue(const State& s, const Task& task, const Worker& worker)
   }
   sort_best_first(candidates);
   return !candidates.empty() && candidates.front().route->worker == worker.info.id;
-}
-
-std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame) {
-  return std::ranges::count_if(camera_workers(s, plan),
-                               [&](const Candidate& c) { return is_hungry(s, plan, frame, c); });
-}
-
-std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double ms) {
-  // An accelerator computes several frames while one is on its way.
-  constexpr double kMaxFramesAhead = 3;
-  std::int64_t count = 0;
-  for (const Candidate& c : camera_workers(s, plan)) {
-    const Worker& worker = s.workers.at(c.route->worker);
-    const double lead_ms = ms + worker.credits.round_trip_ms();
-    if (!is_free_in(s, plan, worker, lead_ms)) continue;
-    const double frames = (lead_ms - worker.credits.backlog_ms(s.now.steady)) / c.compute_ms;
-    count += abilities_of(worker).queues_tasks
-                 ? std::lround(std::clamp(frames, 1.0, kMaxFramesAhead))
-                 : 1;
-  }
-  return count;
 }
 
 }  // namespace hyps::hub

@@ -37,6 +37,13 @@ struct Candidate {
   bool has_credit = false;
 };
 
+// Every worker that may run the partition, without regard to its queue.
+std::vector<Candidate> assess_all(const State& s, const PlanState& plan, std::size_t index);
+// Drops the workers that are worse than waiting for the best one.
+void keep_worthwhile(std::vector<Candidate>& candidates, double max_slowdown);
+// Drops the CPUs while an accelerator keeps up and is not slower. Returns whether it has.
+bool rest_cpus(const State& s, std::vector<Candidate>& candidates);
+
 // The workers that may run the task and do not have it yet, best first.
 std::vector<Candidate> rank(const State& s, const Task& task);
 
@@ -45,11 +52,5 @@ const protocol::Route* choose_route(const State& s, const Task& task);
 
 // Whether the worker that is about to compute the task's inputs should compute the task too.
 bool is_best_to_continue(const State& s, const Task& task, const Worker& worker);
-
-// How many workers will need another camera frame by the time that `frame` could reach them.
-// REQUIRES: the plan has a fused task.
-std::int64_t count_hungry_workers(const State& s, const PlanState& plan, const Job& frame);
-// The same for a frame that needs this long to reach the hub.
-std::int64_t count_workers_free_in(const State& s, const PlanState& plan, double ms);
 
 }  // namespace hyps::hub

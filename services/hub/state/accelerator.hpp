@@ -5,6 +5,7 @@
 
 #include "common/base/time.hpp"
 #include "common/cluster/protocol/accelerators.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 
@@ -36,8 +37,7 @@ struct Accelerator {
   // A small gain does not justify the CPUs' power. Without the times of its tests, the hub would
   // never learn that it has recovered.
   [[nodiscard]] bool is_slower_than(double cpu_ms) const {
-    constexpr double kMinGainMs = 100;
-    return report.test_ms > 0 && compute_ms > cpu_ms + kMinGainMs;
+    return report.test_ms > 0 && compute_ms > cpu_ms + tuning::kMinGainOverAcceleratorMs;
   }
 };
 

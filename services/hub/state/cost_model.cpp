@@ -3,15 +3,10 @@
 #include <algorithm>
 
 #include "common/plan/planning/estimator.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 namespace {
-
-constexpr double kSampleWeight = 0.25;
-constexpr double kWorkDrift = 1.02;  // Per sample, so that one lucky run is forgotten.
-constexpr double kMinLifetimeMs = 2'000;
-constexpr double kMaxLifetimeMs = 120'000;
-constexpr double kMaxFrameLifetimeMs = 4'000;
 
 bool is_within_factor_two(double a, double b) { return a <= 2 * b && b <= 2 * a; }
 
@@ -30,19 +25,19 @@ void CostModel::add_compute(std::size_t index, const planning::Device& device, d
   Cost& cost = costs_[slots_[index]];
   ms = std::max(ms, 0.001);
   const double work = ms * planning::gflops_of(device);
-  cost.work = is_measured(index) ? std::min(work, cost.work * kWorkDrift) : work;
+  cost.work = is_measured(index) ? std::min(work, cost.work * tuning::kWorkDrift) : work;
   Sample& sample = cost.samples[device.id];
   // A sudden change counts immediately, but expires soon unless later tasks confirm it.
   const bool confirms = is_within_factor_two(ms, sample.ms);
-  const double max_ms = is_frame ? kMaxFrameLifetimeMs : kMaxLifetimeMs;
+  const double max_ms = is_frame ? tuning::kMaxFrameSampleLifetimeMs : tuning::kMaxSampleLifetimeMs;
   const double extended_ms = confirms ? std::min(4 * sample.lifetime_ms, max_ms) : 0;
-  sample = {confirms ? sample.ms + kSampleWeight * (ms - sample.ms) : ms,
-            planning::gflops_of(device), now, std::max({kMinLifetimeMs, 2 * ms, extended_ms})};
+  sample = {confirms ? sample.ms + tuning::kSampleWeight * (ms - sample.ms) : ms, now,
+            std::max({tuning::kMinSampleLifetimeMs, 2 * ms, extended_ms})};
 }
 
 void CostModel::add_overhead(std::size_t index, double ms) {
   double& overhead = costs_[slots_[index]].overhead_ms;
-  overhead += (overhead == 0 ? 1 : kSampleWeight) * (std::max(0.0, ms) - overhead);
+  overhead += (overhead == 0 ? 1 : tuning::kSampleWeight) * (std::max(0.0, ms) - overhead);
 }
 
 double CostModel::healthy_ms(std::size_t index, const planning::Device& device) const {
@@ -56,8 +51,7 @@ double CostModel::compute_ms(std::size_t index, const planning::Device& device, 
   const bool is_current =
       own != samples.end() &&
       (static_cast<double>((now - own->second.at).count()) <= own->second.lifetime_ms ||
-       now - own->second.at <= min_lifetime) &&
-      is_within_factor_two(planning::gflops_of(device), own->second.gflops);
+       now - own->second.at <= min_lifetime);
   return is_current ? own->second.ms : healthy_ms(index, device);
 }
 

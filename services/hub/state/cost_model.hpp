@@ -41,7 +41,6 @@ class CostModel {
  private:
   struct Sample {
     double ms = 0;
-    double gflops = 0;
     Milliseconds at{0};
     double lifetime_ms = 0;
   };

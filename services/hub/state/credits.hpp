@@ -10,6 +10,7 @@
 
 #include "common/base/time.hpp"
 #include "common/cluster/protocol/refs.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 
@@ -82,16 +83,16 @@ class Credits {
   // follows the worker's idle time. That time keeps its sign: a delayed result lengthens one gap
   // and shortens the next.
   void measure_round_trip(const Queued& frame, double compute_ms, Milliseconds now) {
-    constexpr double kToleratedIdleShare = 0.015;
-    constexpr double kMaxStepMs = 50;
-    constexpr double kDecay = 0.98;
     const auto beyond_computing = [&](Milliseconds since) {
       return static_cast<double>((now - since).count()) - compute_ms;
     };
-    const double step = (beyond_computing(frame.starts) - kToleratedIdleShare * compute_ms) / 2;
+    const double step =
+        (beyond_computing(frame.starts) - tuning::kToleratedIdleShare * compute_ms) / 2;
     const double limit = std::max(round_trip_ms_, beyond_computing(frame.given));
     round_trip_ms_ =
-        std::clamp(kDecay * round_trip_ms_ + std::clamp(step, -kMaxStepMs, kMaxStepMs), 0.0, limit);
+        std::clamp(tuning::kRoundTripDecay * round_trip_ms_ +
+                       std::clamp(step, -tuning::kMaxRoundTripStepMs, tuning::kMaxRoundTripStepMs),
+                   0.0, limit);
   }
 
   bool dequeue(const protocol::TaskKey& task) {

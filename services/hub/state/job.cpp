@@ -76,7 +76,7 @@ void Job::count_partitions() {
 
 std::span<Task> Job::tasks() {
   if (plan_ == nullptr) return {};
-  if (plan_->has_regions()) return tasks_;
+  if (!plan_->fused) return tasks_;
   return is_fused_ ? std::span(tasks_).last(1) : std::span(tasks_).first(plan_->declared().size());
 }
 
@@ -222,8 +222,10 @@ bool Task::is_needed() const {
     return index_ >= fanout->first &&
            index_ - fanout->first < job_->count_regions(*fanout).value_or(0);
   }
-  return job_->is_fused() == (index_ == plan_->fused);
+  return has_form_of_job();
 }
+
+bool Task::has_form_of_job() const { return job_->is_fused() == (index_ == plan_->fused); }
 
 bool Task::is_ready() const {
   return is_waiting() && job_->is(JobState::running) && is_needed() && has_inputs();
@@ -261,7 +263,7 @@ void Task::set_state(State state) {
   state_ = state;
   if (!is(State::chained)) chained_.reset();
   if (is(State::stored)) job_->record_.summary.stored += partitions;
-  if (plan_->has_regions()) job_->count_partitions();
+  job_->count_partitions();
   check_invariants();
 }
 
@@ -335,7 +337,7 @@ void Task::check_invariants() const {
     require(count == (is(State::storing) ? 1 : 0), "a task has attempts that do not fit its state");
     require(count == 0 || attempts_[0].received.empty(), "outputs are kept while they are stored");
   }
-  if (job_->is_fused() != (index_ == plan_->fused)) {
+  if (!has_form_of_job()) {
     return require(is(State::idle), "a job runs both fused and unfused");
   }
   if (is(State::dispatched) || is(State::voting)) {

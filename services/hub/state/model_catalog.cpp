@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "services/hub/tuning.hpp"
+
 namespace hyps::hub {
 
 const ModelUsage& ModelCatalog::usage(const ModelName& name) const {
@@ -37,12 +39,11 @@ void ModelCatalog::count_outcome(const ModelName& name, JobState outcome) {
 }
 
 bool ModelCatalog::note_image(const ModelName& name, std::size_t bytes) {
-  constexpr double kWeight = 1.0 / 16;
-  constexpr double kMinChange = 1.5;
   double& mean = usage_[name].mean_image_bytes;
   double& reported = usage_[name].reported_image_bytes;
-  mean += (static_cast<double>(bytes) - mean) * (mean == 0 ? 1 : kWeight);
-  if (std::max(mean, reported) < std::min(mean, reported) * kMinChange) return false;
+  mean += (static_cast<double>(bytes) - mean) * (mean == 0 ? 1 : tuning::kImageSizeWeight);
+  if (std::max(mean, reported) < std::min(mean, reported) * tuning::kMinImageSizeChange)
+    return false;
   reported = mean;
   return true;
 }

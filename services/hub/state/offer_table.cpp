@@ -2,19 +2,13 @@
 
 #include <algorithm>
 
+#include "services/hub/tuning.hpp"
+
 namespace hyps::hub {
 namespace {
 
 constexpr std::size_t kMaxCameras = 256;
 constexpr Milliseconds kOfferLifetime{15'000};  // Gateways repeat an offer every five seconds.
-constexpr double kMinPermitMs = 500;
-constexpr double kMaxRoundTripMs = 2000;
-// A camera can catch up on this many turns.
-constexpr double kMaxDeficit = 3;
-// A frame that is this much older costs its camera one turn. This serves cameras that deliver only
-// key frames just after one has arrived.
-constexpr double kMsPerTurn = 1000;
-constexpr double kFavouredFramesPerTurn = 4;
 constexpr Milliseconds kFavourLifetime{2000};
 
 }  // namespace
@@ -25,7 +19,7 @@ void OfferQueue::add(const bus::Peer& gateway, const protocol::FrameOffer& offer
   const auto [entry, is_new] = cameras_.try_emplace(offer.source);
   Camera& camera = entry->second;
   camera.gateway = gateway;
-  camera.turn = is_new ? clock_ : std::max(camera.turn, clock_ - kMaxDeficit);
+  camera.turn = is_new ? clock_ : std::max(camera.turn, clock_ - tuning::kMaxDeficit);
   camera.period = Milliseconds(std::max(offer.period_ms, 1U));
   camera.offered_at = now;
   if (!std::exchange(camera.has_offer, true)) camera.waiting_since = now;
@@ -41,7 +35,8 @@ const OfferQueue::Cameras::value_type* OfferQueue::permit(
     Milliseconds now) {
   const auto rank = [now](const Camera& camera) {
     const Milliseconds age = (now - camera.offered_at) % camera.period;
-    return camera.turn + std::min(static_cast<double>(age.count()) / kMsPerTurn, kMaxDeficit);
+    return camera.turn + std::min(static_cast<double>(age.count()) / tuning::kFrameAgeMsPerTurn,
+                                  tuning::kMaxDeficit);
   };
   Cameras::value_type* best = nullptr;
   for (auto& entry : cameras_) {
@@ -53,7 +48,7 @@ const OfferQueue::Cameras::value_type* OfferQueue::permit(
   }
   if (best == nullptr) return nullptr;
   clock_ = std::max(clock_, best->second.turn);
-  best->second.turn += now < best->second.favoured_until ? 1 / kFavouredFramesPerTurn : 1;
+  best->second.turn += now < best->second.favoured_until ? 1 / tuning::kFavouredFramesPerTurn : 1;
   permitted_.add(now);
   best->second.has_offer = false;
   best->second.permitted_at = now;
@@ -65,7 +60,8 @@ bool OfferQueue::arrive(const std::string& source, const JobId& frame, Milliseco
   if (found == cameras_.end()) return false;
   const auto permitted_at = std::exchange(found->second.permitted_at, std::nullopt);
   if (!permitted_at) return false;
-  const double ms = std::min(static_cast<double>((now - *permitted_at).count()), kMaxRoundTripMs);
+  const double ms =
+      std::min(static_cast<double>((now - *permitted_at).count()), tuning::kMaxPermitRoundTripMs);
   round_trip_ms_ += (ms - round_trip_ms_) / 8;
   found->second.frame = frame;
   return true;
@@ -95,7 +91,7 @@ bool OfferQueue::has_offer_from_before(Milliseconds time) const {
 }
 
 std::int64_t OfferQueue::permits(Milliseconds now) const {
-  const double lifetime_ms = std::max(kMinPermitMs, 4 * round_trip_ms_);
+  const double lifetime_ms = std::max(tuning::kMinPermitMs, 4 * round_trip_ms_);
   return std::ranges::count_if(cameras_, [&](const auto& entry) {
     const auto& since = entry.second.permitted_at;
     return since && static_cast<double>((now - *since).count()) < lifetime_ms;

@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 
 #include "common/plan/partition/overlaps.hpp"
-#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 
@@ -99,7 +98,7 @@ void PlanState::set_routes(const std::vector<protocol::Route>& all) {
   for (const auto& route : all) {
     if (plan.find(route.partition) != nullptr) routes[route.partition].push_back(route);
   }
-  if (!fused || !is_uncut()) return join_routes();
+  if (!is_uncut()) return join_routes();
   const PartitionName& name = plan.partitions[*fused].name;
   for (const auto& route : all) {
     const auto is_there = [&](const auto& stage) {
@@ -122,6 +121,7 @@ void PlanState::join_routes() {
 }
 
 Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
+  using Shape = planning::Policy::Shape;
   HYPS_TRY(partition::Plan plan, partition::plan_from_json(record.plan_json));
   HYPS_CHECK(partition::check(plan));
   PlanState state;
@@ -129,6 +129,7 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
   state.model = record.name;
   state.json = record.plan_json;
   state.bundles = record.bundles;
+  state.policy = planning::policy_for(plan);
   state.any_zone = record.options.any_zone;
   if (state.any_zone) {
     for (auto& partition : plan.partitions) partition.safe_zone = false;
@@ -142,18 +143,18 @@ Result<PlanState> make_plan_state(const protocol::ModelRecord& record) {
     part = partition::as_task(std::move(part), /*reuses=*/false);
     for (const auto& output : part.outputs) state.producer[output.name] = i;
   }
-  if (partition::is_fusable(plan)) {
+  if (state.policy.shape == Shape::uncut) {
     state.fused = plan.partitions.size();
     plan.partitions.push_back(partition::fuse(plan));
   }
   state.order = partition::dispatch_order(plan);
-  if (!state.fused && !partition::has_regions(plan)) {
+  if (state.policy.shape == Shape::split) {
     state.order.push_back(state.fused.emplace(plan.partitions.size()));
     plan.partitions.push_back(whole_image_task(plan));
   }
   state.runs.resize(plan.partitions.size());
   state.costs = CostModel(plan.partitions);
-  if (partition::has_regions(plan)) add_fanouts(plan, state);
+  if (state.policy.shape == Shape::regions) add_fanouts(plan, state);
   for (std::size_t i = state.runs.size(); i < plan.partitions.size(); ++i) {
     state.costs.add_alias(state.declared_index(i));
   }

@@ -11,6 +11,7 @@
 #include "common/cluster/protocol/manager.hpp"
 #include "common/plan/partition/plan.hpp"
 #include "common/plan/planning/observed.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "services/hub/state/cost_model.hpp"
 #include "services/hub/state/table.hpp"
 
@@ -41,6 +42,7 @@ struct PlanState {
   ModelName model;
   std::string json;
   partition::Plan plan;
+  planning::Policy policy;
   bool any_zone = false;  // See protocol::ModelOptions.
   std::vector<protocol::BundleRef> bundles;
   std::map<PartitionName, std::vector<protocol::Route>> routes;  // the first is asked first
@@ -52,7 +54,8 @@ struct PlanState {
   CostModel costs;
   // The index of the fused task, if the plan has one. It is appended to plan.partitions, and has a
   // route to every worker that holds all its stages. Neither is stored or shown to a peer.
-  // A cut network has one too, "ingest+report", which only accelerators can run.
+  // A cut network has one too, "ingest+report", which only accelerators can run. A plan with
+  // regions has none.
   std::optional<std::size_t> fused;
   // To the fused task and to region partitions. Managers know nothing of them.
   std::vector<protocol::Route> accelerator_routes;
@@ -67,13 +70,10 @@ struct PlanState {
 
   // The partitions of the plan as it was deployed.
   [[nodiscard]] std::span<const partition::Partition> declared() const {
-    return std::span(plan.partitions)
-        .first(has_regions() ? fanouts.front().first : fused.value_or(plan.partitions.size()));
+    return std::span(plan.partitions).first(fused ? *fused : fanouts.front().first);
   }
   // Whether one CPU worker can run the fused task.
-  [[nodiscard]] bool is_uncut() const {
-    return fused && plan.partitions[*fused].kind == partition::Kind::vertical;
-  }
+  [[nodiscard]] bool is_uncut() const { return policy.shape == planning::Policy::Shape::uncut; }
   [[nodiscard]] bool has_regions() const { return !fanouts.empty(); }
   // The fanout of a region partition or of one of its numbered tasks, or null.
   [[nodiscard]] const Fanout* fanout_of(std::size_t index) const;

@@ -12,8 +12,7 @@ struct Crowd {                        // tasks of a partition that wait (dispatc
   std::optional<Milliseconds> since;  // nullopt: it has just been answered with one more worker
   Milliseconds last{0};
   Milliseconds until{0};
-  int wanted = 0;                              // further workers of the partition
-  std::optional<Milliseconds> failed_at = {};  // The latest failure of its first worker.
+  int wanted = 0;  // further workers of the partition
 };
 
 class ScaleOut : public Table<PartitionKey, Crowd> {
@@ -24,8 +23,6 @@ class ScaleOut : public Table<PartitionKey, Crowd> {
     crowd.until = std::max(crowd.until, now + kBackupStays);
     return std::exchange(crowd.wanted, std::max(crowd.wanted, count)) < count;
   }
-  // The partition's first worker has failed at it. REQUIRES: a backup has been requested.
-  void note_failure(const PartitionKey& key, Milliseconds now) { rows_.at(key).failed_at = now; }
   // A task of the partition is waiting. Returns how long the backlog has lasted.
   Milliseconds note_backlog(const PartitionKey& key, Milliseconds now) {
     Crowd& crowd = rows_[key];

@@ -11,11 +11,11 @@
 #include "services/hub/config.hpp"
 #include "services/hub/state/accelerator.hpp"
 #include "services/hub/state/ballot_box.hpp"
-#include "services/hub/state/failure_table.hpp"
 #include "services/hub/state/file_store.hpp"
 #include "services/hub/state/finished_jobs.hpp"
 #include "services/hub/state/frame_load.hpp"
 #include "services/hub/state/gateway_table.hpp"
+#include "services/hub/state/health_table.hpp"
 #include "services/hub/state/invariant.hpp"
 #include "services/hub/state/io.hpp"
 #include "services/hub/state/job_table.hpp"
@@ -120,7 +120,7 @@ struct State {
   FileStore files;
   BallotBox ballots{random.next() >> 1U};
   SuspectTable suspects;
-  FailureTable failures{now, due, io};
+  HealthTable health{now, due, io};
   ScaleOut crowds;
   OfferTable offers;
   FrameLoad frame_load;

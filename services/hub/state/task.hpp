@@ -122,6 +122,7 @@ class Task {
   void check_invariants() const;
 
  private:
+  [[nodiscard]] bool has_form_of_job() const;  // Either both are fused, or neither is.
   void require(bool holds, const char* violation) const;
   void set_state(State state);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/cluster/protocol/accelerators.hpp"
-#include "common/plan/partition/regions.hpp"
 
 namespace hyps::hub {
 
@@ -19,25 +18,14 @@ Abilities abilities_of(const Worker& worker) {
   return {is_device, is_device, is_device, !is_device};
 }
 
-bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition) {
-  return worker.safe_zone || !partition.safe_zone;
-}
-
-bool knows_how(const Worker& worker, const partition::Partition& partition) {
-  if (partition.name.text.find('+') != std::string::npos) {
-    return worker.capabilities.has(protocol::capability::kFusion);
-  }
-  if (partition::uses_regions(partition)) {
-    return worker.capabilities.has(protocol::capability::kRegions);
-  }
-  return worker.capabilities.has(protocol::capability::kPicture) ||
-         !partition::has_picture(partition);
-}
-
-bool may_run(const Worker& worker, const partition::Partition& partition) {
-  if (!abilities_of(worker).holds_partitions) return may_see(worker.info, partition);
-  return may_see(worker.info, partition) && knows_how(worker, partition) &&
-         static_cast<std::uint64_t>(partition.memory_bytes()) <= worker.info.memory_bytes;
+planning::Obstacle obstacle_to(const Worker& worker, const partition::Partition& partition) {
+  using enum planning::Obstacle;
+  const planning::Obstacle obstacle = planning::obstacle_to(partition, worker.device);
+  if (obstacle == zone) return zone;
+  if (!abilities_of(worker).holds_partitions) return none;
+  const bool lacks_fusion =
+      !worker.capabilities.has(protocol::capability::kFusion) && protocol::is_fused(partition.name);
+  return lacks_fusion ? release : obstacle;
 }
 
 bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition) {
@@ -58,12 +46,6 @@ bool may_read(const Worker& worker, const Digest& file) {
   return worker.assigned && std::ranges::any_of(worker.assigned->partitions, [&](const auto& part) {
            return std::ranges::count(part.files, file, &protocol::FileRef::digest) > 0;
          });
-}
-
-std::optional<Milliseconds> failed_at(const Worker& worker, const PartitionKey& partition,
-                                      Milliseconds now) {
-  const Milliseconds* at = lookup(worker.failed_at, partition);
-  return at != nullptr && now - *at < kFailureMemory ? std::optional(*at) : std::nullopt;
 }
 
 }  // namespace hyps::hub

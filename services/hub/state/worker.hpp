@@ -41,7 +41,6 @@ struct Worker {
   Credits credits;                   // taken by tasks that are dispatched, voting or storing
   std::set<protocol::TaskKey> late;  // votes it owes that can no longer matter
   std::optional<protocol::TaskKey> straggles_with;  // given to another too; it may still have it
-  std::map<PartitionKey, Milliseconds> failed_at;   // when last
   std::set<Digest> lacks;                    // missing files of bundles that it has asked for
   std::optional<protocol::Assign> assigned;  // as last sent to this incarnation
   std::optional<Milliseconds> slow_at;       // When a task last took far longer than it should.
@@ -60,23 +59,18 @@ Abilities abilities_of(const Worker& worker);
 bool is_accelerator(const Worker& worker);
 
 bool reports(const Worker& worker, protocol::ProblemCode code);
-// Only the safe zone sees images and answers.
-bool may_see(const protocol::WorkerInfo& worker, const partition::Partition& partition);
-// Whether the worker has the capabilities that the partition needs.
-bool knows_how(const Worker& worker, const partition::Partition& partition);
+// The planner's rule, extended to fused tasks and accelerators. The hub applies it again, because a
+// worker may have come back with less memory or outside the safe zone.
+planning::Obstacle obstacle_to(const Worker& worker, const partition::Partition& partition);
+inline bool may_run(const Worker& worker, const partition::Partition& partition) {
+  return obstacle_to(worker, partition) == planning::Obstacle::none;
+}
 // As its last heartbeat says.
 bool has_loaded(const Worker& worker, const PlanId& plan, const PartitionName& partition);
-// And it has the memory: it may have come back with less than when it was given the partition.
-bool may_run(const Worker& worker, const partition::Partition& partition);
 // Whether the worker cannot load the partition until a missing file is repaired.
 bool lacks_bundle(const Worker& worker, const PlanState& plan, const PartitionName& partition);
 // Whether the file belongs to a partition that is assigned to the worker.
 bool may_read(const Worker& worker, const Digest& file);
-
-// A failure ranks the worker last for that partition until it succeeds, or for this long.
-inline constexpr Milliseconds kFailureMemory{60'000};
-std::optional<Milliseconds> failed_at(const Worker& worker, const PartitionKey& partition,
-                                      Milliseconds now);
 
 template <typename Workers>
 std::string names_of(const Workers& workers) {

@@ -10,7 +10,6 @@ namespace hyps::hub {
 namespace {
 
 void forget_process(Worker& worker) {
-  worker.failed_at.clear();
   worker.problem.clear();
   worker.problems.clear();
   worker.assigned.reset();
@@ -123,20 +122,6 @@ void WorkerRegistry::note_stored(const WorkerId& id, std::int64_t compute_us) {
   Worker& worker = rows_.at(id);
   ++worker.done;
   worker.compute_us += compute_us;
-}
-
-void WorkerRegistry::note_failure(const WorkerId& id, const protocol::TaskKey& task,
-                                  Milliseconds now) {
-  Worker* worker = lookup(rows_, id);
-  if (worker == nullptr) return;
-  std::erase_if(worker->failed_at,
-                [&](const auto& at) { return now - at.second >= kFailureMemory; });
-  worker->failed_at[{task.plan, declared_name(task.partition)}] = now;
-}
-
-void WorkerRegistry::note_success(const WorkerId& id, const protocol::TaskKey& task) {
-  if (Worker* worker = lookup(rows_, id))
-    worker->failed_at.erase({task.plan, declared_name(task.partition)});
 }
 
 void WorkerRegistry::mark_straggler(const WorkerId& id, const protocol::TaskKey& task) {

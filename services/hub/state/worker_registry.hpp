@@ -52,8 +52,6 @@ class WorkerRegistry : public Table<WorkerId, Worker> {
                      Milliseconds now);
   void note_slow(const WorkerId& id, Milliseconds now) { rows_.at(id).slow_at = now; }
   void note_stored(const WorkerId& id, std::int64_t compute_us);
-  void note_failure(const WorkerId& id, const protocol::TaskKey& task, Milliseconds now);
-  void note_success(const WorkerId& id, const protocol::TaskKey& task);
   // The worker ranks last until it reports this task, which it completes even if the result is no
   // longer needed. The reported time tells a slow processor from a stalled link.
   void mark_straggler(const WorkerId& id, const protocol::TaskKey& task);

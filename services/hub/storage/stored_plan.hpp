@@ -2,17 +2,16 @@
 // Such a plan is stored behind a line that it cannot parse, so that it has the model planned again.
 #pragma once
 
-#include "common/plan/partition/shortcuts.hpp"
+#include "common/plan/planning/policy.hpp"
 #include "services/hub/storage/records.hpp"
 
 namespace hyps::hub {
 
 inline constexpr std::string_view kNewerPlan = "needs hyps 0.6.0\n";
 
-inline Blob encode_plan(protocol::ModelRecord record, const partition::Plan& plan) {
-  const bool may_copy_votes =
-      plan.objective == partition::Objective::throughput && partition::first_voted(plan) != nullptr;
-  if (may_copy_votes || partition::network_decodes(plan)) record.plan_json.insert(0, kNewerPlan);
+inline Blob encode_plan(protocol::ModelRecord record, const planning::Policy& policy) {
+  if ((policy.has_copies && policy.steps.votes()) || policy.network_decodes)
+    record.plan_json.insert(0, kNewerPlan);
   return encode_model(record);
 }
 

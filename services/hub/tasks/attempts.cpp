@@ -19,7 +19,7 @@ Attempts::Attempts(State& state, JobStore& store, Lifecycle& lifecycle, Delivery
       ballots_(state.ballots),
       suspects_(state.suspects),
       scale_out_(state.crowds),
-      failures_(state.failures),
+      health_(state.health),
       store_(store),
       lifecycle_(lifecycle),
       delivery_(delivery),
@@ -100,13 +100,9 @@ void Attempts::fail(Task& task, const WorkerId& worker, const std::string& why) 
     task.job().avoid_accelerators();
     return revoke(task, worker, why, Cause::moved);
   }
-  workers_.note_failure(worker, task.key(), s_.now.steady);
   count_failure(task, worker, why);
   request_backup(task.key());
-  if (!task.routes().empty() && task.routes().front().worker == worker) {
-    scale_out_.note_failure({task.key().plan, task.key().partition}, s_.now.steady);
-    due_.snapshot = true;
-  }
+  due_.snapshot = true;  // The request may have become more urgent.
   revoke(task, worker, why, Cause::failed);
 }
 
@@ -124,10 +120,10 @@ void Attempts::count_failure(const Task& task, const WorkerId& worker, const std
   if (known == nullptr || lacks_bundle(*known, task.plan(), declared_name(task.key().partition)))
     return;
   const PartitionName stage = protocol::main_stage_of(task.key().partition);
-  failures_.add(worker, {task.job().model(),
-                         {task.key().plan, stage},
-                         stage.text + " keeps failing: " + why,
-                         known->info.incarnation});
+  health_.add(worker, {task.job().model(),
+                       {task.key().plan, stage},
+                       stage.text + " keeps failing: " + why,
+                       known->info.incarnation});
 }
 
 void Attempts::request_backup(const protocol::TaskKey& task, int count) {

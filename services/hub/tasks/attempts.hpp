@@ -37,7 +37,7 @@ class Attempts : Rules {
   // These two decide whether a worker keeps failing at a model.
   void count_failure(const Task& task, const WorkerId& worker, const std::string& why);
   void count_success(const protocol::TaskKey& task, const WorkerId& worker) {
-    failures_.clear(worker, task, s_.plans);
+    health_.clear(worker, task, s_.plans);
   }
   // Repeats what newly quarantined workers have computed alone for unfinished jobs.
   void redo_work_of_quarantined();
@@ -65,7 +65,7 @@ class Attempts : Rules {
   BallotBox& ballots_;
   SuspectTable& suspects_;
   ScaleOut& scale_out_;
-  FailureTable& failures_;
+  HealthTable& health_;
   JobStore& store_;
   Lifecycle& lifecycle_;
   Delivery& delivery_;

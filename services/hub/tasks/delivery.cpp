@@ -128,7 +128,7 @@ void Delivery::send(const Task& task, Attempt& attempt, Inputs inputs, bool dige
 void Delivery::on_computed(const Task& task, const WorkerId& worker) {
   // Workers keep the image of a job with regions for a while.
   tensors_.remove_reader(task.key(), worker,
-                         task.plan().has_regions() ? partition::kImageTensor : "");
+                         task.plan().policy.keeps_image ? partition::kImageTensor : "");
 }
 
 void Delivery::on_lacking(const WorkerId& worker, const protocol::Lacking& lacking) {

@@ -37,7 +37,7 @@ std::string remedy_for(const State& s, const PlanState& plan, const partition::P
 
 void replicate_steps(State& s) {
   for (const auto& [id, plan] : s.plans) {
-    const partition::Replication wanted = partition::step_replication(plan.plan);
+    const partition::Replication& wanted = plan.policy.steps;
     for (std::size_t i = 0; wanted.votes() && i < plan.declared().size(); ++i) {
       const partition::Partition& step = plan.declared()[i];
       if (partition::has_layers(step.kind)) continue;
@@ -48,7 +48,7 @@ void replicate_steps(State& s) {
 }
 
 std::vector<std::string> unvoted_step_warnings(const State& s, const PlanState& plan) {
-  if (partition::first_voted(plan.plan) == nullptr) return {};
+  if (!plan.policy.steps.votes()) return {};
   std::map<std::string, std::vector<std::string>> by_remedy;
   for (const partition::Partition& part : plan.declared()) {
     if (!partition::has_layers(part.kind)) {

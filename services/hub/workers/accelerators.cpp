@@ -6,6 +6,7 @@
 #include "common/vision/regions/table.hpp"
 #include "common/vision/types/codec.hpp"
 #include "services/hub/storage/keys.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 namespace {
@@ -255,14 +256,14 @@ void Accelerators::update_routes() {
 }
 
 void Accelerators::tick() {
-  constexpr double kBusyMemoryMs = 2000;
   const auto elapsed_ms =
       static_cast<double>((s_.now.steady - std::exchange(ticked_at_, s_.now.steady)).count());
   if (!io_.is_connected()) return;
   for (auto& entry : accelerators_) {
     Accelerator& accelerator = entry.second;
-    accelerator.busy_share = accelerator.busy_share * std::exp(-elapsed_ms / kBusyMemoryMs) +
-                             std::exchange(accelerator.busy_ms, 0) / kBusyMemoryMs;
+    accelerator.busy_share =
+        accelerator.busy_share * std::exp(-elapsed_ms / tuning::kBusyMemoryMs) +
+        std::exchange(accelerator.busy_ms, 0) / tuning::kBusyMemoryMs;
     update_host(accelerator);
     if (accelerator.host.empty() || !accelerator.known_due ||
         s_.now.steady < *accelerator.known_due) {
@@ -345,7 +346,6 @@ void Accelerators::send_sample(Accelerator& accelerator, const Task& task, const
 }
 
 void Accelerators::on_computed(const Task& task, const Attempt& attempt) {
-  constexpr double kSampleWeight = 0.25;
   if (accelerators_.empty() || !attempt.done || attempt.done->outputs.size() != 1) return;
   const Job& job = task.job();
   if (job.summary().purpose == Purpose::probation) return;  // Its result may be wrong.
@@ -353,7 +353,7 @@ void Accelerators::on_computed(const Task& task, const Attempt& attempt) {
   const bool is_small = std::cmp_less_equal(job.image_bytes(), protocol::kMaxSampleBytes);
   if (Accelerator* accelerator = lookup(accelerators_, attempt.worker)) {
     const double ms = std::max(static_cast<double>(attempt.done->compute_us) / 1000, 0.1);
-    accelerator->compute_ms += kSampleWeight * (ms - accelerator->compute_ms);
+    accelerator->compute_ms += tuning::kSampleWeight * (ms - accelerator->compute_ms);
     accelerator->busy_ms += ms;
     accelerator->computed_at = now;
     const bool is_busy = ++accelerator->tasks_since_sample >= kTasksPerSample;

@@ -15,17 +15,17 @@ void note_load_failure(State& s, const Worker& worker, const protocol::WorkerPro
       std::ranges::none_of(worker.assigned->partitions, is_named) ||
       has_loaded(worker, plan->id, problem.partition))
     return;
-  s.failures.add(worker.info.id, {plan->model,
-                                  {plan->id, problem.partition},
-                                  problem.partition.text + " " + problem.message,
-                                  worker.info.incarnation,
-                                  true});
+  s.health.add(worker.info.id, {plan->model,
+                                {plan->id, problem.partition},
+                                problem.partition.text + " " + problem.message,
+                                worker.info.incarnation,
+                                true});
 }
 
 }  // namespace
 
 void update_failing_workers(State& s) {
-  s.failures.tick([&](const WorkerId& id, const FailureTable::Failure& failure) {
+  s.health.tick([&](const WorkerId& id, const HealthTable::Failure& failure) {
     const Worker* worker = s.workers.find(id);
     return worker == nullptr || worker->info.incarnation != failure.incarnation ||
            !s.models.contains(failure.model) ||

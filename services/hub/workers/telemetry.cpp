@@ -5,37 +5,51 @@
 
 #include "services/hub/storage/keys.hpp"
 #include "services/hub/storage/records.hpp"
+#include "services/hub/tuning.hpp"
 
 namespace hyps::hub {
 namespace {
 
-// Transfers then wait for each other in the hub, so a slow one says nothing about its link.
-bool streams_feature_maps(const State& s) {
-  return std::any_of(s.plans.begin(), s.plans.end(), [&](const auto& entry) {
-    const PlanState& plan = entry.second;
-    return !plan.is_uncut() && !plan.has_regions() &&
-           s.models.usage(plan.model).demand.is_streaming();
+// While a split model streams, transfers wait for each other in the hub.
+bool is_hub_contended(const State& s) {
+  return std::ranges::any_of(s.plans, [&](const auto& entry) {
+    return entry.second.policy.shape == planning::Policy::Shape::split &&
+           s.models.usage(entry.second.model).demand.is_streaming();
   });
 }
 
-// A rate or round-trip time of 0 is unknown, and keeps its previous value.
-void merge_condition(State& s, const Worker& worker, const protocol::Condition& news) {
-  if (!abilities_of(worker).is_predictable) return;
-  const protocol::Condition before = worker.condition.value_or(protocol::Condition());
-  protocol::Condition after = before;
-  if (news.sending_rate > 0) after.sending_rate = news.sending_rate;
-  if (news.arriving_rate > 0) after.arriving_rate = news.arriving_rate;
-  if (news.round_trip_s > 0) after.round_trip_s = news.round_trip_s;
-  if (streams_feature_maps(s)) {
-    after.sending_rate = std::max(after.sending_rate, before.sending_rate);
-    after.arriving_rate = std::max(after.arriving_rate, before.arriving_rate);
-  }
-  const bool has_new_link = after != before;
-  after.slowdown = news.slowdown;
-  if (worker.condition == after) return;
+bool are_similar(std::uint64_t a, std::uint64_t b) {
+  return static_cast<double>(std::min(a, b)) >
+         static_cast<double>(std::max(a, b)) * tuning::kSimilarLinkRates;
+}
+
+// A transfer that waits for the hub arrives in bursts, whereas a slow link never exceeds its rate.
+// A relayed feature map arrives no faster than its sender's link delivers it.
+bool is_downlink_contended(const State& s, const Worker& worker, std::uint64_t rate) {
+  const auto may_have_sent = [&](const auto& entry) {
+    const Worker& other = entry.second;
+    return &other != &worker && other.condition && are_similar(other.condition->sending_rate, rate);
+  };
+  return (is_hub_contended(s) && !are_similar(worker.arriving_rate, rate)) ||
+         std::ranges::any_of(s.workers, may_have_sent);
+}
+
+// A contended transfer shows only that the link is at least this fast (README.md, "Links").
+void estimate_rate(const Worker& worker, std::uint64_t measured, bool is_contended,
+                   std::uint64_t other_way, std::uint64_t& rate) {
+  const std::uint64_t assumed =
+      std::max(rate > 0 ? rate : other_way, worker.arriving_rate / tuning::kPeakOverLinkRate);
+  if (measured == 0 || (is_contended && assumed == 0)) return;
+  rate = is_contended ? std::max(measured, assumed) : measured;
+}
+
+void update_condition(State& s, const Worker& worker, const protocol::Condition& after) {
+  if (worker.condition == after || !abilities_of(worker).is_predictable) return;
+  protocol::Condition before = worker.condition.value_or(protocol::Condition());
+  before.slowdown = after.slowdown;
+  if (before != after) s.io.put(condition_key(worker.info.id), encode_condition(after));
   s.workers.set_condition(worker.info.id, after);
   s.due.snapshot = true;
-  if (has_new_link) s.io.put(condition_key(worker.info.id), encode_condition(after));
 }
 
 }  // namespace
@@ -44,61 +58,41 @@ void on_condition(State& s, const WorkerId& id, const protocol::Condition& repor
   const Worker* worker = s.workers.find(id);
   const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0; };
   if (worker == nullptr || !is_amount(report.round_trip_s) || !is_amount(report.slowdown)) return;
-  merge_condition(s, *worker,
-                  {0, report.arriving_rate, report.round_trip_s, std::max(1.0, report.slowdown)});
+  protocol::Condition link = worker->condition.value_or(protocol::Condition());
+  const bool is_contended = is_downlink_contended(s, *worker, report.arriving_rate);
+  estimate_rate(*worker, report.arriving_rate, is_contended, link.sending_rate, link.arriving_rate);
+  if (report.round_trip_s > 0) link.round_trip_s = report.round_trip_s;
+  link.slowdown = std::max(1.0, report.slowdown);
+  update_condition(s, *worker, link);
 }
 
 void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival) {
   const Worker* worker = s.workers.find(id);
   if (worker == nullptr) return;
   s.workers.sending(id).came(arrival);
-  const std::uint64_t rate = worker->sending.bytes_per_second();
-  if (rate > 0) merge_condition(s, *worker, {rate, 0, 0, worker->device.slowdown});
+  if (worker->sending.bytes_per_second() == 0) return;
+  protocol::Condition link = worker->condition.value_or(protocol::Condition());
+  estimate_rate(*worker, worker->sending.bytes_per_second(), is_hub_contended(s),
+                link.arriving_rate, link.sending_rate);
+  update_condition(s, *worker, link);
 }
 
-void note_run(WorkerRegistry& workers, Due& due, const WorkerId& id, const ModelName& model,
-              const partition::Partition& partition, double compute_ms, Milliseconds now) {
-  const Worker* worker = workers.find(id);
-  if (worker == nullptr || !abilities_of(*worker).is_predictable) return;
-  planning::ModelSpeed& speed = workers.speed(id, model);
-  // The planner accounts for shared cores itself, so they must not lower this speed as well.
-  if (!speed.wants_run(partition, compute_ms, now) || workers.spare_cores(*worker) < 0) return;
-  if (speed.add_run(worker->device, partition, compute_ms)) due.snapshot = true;
-}
-
-void note_step(const WorkerRegistry& workers, PlanTable& plans, const Task& task,
-               const Worker& worker, double compute_s) {
+void note_run(WorkerRegistry& workers, PlanTable& plans, Due& due, const Task& task,
+              const Worker& worker, double seconds, Milliseconds now) {
+  // The planner accounts for shared cores itself, so they must not lower a speed as well.
+  if (!abilities_of(worker).is_predictable || workers.spare_cores(worker) < 0) return;
   const PlanState& plan = task.plan();
-  const bool is_single = plan.plan.objective == partition::Objective::latency &&
-                         !plan.has_regions() && !task.job().is_frame();
-  if (!is_single || !abilities_of(worker).is_predictable || workers.spare_cores(worker) < 0) return;
-  plans.timer(plan.id, task.index(), worker.info.id)
-      .add(worker.device, task.partition(), compute_s);
-}
-
-protocol::Condition condition_of(const State& s, const Worker& worker) {
-  constexpr double kClose = 0.7;
-  constexpr std::uint64_t kPeakOverLink = 4;  // A momentary peak can overstate the link.
-  protocol::Condition condition = worker.condition.value_or(protocol::Condition());
-  for (const auto& [id, other] : s.workers) {
-    const auto [low, high] = std::minmax(other.device.sending_rate, worker.device.arriving_rate);
-    if (&other != &worker && low > high * kClose) condition.arriving_rate = 0;
-  }
-  // A link that was first measured during a stream may have seemed far too slow.
-  const bool is_streaming = std::any_of(s.models.begin(), s.models.end(), [&](const auto& model) {
-    return s.models.usage(model.first).demand.is_streaming();
-  });
-  const std::uint64_t assumed =
-      condition.arriving_rate > 0 ? condition.arriving_rate : condition.sending_rate;
-  if (is_streaming && assumed > 0 && assumed < worker.arriving_rate / kPeakOverLink)
-    condition.arriving_rate = worker.arriving_rate / kPeakOverLink;
-  return condition;
+  if (workers.speed(worker.info.id, plan.model).add(worker.device, task.partition(), seconds, now))
+    due.snapshot = true;
+  if (plan.policy.times_steps && !task.job().is_frame())
+    plans.timer(plan.id, task.index(), worker.info.id)
+        .add(worker.device, task.partition(), seconds);
 }
 
 protocol::Conditions conditions_of(const State& s) {
   protocol::Conditions all;
   for (const auto& [id, worker] : s.workers) {
-    if (worker.condition) all.workers.push_back({id, condition_of(s, worker)});
+    if (worker.condition) all.workers.push_back({id, *worker.condition});
   }
   return all;
 }

@@ -214,7 +214,7 @@ void Scrutineer::check_standby(const hub::State& state, const WorkerId& worker,
                       known->credits.empty() && !known->straggles_with &&
                       state.tensors.expected_tasks(route.worker, run.task).empty();
     if (!idle || is_quarantined(state, route.worker)) continue;
-    if (hub::failed_at(*known, {plan->id, name}, state.now.steady)) continue;
+    if (state.health.failed_at(*known, *plan, name)) continue;
     if (part->safe_zone && !known->info.safe_zone) continue;
     // The ranking may prefer a standby that is faster, or to which the camera belongs.
     const hub::Task& task = *state.jobs.find_task(run.task);

@@ -37,9 +37,9 @@ struct Pi {
   }
   void spend(double core_ms) { taken_ms += core_ms / kCores; }
 
-  double gflops = 37;      // A Pi 4.
+  double gflops = 37;       // A Pi 4.
   double efficiency = 0.8;  // The share of its benchmark speed that networks reach.
-  double memory_mb = 256;  // The worker's budget.
+  double memory_mb = 256;   // The worker's budget.
   double link_mbit = 1000;
   double delay_ms = 0;  // In each direction.
   double taken_ms = 0;  // The total time by which other work has delayed the worker.
@@ -72,11 +72,13 @@ class Hardware {
 
   // The time until these bytes, and all earlier ones, are on the hub's card.
   Milliseconds write(double bytes, Milliseconds now) {
+    written_bytes += bytes;
     return card_.add(bytes * 1e-3 / card_mb_per_s, now);
   }
 
   std::map<std::string, Pi> pis;  // By the name of their workers.
   double card_mb_per_s = 30;
+  double written_bytes = 0;
 
  private:
   Pi outside_;

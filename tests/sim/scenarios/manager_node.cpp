@@ -3,6 +3,7 @@
 #include "common/cluster/messaging/parcel.hpp"
 #include "common/cluster/messaging/topics.hpp"
 #include "common/cluster/protocol/codec.hpp"
+#include "common/plan/planning/estimator.hpp"
 #include "services/manager/plan_choice.hpp"
 #include "tests/sim/cluster/describe.hpp"
 
@@ -11,6 +12,12 @@ namespace {
 
 constexpr Milliseconds kPlanningTime{3000};
 const bus::Peer kManager{bus::Role::manager, "manager"};
+
+std::string summary_of(const planning::Device& device) {
+  return fmt::format("sees {}: {:.1f} GFLOP/s, {:.1f} MB/s in, {:.1f} MB/s out", device.id.text,
+                     planning::gflops_of(device), device.arriving_rate / 1e6,
+                     device.sending_rate / 1e6);
+}
 
 std::string summary_of(const partition::Plan& plan) {
   std::string text = fmt::format("plans {} for {}:", plan.model, to_string(plan.objective));
@@ -51,6 +58,7 @@ void ManagerNode::step(const manager::Event& event) {
 
 void ManagerNode::prepare(const manager::PrepareModel& order) {
   const bool replaces = !order.running.plan_json.empty();
+  for (const planning::Device& device : order.devices) say([&] { return summary_of(device); });
   site_.evaluations += replaces ? 1 : 0;
   const auto chosen = manager::choose_plan(*site_.graphs.at(order.model), /*has_picture=*/false,
                                            {.model = order.model,
@@ -60,7 +68,8 @@ void ManagerNode::prepare(const manager::PrepareModel& order) {
                                             .devices = order.devices,
                                             .running = order.running,
                                             .options = order.options,
-                                            .hub = order.hub});
+                                            .hub = order.hub,
+                                            .deployment = order.deployment});
   if (const auto* failure = std::get_if<manager::BuildFailure>(&chosen))
     return step(manager::PrepareFailed{order.work, failure->cause, failure->message});
   const auto& plan = std::get<partition::Plan>(chosen);

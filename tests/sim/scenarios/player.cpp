@@ -76,7 +76,9 @@ class Player {
   }
 
   [[nodiscard]] std::string report() const {
-    return report_ + fmt::format("{} evaluations, {} replans\n", site_.evaluations, site_.replans);
+    return report_ + fmt::format("{} evaluations, {} replans, {:.0f} MB written\n",
+                                 site_.evaluations, site_.replans,
+                                 site_.hardware.written_bytes / 1e6);
   }
   [[nodiscard]] const History& log() const { return site_.world.history; }
 
@@ -169,6 +171,7 @@ class Player {
     if (kind == "images") load.period = milliseconds_of(line.take("every", 1));
     if (kind == "cameras") {
       load.cameras = static_cast<int>(line.take("count", 1));
+      load.offers = line.take("offers") != "no";
       load.period = milliseconds_of(1 / line.take("fps", 5));
     }
     const std::string name = kind + std::to_string(publishers_.size());

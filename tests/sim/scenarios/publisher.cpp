@@ -28,6 +28,7 @@ void Publisher::on_tick() {
   if (load_.in_flight == 0 && load_.cameras == 0) send_image("", world_.clock.now());
   for (int i = 0; i < load_.cameras; ++i) {
     later(load_.period * i / load_.cameras, [this, camera = "camera" + std::to_string(i)] {
+      if (!load_.offers) return send_image(camera, world_.clock.now());
       if (!offered_.insert_or_assign(camera, world_.clock.now()).second) return;
       const protocol::FrameOffer offer{load_.model, camera, std::uint32_t(load_.period.count())};
       (void)bus_->publish({bus::outbox({bus::Role::client, name()}), protocol::encode(offer)});

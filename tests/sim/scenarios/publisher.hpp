@@ -19,7 +19,8 @@ class Publisher final : public Process {
     std::size_t image_bytes = 0;
     int in_flight = 0;       // Each outcome is followed by the next image.
     Milliseconds period{0};  // Otherwise, there is one image in each period.
-    int cameras = 0;         // They offer a frame in each period, as a gateway's do.
+    int cameras = 0;         // Each has a new frame in each period.
+    bool offers = true;      // They wait for a permit, as a gateway's cameras do.
   };
   struct Outcome {
     Milliseconds at{0};

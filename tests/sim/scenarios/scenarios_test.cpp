@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <iostream>
 #include <sstream>
 
 #include "common/base/file.hpp"
@@ -46,12 +47,13 @@ TEST_P(Scenario, HasItsStatedFigures) {
   const char* seed = std::getenv("HYPS_SEED");
   const std::string measured = play(text.substr(0, end), seed == nullptr ? 1 : std::stoul(seed),
                                     std::getenv("HYPS_LOG") != nullptr);
+  std::cout << kDivider << measured << kDivider;
   if (std::getenv("HYPS_REWRITE") != nullptr) {
     ASSERT_TRUE(write_file(file, text.substr(0, end + kDivider.size()) + measured).ok());
     return;
   }
   const std::string stated = text.substr(end + kDivider.size());
-  EXPECT_TRUE(are_close(stated, measured)) << "stated:\n" << stated << "measured:\n" << measured;
+  EXPECT_TRUE(are_close(stated, measured)) << "The file states:\n" << stated;
 }
 
 INSTANTIATE_TEST_SUITE_P(Cases, Scenario, testing::ValuesIn(scenario_names()),

@@ -45,6 +45,7 @@ double flops_of(const partition::Partition& task, const worker::Compute::Item& i
          kFlopsPerImageByte * static_cast<double>(image_bytes);
 }
 
+// A worker without cores is never slowed by other programs, whatever the host is like.
 worker::System idle_system() {
   return {[](const auto& /*path*/) { return std::nullopt; }, [] { return std::vector<int>(); }};
 }
@@ -55,7 +56,7 @@ WorkerNode::Life::Life(const worker::CoreConfig& config, std::function<void(bus:
     : core(config),
       inbox(bus::inbox({bus::Role::worker, config.info.id.text}), worker::Core::arriving(config),
             std::move(take)),
-      condition(Pi::kCores, idle_system()) {}
+      condition(/*cores=*/0, idle_system()) {}
 
 WorkerNode::WorkerNode(Site& site, const std::string& id)
     : Process(site.world, site.network, id, Milliseconds(100)),

@@ -56,8 +56,8 @@ class Assignments : public testing::Test {
     return names;
   }
   // w1 reports ingest and nothing more. Meanwhile, every partition is given to w2 as well.
-  void stall_after_ingest(const std::string& durability = "none") {
-    send(durability);
+  void stall_after_ingest() {
+    send("none");
     while (w.computed("job", "ingest") == 0 && w.deliver_next()) {
     }
     std::erase_if(w.network, [](const World::Packet& packet) {
@@ -154,13 +154,6 @@ TEST_F(Assignments, TheReaderOfAKeptOutputGoesToItsHolderUntilThatStalls) {
   EXPECT_EQ(w.events("job", "started").back()["worker"], "w1") << "although w2 is preferred";
   expect_right_result();
   EXPECT_EQ(w.answers("job")[0]["recoveries"], 1);
-}
-
-TEST_F(Assignments, AChainedStepIsNotDuplicatedUntilItsWorkerStalls) {
-  stall_after_ingest("full");
-  EXPECT_EQ(w.events("job", "started").back()["partition"], "v01");
-  EXPECT_EQ(w.events("job", "started").back()["worker"], "w1");
-  expect_right_result();
 }
 
 TEST_F(Assignments, ReachAWorkerOfAnEarlierReleaseAsItsOwnMessages) {

@@ -62,7 +62,7 @@ TEST(FailingWorker, IsNotExcusedByTheMissingFileOfAnotherModel) {
   w.workers.at("w1").fail_with = protocol::TaskFailed{{}, 0, false, "the card is full"};
   w.infer("job");
   w.settle();
-  EXPECT_EQ(w.state().failures.avoided().size(), 1U);
+  EXPECT_EQ(w.state().health.avoided().size(), 1U);
 }
 
 TEST(FailingWorker, BeginsAfreshWhenItSucceedsWithANewPlan) {
@@ -70,7 +70,7 @@ TEST(FailingWorker, BeginsAfreshWhenItSucceedsWithANewPlan) {
   w.add_worker("w1", true);
   w.deploy();
   const auto fail_once = [&](const PlanId& plan) {
-    const_cast<State&>(w.state()).failures.add(
+    const_cast<State&>(w.state()).health.add(
         WorkerId("w1"),
         {kNet, {plan, PartitionName("v01")}, "no", w.workers.at("w1").info.incarnation});
   };
@@ -79,7 +79,7 @@ TEST(FailingWorker, BeginsAfreshWhenItSucceedsWithANewPlan) {
   w.infer("job");
   w.settle();
   fail_once(w.plan.id());
-  EXPECT_TRUE(w.state().failures.avoided().empty());
+  EXPECT_TRUE(w.state().health.avoided().empty());
 }
 
 TEST(InterruptedTask, IsRecordedOnlyIfItsWorkerDiedToo) {

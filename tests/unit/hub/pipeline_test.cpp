@@ -76,6 +76,22 @@ TEST_F(PipelineStages, AStreamDoesNotMakeLinksSeemSlower) {
   for (int ms = 0; ms <= w_.config.help_after_ms; ms += 100) w_.advance(100);
   EXPECT_EQ(report(1000), 4000);
   EXPECT_EQ(report(9000), 9000);
+  w_.from_worker("w1", protocol::Heartbeat{.incarnation = w_.workers.at("w1").info.incarnation,
+                                           .arriving_rate = 1100});
+  EXPECT_EQ(report(1000), 1000) << "Its peak rate confirms that the link itself is slow.";
+}
+
+TEST_F(PipelineStages, ALinkThatIsFirstMeasuredInAStreamIsJudgedByItsOtherDirection) {
+  w_.from_worker("w1", protocol::Condition{.arriving_rate = 8'000'000});
+  w_.infer("first");
+  w_.infer("second");
+  for (int ms = 0; ms <= w_.config.help_after_ms; ms += 100) w_.advance(100);
+  bus::Arrival slow;
+  slow.took = Milliseconds(1000);
+  slow.passed_bytes = 100'000;
+  for (const char* worker : {"w1", "w2"}) w_.step(TensorArrived{{bus::Role::worker, worker}, slow});
+  EXPECT_EQ(w_.state().workers.at(WorkerId("w1")).device.sending_rate, 8'000'000);
+  EXPECT_EQ(w_.state().workers.at(WorkerId("w2")).device.sending_rate, 0);
 }
 
 TEST_F(PipelineStages, ManagersLearnWhereTheHubRuns) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/plan/planning/tuning.hpp"
+
 namespace hyps::planning {
 namespace {
 
@@ -24,8 +26,8 @@ TEST(Estimator, SpeedIsTheBenchmarkOnTheUsableCoresLessOtherLoad) {
 
 TEST(Estimator, ASilentWorkerGetsTheOthersSpeedPerCoreOrADefault) {
   const Device silent = reporting({});
-  EXPECT_EQ(gflops_of(silent), 4 * kAssumedGflopsPerCore);
-  EXPECT_EQ(speeds_of({silent}).at(silent.id), 4e9 * kAssumedGflopsPerCore);
+  EXPECT_EQ(gflops_of(silent), 4 * tuning::kAssumedGflopsPerCore);
+  EXPECT_EQ(speeds_of({silent}).at(silent.id), 4e9 * tuning::kAssumedGflopsPerCore);
   EXPECT_EQ(speeds_of({silent, reporting({3, 4, "", 0}, {}, "other")}).at(silent.id), 12e9);
 }
 
@@ -69,7 +71,7 @@ class SpeedWithAModel : public testing::Test {
     int changes = 0;
     for (int i = 0; i < times; ++i) {
       now += interval;
-      if (speed.wants_run(part, ms, now) && speed.add_run(device, part, ms)) ++changes;
+      if (speed.add(device, part, ms / 1000, now)) ++changes;
     }
     return changes;
   }

@@ -42,7 +42,7 @@ TEST(Policy, VotedPartitionsAreCopiedOnlyForAHubThatChoosesItsVoters) {
   partition::Plan plan = chain(2, Objective::throughput);
   partition::replicate(plan, {.replicas = 3, .quorum = 2});
   EXPECT_TRUE(policy_for(plan).has_copies);
-  EXPECT_FALSE(policy_for(plan, {.may_copy_votes = false}).has_copies);
+  EXPECT_FALSE(policy_for(plan, {.has_split_streams = false}).has_copies);
 }
 
 TEST(Policy, AWorkerThatCannotDecodeLeavesTheSafeZoneOfANetworkThatDoes) {
@@ -52,7 +52,35 @@ TEST(Policy, AWorkerThatCannotDecodeLeavesTheSafeZoneOfANetworkThatDoes) {
   EXPECT_TRUE(policy_for(plan).needs.restrict({old})[0].safe_zone);
   plan.partitions[1].inputs = {{partition::kImageTensor, cnn::DType::u8, {}}};
   EXPECT_FALSE(policy_for(plan).needs.restrict({old})[0].safe_zone);
-  EXPECT_FALSE(can_all_decode({old}));
+  EXPECT_FALSE(may_network_decode({old}));
+}
+
+TEST(Eligibility, NamesTheFirstObstacle) {
+  partition::Partition part;
+  part.kind = partition::Kind::vertical;
+  part.safe_zone = true;
+  part.inputs = {{partition::kImageTensor, cnn::DType::u8, {}}};
+  part.activation_bytes = 100;
+  Device device{.id = WorkerId("w"), .memory_bytes = 99, .features = {.regions = false}};
+  EXPECT_EQ(obstacle_to(part, device), Obstacle::zone);
+  device.safe_zone = true;
+  EXPECT_EQ(obstacle_to(part, device), Obstacle::release) << "It cannot decode in a network.";
+  part.name = PartitionName("ingest+v01+report");
+  EXPECT_EQ(obstacle_to(part, device), Obstacle::memory) << "A fused task decodes in ingest.";
+  EXPECT_TRUE(is_allowed(part, device));
+  EXPECT_FALSE(is_eligible(part, device));
+  device.memory_bytes = 100;
+  EXPECT_TRUE(is_eligible(part, device));
+  device.quarantined = true;
+  EXPECT_EQ(obstacle_to(part, device), Obstacle::none);
+  EXPECT_FALSE(is_allowed(part, device));
+}
+
+TEST(Decoding, StaysInIngestForAnEarlierHubAndWhereDecodersAreCompared) {
+  const std::vector<Device> devices{{.id = WorkerId("w"), .safe_zone = true}};
+  EXPECT_TRUE(may_network_decode(devices));
+  EXPECT_FALSE(may_network_decode(devices, {.has_split_streams = false}));
+  EXPECT_FALSE(may_network_decode(devices, {.compares_decoders = true}));
 }
 
 }  // namespace

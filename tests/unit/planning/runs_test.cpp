@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "common/base/random.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 namespace {
@@ -52,7 +53,7 @@ double cost_of(const Puzzle& puzzle, const std::vector<Run>& runs) {
                                                 : static_cast<double>(stretch.taken_bytes) *
                                                       byte_s(crew, from, run.device);
     cost_s += from == run.device && takes_last_alone
-                  ? std::max(computing_s + kGoingOn * hop_s,
+                  ? std::max(computing_s + tuning::kChainedHop * hop_s,
                              stretch.taken_bytes <= kSmallBytes ? 0 : hop_s + moving_s)
                   : hop_s + moving_s + computing_s;
     from = run.device;

@@ -9,6 +9,7 @@
 #include "common/plan/planning/estimator.hpp"
 #include "common/plan/planning/policy.hpp"
 #include "common/plan/planning/refine.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/vision/image/placement.hpp"
 #include "networks.hpp"
 
@@ -24,7 +25,7 @@ class SplitStream : public testing::Test {
                           .safe_zone = true,
                           .gflops = 20,
                           .sending_rate = 117e6,
-                          .hub = {.disk_rate = kCardWriteRate}});
+                          .hub = {.disk_rate = tuning::kCardWriteRate}});
     }
   }
   StreamForecast deploy(int replicas = 1) {

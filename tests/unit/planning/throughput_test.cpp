@@ -10,6 +10,7 @@
 #include "common/plan/planning/copies.hpp"
 #include "common/plan/planning/planning.hpp"
 #include "common/plan/planning/policy.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "networks.hpp"
 
 namespace hyps::planning {
@@ -160,8 +161,8 @@ TEST(Throughput, a_network_that_does_not_fit_runs_on_copies_of_a_pipeline) {
 
 TEST(Throughput, the_link_and_the_disk_of_the_hub_are_limits) {
   const auto graph = network("squeezenet1_1");
-  const double written = 2 * kUsualPicture + 60e3;  // The log, a blob file and the records.
-  for (const Hub& hub : {Hub{.link_rate = kUsualPicture}, Hub{.disk_rate = written}}) {
+  const double written = 2 * tuning::kUsualPicture + 60e3;  // The log, a blob file and the records.
+  for (const Hub& hub : {Hub{.link_rate = tuning::kUsualPicture}, Hub{.disk_rate = written}}) {
     auto devices = with_speeds({5, 5, 5, 5});
     for (Device& device : devices) device.hub = hub;
     EXPECT_NEAR(planned(graph, devices, Objective::throughput).interval_s, 1, 1e-6);

@@ -9,6 +9,7 @@
 #include "common/plan/planning/search/shared_stages.hpp"
 #include "common/plan/planning/search/stages.hpp"
 #include "common/plan/planning/search/tiled.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
@@ -19,7 +20,6 @@ namespace {
 
 constexpr int kMaxStagesPerDevice = 3;
 constexpr int kMaxStages = 64;
-constexpr double kClearly = 0.92;  // of the time: a cut that gains less is not worth its hops
 
 int stages_for(const Order& order, int per_device) {
   return std::clamp(per_device * static_cast<int>(order.devices.size()), 1, kMaxStages);
@@ -36,8 +36,8 @@ Plan cut_for_devices(const Order& order, Plan plan) {
     refine(order.graph, any, order.devices);
     return predict_latency_s(any, place(any, order.devices, {}, {}), order.devices, {});
   };
-  return seconds(shared->plan) < seconds(plan) * kClearly ? std::move(shared->plan)
-                                                          : std::move(plan);
+  return seconds(shared->plan) < seconds(plan) * tuning::kWorthCutting ? std::move(shared->plan)
+                                                                       : std::move(plan);
 }
 
 Result<Plan> plan_for_latency(const Order& order) {
@@ -85,7 +85,8 @@ Plan or_uncut(Order order, Plan plan) {
     any = as_deployed(order, std::move(any));
     return forecast_of(any, place_alone(any, order.devices), order.devices, {}).by(order.objective);
   };
-  return seconds(plan) < seconds(*uncut) * kClearly ? std::move(plan) : std::move(*uncut);
+  return seconds(plan) < seconds(*uncut) * tuning::kWorthCutting ? std::move(plan)
+                                                                 : std::move(*uncut);
 }
 
 Result<Plan> plan_frugal(const Order& order) {

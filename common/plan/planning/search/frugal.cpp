@@ -4,14 +4,13 @@
 #include <cmath>
 
 #include "common/plan/planning/holdings.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
 namespace {
 
 using partition::Plan;
-
-constexpr double kCloseEnough = 1.02;
 
 struct Fitting {
   Plan plan;  // partitions name their workers
@@ -46,7 +45,7 @@ Result<Plan> with_least_memory(const std::vector<Device>& devices,
   auto best = fitting(devices, plan_for_devices);
   if (!best) return plan_for_devices(devices);  // some take turns: there is no memory to spare
   double too_little = 1;
-  while (static_cast<double>(best->held_bytes) > too_little * kCloseEnough) {
+  while (static_cast<double>(best->held_bytes) > too_little * tuning::kMemoryPrecision) {
     const double most = std::sqrt(too_little * static_cast<double>(best->held_bytes));
     std::vector<Device> smaller = devices;
     for (Device& device : smaller) {

@@ -5,6 +5,7 @@
 
 #include "common/plan/planning/hub_cost.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 #include "common/plan/planning/wire.hpp"
 
 namespace hyps::planning {
@@ -33,18 +34,17 @@ class SharedStages {
     for (const auto& point : partition::split_points(order.graph, layers_, {})) {
       Boundary& cut = boundaries_[point.after_layer + 1];
       for (const cnn::Value& map : point.tensors) cut.bytes += stored_bytes_of(map, any);
-      cut.transfer_work = kFlopsPerMovedByte * static_cast<double>(point.bytes);
+      cut.transfer_work = tuning::kFlopsPerMovedByte * static_cast<double>(point.bytes);
     }
   }
 
   [[nodiscard]] std::set<std::vector<std::string>> all_cuts() const {
-    constexpr double kStep = 1.03;
     constexpr int kSteps = 48;  // They end at a quarter of the ideal rate.
     std::set<std::vector<std::string>> all;
     const double ideal = replicas_ * boundaries_.back().work_before / std::max(devices_, 1);
     for (const double hub_share : hub_shares_) {
       for (int step = 1; step <= kSteps; ++step)
-        all.insert(cuts_within(ideal * std::pow(kStep, step), hub_share));
+        all.insert(cuts_within(ideal * std::pow(tuning::kIntervalStep, step), hub_share));
     }
     all.erase(std::vector<std::string>());
     return all;

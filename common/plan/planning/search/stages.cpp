@@ -8,12 +8,11 @@
 #include "common/plan/planning/search/balance.hpp"
 #include "common/plan/planning/speed.hpp"
 #include "common/plan/planning/stream.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
 namespace {
-
-constexpr double kNegligible = 1.1;
 
 double bytes_of(const std::vector<cnn::Value>& values) {
   double bytes = 0;
@@ -76,7 +75,8 @@ partition::Plan best_for_throughput(const Order& order, std::vector<partition::P
   }
   const double least_s = std::ranges::min(forecasts, {}, &StreamForecast::interval_s).interval_s;
   const auto chosen = std::ranges::min_element(forecasts, {}, [&](const StreamForecast& one) {
-    return std::tuple(one.interval_s > least_s * kNegligible, one.written_bytes, one.interval_s);
+    return std::tuple(one.interval_s > least_s * tuning::kWorthFewerWrites, one.written_bytes,
+                      one.interval_s);
   });
   return std::move(plans[static_cast<std::size_t>(chosen - forecasts.begin())]);
 }

@@ -11,6 +11,7 @@
 
 #include "common/plan/planning/refine.hpp"
 #include "common/plan/planning/speed.hpp"
+#include "common/plan/planning/tuning.hpp"
 
 namespace hyps::planning {
 
@@ -21,12 +22,7 @@ using partition::Plan;
 using partition::SplitPoint;
 using Groups = std::vector<partition::Request::Tiles>;
 
-constexpr double kWorthwhile = 0.85;    // of the time without tiles: predictions are no better
-constexpr double kWorthAChange = 0.97;  // of the time before
-constexpr double kMoreRows = 1.15;      // times as many, of a tile
-constexpr double kWorthMoving = 0.995;  // of the time before
 constexpr std::size_t kMostTiles = 12;  // borders that are computed twice grow with the number
-constexpr double kAlike = 0.8;          // in speed
 
 // Where a group may begin or end for few bytes: of all layers that give maps of so many rows, the
 // one after which least crosses.
@@ -57,7 +53,8 @@ std::vector<std::vector<double>> crews_of(std::vector<double> speeds) {
   std::sort(speeds.begin(), speeds.end(), std::greater<>());
   std::vector<std::vector<double>> crews;
   for (std::size_t i = 2; i <= std::min(speeds.size(), kMostTiles); ++i) {
-    if (i == speeds.size() || i == kMostTiles || speeds[i] < speeds[i - 1] * kAlike) {
+    if (i == speeds.size() || i == kMostTiles ||
+        speeds[i] < speeds[i - 1] * tuning::kSimilarSpeeds) {
       crews.emplace_back(speeds.begin(), speeds.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }
@@ -148,7 +145,7 @@ class Search {
       Tried reusing = best_reusing(layers, {}, alone.groups.front(), chosen.seconds);
       if (reusing.seconds < chosen.seconds) chosen = std::move(reusing);
     }
-    if (!search_.is_required && chosen.seconds >= plain_s * kWorthwhile) return plain;
+    if (!search_.is_required && chosen.seconds >= plain_s * tuning::kWorthTiling) return plain;
     return in_tiles(chosen.groups, std::move(plain));
   }
 
@@ -205,14 +202,13 @@ class Search {
   // The fastest of the paper's grids. If the group's output has too few rows, it ends earlier.
   [[nodiscard]] Tried best_reusing(const std::vector<Layer>& layers, std::vector<std::size_t> ends,
                                    Groups::value_type group, double rival_s = HUGE_VAL) const {
-    constexpr double kHopeless = 1.5;  // Finer grids are slow to evaluate, and rarely gain this.
     Tried best{std::numeric_limits<double>::infinity(), {}};
     for (;;) {
       for (const int side : {3, 4, 5}) {
         const Groups grid{{group.first, group.last, side * side, {}, side, /*reuse=*/true}};
         if (const double seconds = seconds_with(grid); seconds < best.seconds)
           best = {seconds, grid};
-        if (!best.groups.empty() && best.seconds > rival_s * kHopeless) break;
+        if (!best.groups.empty() && best.seconds > rival_s * tuning::kHopelessGrid) break;
       }
       std::erase_if(ends, [&](std::size_t end) { return end >= index_of(layers, group.last); });
       if (!best.groups.empty() || ends.empty()) return best;
@@ -261,7 +257,7 @@ class Search {
         if (losses.contains(change)) continue;
         const double seconds = seconds_with(groups);
         if (seconds >= before_s) losses.insert(change);
-        if (seconds >= chosen.seconds || seconds >= before_s * kWorthAChange) continue;
+        if (seconds >= chosen.seconds || seconds >= before_s * tuning::kWorthRegrouping) continue;
         chosen = {seconds, std::move(groups)};
         is_faster = true;
       }
@@ -276,11 +272,11 @@ class Search {
       is_faster = false;
       const Groups before = chosen.groups;
       for (std::size_t tile = 0; tile < before.back().speeds.size(); ++tile) {
-        for (const double factor : {kMoreRows, 1 / kMoreRows}) {
+        for (const double factor : {tuning::kRowFactor, 1 / tuning::kRowFactor}) {
           Groups groups = before;
           groups.back().speeds[tile] *= factor;
           const double seconds = seconds_with(groups);
-          if (seconds >= chosen.seconds * kWorthMoving) continue;
+          if (seconds >= chosen.seconds * tuning::kWorthResizing) continue;
           chosen = {seconds, std::move(groups)};
           is_faster = true;
         }
