@@ -25,12 +25,12 @@ struct CutOptions {
 
   [[nodiscard]] bool given() const { return !memory.empty() || workers > 0 || !is_automatic(); }
   // Whether the planner is free to choose the cuts.
-  [[nodiscard]] planning::Deployment deployment() const {
-    return {.has_constraints = names_workers(), .has_manual_cuts = !is_automatic()};
-  }
   [[nodiscard]] bool is_automatic() const {
     return threshold.empty() && cut_after.empty() && slices.empty() && tiles.empty() &&
            plan_file.empty() && !names_workers();
+  }
+  [[nodiscard]] planning::Deployment deployment() const {
+    return {.has_constraints = names_workers(), .has_manual_cuts = !is_automatic()};
   }
   // Whether its partitions are for certain workers.
   [[nodiscard]] bool names_workers() const {

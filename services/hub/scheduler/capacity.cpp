@@ -75,8 +75,9 @@ std::size_t max_small_tasks(const State& s, const Task& task, const Worker& work
   if (!is_short(s, task, worker)) return 0;
   // A vote needs credits on all replicas at once, which a stream's long tasks would never leave.
   const partition::Partition& step = task.partition();
-  if (task.plan().policy.admission == Admission::credits && !partition::has_layers(step.kind) &&
-      std::ranges::all_of(step.outputs, is_small)) {
+  const planning::Policy& policy = task.plan().policy;
+  if (policy.is_for_stream && policy.admission != Admission::regions &&
+      !partition::has_layers(step.kind) && std::ranges::all_of(step.outputs, is_small)) {
     const auto bytes =
         static_cast<double>(task.job().image_bytes()) + static_cast<double>(bytes_of_task(step));
     const double share =

@@ -23,24 +23,24 @@ bool are_similar(std::uint64_t a, std::uint64_t b) {
          static_cast<double>(std::max(a, b)) * tuning::kSimilarLinkRates;
 }
 
-// A transfer that waits for the hub arrives in bursts, whereas a slow link never exceeds its rate.
 // A relayed feature map arrives no faster than its sender's link delivers it.
-bool is_downlink_contended(const State& s, const Worker& worker, std::uint64_t rate) {
-  const auto may_have_sent = [&](const auto& entry) {
+bool matches_other_uplink(const State& s, const Worker& worker, std::uint64_t rate) {
+  return std::ranges::any_of(s.workers, [&](const auto& entry) {
     const Worker& other = entry.second;
     return &other != &worker && other.condition && are_similar(other.condition->sending_rate, rate);
-  };
-  return (is_hub_contended(s) && !are_similar(worker.arriving_rate, rate)) ||
-         std::ranges::any_of(s.workers, may_have_sent);
+  });
 }
 
-// A contended transfer shows only that the link is at least this fast (README.md, "Links").
-void estimate_rate(const Worker& worker, std::uint64_t measured, bool is_contended,
-                   std::uint64_t other_way, std::uint64_t& rate) {
+// The new estimate for one direction of a link (README.md, "Links"). Unknown rates are 0.
+std::uint64_t estimate_rate(const State& s, std::uint64_t measured, std::uint64_t peak,
+                            std::uint64_t previous, std::uint64_t other_way) {
+  if (measured == 0) return previous;
+  // A transfer that waits for the hub arrives in bursts, whereas a slow link never exceeds its
+  // rate.
+  if (!is_hub_contended(s) || are_similar(measured, peak)) return measured;
   const std::uint64_t assumed =
-      std::max(rate > 0 ? rate : other_way, worker.arriving_rate / tuning::kPeakOverLinkRate);
-  if (measured == 0 || (is_contended && assumed == 0)) return;
-  rate = is_contended ? std::max(measured, assumed) : measured;
+      std::max(previous > 0 ? previous : other_way, peak / tuning::kPeakOverLinkRate);
+  return assumed == 0 ? 0 : std::max(measured, assumed);
 }
 
 void update_condition(State& s, const Worker& worker, const protocol::Condition& after) {
@@ -59,8 +59,10 @@ void on_condition(State& s, const WorkerId& id, const protocol::Condition& repor
   const auto is_amount = [](double value) { return std::isfinite(value) && value >= 0; };
   if (worker == nullptr || !is_amount(report.round_trip_s) || !is_amount(report.slowdown)) return;
   protocol::Condition link = worker->condition.value_or(protocol::Condition());
-  const bool is_contended = is_downlink_contended(s, *worker, report.arriving_rate);
-  estimate_rate(*worker, report.arriving_rate, is_contended, link.sending_rate, link.arriving_rate);
+  link.arriving_rate = matches_other_uplink(s, *worker, report.arriving_rate)
+                           ? 0
+                           : estimate_rate(s, report.arriving_rate, worker->arriving_rate,
+                                           link.arriving_rate, link.sending_rate);
   if (report.round_trip_s > 0) link.round_trip_s = report.round_trip_s;
   link.slowdown = std::max(1.0, report.slowdown);
   update_condition(s, *worker, link);
@@ -72,8 +74,8 @@ void note_stream(State& s, const WorkerId& id, const bus::Arrival& arrival) {
   s.workers.sending(id).came(arrival);
   if (worker->sending.bytes_per_second() == 0) return;
   protocol::Condition link = worker->condition.value_or(protocol::Condition());
-  estimate_rate(*worker, worker->sending.bytes_per_second(), is_hub_contended(s),
-                link.arriving_rate, link.sending_rate);
+  link.sending_rate = estimate_rate(s, worker->sending.bytes_per_second(), /*peak=*/0,
+                                    link.sending_rate, link.arriving_rate);
   update_condition(s, *worker, link);
 }
 

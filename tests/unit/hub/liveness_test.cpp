@@ -114,6 +114,17 @@ TEST_F(HubLiveness, ManagersAreToldWhatLinksCarryAlsoAfterARestart) {
   EXPECT_EQ(w.query("worker", "w1").value("link_out_bytes_per_s", 0), 1'100'000);
 }
 
+TEST_F(HubLiveness, LinksThatAllSlowDownAreNotHeldAtTheirFormerRate) {
+  w.from_worker("w2", protocol::Condition{.arriving_rate = 110'000'000});
+  bus::Arrival arrival;
+  arrival.took = Milliseconds(1000);
+  arrival.passed_bytes = 12'000'000;
+  for (const char* id : {"w1", "w2"}) w.step(TensorArrived{{bus::Role::worker, id}, arrival});
+  w.from_worker("w2", protocol::Condition{.arriving_rate = 12'000'000});
+  const planning::Device& device = w.state().workers.at(WorkerId("w2")).device;
+  EXPECT_DOUBLE_EQ(1 / planning::byte_times(device).arriving_s, 12e6);
+}
+
 TEST_F(HubLiveness, AWorkerIsDrainedUntilItStartsAnew) {
   const auto told = [&] {
     for (int i = 0; i < 20; ++i) w.advance(100);

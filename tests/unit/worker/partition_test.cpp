@@ -55,6 +55,16 @@ TEST(WorkerPartition, OneThatNeedsTheWholeBudgetIsLoadedAheadOfAStepButOnlyOnce)
   EXPECT_THAT(loaded(compute(world, "ingest", "j1")), ElementsAre("ingest"));
 }
 
+TEST(WorkerPartition, LoadingAheadEvictsTheStepAndNotAnOlderPartOfTheNetwork) {
+  World world(config(100));
+  auto ingest = assigned("ingest", 5);
+  ingest.kind = "ingest";
+  world.ready({assigned("v1", 60), ingest});
+  world.settle(world.assign({assigned("v1", 60), ingest, assigned("v2", 38)}));
+  EXPECT_THAT(published<Heartbeat>(world.pass(1000)).at(0).loaded,
+              ElementsAre(PartitionName("m@1/v1"), PartitionName("m@1/v2")));
+}
+
 TEST(WorkerPartition, TheLeastRecentlyUsedMakesRoom) {
   World world(config(25));
   world.ready({assigned("v1"), assigned("v2"), assigned("v3")});
