@@ -108,20 +108,23 @@ bool has_credit(const State& s, const Task& task, const Worker& worker) {
                                                expected.size());
   if (tasks == 0) return true;
 
+  // The largest batch counts, because a task that feeds it on the same worker must not wait.
+  std::int64_t batch = tasks_per_credit(s, task.plan(), task.index(), worker);
   std::int64_t held = 0;
   for (const auto* keys : {&credits.all(), &expected}) {
     for (const protocol::TaskKey& key : *keys) {
       const PlanState* plan = s.plans.find(key.plan);
       const auto* partition = plan == nullptr ? nullptr : plan->plan.find(key.partition);
-      if (partition != nullptr) held += bytes_of_task(*partition);
+      if (partition == nullptr) continue;
+      held += bytes_of_task(*partition);
+      batch = std::max(batch, batch_of(worker, *partition));
     }
   }
   const auto memory = static_cast<std::int64_t>(worker.info.memory_bytes);
   if (tasks < s.config.worker_credits) {
     return held + bytes_of_task(task.partition()) <= memory / kHeldShare;
   }
-  return held < memory / kBatchShare &&
-         tasks < s.config.worker_credits * tasks_per_credit(s, task.plan(), task.index(), worker);
+  return held < memory / kBatchShare && tasks < s.config.worker_credits * batch;
 }
 
 // In a throughput plan, or where workers share a partition, each worker should compute one task
