@@ -30,7 +30,7 @@ inline constexpr double kMemoryOverStepInputs = 32;
 
 // ---- The times of tasks ----
 
-// The latest time has this weight in a moving average (unequal_pis).
+// The latest time has this weight in a moving average, so that noise does not move tasks.
 inline constexpr double kSampleWeight = 0.25;
 // The best time rises by this factor with each sample. One small image would otherwise make every
 // worker seem slow for ever.

@@ -235,12 +235,12 @@ bool Partitions::usable(const Partition& partition) {
 
 std::vector<Partition*> Partitions::victims(std::uint64_t needed_bytes,
                                             const std::function<bool(const Partition&)>& has_work) {
-  // Steps go first, and then those without work, by their last use.
+  // Those without work go first. Steps go before parts of a network, and then the last use decides.
   using Rank = std::tuple<bool, bool, std::uint64_t>;
   std::vector<std::pair<Rank, Partition*>> loaded;
   for (auto& [key, partition] : partitions_) {
     if (partition.state != PartitionState::loaded || partition.streams()) continue;
-    loaded.push_back({{!is_step(partition), has_work(partition), partition.last_used}, &partition});
+    loaded.push_back({{has_work(partition), !is_step(partition), partition.last_used}, &partition});
   }
   std::sort(loaded.begin(), loaded.end());
   std::vector<Partition*> chosen;

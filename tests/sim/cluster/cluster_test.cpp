@@ -63,6 +63,7 @@ INSTANTIATE_TEST_SUITE_P(Shard, Seeds, testing::Range(std::uint64_t{0}, kShards)
 
 // Seeds beyond the default ones that have found a bug.
 TEST(FormerFailures, KeepEveryPromise) {
+  keeps_promises(91);          // The stages of a fused task evicted each other for ever.
   keeps_promises(1000001748);  // After a crash, a superseded frame's result followed a newer one.
   keeps_promises(2000006780);  // A replica was lost before its values could prove it faulty.
   keeps_promises(3000000146);  // One delay doubled a worker's timeout for each of three crops.
