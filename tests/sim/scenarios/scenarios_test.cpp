@@ -1,11 +1,11 @@
 // Plays each file of cases/, and compares its figures with those that the file states.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <sstream>
 
+#include "common/base/child_process.hpp"
 #include "common/base/file.hpp"
 #include "tests/sim/scenarios/player.hpp"
 #include "tests/support/paths/paths.hpp"
@@ -44,11 +44,11 @@ TEST_P(Scenario, HasItsStatedFigures) {
   const std::string text(read_file(file, 1U << 16U).value().text());
   const std::size_t end = text.find(kDivider);
   ASSERT_NE(end, std::string::npos) << file << " needs a line ----";
-  const char* seed = std::getenv("HYPS_SEED");
-  const std::string measured = play(text.substr(0, end), seed == nullptr ? 1 : std::stoul(seed),
-                                    std::getenv("HYPS_LOG") != nullptr);
+
+  const std::string measured = play(text.substr(0, end), std::stoul(environment("HYPS_SEED", "1")),
+                                    !environment("HYPS_LOG").empty());
   std::cout << kDivider << measured << kDivider;
-  if (std::getenv("HYPS_REWRITE") != nullptr) {
+  if (!environment("HYPS_REWRITE").empty()) {
     ASSERT_TRUE(write_file(file, text.substr(0, end + kDivider.size()) + measured).ok());
     return;
   }

@@ -230,7 +230,7 @@ void WorkerNode::perform(const worker::Log& effect) {
   say([&] { return describe(effect.event, effect.fields); });
 }
 
-void WorkerNode::compute(double flops, std::function<void(double ms)> then) {
+void WorkerNode::compute(double flops, const std::function<void(double ms)>& then) {
   life_->work.emplace_back([=, this] {
     const double noise = static_cast<double>(world_.random.between(95, 105)) / 100;
     const double ms = noise * flops * 1e-6 / (pi_.efficiency * pi_.gflops);

@@ -58,7 +58,7 @@ class WorkerNode final : public Process {
   void perform(const auto& /*effect*/) {}
 
   // Runs `then` once the compute thread has done these operations, and tells it their time.
-  void compute(double flops, std::function<void(double ms)> then);
+  void compute(double flops, const std::function<void(double ms)>& then);
   void run_for(double ms, std::function<void()> then);
 
   Site& site_;
