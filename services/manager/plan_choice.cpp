@@ -27,8 +27,8 @@ namespace {
 
 using Shape = planning::Policy::Shape;
 
-Result<partition::Plan> given_plan(const cnn::Graph& graph, const std::string& json) {
-  HYPS_TRY(auto plan, partition::plan_from_json(json));
+Result<partition::Plan> given_plan(const cnn::Graph& graph, const std::string& text) {
+  HYPS_TRY(auto plan, partition::plan_from_json(text));
   HYPS_CHECK(partition::check(plan));
   if (plan.model_digest != partition::digest_of(graph)) {
     return Error{ErrorKind::invalid,
