@@ -40,7 +40,9 @@ std::uint64_t estimate_rate(const State& s, std::uint64_t measured, std::uint64_
   if (!is_hub_contended(s) || are_similar(measured, peak)) return measured;
   const std::uint64_t assumed =
       std::max(previous > 0 ? previous : other_way, peak / tuning::kPeakOverLinkRate);
-  return assumed == 0 ? 0 : std::max(measured, assumed);
+  // The link is at least as fast as measured, which is news if the planner would assume less.
+  const bool is_fast = static_cast<double>(measured) > planning::Link().bytes_per_second;
+  return assumed > 0 || is_fast ? std::max(measured, assumed) : 0;
 }
 
 void update_condition(State& s, const Worker& worker, const protocol::Condition& after) {

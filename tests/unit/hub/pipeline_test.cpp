@@ -92,6 +92,10 @@ TEST_F(PipelineStages, ALinkThatIsFirstMeasuredInAStreamIsJudgedByItsOtherDirect
   for (const char* worker : {"w1", "w2"}) w_.step(TensorArrived{{bus::Role::worker, worker}, slow});
   EXPECT_EQ(w_.state().workers.at(WorkerId("w1")).device.sending_rate, 8'000'000);
   EXPECT_EQ(w_.state().workers.at(WorkerId("w2")).device.sending_rate, 0);
+  bus::Arrival fast = slow;
+  fast.passed_bytes = 100'000'000;
+  for (int i = 0; i < 4; ++i) w_.step(TensorArrived{{bus::Role::worker, "w2"}, fast});
+  EXPECT_GT(w_.state().workers.at(WorkerId("w2")).device.sending_rate, 12'500'000);
 }
 
 TEST_F(PipelineStages, ManagersLearnWhereTheHubRuns) {
