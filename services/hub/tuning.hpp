@@ -30,10 +30,11 @@ inline constexpr double kMemoryOverStepInputs = 32;
 
 // ---- The times of tasks ----
 
-// The latest time has this weight in a moving average, so that noise does not move tasks.
+// The latest time has this weight in a moving average, so that noise does not move tasks
+// (mixed_photo_sizes).
 inline constexpr double kSampleWeight = 0.25;
 // The best time rises by this factor with each sample. One small image would otherwise make every
-// worker seem slow for ever.
+// worker seem slow for ever (thumbnails_first).
 inline constexpr double kWorkDrift = 1.02;
 // A worker's time expires, so that it is tried again. Each time that confirms it quadruples its
 // life, up to the maximum (throttled_single_images).

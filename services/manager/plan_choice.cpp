@@ -127,7 +127,8 @@ std::optional<std::string> is_no_better(const partition::Plan& plan, const Build
   const double would_take =
       by_objective(plan, policy.has_copies ? planning::place_alone(plan, devices, order.deployment)
                                            : planning::place(plan, devices, {}, {}));
-  // A fused stream spares the hub's disk, which is worth a change even without a gain in speed.
+  // A fused stream spares the hub's disk, which is worth a change even without a gain in speed (the
+  // scenario larger_workers).
   if (policy.has_copies && policy.shape == Shape::uncut && old_policy.shape != Shape::uncut) {
     return std::nullopt;
   }

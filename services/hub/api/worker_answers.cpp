@@ -27,13 +27,13 @@ std::string problem_of(const State& s, const Worker& worker) {
          (worker.problem.empty() ? "" : "; " + worker.problem);
 }
 
+}  // namespace
+
 bool is_slow(const State& s, const Worker& worker) {
   constexpr Milliseconds kMemory{10'000};
   return worker.online &&
          (worker.straggles_with || (worker.slow_at && s.now.steady - *worker.slow_at < kMemory));
 }
-
-}  // namespace
 
 reply::Votes votes_reply(const State& s) {
   constexpr const char* kOutcomes[] = {"right", "wrong", "unfinished"};

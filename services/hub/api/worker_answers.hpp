@@ -7,6 +7,8 @@ namespace hyps::hub {
 
 reply::Worker worker_reply(const State& s, const Worker& worker);
 // What was voted last, newest first, and what it made of everybody's name.
+// Whether a recent task has taken the worker far longer than it should.
+bool is_slow(const State& s, const Worker& worker);
 reply::Votes votes_reply(const State& s);
 
 }  // namespace hyps::hub

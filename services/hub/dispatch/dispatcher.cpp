@@ -258,8 +258,7 @@ void Dispatcher::steal_if_faster(Task& task, const Attempt& attempt) {
   if (is_fused_frame(task.job())) return;
   if (task.job().has_resident(task.partition().inputs)) return;
   const Worker& holder = workers_.at(attempt.worker);
-  // Ranking every short task in each round would cost the hub more than the task takes.
-  if (!attempt.received.empty() || is_short(s_, task, holder)) return;
+  if (!attempt.received.empty()) return;
   const Accelerator* accelerator = lookup(s_.accelerators, attempt.worker);
   const double wait_ms = holder.credits.backlog_ms(s_.now.steady, task.key());
   if (wait_ms == 0) return;

@@ -8,6 +8,7 @@
 #include "common/cluster/protocol/codec.hpp"
 #include "common/cluster/protocol/model_options.hpp"
 #include "common/model/zoo/zoo.hpp"
+#include "services/hub/api/worker_answers.hpp"
 #include "tests/sim/cluster/voter_process.hpp"
 #include "tests/sim/scenarios/hub_node.hpp"
 #include "tests/sim/scenarios/manager_node.hpp"
@@ -58,7 +59,7 @@ class Player {
       site_.hardware.card_mb_per_s = std::stod(line.words.at(1));
     } else if (verb == "deploy") {
       deploy(line);
-    } else if (verb == "stream" || verb == "images" || verb == "cameras") {
+    } else if (verb == "stream" || verb == "rechecks" || verb == "images" || verb == "cameras") {
       add_publisher(line);
     } else if (verb == "stop") {
       for (const auto& [kind, publisher] : publishers_) {
@@ -68,6 +69,8 @@ class Player {
       const Milliseconds from = site_.world.clock.now();
       run_for(milliseconds_of(std::stod(line.words.at(1))));
       if (verb == "measure") report_since(from);
+    } else if (verb == "count-slow") {
+      count_slow_workers();
     } else {
       change_worker(verb, *workers_.at("w" + line.words.at(1)));
     }
@@ -167,7 +170,9 @@ class Player {
   void add_publisher(Line& line) {
     const std::string& kind = line.words[0];
     Publisher::Load load{ModelName(line.words.at(1)), std::size_t(1000 * line.take("kb", 120))};
-    if (kind == "stream") load.in_flight = static_cast<int>(line.take("in-flight", 20));
+    load.are_rechecks = kind == "rechecks";
+    if (kind == "stream" || load.are_rechecks)
+      load.in_flight = static_cast<int>(line.take("in-flight", 20));
     if (kind == "images") load.period = milliseconds_of(line.take("every", 1));
     if (kind == "cameras") {
       load.cameras = static_cast<int>(line.take("count", 1));
@@ -176,6 +181,13 @@ class Player {
     }
     const std::string name = kind + std::to_string(publishers_.size());
     publishers_.emplace_back(kind, std::make_unique<Publisher>(site_, name, load)).second->start();
+  }
+
+  void count_slow_workers() {
+    const auto count = std::ranges::count_if(hub_.state().workers, [&](const auto& entry) {
+      return hub::is_slow(hub_.state(), entry.second);
+    });
+    report_ += fmt::format("{} slow workers\n", count);
   }
 
   void report_since(Milliseconds from) {

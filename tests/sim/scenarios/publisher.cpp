@@ -39,12 +39,12 @@ void Publisher::on_tick() {
 void Publisher::send_image(const std::string& camera, Milliseconds taken_at) {
   const std::string job = fmt::format("{}-{}", name(), taken_at_.size());
   taken_at_[job] = taken_at;
-  bus::Message message{.topic = bus::input_topic(load_.model, camera),
-                       .payload = image_,
-                       .properties = {{"job-id", job}}};
-  if (!camera.empty())
-    message.properties.insert(message.properties.end(),
-                              {{"keep", "newest"}, {"durability", "none"}});
+  bus::Message message{
+      .topic = bus::input_topic(load_.model, load_.are_rechecks ? "camera0" : camera),
+      .payload = image_,
+      .properties = {{"job-id", job}}};
+  if (!camera.empty()) message.properties.emplace_back("keep", "newest");
+  if (!camera.empty() || load_.are_rechecks) message.properties.emplace_back("durability", "none");
   (void)bus_->publish(std::move(message));
 }
 

@@ -17,10 +17,11 @@ class Publisher final : public Process {
   struct Load {
     ModelName model;
     std::size_t image_bytes = 0;
-    int in_flight = 0;       // Each outcome is followed by the next image.
-    Milliseconds period{0};  // Otherwise, there is one image in each period.
-    int cameras = 0;         // Each has a new frame in each period.
-    bool offers = true;      // They wait for a permit, as a gateway's cameras do.
+    int in_flight = 0;          // Each outcome is followed by the next image.
+    Milliseconds period{0};     // Otherwise, there is one image in each period.
+    int cameras = 0;            // Each has a new frame in each period.
+    bool offers = true;         // They wait for a permit, as a gateway's cameras do.
+    bool are_rechecks = false;  // The images belong to a camera of another model.
   };
   struct Outcome {
     Milliseconds at{0};

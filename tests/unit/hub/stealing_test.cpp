@@ -65,29 +65,6 @@ class Stealing : public testing::Test {
   World w;
 };
 
-Config with_quick_tasks() {
-  Config config = without_stragglers();
-  config.worker_ahead_ms = 1000;
-  return config;
-}
-
-struct StealingQuickTasks : Stealing {
-  StealingQuickTasks() : Stealing(with_quick_tasks()) {}
-};
-
-TEST_F(StealingQuickTasks, AreLeftWhereTheyAre) {
-  begin(2);
-  const std::string one = stop_at_v01("first");
-  const std::string other = stop_at_v01("second");
-  w.infer("third");
-  w.run_dry();
-  const std::string holder_before = holder("third", kV01);
-  ASSERT_FALSE(holder_before.empty());
-  w.workers.at(holder_before == one ? other : one).mute = false;
-  pass(4000);
-  EXPECT_EQ(holder("third", kV01), holder_before);
-}
-
 TEST_F(Stealing, WhereTilesHaveTheirWorkerInAdvanceOneJobRunsAtATime) {
   for (const std::size_t i : {2, 3}) {
     w.plan.partitions[i].kind = partition::Kind::tile;
