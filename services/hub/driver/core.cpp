@@ -108,7 +108,7 @@ struct FromClient {
   void operator()(const protocol::Query& m) const {
     if (const Status allowed = check_permission(s, from, m); !allowed)
       return s.io.refuse(peer, m.request, allowed.error());
-    if (m.what == protocol::kReleaseWorker) return path.voting.on_release(peer, m);
+    if (m.what == protocol::kReleaseWorker) return path.reputations.on_release(peer, m);
     if (m.what == protocol::kForgetWorker) return on_forget(s, peer, m);
     if (m.what == "records" && !m.name.empty()) api.records.watch(peer, s.now.steady);
     on_query(api, peer, m);

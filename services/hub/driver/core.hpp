@@ -36,9 +36,10 @@ struct JobPath {
   Replicas replicas{state, lifecycle, delivery};
   Attempts attempts{state, store, lifecycle, delivery, replicas};
   SecondTries second_tries{state, lifecycle, migration, attempts};
-  Voting voting{state, store, lifecycle, delivery, replicas, attempts};
-  SpotChecker spot_checker{state, lifecycle, intake, voting};
-  Probation probation{state, lifecycle, intake, voting};
+  Reputations reputations{state};
+  Voting voting{state, store, lifecycle, delivery, replicas, attempts, reputations};
+  SpotChecker spot_checker{state, lifecycle, intake, reputations};
+  Probation probation{state, lifecycle, intake, reputations};
   Accelerators accelerators{state, lifecycle, intake, attempts};
   Membership membership{state, delivery, attempts};
   Dispatcher dispatcher{state, lifecycle, delivery, attempts, voting};

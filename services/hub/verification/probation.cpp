@@ -113,14 +113,14 @@ void Probation::update(const Worker& worker, Test& test) {
     hold(id, std::nullopt);
   }
   if (test.deadline.count() > 0) return now > test.deadline ? end(test) : void();
-  const Milliseconds* voted_at = voting_.voted_at(id);
+  const Milliseconds* voted_at = reputations_.voted_at(id);
   if (now >= test.due && (voted_at == nullptr || now - *voted_at >= kTimeWithoutVotes))
     begin(worker, test);
 }
 
 void Probation::begin(const Worker& worker, Test& test) {
   const WorkerId& id = worker.info.id;
-  const PartitionKey* wrong_at = voting_.wrong_at(id);
+  const PartitionKey* wrong_at = reputations_.wrong_at(id);
   std::vector<const JobSummary*> jobs = recent_jobs(s_, wrong_at);
   // Changing the model would make the worker load other partitions.
   const auto plan_of = [this](const JobSummary* job) { return s_.models.find(job->model)->plan; };
@@ -200,7 +200,7 @@ void Probation::judge(const WorkerId& worker, Test& test, const Job& job) {
   test.pause = has_passed ? Milliseconds(0) : doubled(test.pause);
   test.due = s_.now.steady +
              (has_passed ? std::min(kPausePerRelapse * relapses, kLongestPause) : test.pause);
-  if (s_.workers.is_quarantined(worker)) voting_.count_test(worker, has_passed);
+  if (s_.workers.is_quarantined(worker)) reputations_.count_test(worker, has_passed);
 }
 
 void Probation::end(Test& test) {

@@ -5,19 +5,20 @@
 #include <map>
 
 #include "services/hub/jobs/intake.hpp"
-#include "services/hub/verification/voting.hpp"
+#include "services/hub/jobs/lifecycle.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 
 class Probation : Rules {
  public:
-  Probation(State& state, Lifecycle& lifecycle, Intake& intake, Voting& voting)
+  Probation(State& state, Lifecycle& lifecycle, Intake& intake, Reputations& reputations)
       : Rules(state),
         jobs_(state.jobs),
         tested_(state.probations),
         lifecycle_(lifecycle),
         intake_(intake),
-        voting_(voting) {}
+        reputations_(reputations) {}
 
   void tick();
   // One of a test's two jobs has ended.
@@ -54,7 +55,7 @@ class Probation : Rules {
   std::map<WorkerId, TestedPartitions>& tested_;
   Lifecycle& lifecycle_;
   Intake& intake_;
-  Voting& voting_;
+  Reputations& reputations_;
   std::map<WorkerId, Test> tests_;
 };
 

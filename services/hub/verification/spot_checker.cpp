@@ -89,14 +89,15 @@ std::string spot_check_problem(const State& s, const ModelName& model) {
   return {};
 }
 
-SpotChecker::SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Voting& voting)
+SpotChecker::SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake,
+                         Reputations& reputations)
     : Rules(state),
       jobs_(state.jobs),
       checks_(state.spot_checks),
       random_(state.random),
       lifecycle_(lifecycle),
       intake_(intake),
-      voting_(voting),
+      reputations_(reputations),
       read_range_(std::bind_front(read_range, std::ref(state))) {}
 
 void SpotChecker::maybe_start(const ModelName& name) {
@@ -270,7 +271,7 @@ void SpotChecker::accuse(const Task& task, const std::string& why, SpotCheckNote
                              task.key().partition.text, worker.text, why);
   if (std::ranges::count(note.liars, worker) > 0) return;
   note.liars.push_back(worker);
-  voting_.count_fault(worker, task.key(), "spot check: " + why);
+  reputations_.count_fault(worker, task.key(), "spot check: " + why);
 }
 
 void SpotChecker::give_up(const JobId& id, const std::string& why) {

@@ -4,7 +4,8 @@
 
 #include "common/cluster/voting/audit.hpp"
 #include "services/hub/jobs/intake.hpp"
-#include "services/hub/verification/voting.hpp"
+#include "services/hub/jobs/lifecycle.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 
@@ -20,7 +21,7 @@ class SpotChecker : Rules {
   using ReadRange = std::function<void(const Digest& file, std::uint64_t begin, std::uint64_t end,
                                        Io::OnRead then)>;
 
-  SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Voting& voting);
+  SpotChecker(State& state, Lifecycle& lifecycle, Intake& intake, Reputations& reputations);
 
   // A user's job was accepted. Now and then, a check follows it.
   void maybe_start(const ModelName& model);
@@ -48,7 +49,7 @@ class SpotChecker : Rules {
   Random& random_;
   Lifecycle& lifecycle_;
   Intake& intake_;
-  Voting& voting_;
+  Reputations& reputations_;
   const ReadRange read_range_;
 };
 

@@ -7,8 +7,6 @@
 #include "common/cluster/voting/compare.hpp"
 #include "services/hub/scheduler/objections.hpp"
 #include "services/hub/scheduler/ranking.hpp"
-#include "services/hub/storage/keys.hpp"
-#include "services/hub/storage/records.hpp"
 #include "services/hub/tasks/second_tries.hpp"
 
 namespace hyps::hub {
@@ -113,7 +111,7 @@ bool has_checkpoints(const State& s, const JobId& job) {
 }  // namespace
 
 Voting::Voting(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& delivery,
-               Replicas& replicas, Attempts& attempts)
+               Replicas& replicas, Attempts& attempts, Reputations& reputations)
     : Rules(state),
       jobs_(state.jobs),
       workers_(state.workers),
@@ -123,7 +121,8 @@ Voting::Voting(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& de
       lifecycle_(lifecycle),
       delivery_(delivery),
       replicas_(replicas),
-      attempts_(attempts) {}
+      attempts_(attempts),
+      reputations_(reputations) {}
 
 // ---- Votes --------------------------------------------------------------------------------------
 
@@ -358,12 +357,11 @@ bool Voting::judge(Ballot& ballot, const protocol::Verdict& verdict) {
     return found;
   };
   for (const WorkerId& worker : verdict.members) {
-    if (is_new(worker) && earns_trust(worker, verdict.task))
-      update_reputation(worker, /*agreed=*/true);
+    if (is_new(worker)) reputations_.count_agreement(worker, verdict.task);
   }
   for (const WorkerId& worker : verdict.liars) {
     if (is_new(worker) && !has_other_decoders(ballot, worker, verdict.members))
-      count_fault(worker, verdict.task, verdict.reason);
+      reputations_.count_fault(worker, verdict.task, verdict.reason);
   }
   return has_news;
 }
@@ -396,86 +394,12 @@ void Voting::defer_vote(const protocol::TaskKey& key, Attempt& replica) {
   workers_.set_vote_late(replica.worker, key, true);
 }
 
-// ---- Reputations --------------------------------------------------------------------------------
-
 void Voting::accuse(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why) {
   Attempt* replica = ballots_.find_replica(key, worker);
   if (replica == nullptr || !replica->failure.empty()) return;
   replica->judge();
-  count_fault(worker, key, why);
+  reputations_.count_fault(worker, key, why);
   replicas_.lose(key, worker, why);
-}
-
-void Voting::count_fault(const WorkerId& worker, const protocol::TaskKey& task,
-                         const std::string& why) {
-  io_.log(Log::Level::error, "worker.lied",
-          {{"worker", worker.text},
-           {"job", task.job.text},
-           {"partition", task.partition.text},
-           {"why", why}});
-  notices_.push_back({Notice::Kind::worker_wrong,
-                      task.job,
-                      {},
-                      worker,
-                      "computed " + task.partition.text + " wrongly, and was quarantined"});
-  wrong_at_[worker] = {task.plan, declared_name(task.partition)};
-  update_reputation(worker, /*agreed=*/false);
-}
-
-// A worker that is wrong at one partition must not end its quarantine by being right at the others.
-bool Voting::earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const {
-  // Probation counts its own tests. It forgets their jobs, so a late vote finds none.
-  const JobSummary* job = s_.find_summary(task.job);
-  if (s_.probations.contains(worker) && (job == nullptr || job->purpose == Purpose::probation))
-    return false;
-  const PartitionKey* wrong = lookup(wrong_at_, worker);
-  if (wrong == nullptr || !workers_.is_quarantined(worker) || wrong->first != task.plan)
-    return true;
-  const PlanState* plan = s_.plans.find(task.plan);
-  return wrong->second == declared_name(task.partition) || plan == nullptr ||
-         route_to(*plan, wrong->second, worker) == nullptr ||
-         !plan->plan.find(wrong->second)->replication.votes();
-}
-
-void Voting::update_reputation(const WorkerId& worker, bool agreed) {
-  voted_at_[worker] = s_.now.steady;
-  store_reputation(worker, workers_.judge(worker, agreed));
-}
-
-void Voting::count_test(const WorkerId& worker, bool has_passed) {
-  if (has_passed) return store_reputation(worker, workers_.judge(worker, /*agreed=*/true));
-  voting::Reputation reputation = workers_.reputation(worker);
-  if (std::exchange(reputation.in_a_row, 0) == 0) return;
-  workers_.set_reputation(worker, reputation);
-  store_reputation(worker, /*has_changed=*/false);
-}
-
-void Voting::on_release(const Peer& peer, const protocol::Query& query) {
-  const WorkerId worker(query.name);
-  if (!workers_.contains(worker) && !workers_.is_quarantined(worker)) {
-    return io_.refuse(peer, query.request,
-                      {ErrorKind::not_found, "no worker is called '" + worker.text + "'"});
-  }
-  voting::Reputation reputation = workers_.reputation(worker);
-  const bool has_changed = std::exchange(reputation.quarantined, false);
-  workers_.set_reputation(worker, reputation);
-  store_reputation(
-      worker, has_changed, [this, peer, request = query.request](const Status& status) {
-        status ? io_.confirm(peer, request, "{}") : io_.refuse(peer, request, status.error());
-      });
-}
-
-// `has_changed` says that the worker has entered or left quarantine.
-void Voting::store_reputation(const WorkerId& worker, bool has_changed, Io::OnStatus then) {
-  const voting::Reputation& reputation = workers_.reputation(worker);
-  store::Batch batch;
-  batch.puts.emplace_back(reputation_key(worker), encode_reputation(reputation));
-  batch.sync = reputation.quarantined;  // A power cut must not end a quarantine.
-  io_.persist(std::move(batch), std::move(then));
-  if (!has_changed) return;
-  due_.snapshot = due_.status = due_.schedule = true;
-  io_.log(Log::Level::warn, reputation.quarantined ? "worker.quarantined" : "worker.rehabilitated",
-          {{"worker", worker.text}});
 }
 
 // ---- The voter ----------------------------------------------------------------------------------

@@ -1,14 +1,15 @@
-// Voting: runs the ballots of replicated tasks, and keeps the workers' reputations (README.md).
+// Voting: runs the ballots of replicated tasks (README.md).
 #pragma once
 
 #include "services/hub/tasks/attempts.hpp"
+#include "services/hub/verification/reputations.hpp"
 
 namespace hyps::hub {
 
 class Voting : Rules {
  public:
   Voting(State& state, JobStore& store, Lifecycle& lifecycle, Delivery& delivery,
-         Replicas& replicas, Attempts& attempts);
+         Replicas& replicas, Attempts& attempts, Reputations& reputations);
 
   // Whether a ready task of a replicated partition runs on this worker alone, which is trusted.
   bool skips_vote(Task& task, const protocol::Route* route);
@@ -29,21 +30,6 @@ class Voting : Rules {
 
   // The replica has contradicted its own vote.
   void accuse(const protocol::TaskKey& key, const WorkerId& worker, const std::string& why);
-  // The worker has returned a provably wrong result, so it is quarantined.
-  void count_fault(const WorkerId& worker, const protocol::TaskKey& task, const std::string& why);
-
-  // The quarantined worker has been tested without a vote. A failed test proves no new fault.
-  void count_test(const WorkerId& worker, bool has_passed);
-  // An operator ends a quarantine.
-  void on_release(const Peer& peer, const protocol::Query& query);
-
-  // Where the worker was last proven faulty, and when a vote last changed its reputation.
-  [[nodiscard]] const PartitionKey* wrong_at(const WorkerId& id) const {
-    return lookup(wrong_at_, id);
-  }
-  [[nodiscard]] const Milliseconds* voted_at(const WorkerId& id) const {
-    return lookup(voted_at_, id);
-  }
 
  private:
   void open_ballot(Task& task);
@@ -53,9 +39,7 @@ class Voting : Rules {
   void on_split(Ballot& ballot, const protocol::Verdict& verdict);
   bool judge(Ballot& ballot, const protocol::Verdict& verdict);
   void record_verdict(const protocol::Verdict& verdict, bool is_first);
-  [[nodiscard]] bool earns_trust(const WorkerId& worker, const protocol::TaskKey& task) const;
-  void update_reputation(const WorkerId& worker, bool agreed);
-  void store_reputation(const WorkerId& worker, bool has_changed, Io::OnStatus then = {});
+
   Cause cause_of_split(Task& task, const Ballot& ballot);
   void defer_vote(const protocol::TaskKey& key, Attempt& replica);
   void request_values(Ballot& ballot, const protocol::Verdict& verdict);
@@ -71,8 +55,7 @@ class Voting : Rules {
   Delivery& delivery_;
   Replicas& replicas_;
   Attempts& attempts_;
-  std::map<WorkerId, PartitionKey> wrong_at_;
-  std::map<WorkerId, Milliseconds> voted_at_;
+  Reputations& reputations_;
 };
 
 }  // namespace hyps::hub
